@@ -54,7 +54,7 @@ class BackupReader {
   const store::BackupPreface& preface() const { return backup_->preface(); }
   /// Returns a new reader at the beginning of the snapshot.
   Result<store::SnapshotReader> snapshot() const;
-  /// Adds advice to `reason`, an error of the snapshot reader.
+  /// Returns the snapshot reader's error `reason`, with advice added.
   Error unusable(const Error& reason) const;
 
  private:

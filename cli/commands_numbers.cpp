@@ -54,7 +54,7 @@ Status print_sequences(const MemberSnapshot& member) {
   }
 }
 
-/// Retries until the deadline, which is safe because moves are idempotent.
+/// Imports one batch of sequences. Retries until the deadline, because imports are idempotent.
 Result<ticket::Imported> move_some(const std::vector<ticket::Move>& moves, const Target& target,
                                    const Addresses& contacts, RpcClient& rpc) {
   const auto timeout_us = static_cast<std::uint64_t>(target.timeout.count()) * 1000;

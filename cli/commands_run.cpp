@@ -20,9 +20,9 @@ namespace ticketd::cli {
 namespace {
 
 /// Runs the node in this process. The pid file is published before the node reports that it is
-/// serving, and removed after the node has stopped. If the file cannot be written, the node does
-/// not run, because a service manager would believe that it has stopped. `log_file` is empty if
-/// this process has not redirected standard error to a file.
+/// serving, and removed after the node has stopped. If that file cannot be written, the node does
+/// not run, because a service manager would consider the node stopped. `log_file` is the file to
+/// which this process has redirected standard error, or empty.
 int run_here(const RunCommand& command, const ReadAgain& read_again,
              std::optional<PidFile> pid_file, const std::string& log_file,
              const std::function<void()>& tell) {

@@ -41,7 +41,7 @@ sigset_t ending_signals() {
   return set;
 }
 
-/// Forwards termination signals to the child, unless they are ignored (nohup).
+/// Forwards termination signals to the child, except those that are ignored, as under nohup.
 void pass_ending_signals_on() {
   for (const int number : kEndingSignals) {
     struct sigaction before {};

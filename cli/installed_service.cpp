@@ -21,8 +21,8 @@
 namespace ticketd::cli {
 namespace {
 
-/// Returns true if the file exists. Also returns true if this user cannot find out, because reading
-/// the file will then fail with a clear error.
+/// Returns true if the file exists, or if this user lacks the permission to check. In the second
+/// case, reading the file fails later with a clear error.
 bool is_there(const std::string& path) {
   return ::access(path.c_str(), F_OK) == 0 || errno == EACCES;
 }
@@ -62,7 +62,7 @@ std::string mended(const std::string& path, const User& user, bool is_file) {
       ::stat(path.c_str(), &status) == 0 && status.st_gid != 0 && (status.st_mode & right) != 0
           ? ::getgrgid(status.st_gid)
           : nullptr;
-  // Keep the group of the file, because other users may depend on it.
+  // Add the user to the file's group. Changing the group could lock other users out.
   if (owners != nullptr) return "usermod -a -G " + std::string(owners->gr_name) + " " + user.name;
   const std::string word = for_shell(path);
   return is_file ? "chgrp " + user.group_name() + " " + word + "; chmod 640 " + word
@@ -119,7 +119,7 @@ Status check_as_node_user(const Directory& directory, const std::vector<std::str
     if (usable) usable = check_file(file, *user);
   }
   if (usable) usable = store::check_access(directory.path);
-  // Restore the effective ids. The leak checker needs the real ids when the process exits.
+  // Switch back to the real ids, because the leak checker needs them when the process exits.
   if (::seteuid(::getuid()) != 0 || ::setegid(::getgid()) != 0) {
     return Error{std::string("cannot become root again: ") + std::strerror(errno)};
   }

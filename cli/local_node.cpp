@@ -126,8 +126,8 @@ Result<Addresses> contacts_of(const Target& target) {
   if (!target.peers.empty()) return target.peers;
   const std::string& path = target.directory.path;
   const Status access = store::check_access(path);
-  // Ordinary users cannot read the service's data, but its configuration says where the node
-  // listens.
+  // Do not warn about the service's data directory. Ordinary users cannot read it, and the
+  // service's configuration has the node's address anyway.
   if (!access && !target.directory.commands.is_service()) {
     print_note(access.error().message);
   }

@@ -12,7 +12,7 @@ namespace {
 /// Delay between requests while a snapshot is being made, or a member does not answer.
 constexpr std::chrono::milliseconds kBetweenRequests{50};
 
-/// Time limit for the leader. The command's own timeout may be shorter.
+/// Time limit for the linearizable read on the leader. The command's own timeout may be shorter.
 constexpr std::uint64_t kReadTimeoutUs = 5'000'000;
 
 /// Returns the longest uptime of any member. Members exchange their statistics, so every member has
@@ -38,8 +38,7 @@ Result<std::unique_ptr<MemberSnapshot>> MemberSnapshot::take(RpcClient& rpc,
   if (!status) return status.error();
   rpc.expect_cluster(status->cluster_id);
   rpc.renew();
-  // A linearizable read returns an index up to which the log contains everything that was
-  // acknowledged.
+  // Use a linearizable read to get a log index that covers every write acknowledged so far.
   const auto read = expect<net::QueryReply>(
       rpc.call_leader(contacts, net::QueryCall{ticket::Lookup{{""}}, false, kReadTimeoutUs}));
   if (!read) return read.error();

@@ -22,9 +22,9 @@ class MemberSnapshot final : public store::ReadableFile {
   /// Called with each received piece, in order. `total_bytes` is the size of the whole snapshot.
   using OnPiece = std::function<Status(std::string_view piece, std::uint64_t total_bytes)>;
 
-  /// Requests a snapshot from the first of `contacts` that can provide one. It contains everything
-  /// that was acknowledged before this call. `rpc` must outlive the result. Its timeout applies to
-  /// each reply separately.
+  /// Requests a snapshot from the first of `contacts` that can provide one. The snapshot contains
+  /// everything that was acknowledged before this call. `rpc` must outlive the result. The timeout
+  /// of `rpc` applies to each reply separately.
   static Result<std::unique_ptr<MemberSnapshot>> take(RpcClient& rpc, const Addresses& contacts);
 
   void on_piece(OnPiece callback) { on_piece_ = std::move(callback); }

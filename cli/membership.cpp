@@ -34,7 +34,7 @@ Result<raft::Configuration> read_members(RpcClient& rpc, const Addresses& contac
 }
 
 Error without_leader(const RpcClient& rpc, const Error& reason) {
-  // The user may lack a permission, and then the advice would not help.
+  // With a token, the cause may be a missing permission, so advice about the leader could mislead.
   if (rpc.has_token()) return reason;
   return Error{reason.message +
                ". Only a leader can change the membership, and electing one takes a majority of "

@@ -12,8 +12,8 @@ namespace ticketd::cli {
 /// last.
 std::string movements(const replica::RecoveryPlan& plan);
 
-/// Fails if a floor is lower than the last known number of its sequence. Such a floor is outdated,
-/// and does not show which numbers were issued later. The error names the first such sequence.
+/// Fails if a number from --floor is below the last known number of its sequence. Such a floor is
+/// outdated, and says nothing about numbers issued later. The error names the first such sequence.
 Status check_floors(const replica::RecoveryPlan& plan);
 
 }  // namespace ticketd::cli

@@ -66,7 +66,7 @@ std::string NodeCommands::stop_first() const {
 
 std::string NodeCommands::join(const std::string& contact, const std::string& id_and_flags) const {
   const std::string command = "ticketd join " + contact + " --id " + id_and_flags;
-  // Run the command as the service's user, who could not read files that root creates.
+  // Run the command as the service's user. The service could not read files created by root.
   return is_service_ ? "runuser -u ticketd -- " + command + " --config " + service_file_
                      : with_options(command);
 }

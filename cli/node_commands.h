@@ -9,8 +9,8 @@ namespace ticketd::cli {
 
 struct Given;
 
-/// Generates commands for the same node as the current command line. They repeat the options that
-/// the user typed, or use the installed service if the node is the one in its configuration.
+/// Builds the commands that messages suggest, for the node that the command line selects. They
+/// repeat the user's options or, if the installed service runs that node, go through the service.
 class NodeCommands {
  public:
   NodeCommands() = default;
@@ -24,7 +24,7 @@ class NodeCommands {
   std::string for_service() const;
   /// Advice to append to an error that occurs because the node is running.
   std::string stop_first() const;
-  /// Advice for a node whose directory is empty. Begins with a space, or is empty.
+  /// Advice on starting a node that has no data yet. If not empty, the text begins with a space.
   std::string beginning() const;
   /// Instructions for starting a new cluster with this node, and for letting the nodes with the ids
   /// `others` join it at `address`. Commands are on indented lines.

@@ -80,7 +80,7 @@ struct OptionGroup {
   const char* group;
   Scope scope;
   /// The commands that accept these options. Every command accepts the options of a node, so that
-  /// all can share one configuration.
+  /// one configuration file works for all commands.
   CommandSet commands;
 };
 

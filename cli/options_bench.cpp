@@ -41,7 +41,7 @@ void check_together(Values& values) {
   require("expect", general, values);
   exclude(general, "sequence", values);
   exclude(general, "count", values);
-  // TICKET accepts a count only after a key.
+  // In the Redis command TICKET, a count must follow a sequence name.
   if (is_redis) require("count", "sequence", values);
 }
 

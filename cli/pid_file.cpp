@@ -27,7 +27,7 @@ bool still_named(int descriptor, const std::string& path) {
          held.st_ino == named.st_ino && held.st_dev == named.st_dev;
 }
 
-/// Succeeds if there is no file, or only one from a process that has ended.
+/// Succeeds if the pid file does not exist, or was left behind by a process that has ended.
 Status check_existing(const std::string& path) {
   const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (descriptor < 0) return errno == ENOENT ? Status() : failed(path, "open it", errno);

@@ -11,9 +11,9 @@ namespace ticketd::cli {
 /// time. The pid file of a crashed node is not locked, so it is recognized as outdated even if
 /// another process has the same id now.
 ///
-/// Until publish(), the file is called PATH.starting. It is already locked, so that only one
-/// process succeeds if several start at the same time. A child process inherits the lock. The
-/// process that calls write() is the owner.
+/// Until publish(), the file is called PATH.starting. It is locked from the start, so that only one
+/// of several processes that start at the same time succeeds. A child process inherits the lock.
+/// The file belongs to the process that calls write().
 class PidFile {
  public:
   /// Creates and locks PATH.starting. Fails if a running or starting process holds the pid file, if
@@ -25,7 +25,7 @@ class PidFile {
   /// Removes the file, unless another file has replaced it, or a child process has published it.
   ~PidFile();
 
-  /// Writes the id of this process. If the disk is full, this fails, but publish() still succeeds.
+  /// Writes the id of this process. A full disk makes this call fail, rather than publish().
   Status write();
   /// Renames the file to its final name. Readers never see a partial file.
   Status publish();

@@ -13,8 +13,8 @@ namespace ticketd::cli {
 
 namespace {
 
-/// Returns the first word, because the output of `ticketd token` also has a line for the access
-/// file.
+/// Returns the first word. A token file may hold the whole output of `ticketd token`, in which the
+/// token is followed by a line for the access file.
 std::string first_word(const std::string& text) {
   constexpr const char* kBlank = " \t\n";
   const std::size_t begin = std::min(text.find_first_not_of(kBlank), text.size());

@@ -1,4 +1,4 @@
-// The interface between commands and the network. Tests replace it with a script.
+// The interface between commands and the network. Tests substitute a fake with scripted replies.
 #pragma once
 
 #include <chrono>

@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::string_view kPrefix = "TICKETD_";
 
-/// Returns true if the value of a variable comes from Kubernetes. For a Service named ticketd-http,
-/// it sets TICKETD_HTTP_PORT=tcp://10.3.1.7:8000, for example.
+/// Returns true if the value looks like one that Kubernetes sets. For example, for a Service named
+/// ticketd-http, Kubernetes sets TICKETD_HTTP_PORT=tcp://10.3.1.7:8000.
 bool is_of_kubernetes(std::string_view value) {
   return value.starts_with("tcp://") || value.starts_with("udp://") || value.starts_with("sctp://");
 }
@@ -62,9 +62,9 @@ std::vector<std::string> add_environment(Given& given,
   return ignored;
 }
 
-/// Returns true if no option selects a node, so that the command is for the installed service.
-/// Returns false with --yes: a script must name the node, because nobody is asked whether it is the
-/// right one.
+/// Returns true if the command applies to the installed service, because no option selects a node.
+/// Returns false with --yes: without a confirmation prompt, nobody would notice a wrong node, so
+/// scripts must name the node.
 bool means_service(const Given& given, const Surroundings& surroundings) {
   constexpr Option kTelling[] = {"config", "path", "peer", "raft_port", "cluster", "verify", "yes"};
   const bool checks = given.command == CommandName::kRejoin && given.flag("check_config");
@@ -74,8 +74,8 @@ bool means_service(const Given& given, const Surroundings& surroundings) {
                       [&](Option option) { return given.has(option); });
 }
 
-/// Returns true if this user cannot read the keys that the service's file names. Client commands
-/// then ignore the file.
+/// Returns true if this user cannot read a key or certificate that the service's configuration
+/// names. Client commands then ignore that configuration.
 bool is_closed(const Given& file, const Surroundings& surroundings) {
   constexpr Option kKeys[] = {"cluster_key", "peer_cert", "peer_key"};
   return std::any_of(std::begin(kKeys), std::end(kKeys), [&](Option option) {

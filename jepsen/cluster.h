@@ -105,9 +105,9 @@ class Cluster {
   /// error says what is wrong.
   Status wait_all_voters(Duration timeout);
 
-  /// Changes whether members with a cluster key use TLS among themselves. With kAccept they use
-  /// plain text, so that the harness can read their messages. With kRequire they use only TLS
-  /// again. Requires that each running node has answered a request since it was started.
+  /// Changes whether members with a cluster key use TLS among themselves. kAccept switches to plain
+  /// text, so that the harness can read their messages, and kRequire switches back. Sends SIGHUP,
+  /// so each running node must have answered a request since it was started.
   Status set_peer_tls(tls::Mode mode);
 
   /// Sends SIGKILL. Does nothing if the node is not running.

@@ -54,7 +54,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
  private:
   void connect();
-  /// Sends `text` and the next request, together with the following ones up to the next pause.
+  /// Sends `text` and the unsent requests, but delays each request that asks for a pause.
   void send(std::string text = {});
   void receive();
   void take_answers();
@@ -82,7 +82,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   /// Null before the first request.
   std::shared_ptr<Stream> stream_;
   asio::steady_timer timer_, pause_;
-  /// Incremented whenever the pending requests end. Handlers of an earlier round do nothing.
+  /// Incremented when a batch of requests ends, so that its remaining handlers do nothing.
   std::uint64_t round_ = 0;
   /// Number of requests that may have been sent.
   std::size_t sent_ = 0;

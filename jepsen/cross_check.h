@@ -9,9 +9,9 @@
 
 namespace ticketd::jepsen {
 
-/// Returns a few linearizable requests: a sequential history whose operations were extended until
-/// they overlap. Some requests have an unknown outcome, and only some of these took effect. In two
-/// of three cases, all requests of unknown outcome have the same size.
+/// Returns a short linearizable history, made by stretching sequential operations until they
+/// overlap. Some requests have an unknown outcome, and may or may not have taken effect. With
+/// probability 2/3, all requests of unknown outcome have the same size.
 SequenceRequests random_linearizable_sequence(Random& random);
 
 /// Changes an answer, a time or an outcome, or adds or removes a request. The result may still be

@@ -22,8 +22,8 @@ struct Placed {
   bool read() const { return begin == end; }
 };
 
-/// Orders requests by number. A read follows the take of the number that it returned. Reads of the
-/// same number are sorted by invocation, so that they never seem to contradict real time.
+/// Orders requests by number. A read comes after the take that issued the number it returned. Reads
+/// of the same number are sorted by invocation, so that their order agrees with real time.
 bool precedes(const Placed& a, const Placed& b) {
   if (a.end != b.end) return a.end < b.end;
   if (a.read() != b.read()) return b.read();
@@ -146,8 +146,8 @@ class Check {
     if (found_ == 0) assign_units();
   }
 
-  /// Assigns the k-th missing unit to the k-th unknown request. Requires at least as many unknown
-  /// requests as missing units.
+  /// Splits the gaps into units of one unknown request's size, and assigns the k-th unit to the
+  /// k-th unknown request. Requires at least as many unknown requests as units.
   void assign_units() {
     std::sort(unknown_.begin(), unknown_.end(),
               [](const Unknown& a, const Unknown& b) { return a.invoked_ns < b.invoked_ns; });

@@ -9,12 +9,12 @@
 //  - each gap below the highest number can be filled by unknown requests (those with an unknown
 //    outcome) that were invoked in time.
 //
-// If all unknown requests have the same size s, each gap must be a multiple of s. The missing units
-// m1 < m2 < ... are assigned to the unknown requests in the order of their invocation. The k-th one
-// must have been invoked no later than the earliest return of a request above mk. (They differ only
-// in their invocation, so swapping two of them never helps.) If there are gaps and the unknown
-// requests have several sizes, the problem is strongly NP-complete (3-PARTITION), and is left to
-// the general checker.
+// If all unknown requests have the same size s, each gap must split into units of s numbers. The
+// k-th lowest unit goes to the k-th unknown request, in order of invocation. That request must have
+// been invoked no later than the earliest return of a request with higher numbers. (No other
+// assignment is better, because unknown requests differ only in their invocation time.) If there
+// are gaps and the unknown requests have several sizes, the problem is strongly NP-complete
+// (3-PARTITION), and is left to the general checker.
 #pragma once
 
 #include <cstdint>

@@ -114,9 +114,8 @@ class Search {
     if (!path_.empty()) undo(left.by);
   }
 
-  /// Appends the possible next steps. Returns an index n in known_. The requests from known_[n] on
-  /// do not affect these steps: they were invoked too late to come next, and none of them has been
-  /// placed.
+  /// Appends the possible next steps. Returns the index in known_ at which the requests that do not
+  /// matter yet begin. None of those has been placed, and all were invoked too late to come next.
   std::size_t list_steps() {
     const std::size_t first = steps_.size();
     std::int64_t first_return_ns = kNever;

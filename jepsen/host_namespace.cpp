@@ -33,9 +33,9 @@ auto run_in_thread(Work work) {
   return *std::move(result);
 }
 
-/// Returns true if this process may create network namespaces. Tries to create one in a child
-/// process instead of a thread, because a process with several threads cannot enter a user
-/// namespace.
+/// Returns true if this process may create network namespaces. The test runs in a child process,
+/// not a thread, because this process may have to enter a user namespace next, and only a
+/// single-threaded process can do that.
 bool may_make_network_namespaces() {
   const pid_t child = ::fork();
   if (child == 0) ::_exit(::unshare(CLONE_NEWNET) == 0 ? 0 : 1);

@@ -27,8 +27,8 @@ struct HostNamespace {
 };
 
 /// Creates a host with a loopback and one network device. `address` is the IPv4 address of the
-/// device, with its first number in the highest byte. The host reaches the other addresses of the
-/// same /24 network through the device. Requires allow_namespaces().
+/// device, in host byte order. The host reaches the other addresses of the same /24 network through
+/// the device. Requires allow_namespaces().
 Result<HostNamespace> make_host(std::uint32_t address);
 
 /// Returns text such as "10.77.0.1".

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::uint64_t kNumberMax = std::numeric_limits<std::uint64_t>::max() - 1;
 
-/// Returns an empty string, because each request contains the token.
+/// HTTP needs no separate authentication step, because each request carries the token.
 std::string authentication(const std::string& /*token*/) { return {}; }
 
 std::string request_to(const TicketRequest& request, const Address& node,

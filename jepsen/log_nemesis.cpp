@@ -39,7 +39,7 @@ std::string stall_log(FaultContext& context) {
   if (!stop_cleanly(context, node)) return node_names({node}) + ", which did not exit cleanly";
   auto pipe = make_full_pipe(pipe_of(cluster, node));
   if (!pipe.ok()) return node_names({node}) + ": " + pipe.error().message;
-  // heal() tries to start the node again, and reports the error.
+  // If the start fails, heal() tries again and reports the error.
   if (!cluster.start(node, {}, pipe_of(cluster, node)).ok()) return "a node that does not start";
   context.stalled_logs.emplace(node, std::move(*pipe));
   return node_names({node});

@@ -47,7 +47,7 @@ std::string power_cut(FaultContext& context) {
   const std::string text = cut_power(context, shuffled_nodes(context));
   for (const std::uint32_t node : followers) {
     context.cluster.shim(node)->heal();
-    // heal() tries to start the node again, and reports the error.
+    // If the start fails, heal() tries again and reports the error.
     if (!context.cluster.start(node).ok()) return text + "; a node does not start";
   }
   return text + "; " + node_names(last) + " restarts last";
@@ -85,7 +85,7 @@ std::string fsync_error(FaultContext& context) {
 std::string remount(FaultContext& context) {
   const std::uint32_t node = random_node(context).front();
   if (!stop_cleanly(context, node)) return node_names(Nodes{node}) + ", which did not exit cleanly";
-  // heal() tries to start the node again, and reports the error.
+  // If the start fails, heal() tries again and reports the error.
   if (!context.cluster.start(node, {"--durability", "low"}).ok())
     return "a node that does not start";
   context.low_durability.insert(node);
@@ -123,8 +123,8 @@ bool damage(const fs::path& path, std::uint64_t bits, Random& random) {
   return file.good();
 }
 
-/// Corrupts only nodes that were stopped cleanly. After a crash, a corrupted last record of the
-/// journal looks like a torn one (docs/storage.md).
+/// Flips bits in a file of a node. Stops the node cleanly first, because after a crash, damage to
+/// the journal's last record would pass for a torn write (docs/storage.md).
 std::string bit_rot(FaultContext& context) {
   Cluster& cluster = context.cluster;
   const std::uint32_t node = random_node(context).front();

@@ -1,5 +1,5 @@
-// Faults that are implemented in files of their own, and the recovery from them. nemesis.cpp has
-// the other faults, and a list of all.
+// The faults that have source files of their own, and the functions that recover from them.
+// nemesis.cpp has the remaining faults and the table of all faults.
 #pragma once
 
 #include <string>
@@ -20,9 +20,9 @@ void heal_machines(FaultContext& context);
 /// failure for each node that kept running with a failed disk.
 Status recover_failing(FaultContext& context, std::vector<std::string>& failures);
 
-/// Starts the nodes whose files were corrupted. If a node refuses to start and names the damage,
-/// its data is deleted, and it joins again with --replace. Adds a failure for any other exit.
-/// Requires that the other nodes are running.
+/// Starts the nodes whose files were corrupted. If a node refuses to start and reports the
+/// corruption, wipes the node and lets it join again with --replace. Adds a failure for any other
+/// exit. Requires that the other nodes are running.
 Status recover_corrupted(FaultContext& context, std::vector<std::string>& failures);
 
 // --- log_nemesis.cpp: a node whose log blocks ----------------------------------------------------
@@ -47,17 +47,17 @@ void check_left_behind(FaultContext& context, std::vector<std::string>& failures
 
 // --- voter_nemesis.cpp: a voter that dies as soon as it has voted --------------------------------
 
-/// Tests that a node remembers its vote. The leader restarts as the only connection between two
-/// halves of the cluster, so its vote decides which half gets the next leader. This voter is killed
-/// as soon as it has voted for one half, and restarts again. Now the other half requests the
-/// voter's vote in the same term. Until then, the disks of the other half hang. This delays its
-/// requests, because a candidate sends them only when its vote for itself is durable. If the voter
-/// has forgotten its vote, it votes again, and the term has two leaders as soon as the voter hears
-/// from the first half.
+/// Tests that a node remembers its vote across a crash:
+/// 1. The leader restarts as the only link between two halves of the cluster, so it casts the
+///    deciding vote. The disks of the second half hang. This holds back that half's vote requests,
+///    because a candidate must first make its own vote durable.
+/// 2. As soon as the voter has voted for the first half, it is killed and restarted.
+/// 3. The disks recover, and the second half asks the voter for its vote in the same term.
+/// A voter that forgot its vote votes again, and the term ends up with two leaders.
 ///
-/// Repeats this for several elections, because both halves must campaign at about the same time.
-/// Killing nodes at random does not lead to this situation, because a candidate's request is lost
-/// with its connection to the voter. Requires the network and the shim.
+/// Runs several elections, because the test only works if both halves campaign at about the same
+/// time. Random kills do not produce this situation, because killing the voter also drops the vote
+/// requests on its connections. Requires the network and the shim.
 std::string kill_voter(FaultContext& context);
 
 }  // namespace ticketd::jepsen

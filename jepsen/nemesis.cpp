@@ -164,8 +164,8 @@ std::string bit_flips(FaultContext& context) {
   return "5 % of the packets";
 }
 
-/// Kills and restarts nodes repeatedly, one at a time or all at once, while votes are slow. Several
-/// candidates then request votes in the same term, before and after the restart of a voter.
+/// Kills and restarts nodes repeatedly, one at a time or all at once, while slow links delay votes.
+/// A voter may then get requests from several candidates in one term, before and after its restart.
 std::string restarts(FaultContext& context) {
   const bool all = context.random.chance(2, 3);
   const std::uint64_t rounds = all ? context.random.between(6, 12) : context.random.between(10, 30);
@@ -179,7 +179,7 @@ std::string restarts(FaultContext& context) {
     if (!all_running(context)) return "nodes, until one exited by itself";
     for (const std::uint32_t node : nodes) context.cluster.kill(node);
     for (const std::uint32_t node : nodes) {
-      // heal() tries to start the node again, and reports the error.
+      // If the start fails, heal() tries again and reports the error.
       if (!context.cluster.start(node).ok()) return "a node that does not start";
     }
     std::this_thread::sleep_for(
@@ -193,7 +193,7 @@ std::string restarts(FaultContext& context) {
 std::string rolling_restart(FaultContext& context) {
   for (const std::uint32_t node : shuffled_nodes(context)) {
     if (!stop_cleanly(context, node)) return node_names({node}) + ", which did not exit cleanly";
-    // heal() tries to start the node again, and reports the error.
+    // If the start fails, heal() tries again and reports the error.
     if (!context.cluster.start(node).ok()) return "a node that does not start";
     context.cluster.wait_responsive(node);
   }

@@ -28,7 +28,7 @@ struct FaultContext {
   /// client is chosen.
   std::function<void(double)> cut_clients;
   Random& random;
-  /// Nodes whose disks fail, with the number of calls that had failed before the fault.
+  /// Maps each node with a failing disk to the value of NodeShim::failed() before the fault.
   std::map<std::uint32_t, std::uint64_t> failing = {};
   /// Stopped nodes whose files were corrupted.
   std::set<std::uint32_t> corrupted = {};
@@ -39,7 +39,7 @@ struct FaultContext {
   /// Nodes whose logging blocks, because the log is a full pipe. The descriptor keeps that pipe
   /// open.
   std::map<std::uint32_t, Descriptor> stalled_logs = {};
-  /// Nodes that were down while all others compacted their logs up to this index.
+  /// Maps each node that was kept down to the index up to which the others compacted their logs.
   std::map<std::uint32_t, std::uint64_t> left_behind = {};
   /// Failures that were noticed during a fault. heal() returns them.
   std::vector<std::string> failures = {};
@@ -63,8 +63,8 @@ const Nemesis* nemesis_named(std::string_view name);
 
 /// Ends all faults, and waits until every node is running and a voter. Calls `healed` once, as soon
 /// as links, disks and clocks work and a majority is running. Adds a failure for each node that
-/// exited although it should have kept running, or kept running although it should have exited.
-/// Adds another if not all nodes become voters.
+/// exited unexpectedly, and for each node that should have exited but did not. Also adds a failure
+/// if some node does not become a voter.
 Status heal(FaultContext& context, std::vector<std::string>& failures,
             const std::function<void()>& healed);
 

@@ -18,8 +18,8 @@
 namespace ticketd::jepsen {
 
 /// Keeps one connection to each node. Sockets belong to the network namespace of the thread that
-/// runs the loop. Requests that are sent together also follow redirects together. Once one of these
-/// requests has been answered, a redirect of another one counts as a failure.
+/// runs the loop. A batch of requests follows a redirect as a whole. Once part of the batch has
+/// been answered, redirects are no longer followed, and the redirected requests fail.
 class NodeClient : public TicketClient {
  public:
   /// `nodes` are IP addresses for this protocol, starting with node 1.

@@ -26,7 +26,7 @@ std::int64_t true_ns(clockid_t clock) {
   return now.tv_sec * 1'000'000'000 + now.tv_nsec;
 }
 
-/// While this object exists, the shim waits for the new settings.
+/// The write side of a seqlock. While this object exists, clock reads in the shim wait.
 class ClockUpdate {
  public:
   explicit ClockUpdate(shim::ClockControl& clocks) : clocks_(clocks) {

@@ -34,8 +34,8 @@ class NodeShim {
   /// Environment variables for the processes, as NAME=VALUE.
   std::vector<std::string> environment() const;
 
-  /// Lets `passes` more of these calls succeed. After that, `failures` calls fail with this errno,
-  /// or all calls if `failures` is negative.
+  /// Lets `passes` more calls of the kinds in `operations` succeed. The next `failures` such calls
+  /// then fail with the errno `error`. If `failures` is negative, all later ones fail.
   void fail(shim::Operations operations, int error, std::uint64_t passes = 0,
             std::int64_t failures = -1);
   /// Number of calls that have failed.

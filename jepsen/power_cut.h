@@ -16,8 +16,8 @@ struct Lost {
   std::uint64_t sectors = 0, sectors_at_risk = 0;
   /// Number of files whose size was reverted.
   std::uint64_t sizes = 0;
-  /// Number of times that the creation, renaming or removal of a file was undone, and number of
-  /// such changes that were at risk.
+  /// Number of directory changes (creating, renaming or removing a file) that were undone, and
+  /// number of directory changes that were at risk.
   std::uint64_t names = 0, names_at_risk = 0;
 
   bool operator==(const Lost&) const = default;

@@ -72,7 +72,7 @@ class TimeAxis {
   double span_s_;
 };
 
-/// Returns the CSS class for what a fault affects.
+/// Returns the CSS class of a fault: "network", "machine" or "process".
 const char* kind_of(const std::string& fault) {
   const Nemesis* const nemesis = nemesis_named(fault);
   if (nemesis == nullptr) return "process";

@@ -33,8 +33,8 @@ struct Throughput {
 /// ms.
 Throughput throughput(const History& history, std::size_t most = 240);
 
-/// Number of operations per cell of time and logarithmic latency. Operations of unknown outcome
-/// have no latency, and are counted in the additional row kRows.
+/// Counts operations in a grid: columns are time, and rows are latency on a logarithmic scale.
+/// Operations of unknown outcome have no latency, and are counted in the extra row kRows.
 class Latencies {
  public:
   static constexpr std::size_t kColumns = 500, kRowsPerDecade = 24, kDecades = 5,

@@ -113,7 +113,8 @@ Result<std::unique_ptr<Network>> make_network(const RunOptions& options) {
 /// compact their logs early, so a node that falls behind needs a snapshot.
 std::uint64_t database_megabytes(const RunOptions& options) {
   constexpr double kMinimum = 32, kSecondsPerFault = 10;
-  // The state may use a quarter of the database, and consists mostly of idempotency keys.
+  // Megabytes per request. Each request adds about 100 bytes to the state, mostly for its
+  // idempotency key, and the state may use only a quarter of the database.
   constexpr double kPerRequest = 4 * 100e-6;
   double seconds = static_cast<double>(options.time.count());
   if (options.in_turn) {
@@ -134,7 +135,7 @@ ClusterOptions cluster_options(const RunOptions& options) {
   result.options = {
       "--election-timeout", std::to_string(timeout_ms), "--heartbeat",
       std::to_string(std::max<long>(1, timeout_ms / 10)),
-      // Keys must outlast any run, even with fast clocks, because clients retry them at the end.
+      // Idempotency keys must not expire, even with fast clocks: clients reuse them at the end.
       "--idempotency-age", "30d", "--db-size", std::to_string(database_megabytes(options))};
   if (std::ranges::any_of(options.nemeses, &Nemesis::needs_shim)) result.shim = options.shim;
   return result;

@@ -12,7 +12,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-/// Returns null for infinity, which JSON cannot express. It means that service never recovered.
+/// JSON cannot express infinity (service never recovered), so it is written as null.
 Json milliseconds_of(double value) { return std::isfinite(value) ? Json(value) : Json(nullptr); }
 
 Json summary_of(const FaultSummary& fault) {

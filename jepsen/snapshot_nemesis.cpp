@@ -48,9 +48,9 @@ void take_tickets(NodeClient& client, asio::io_context& loop, std::uint32_t node
   }
 }
 
-/// Takes thousands of tickets from sequences that no client uses. These sequences have long names.
-/// The log repeats a name for each ticket, but the state has it only once. Sends the requests to
-/// `node` first, and ignores failures.
+/// Grows the log by taking thousands of tickets from sequences that no client uses. Their long
+/// names are repeated in every log entry but stored only once in the state, which stays small.
+/// Sends the requests to `node` first, and ignores failures.
 void fill_log(const FaultContext& context, std::uint32_t node) {
   // Use a new thread, because a thread that has entered the clients' network cannot leave it.
   std::thread([&] {
@@ -119,9 +119,9 @@ std::string disturb_install(FaultContext& context, std::uint32_t node) {
   node_shim.slow_syncs(milliseconds(context.random.between(5, 50)));
   const SnapshotFiles left = snapshot_files(cluster, node);
   if (!cluster.running(node)) {
-    // A restart would hide how the node exited, which heal() reports.
+    // If the node exited by itself, leave it down, so that heal() can report how it exited.
     if (cluster.ending(node) != Cluster::kKilled) return kExited;
-    // heal() tries to start the node again, and reports the error.
+    // If the start fails, heal() tries again and reports the error.
     if (!cluster.start(node).ok()) return "does not start";
   }
   if (!wait_snapshot(cluster, node, left)) return kNoSnapshot;

@@ -56,9 +56,9 @@ class TicketClient {
 
   virtual ~TicketClient() = default;
 
-  /// Sends the requests to this node (counted from 1), which may redirect them. Several requests
-  /// are pipelined over one connection, and their answers must arrive in order. Calls `on_reply`
-  /// once for each request, in any order, by the deadline, and never after this object has been
+  /// Sends the requests to `node` (counted from 1), which may redirect them. Several requests are
+  /// pipelined over one connection, and the node must answer them in order. Calls `on_reply` once
+  /// per request by the deadline, not necessarily in order, and never after this object is
   /// destroyed. `requests` must not be empty, and no earlier request may be pending.
   virtual void ask(std::uint32_t node, Requests requests, Clock::time_point deadline,
                    Callback on_reply) = 0;

@@ -17,7 +17,8 @@ struct Halves {
   Nodes early, late;
 };
 
-/// Puts the leader between the halves, so that neither half follows a leader any more.
+/// Makes the leader the voter, and splits the other nodes into two halves. Restarting the voter
+/// then leaves both halves without a leader.
 Halves halves(FaultContext& context) {
   Halves result;
   const Nodes between = leader(context);
@@ -66,18 +67,18 @@ bool restart(FaultContext& context, std::uint32_t node) {
   return context.cluster.start(node).ok();
 }
 
-/// Lets `late` request the voter's vote after `early` has got it, and before the voter hears from
-/// `early` again.
+/// Lets `late` ask for the voter's vote. This happens after the voter has voted for `early`, but
+/// before `early` has reconnected to the restarted voter.
 void start_late_candidates(FaultContext& context, const Halves& parts) {
   Router& links = context.network->links();
   if (!restart(context, parts.voter)) return;
-  // `late` connects to the voter first, because a connection from `early` takes three times the
-  // delay of its links.
+  // The first connection that the voter accepts is from `late`, because `early` needs three trips
+  // over its slow links to connect.
   links.wait_for_packet(parts.voter, accepts_connection, context.election_timeout);
   std::this_thread::sleep_for(context.election_timeout / 40);
   for (const std::uint32_t node : parts.late) context.cluster.shim(node)->heal();
-  // Give the voter time for a second vote, which it must not grant. Then reconnect `early`, before
-  // its leader steps down because it does not hear from a majority.
+  // Give the voter time for a second vote, which it must not grant. Then restore the links from
+  // `early`, before the leader in that half steps down for lack of a majority.
   links.wait_for_packet(parts.voter, grants_vote, context.election_timeout / 3);
   set_links(context, parts.early, parts.voter, {});
 }

@@ -88,8 +88,8 @@ std::optional<WorkloadKind> workload_named(std::string_view name) {
   return std::nullopt;
 }
 
-/// One client. A history shows it as several processes, one for each request of a pipeline. After
-/// an unknown outcome, a new process continues, because the old process's operation never ends.
+/// One client. In a history it appears as several processes, one for each request of a pipeline. An
+/// operation of unknown outcome never ends, so a new process replaces the one that sent it.
 class Workload::Client {
  public:
   Client(Workload& all, std::size_t number)
@@ -175,7 +175,7 @@ class Workload::Client {
     all_.recorder_.report(completion);
     all_.count(completion.type);
     if (completion.type == EventType::kInfo) processes_[which] = all_.new_process();
-    // A failure says nothing about earlier attempts.
+    // If this attempt failed, an earlier one may still have taken effect, so leave `open` as is.
     if (completion.type != EventType::kFail) open = completion.type == EventType::kInfo;
     ask_again(asked_[which], open, completion.type);
     return open;

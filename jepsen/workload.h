@@ -30,8 +30,8 @@ enum class WorkloadKind : std::uint8_t {
   kSequences,  ///< single tickets and reads of a few named sequences
   kRanges,     ///< ranges with idempotency keys; unknown outcomes are retried at the end
   kRetries,    ///< single tickets with idempotency keys; unknown outcomes are retried immediately
-  /// pipelined tickets, ranges and reads of one sequence, or tickets of the unnamed one, mixed with
-  /// invalid requests
+  /// pipelines that either take tickets and ranges from one named sequence and read it, or take
+  /// tickets from the unnamed sequence; both kinds include invalid requests
   kPipelines,
 };
 

@@ -16,7 +16,7 @@ Acl sorted(Acl acl) {
   return acl;
 }
 
-/// Servers show digests only to clients that may change the ACL.
+/// Returns true if the server hid a password digest, as it does unless we may change the ACL.
 bool is_masked(const Acl& acl) {
   return std::any_of(acl.begin(), acl.end(), [](const AclEntry& entry) {
     return entry.scheme == "digest" && entry.id.ends_with(":x");
@@ -136,7 +136,7 @@ Result<std::string> Copier::objection_to(const Node& node) {
              " bytes of data, more than the target accepts in a request";
     }
   }
-  // Only a dry run has to check the ACL. Otherwise creating the node reports the error.
+  // Only a dry run has to test the ACL. In a real run, the write itself reports a refused ACL.
   if (!options_.dry_run) return std::string();
   if (node.to && sorted(node.to->acl) == sorted(node.from.acl)) return std::string();
   const auto [refused, is_new] = refused_acls_.try_emplace(node.from.acl, false);
@@ -151,8 +151,8 @@ Result<std::string> Copier::objection_to(const Node& node) {
 /// Returns true if the target accepts requests of that size. To find out, tries to read a node with
 /// a very long name.
 Result<bool> Copier::takes(std::size_t request_bytes) {
-  // First test whether the target has the default limit. Most servers do, and then one test is
-  // enough.
+  // First try one byte more than the default limit. Most servers refuse that, which settles the
+  // question for all larger requests.
   for (const std::size_t bytes : {kRequestBytesMax + 1, request_bytes}) {
     if (request_bytes <= taken_bytes_ || bytes <= taken_bytes_ || bytes >= refused_bytes_) continue;
     const std::string name(bytes - bytes_of(get_stat("/")), 'x');
@@ -213,8 +213,8 @@ Status Copier::copy_nodes(std::span<Node> all) {
     const bool same_data = old && old->data == data->data;
     const bool same_acl = sorted(node.from.acl) == sorted(node.to->acl);
     if (same_data && same_acl) ++report_.unchanged;
-    // If a node has a time to live, write its data even if it is unchanged. This restarts the time
-    // to live, as a client may have done with the node at the source.
+    // If a node has a time to live, write its data even if unchanged, to restart the timer. A
+    // client may be keeping the source's node alive with such writes.
     const bool renews = same_data && kind.ttl_ms > 0 && !options_.dry_run;
     if (!same_data || renews)
       add(Write::What::kData, node, client::set_data(node.path, data->data));

@@ -1,8 +1,8 @@
 // Copies a tree of nodes from one cluster to another, once or continuously.
 //
-// A pass walks the source's tree, compares each node with the target's, and copies differences. It
-// does not rely on the results of earlier passes, so it also copies what they have missed.
-// Thousands of requests are in flight at the same time, on both sides.
+// A pass walks the source's tree, compares each node with the target's, and copies differences.
+// Each pass starts from scratch, so it also copies anything that earlier passes missed. Thousands
+// of requests are in flight at the same time, on both sides.
 #pragma once
 
 #include <cstddef>
@@ -48,8 +48,8 @@ class Copier {
     std::optional<NodeAcl> to;
     /// True if the target has the node, so that its children can be copied.
     bool is_there = true;
-    /// True if the target had different data or a different ACL, which has been replaced with that
-    /// of the source.
+    /// True if the target's data or ACL differed from the source's. Unless this is a dry run, the
+    /// copy overwrites them.
     bool differs = false;
   };
   struct Write {
@@ -69,8 +69,8 @@ class Copier {
 
   // Defined in passes.cpp.
   Status follow();
-  /// Saves the record if nodes were deleted since the last save. Call this periodically. If saving
-  /// is slow, most calls do nothing.
+  /// Saves record_ if nodes were deleted since the last save. Call this periodically. The longer a
+  /// save takes, the more of the following calls are skipped.
   Status save_deletions();
   Status copy_all();
   /// Creates the missing ancestors of the top node.

@@ -22,8 +22,8 @@ using client::kOk;
 using client::Request;
 using client::Stat;
 
-/// Servers never return this code. It stands for a request that makes the server close the
-/// connection each time.
+/// Servers never return this code. Session reports it for a request on which the server closes the
+/// connection every time.
 inline constexpr std::int32_t kConnectionLoss = -4;
 /// Returns a description of the code for the operator.
 std::string explained(std::int32_t code);
@@ -40,8 +40,8 @@ struct Answer {
   std::string body;
 };
 
-/// Returns how many children were ever created. The next sequential name contains this number.
-/// Servers report only its low 31 bits, and ZooKeeper itself counts no further.
+/// Returns how many children were ever created, which is the number in the next sequential name.
+/// Servers report only the low 31 bits of this count, and ZooKeeper's own counter has no more.
 inline std::uint32_t creations(const Stat& stat) {
   return (static_cast<std::uint32_t>(stat.children_version) +
           static_cast<std::uint32_t>(stat.children)) /

@@ -18,7 +18,7 @@ constexpr std::chrono::milliseconds kNap{100};
 /// duration of the last pass, but at least kBetweenPasses.
 constexpr std::chrono::seconds kBetweenPasses{1};
 constexpr int kPauses = 3;
-/// After the record was saved, it is not saved again for kSavePauses times as long as that took.
+/// The minimum delay between two saves of the record, as a multiple of the last save's duration.
 constexpr int kSavePauses = 100;
 /// Maximum size of a request of use_up(), which creates and deletes children to advance a counter.
 constexpr std::size_t kRequestBytes = 800'000;
@@ -35,7 +35,7 @@ Status Copier::run() {
   if (!record) return record.error();
   record_ = *std::move(record);
   Status done = options_.follow ? follow() : copy_all();
-  // Save the record even after a failure, because everything copied so far came from the source.
+  // Save the record even after a failure, so that the next run knows which nodes were copied.
   if (!options_.dry_run && remembers()) {
     if (Status saved = record_->save(); !saved && done) done = saved;
   }

@@ -20,8 +20,8 @@ constexpr std::chrono::seconds kLasting{30};
 /// Maximum number of pending requests, and of bytes to send.
 constexpr std::size_t kUnderWay = 5'000;
 constexpr std::size_t kUnsentBytes = 1 << 20;
-/// After a broken connection, reduce the number of pending requests by this factor, to find the
-/// request that causes this.
+/// After a broken connection, divide the number of pending requests by this factor, to isolate the
+/// request that makes the server disconnect.
 constexpr std::size_t kFewer = 8;
 /// Give up on a request that has broken this many connections.
 constexpr int kBreaksMax = 3;
@@ -108,8 +108,8 @@ Status Session::enter(const std::string& server) {
   const std::optional<client::ConnectResponse> response = client::read_connect_response(*answer);
   if (!response) return Error{"it does not speak ZooKeeper's protocol"};
   if (response->is_expired) {
-    // The next attempt starts a new session. Forget the last zxid, because the server may have a
-    // new tree with smaller ones.
+    // The next attempt starts a new session. Forget the last zxid, because the server may have
+    // started over with a new tree and lower zxids.
     key_ = {};
     zxid_ = 0;
     return Error{"the session has expired"};

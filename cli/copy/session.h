@@ -41,8 +41,8 @@ class Session {
     std::chrono::milliseconds timeout{60'000};
     /// Once this is true, the search for a working server takes at most `silence`. May be null.
     const std::atomic<bool>* stop = nullptr;
-    /// Called when all servers have become unavailable, and not again until a server has been
-    /// available. May be empty.
+    /// Called once per outage, when none of the servers is available any more. May be empty, in
+    /// which case outages are not reported.
     std::function<void(const std::string& why)> on_trouble;
   };
 

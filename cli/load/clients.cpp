@@ -277,9 +277,9 @@ void Generator::take_reply(Client& client, const Reply& reply, Nanos at) {
   }
 }
 
-/// Handles the reply to a request of opening_. A node counts as the leader if it accepts or refuses
-/// the request instead of redirecting it. The Redis protocol is an exception, because every node
-/// answers AUTH. With that protocol, the first request of the load finds the leader.
+/// Handles the reply to one of the requests in opening_. A node that accepts or refuses them,
+/// instead of redirecting them, counts as the leader. With the Redis protocol every node answers
+/// AUTH, so the leader is only identified by the first regular request.
 void Generator::take_opening_reply(Client& client, const Reply& reply, Nanos at) {
   --client.opening;
   if (reply.outcome == Outcome::kDone || reply.outcome == Outcome::kRefused) {

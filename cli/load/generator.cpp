@@ -148,7 +148,7 @@ void Generator::advance(Nanos at) {
 }
 
 void Generator::begin_warm_up(Nanos at) {
-  // Without a warm-up, the first request counts.
+  // Without a warm-up, the measurement begins with the first request.
   phase_ = options_.warm_up == 0 ? Phase::kMeasuring : Phase::kWarmingUp;
   begun_at_ = at;
   next_progress_ = at + kSecond;

@@ -113,8 +113,8 @@ class Generator {
   int epoll_;
   std::vector<Client> clients_;
   RequestWriter writer_;
-  /// The requests that each connection sends first, and the Work with which their replies are
-  /// checked.
+  /// The requests that each connection sends first. opening_work_ tells parse_reply() how to check
+  /// their replies.
   const std::vector<std::string> opening_;
   const Work opening_work_;
   Tally tally_;

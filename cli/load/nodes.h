@@ -1,4 +1,4 @@
-// The servers for a load, and the current one.
+// The servers that the load generator knows, and the one that it currently uses.
 #pragma once
 
 #include <cstddef>

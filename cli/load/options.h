@@ -20,8 +20,8 @@ struct Options {
   /// Addresses as HOST:PORT, at least one.
   std::vector<std::string> nodes;
   Work work;
-  /// The TLS context (Context::for_load()). Null for plain text. Tokens are then sent only to
-  /// servers on this machine.
+  /// The TLS context (Context::for_load()), or null for plain text. Without TLS, tokens are sent
+  /// only to servers on this machine.
   std::shared_ptr<const tls::Context> tls{};
   /// Number of connections, from 1 to kClientsMax.
   std::uint64_t clients = 1;

@@ -53,9 +53,9 @@ struct Reply {
 /// Maximum length of a reply.
 inline constexpr std::size_t kReplyBytesMax = 1 << 20;
 
-/// Parses the reply at the front of `input`, and checks it against `work`. The reply points into
-/// `input`. If the reply is incomplete, call this function again once `input` has more data after
-/// the same bytes.
+/// Parses the reply at the front of `input`, and checks it against `work`. `reply` points into
+/// `input`. If the reply is incomplete, keep the bytes in `input`, and call this function again
+/// after appending more data.
 client::Parsed parse_reply(const Work& work, std::string_view input, Reply& reply);
 
 }  // namespace ticketd::load

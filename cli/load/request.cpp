@@ -107,8 +107,8 @@ void RequestWriter::append_to(std::string& out) {
 std::string leader_probe(const Work& work, std::string_view host) {
   constexpr std::int32_t kSessionTimeoutMs = 30'000;
   if (work.protocol == Protocol::kZookeeper) return client::greeting({}, 0, kSessionTimeoutMs);
-  // Followers forward requests to /seq, but redirect those to /. This PUT changes nothing, because
-  // the last number is never less than 0.
+  // Followers forward requests for /seq, so those do not reveal the leader. A PUT to / is
+  // redirected instead. It changes nothing, because the last number is never less than 0.
   const bool needed =
       work.protocol == Protocol::kHttp && work.takes_tickets() && !work.sequence.empty();
   if (!needed) return "";

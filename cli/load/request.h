@@ -32,9 +32,9 @@ class RequestWriter {
   std::size_t digits_at_ = 0;
 };
 
-/// Returns a harmless request with which to find the leader, because followers redirect it. Returns
-/// an empty string if followers redirect the requests of `work` anyway, or if these may be meant
-/// for a server other than ticketd.
+/// Returns a harmless request that followers redirect, which reveals the leader. Returns an empty
+/// string if followers already redirect the requests of `work`, or if the server may not be a
+/// ticketd.
 std::string leader_probe(const Work& work, std::string_view host);
 
 /// Returns the requests that a new connection must send first, one after the other.

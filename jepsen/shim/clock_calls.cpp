@@ -1,5 +1,5 @@
-// Replaces the clocks of the C library. The kernel's timers are not affected. To a program that
-// reads the clock after a timer has fired, the timer therefore seems to have fired early or late.
+// Replaces the clocks of the C library. The kernel's timers still run on real time, so by the
+// program's clock they may seem to fire early or late.
 #include <dlfcn.h>
 #include <pthread.h>
 #include <sys/syscall.h>

@@ -27,8 +27,8 @@ inline constexpr Operations kName = 16;
 /// Faults of the simulated disk. Only one kind of failure can be active at a time. The harness sets
 /// `failing` after the other fields of the failure, and clears it before changing them.
 struct DiskControl {
-  /// Operations that fail once `passes` more of them have succeeded. `failures` is the number of
-  /// calls that fail, or negative if all of them do.
+  /// The operations that fail. The next `passes` such calls still succeed, and then `failures`
+  /// calls fail. If `failures` is negative, all later calls fail.
   std::atomic<Operations> failing;
   std::atomic<std::int32_t> error;
   std::atomic<std::int64_t> passes;

@@ -1,5 +1,5 @@
-// The functions of the C library that the shim replaces. On 64-bit machines, those with the suffix
-// 64 are the same.
+// The functions of the C library that the shim replaces. On 64-bit machines, variants such as
+// open64() behave exactly like the functions without the suffix.
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/statvfs.h>

@@ -11,7 +11,7 @@ namespace ticketd::jepsen::shim {
 /// Not thread-safe.
 class UndoLog {
  public:
-  /// Continues the log in this file. Aborts if it cannot be opened.
+  /// Opens the log at `path`, and keeps any records that it has. Aborts on failure.
   void open(const char* path);
   void close();
 

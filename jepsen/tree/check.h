@@ -26,20 +26,20 @@ std::string describe(const History& history, const Verdict& verdict);
 
 // --- Individual checks, each in its own file. They add to `findings` -----------------------------
 
-/// Checks that writes and syncs are linearizable, and that no client sees an older state than
-/// before. Compares zxids, in O(n log n).
+/// Checks that writes and syncs are linearizable, and that no client sees a state older than one it
+/// has already seen. Compares zxids, in O(n log n).
 void check_order(const History& history, std::vector<Finding>& findings);
 
-/// Checks that reads return the last write, and that each write takes effect at most once. A write
-/// without an answer must take effect before its client is connected again, or never.
+/// Checks that reads return the last write, and that each write takes effect at most once. An
+/// unanswered write must either take effect before its client has reconnected, or not at all.
 void check_data(const History& history, std::vector<Finding>& findings);
 
 /// Checks that nodes exist from their creation to their deletion, and that ephemeral nodes exist as
 /// long as their session.
 void check_presence(const History& history, std::vector<Finding>& findings);
 
-/// Checks that sessions survive reconnects and do not expire while their client is active, and that
-/// the sessions of silent clients expire in time, with their nodes.
+/// Checks that sessions survive reconnects and do not expire while their client is active. Also
+/// checks that a silent client's session expires in time, and that its ephemeral nodes disappear.
 void check_sessions(const History& history, std::vector<Finding>& findings);
 
 /// Checks that clients are notified of a watched change before they can see it, and that clients

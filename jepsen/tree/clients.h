@@ -37,8 +37,8 @@ inline constexpr std::uint32_t kLockClients = 6;
 inline constexpr std::uint32_t kLockCount = 2;
 std::string lock_folder(std::uint32_t lock);
 
-/// The resources that the locks protect. Each rejects a fencing token (`number`) lower than one
-/// that it has accepted.
+/// The resources that the locks protect. A resource rejects a fencing token (`number`) that is
+/// lower than the highest token it has accepted.
 class Resources {
  public:
   bool use(const std::string& lock, std::int64_t number) {

@@ -48,9 +48,9 @@ class Contents {
     }
   }
 
-  /// Checks the versions that no step shows. Each of them needs its own explanation: a write
-  /// without an answer that could still take effect at that time. The writes with the earliest
-  /// deadline are used first.
+  /// Checks the gaps in each node's observed versions. Every missing version must be explained by a
+  /// different unanswered write that could still have taken effect at that time. Writes with the
+  /// earliest deadline are matched first.
   void check_versions() {
     for (const auto& [path, all] : versions_) {
       const std::vector<std::uint32_t> lost = unseen_writes(path);
@@ -106,8 +106,8 @@ class Contents {
 
   void note(const std::string& path, NodeVersion held) { versions_[path].push_back(held); }
 
-  /// Determines by when each write without an answer must have taken effect: before the first
-  /// answer after its client was connected again.
+  /// Computes the deadline of each unanswered write. If the write took effect at all, it did so
+  /// before the first answer that its client received after reconnecting.
   void bound_lost_writes() {
     struct Client {
       std::vector<std::uint32_t> lost;
@@ -162,8 +162,8 @@ class Contents {
     happened(lost->second.front(), step.created, at);
   }
 
-  /// Returns the writes that got no answer and whose data no step shows, in the order in which they
-  /// were sent.
+  /// Returns the unanswered writes whose data no client ever saw, in the order in which they were
+  /// sent.
   std::vector<std::uint32_t> unseen_writes(const std::string& path) const {
     const auto lost = lost_.find(path);
     if (lost == lost_.end()) return {};
@@ -196,8 +196,8 @@ class Contents {
   std::unordered_map<std::string, std::vector<NodeVersion>> versions_;
   /// Writes without an answer, by path.
   std::unordered_map<std::string, std::vector<std::uint32_t>> lost_;
-  /// The deadline of each write without an answer: it must have taken effect before this step was
-  /// answered.
+  /// Maps each unanswered write to its deadline, which is the index of a later step. The write
+  /// cannot take effect after that step was answered.
   std::unordered_map<std::uint32_t, std::uint32_t> latest_;
   /// For each write: the zxid with which its data was first seen.
   std::unordered_map<std::uint32_t, std::int64_t> changes_;

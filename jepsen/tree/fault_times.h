@@ -17,10 +17,10 @@ class FaultTimes {
     /// machine can cause such periods as well.
     kAll,
     /// Faults that can make a client rely on an expired session although ticketd works correctly:
-    /// nodes whose clocks run fast or jump, and links that delay old answers to clients. A leader
+    /// clocks that drift or jump, and links that delay answers to clients. For example, a leader
     /// whose clock runs at double speed expires sessions after half their timeout, and a follower
-    /// whose clock is slow answers for too long after it has lost the leader. A jump counts as up
-    /// to one second of silence.
+    /// with a slow clock keeps answering for too long after losing the leader. A clock jump can
+    /// make a client seem to have been silent for up to one second.
     kTiming,
   };
 

@@ -15,8 +15,8 @@ constexpr std::int64_t kTimeoutNs = std::chrono::nanoseconds(kTimeout).count();
 /// A period in which a client held a lock.
 struct Hold {
   std::int64_t from_ns = 0, until_ns = 0;
-  /// The zxid that created the client's node, and the zxid at which this node was seen to be the
-  /// first.
+  /// `number` is the zxid that created the client's node. `zxid` is the zxid at which the client
+  /// saw that its node was first in line.
   std::int64_t number = 0, zxid = 0;
   std::uint32_t step = 0;
 };

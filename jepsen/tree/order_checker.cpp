@@ -8,7 +8,7 @@ namespace ticketd::jepsen::tree {
 
 namespace {
 
-/// The highest zxid that any client had seen at each time.
+/// Tracks over time the highest zxid that any client has seen.
 class Seen {
  public:
   struct At {

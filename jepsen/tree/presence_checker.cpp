@@ -19,8 +19,8 @@ struct Presence {
   std::string path;
 };
 
-/// Finds the periods in which nodes existed. An ephemeral node must exist until the last answer to
-/// its session, or until a client begins to delete the node.
+/// Finds the periods in which nodes existed. An ephemeral node must exist until its session
+/// receives its last answer, unless a client sends a request to delete the node before then.
 class Presences {
  public:
   explicit Presences(const std::vector<Step>& steps) : steps_(steps) {
@@ -89,7 +89,7 @@ class Presences {
   std::map<std::int64_t, std::vector<std::pair<std::string, std::int64_t>>> nodes_of_;
 };
 
-/// A list of children, or an error that a node does not exist.
+/// An answer that shows which nodes exist: a list of children, or a NoNode error.
 struct Observation {
   std::int64_t zxid = 0;
   std::uint32_t step = 0;

@@ -170,7 +170,7 @@ void Session::put(const std::string& bytes) {
 
 void Session::take_frame(std::string_view frame, std::int64_t server) {
   const auto now = Clock::now();
-  // Too late: the client could no longer rely on its session.
+  // Ignore a frame that arrives after the client has already had to stop relying on its session.
   if (stage_ == Stage::kConnected && now - last_received_ > kTrustTime)
     return drop("the server was silent");
   last_received_ = now;

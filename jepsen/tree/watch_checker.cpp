@@ -102,7 +102,7 @@ class Watcher {
     if (!found.empty()) due_.erase({found.mapped().due, children, path});
   }
 
-  /// The key consists of a flag, which is true if the children are watched, and the path.
+  /// The key is (true for a watch on the children, path).
   std::map<std::pair<bool, std::string>, Watch> watches_;
   std::set<std::tuple<std::int64_t, bool, std::string>> due_;
 };
