@@ -13,7 +13,7 @@ namespace ticketd::access {
 /// text, which may be a token.
 Result<Rules> parse_rules(std::string_view content, const std::string& file);
 
-/// Returns the line that adds a new user to an access file. The user may take and read.
+/// Returns an access file line for a new user with the permissions "take" and "read".
 std::string line_for(const std::string& name, std::string_view token);
 /// Converts a name to lower case. Used for names in certificates, which are not case-sensitive.
 std::string in_small_letters(std::string_view name);

@@ -14,7 +14,7 @@ struct Subject {
   bool is_beginning = false;
 };
 
-/// A set of names and prefixes. A lookup takes two searches, regardless of its size.
+/// A set of names and prefixes. A lookup takes two searches, however large the set is.
 class Patterns {
  public:
   void add_name(std::string name) { names_.insert(std::move(name)); }
@@ -31,8 +31,8 @@ class Patterns {
 
  private:
   std::set<std::string, std::less<>> names_;
-  /// No element is a prefix of another element. So only one element can match a given name: the
-  /// greatest one that is not greater than the name.
+  /// No element is a prefix of another element. So the only prefix that can match a name is the
+  /// last element that sorts at or before that name.
   std::set<std::string, std::less<>> beginnings_;
 };
 

@@ -19,7 +19,7 @@ namespace ticketd::access {
 /// A set of permissions. Permissions for sequences can be limited to names and prefixes.
 class Grants {
  public:
-  /// Adds the permission. If it applies to sequences, it is granted for all of them.
+  /// Adds the permission. A permission that applies to sequences is granted for all sequences.
   void add(Permission permission) { of(permission).add_beginning(""); }
   /// Adds the permission for one sequence. Requires a permission that applies to sequences.
   void add_name(Permission permission, std::string name) {

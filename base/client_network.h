@@ -1,4 +1,4 @@
-// Groups client addresses for limits per client.
+// Groups client addresses for per-client limits.
 #pragma once
 
 #include <algorithm>

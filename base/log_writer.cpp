@@ -85,8 +85,8 @@ struct LogWriter::Shared {
   std::function<void()> job;
   /// Number of lines that were dropped because `waiting` was full.
   std::uint64_t refused = 0;
-  /// Total number of bytes that were ever added to `waiting`, and how many of those have been
-  /// written or lost since.
+  /// `bytes_taken` counts all bytes ever added to `waiting`. `bytes_done` counts those that have
+  /// since been written or lost.
   std::uint64_t bytes_taken = 0;
   std::uint64_t bytes_done = 0;
   bool closing = false;

@@ -29,8 +29,8 @@ class LogWriter {
   /// Returns the line that reports the number of lost lines. Called on the writer thread.
   using LostNote = std::function<std::string(std::uint64_t lines)>;
 
-  /// Never close the descriptor. If the writer thread is blocked, it outlives this object, and may
-  /// continue to write later.
+  /// Never close the descriptor. A blocked writer thread outlives this object, and may still write
+  /// to the descriptor later.
   LogWriter(int descriptor, LostNote lost_note);
   /// Calls flush().
   ~LogWriter();

@@ -17,10 +17,10 @@ def cpu_us(pid):
 
 
 def written_bytes(pid):
-    """Bytes written to files so far. ticketd writes whole blocks, so the disk writes as many, plus
-    the file system's metadata. (write_bytes in the same file counts all of a large folio if one
-    block of it is written.) Bytes sent to sockets do not count, because other system calls send
-    them."""
+    """Bytes written to files so far. ticketd writes whole blocks, so this equals the bytes that
+    reach the disk, apart from file system metadata. Uses wchar, because write_bytes counts a whole
+    large folio even if only one block of it is written. wchar excludes ticketd's socket traffic,
+    which does not go through write()."""
     for line in Path(f"/proc/{pid}/io").read_text(encoding="utf-8").splitlines():
         if line.startswith("wchar:"):
             return int(line.split()[1])

@@ -65,7 +65,7 @@ class Processes:
     def start(self, label, arguments, **options):
         with open(self.directory / f"{label}.log", "wb") as log:
             process = subprocess.Popen(
-                # The kernel kills them when this process dies.
+                # The kernel kills the child when this process dies.
                 ["setpriv", "--pdeathsig", "KILL", "--", *map(str, arguments)], stdout=log,
                 stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, start_new_session=True,
                 **options)
@@ -76,7 +76,7 @@ class Processes:
         return (self.directory / f"{label}.log").read_text(errors="replace")
 
     def check(self):
-        """Raises Failed if one of them has exited."""
+        """Raises Failed if any of the processes has exited."""
         for label, process in self.started:
             if process.poll() is not None:
                 last = "\n".join(self.log(label).splitlines()[-5:])
@@ -104,9 +104,9 @@ class Server:
     """A server to measure. A `with` block starts and stops it."""
 
     label = ""
-    # Protocol over which `ticketd bench` measures it, as the table shows it.
+    # The protocol that `ticketd bench` uses, as shown in the table.
     protocol = ""
-    # Its Debian package, and a program that is there if the package is installed.
+    # The server's Debian package, and a program that shows whether the package is installed.
     package = ""
     program = ""
     # Maximum pipeline depth to measure.
@@ -114,7 +114,7 @@ class Server:
 
     @classmethod
     def missing(cls):
-        """Returns what is missing to start it, or an empty string."""
+        """Returns the missing prerequisite for starting the server, or an empty string."""
         return "" if shutil.which(cls.program) else f"package {cls.package}"
 
     def __init__(self, directory):
@@ -334,7 +334,7 @@ class Etcd(Server):
 
 
 class Nginx(Server):
-    """Returns a constant, as the baseline for HTTP."""
+    """An nginx that serves a constant response, as the baseline for HTTP."""
 
     label = "nginx, a constant"
     protocol = "HTTP"
@@ -371,8 +371,8 @@ class Nginx(Server):
 
 
 class ZooKeeper(Server):
-    """Creates nodes at the leader of three. The settings follow ZooKeeper's administrator's
-    guide."""
+    """Creates nodes at the leader of a three-server ensemble. The settings follow the ZooKeeper
+    Administrator's Guide."""
 
     label = "ZooKeeper, 3 nodes, sequential create"
     protocol = "ZooKeeper"

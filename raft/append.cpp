@@ -27,8 +27,8 @@ bool is_well_formed(const AppendRequest& request) {
   return true;
 }
 
-/// Returns the entries that this node still has to store. They begin with the first one that the
-/// log lacks, or contains with a different term.
+/// Returns the entries that this node still has to store. They begin at the first entry that is
+/// missing from the log or has a different term there.
 std::span<const Entry> not_held(const Log& log, const Entries& entries) {
   const auto first = std::find_if(entries.begin(), entries.end(), [&log](const Entry& entry) {
     return entry.index > log.compacted().index && !log.matches(entry.index, entry.term);
@@ -50,7 +50,7 @@ void Node::State::handle(MemberId from, const AppendRequest& request) {
   const std::span<const Entry> news = not_held(log, request.entries);
   const Index proved = request.prev_log_index + request.entries.size();
   if (request.prev_log_index < commit_index()) {
-    // The leader has all committed entries too, so tell it to continue after them.
+    // Our committed entries match the leader's, so tell the leader to continue after them.
     const bool conflicts = !news.empty() && news.front().index <= commit_index();
     ENSURE_MSG(!conflicts, "a leader contradicts a committed entry");
     acknowledge_append(from, commit_index());
@@ -64,8 +64,8 @@ void Node::State::handle(MemberId from, const AppendRequest& request) {
   if (!news.empty()) {
     store(news);
   }
-  // Commit only up to the last entry that this request has shown to equal the leader's. Later
-  // entries may come from an earlier leader.
+  // This request proves that our log matches the leader's only up to `proved`, so commit no
+  // further. Later entries may come from an earlier leader.
   commit_as_follower(std::min(request.commit_index, proved));
   acknowledge_append(from, proved);
 }

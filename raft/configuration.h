@@ -71,8 +71,8 @@ struct Member {
 /// configurations have at least one voter. Objects are immutable, so copies are cheap and share the
 /// members.
 ///
-/// The log format is part of the configuration because all members must read it. Each change, of
-/// the members or of the format, is one log entry, and only one change may be uncommitted at a
+/// The log format is part of the configuration because every member must support the format. Each
+/// membership change or format change is one log entry, and only one change may be uncommitted at a
 /// time.
 ///
 /// A cluster that several nodes bootstrap together is closed until all of them have joined. A

@@ -24,9 +24,9 @@ void Node::State::hurry() {
     election_due = std::min(election_due, now + *fast_retry + random.below(*fast_retry));
 }
 
-/// Counts a voter that has refused this candidate or cannot answer. Starts the next attempt soon if
-/// the remaining voters cannot form a majority. The failed leader counts as one more voter that
-/// cannot answer.
+/// Counts a voter that has refused this candidate or is unreachable. Starts the next attempt soon
+/// if the remaining voters cannot form a majority. The `+ 1` stands for the failed leader, which
+/// cannot vote either.
 void Node::State::count_refusal() {
   ++refusals;
   if (refusals + 1 > configuration().voter_count() - configuration().quorum_size()) {
@@ -65,9 +65,9 @@ void Node::State::election_timed_out() {
   }
 }
 
-// A server that is missing from its newest configuration may have to campaign until that
-// configuration is committed. The remaining servers may lack its entry, and then cannot win against
-// servers whose logs contain it (thesis 4.2.2).
+// A server whose newest configuration removes it may still have to campaign until the removal is
+// committed. The remaining servers may lack the removal entry, and then cannot win an election
+// against a server that has the entry (thesis 4.2.2).
 bool Node::State::may_campaign() const {
   const bool leaving = log.configuration().index > commit_index() &&
                        committed_configuration().configuration.is_voter(self());

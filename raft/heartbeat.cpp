@@ -16,7 +16,7 @@ constexpr std::uint64_t kSlowestBytesPerSecond = 5'000;
 }  // namespace
 
 void Node::State::send_heartbeat(Progress& follower) {
-  // Cap the index, because entries of the follower after match_index may differ from ours.
+  // Cap the index, because the follower's entries after match_index may differ from ours.
   const Index committed = std::min(follower.match_index, commit_index());
   follower.told_commit = std::max(follower.told_commit, committed);
   send(follower.id, HeartbeatRequest{.term = current_term(),
@@ -24,8 +24,8 @@ void Node::State::send_heartbeat(Progress& follower) {
                                      .round = leading->reads.round});
 }
 
-/// Sends the commit index to the follower immediately if a client is waiting for it (see
-/// Node::announce()). Otherwise the follower learns it from the next append or regular heartbeat.
+/// Sends the commit index immediately if a client of a follower is waiting for a committed entry
+/// (see Node::announce()). Otherwise the next append or regular heartbeat carries the index.
 void Node::State::announce_commit(Progress& follower) {
   const Index committed = std::min(follower.match_index, commit_index());
   if (follower.told_commit < std::min(committed, leading->announced)) {

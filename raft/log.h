@@ -13,14 +13,14 @@
 
 namespace ticketd::raft {
 
-/// Knows the term of every entry in (compacted, last] and every configuration in the log. Only the
+/// Tracks all configurations in the log, and the term of every entry in (compacted, last]. Only the
 /// newest entries, from cached_first() on, are in memory with their payload. If a slow follower
 /// needs an older one, the node's owner reads it from disk.
 ///
 /// Terms change rarely, so they are stored as a short list of the indexes at which each one begins.
 class Log {
  public:
-  /// Restored describes the arguments. `cached` is empty or ends at `last`.
+  /// See struct Restored for the arguments. `cached` is empty or ends at `last`.
   Log(SnapshotId compacted, std::vector<TermStart> term_starts,
       std::vector<ConfigurationAt> configurations, Index last, Entries cached);
 
@@ -35,8 +35,8 @@ class Log {
   /// Returns nullopt for an index outside [compacted.index, last]. Index 0 of a new log has term 0.
   std::optional<Term> term_at(Index index) const;
   bool matches(Index index, Term term) const { return term_at(index) == term; }
-  /// Returns the last index up to `limit` whose term is at most `term`, or the compacted index
-  /// (Raft 5.3, fast backtracking).
+  /// Returns the last index up to `limit` whose term is at most `term`, or the compacted index if
+  /// there is none (Raft 5.3, fast backtracking).
   Index last_index_not_above(Term term, Index limit) const;
   /// Returns true if a log that ends with (index, term) is at least as up to date as this one (Raft
   /// 5.4.1).

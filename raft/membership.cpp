@@ -66,7 +66,7 @@ Answer<Node::Admitted> Node::State::add_learner(Member member, bool replace) {
   }
   const Member* existing = configuration().find_node(member.id.node);
   if (existing != nullptr && member.join_token != 0 && existing->join_token == member.join_token) {
-    // A joiner that does not know yet that it was promoted may still ask to be a permanent learner.
+    // A joiner may repeat its request to be a permanent learner before it hears of its promotion.
     // Such a request changes nothing.
     return existing->stays_learner() && member.promote ? promote(*existing)
                                                        : admitted_before(existing->id);
@@ -182,10 +182,10 @@ bool Node::State::has_live_majority(const Configuration& next) const {
   return live >= next.quorum_size();
 }
 
-// Returns true if the learner can be promoted. It must be alive, because the new majority may need
-// it to commit the promotion. It must also hold the configuration that admitted it, because a node
-// without a configuration cannot grant votes. With a short log, it would otherwise count as caught
-// up without having received anything.
+// Returns true if the learner can be promoted. The learner must be alive, because the new majority
+// may need it to commit the promotion. The learner must also have the configuration that admitted
+// it, because a node without a configuration cannot vote. The lag check alone is not enough: if the
+// log is short, even a learner with no entries is within kPromotionLag.
 bool Node::State::caught_up(MemberId learner) const {
   const Progress* follower = find_follower(learner);
   return follower != nullptr && follower->heard_at &&
@@ -195,10 +195,9 @@ bool Node::State::caught_up(MemberId learner) const {
          follower->match_index + kPromotionLag >= log.last_index();
 }
 
-/// Returns true if the cluster is closed, and `learner` has been silent for a long time while the
-/// initial member that it should replace is alive. The learner's node may have given up this
-/// identity and returned with a different one. Keeping the learner would then keep the cluster
-/// closed forever.
+/// Returns true if `learner` has long been silent although the initial member that it should
+/// replace is alive. Applies only to a closed cluster. The learner's node may have returned with a
+/// different identity, and keeping the learner would then keep the cluster closed forever.
 bool Node::State::is_abandoned(const Member& learner) const {
   const Progress* follower = find_follower(learner.id);
   return !configuration().is_open() && !learner.voter && learner.replaces &&
@@ -242,7 +241,7 @@ void Node::State::refresh_followers() {
 
 /// Returns true if every initial member has stored a configuration that lists exactly the initial
 /// members, all as voters. From then on, these nodes cannot bootstrap a second cluster as long as
-/// the disk of one of them exists.
+/// at least one of them keeps its disk.
 bool Node::State::all_founders_hold_it() const {
   const Index full = log.configuration().index;
   return configuration().is_full() &&
@@ -253,8 +252,8 @@ bool Node::State::all_founders_hold_it() const {
 }
 
 /// Call this when the current configuration has been committed. Sends removed members a last
-/// message about their removal, then stops tracking them. If this leader was removed itself, it
-/// stopped counting its own vote when the change was appended, and now steps down (thesis 4.2.2).
+/// message about their removal, then stops tracking them. A leader that has removed itself steps
+/// down now. Its own vote has not counted since the change was appended (thesis 4.2.2).
 void Node::State::configuration_committed() {
   for (Progress& follower : leading->followers) {
     const bool last_word = !leading->self_votes || configuration().find(follower.id) == nullptr;

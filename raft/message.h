@@ -50,9 +50,9 @@ struct AppendResponse {
   /// After success, the last index up to which the follower's log is durable and equal to the
   /// leader's. After a refusal, the prev_log_index that was refused.
   Index index;
-  /// After a refusal, the last entry before `index` in the follower's log whose term is at most the
-  /// refused prev_log_term. The leader then finds its own last entry up to `conflict_index` whose
-  /// term is at most `conflict_term`, and continues after it (Raft 5.3, end).
+  /// Set after a refusal: the follower's last entry before `index` with a term <= the refused
+  /// prev_log_term. The leader continues after its own last entry that has an index <=
+  /// `conflict_index` and a term <= `conflict_term` (end of Raft 5.3).
   Index conflict_index;
   Term conflict_term;
 

@@ -154,15 +154,15 @@ class Node {
   /// Changes the addresses of a member. Returns index 0, and appends nothing, if the member has
   /// these addresses already.
   Answer<Proposed> change_addresses(Time now, MemberId member, Addresses addresses);
-  /// Appends an entry after which leaders may write `log_format`. Every member must be able to read
-  /// it. Returns index 0, and appends nothing, if that format or a newer one is active already.
+  /// Appends an entry after which leaders may write `log_format`. All members must support that
+  /// format. Returns index 0, and appends nothing, if it or a newer format is already active.
   Answer<Proposed> raise_log_format(Time now, LogFormat log_format);
 
   // --- Completions -------------------------------------------------------------------------------
   /// Call this when the save is durable.
   void saved(Time now, SaveId id);
-  /// Reports whether reads from the disk hang. While they hang, this node does not campaign, and
-  /// steps down if it leads. (It detects hanging saves by itself.)
+  /// Tells the node whether disk reads are hanging. While they are, the node does not campaign, and
+  /// steps down if it leads. (The node detects hanging saves by itself.)
   void reads_hang(bool hang);
   /// Delivers the requested entries. They must be consecutive, and begin at request.from. Pass an
   /// empty list if they have been compacted in the meantime.

@@ -73,16 +73,16 @@ struct Progress {
   Index next_index;   // next entry to send
   ReplicationState state = ReplicationState::kProbe;
 
-  /// Highest commit index that was sent to this follower, capped at the last entry that the
-  /// follower has or was sent.
+  /// Highest commit index that the follower can have learned from our messages. A message counts
+  /// only up to the last entry that it carries, or up to match_index if it is a heartbeat.
   Index told_commit;
 
   /// In state kProbe: a probe is unanswered, so no other may be sent.
   bool paused = false;
   /// In state kProbe: an earlier request got no answer, so the next probe carries no entries.
   bool probe_empty = false;
-  /// In state kProbe, the time when the last probe was sent. In state kReplicate, the time when an
-  /// append was last acknowledged, or was last sent into an empty window.
+  /// In state kProbe, the time when the last probe was sent. In state kReplicate, the time of the
+  /// last acknowledgement or of the last send into an empty window, whichever is later.
   Time changed_at;
 
   std::deque<InFlight> window;  // empty unless kReplicate; ascending, all above match_index

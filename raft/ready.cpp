@@ -20,8 +20,8 @@ void Node::State::take_ready(Ready& ready) {
   if (!ready.save && is_disk_suspect()) {
     ready.save = gate.take_again(now);
   }
-  // The owner may start all parts of a Ready immediately. An installation replaces log and state.
-  // So a Ready with an installation has no entries to save or apply.
+  // A Ready that installs a snapshot must have no entries to save or apply: the installation
+  // replaces the log and the state, and the owner may run all parts of a Ready at once.
   if (reception.install == Install::kWanted && !gate.saving_entries()) {
     reception.install = Install::kRunning;
     ready.install = reception.file->snapshot_id;

@@ -160,7 +160,7 @@ void Node::State::append_refused(Progress& follower, const AppendResponse& respo
                                response.index > follower.match_index &&
                                response.index < follower.next_index;
   if (!probe_refused && !pipeline_broken) {
-    return;  // answers an older request
+    return;  // the response to an older request
   }
   const Index hint = std::min(response.conflict_index, response.index - 1);
   // Compacted entries cannot be compared. The next probe will find that a snapshot is needed.

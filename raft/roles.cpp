@@ -48,8 +48,8 @@ void Node::State::become_candidate(bool transfer) {
   hard.has_voted = true;
   hard.voted_for = self();
   arm_election_timer();
-  // The requests are held back until our own vote is durable. A candidate that lost its vote in a
-  // crash could vote for another candidate in the same term.
+  // The requests are held back until our own vote is durable. Otherwise this node could forget the
+  // vote in a crash, and vote for another candidate in the same term.
   request_votes({.term = current_term(),
                  .last_log_index = log.last_index(),
                  .last_log_term = log.last_term(),

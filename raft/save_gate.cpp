@@ -20,7 +20,7 @@ std::optional<SaveId> SaveGate::needed(const HardState& hard, Index index) const
 
 void SaveGate::truncated(Index first) {
   // The outstanding save may still write the truncated entries to the disk. The next save replaces
-  // them. Until then, no message depends on them, because handed_index_ is lower.
+  // them. Until then, no message depends on them, because handed_index_ is now below `first`.
   durable_index_ = std::min(durable_index_, first - 1);
   handed_index_ = std::min(handed_index_, first - 1);
 }

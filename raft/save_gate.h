@@ -28,9 +28,9 @@ class SaveGate {
   /// Returns true if this term and vote are durable.
   bool is_durable(const HardState& hard) const { return same_promise(durable_, hard); }
 
-  /// For a message that depends on the term and vote in `hard`, and on the log up to `index`:
-  /// returns the save that must be durable before the message is sent. Returns nullopt if it may be
-  /// sent immediately.
+  /// Returns the save that must be durable before a message is sent, or nullopt if the message may
+  /// be sent immediately. The message depends on the term and vote in `hard`, and on the log up to
+  /// `index`.
   std::optional<SaveId> needed(const HardState& hard, Index index) const;
 
   /// Call this when the log was truncated: `first` and all later entries are gone.

@@ -50,7 +50,7 @@ void Node::State::handle(MemberId from, const SnapshotRequest& request) {
   file.term = request.term;
   const std::uint64_t received = file.received_bytes;
   const bool full = received - file.staged_bytes >= options.snapshot_window_bytes;
-  // A leader may resend the same bytes in different chunks.
+  // A leader may resend the same bytes with different chunk boundaries.
   const bool overlaps = chunk.offset < received && received < chunk.offset + chunk.data.size();
   if (chunk.offset > received || overlaps || (full && chunk.offset == received)) {
     ask_from(from, file);

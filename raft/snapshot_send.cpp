@@ -56,7 +56,7 @@ void Node::State::fetched(const FetchChunk& request, std::optional<SnapshotChunk
   SnapshotSending& sending = follower->snapshot;
   if (request.snapshot_id != sending.snapshot_id || request.file_id != sending.file_id ||
       sending.fetching != request.offset) {
-    return;  // answers an earlier request
+    return;  // the response to an earlier request
   }
   sending.fetching.reset();
   if (!chunk) {

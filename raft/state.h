@@ -22,8 +22,8 @@ namespace ticketd::raft {
 /// A learner is promoted once it is at most this many entries behind the leader.
 inline constexpr std::uint64_t kPromotionLag = 64;
 
-/// Linearizable reads of one leadership (thesis 6.4). Only one round of heartbeats is under way at
-/// a time. A read that arrives during a round waits for the next one, because the responses only
+/// Linearizable reads in one leader's term (thesis 6.4). Only one round of heartbeats is under way
+/// at a time. A read that arrives during a round waits for the next one, because the responses only
 /// prove that this node still led when the round began.
 struct ReadRounds {
   struct Waiting {
@@ -121,8 +121,8 @@ struct Node::State {
   HardState hard;  // hard.current_term >= log.last_term()
   Log log;
   SaveGate gate;
-  /// The last entry that was handed to the owner in Ready::committed. At least the compacted index.
-  /// At most the commit index, and at most the last durable index.
+  /// The last entry that was handed to the owner in Ready::committed. Never below the compacted
+  /// index, and never above the commit index or the last durable index.
   Index handed_out;
 
   Role role = Role::kFollower;
@@ -132,9 +132,9 @@ struct Node::State {
   Time election_due;     // used only while not leading
   /// Short delay before the next pre-vote after a failed attempt. Set when the connection to the
   /// leader breaks, so that a successor is elected quickly. Doubles with each attempt. Normal
-  /// election timeouts apply if the delay is unset, or once it has reached election_timeout_min.
-  /// Only refusals end an attempt early. Missing responses do not, because voters may be waiting
-  /// for their disks.
+  /// election timeouts apply if the delay is unset, or once it has reached election_timeout_min. An
+  /// attempt ends early if voters refuse, but not if they are merely silent, because they may be
+  /// waiting for their disks.
   std::optional<Micros> fast_retry;
   /// Number of refused votes and pre-votes since the last candidacy began. May include duplicates,
   /// so the next attempt may start early.
@@ -170,8 +170,8 @@ struct Node::State {
   /// hang.
   bool disk_hangs() const;
   /// Returns true if this node leads, an entry is waiting to be committed, and nothing was saved
-  /// for a while. The disk may then be hanging: the followers may be waiting for entries that this
-  /// node must read from it.
+  /// for a while. A hung disk could be the cause, because the followers may be waiting for entries
+  /// that this node must first read from the disk.
   bool is_disk_suspect() const;
   /// Sends a message once the term, the vote, and the log up to `promised` are durable.
   void send(MemberId to, Message message, Index promised = Index(0));
@@ -247,8 +247,8 @@ struct Node::State {
   Micros answer_timeout(const Progress& follower) const;
   void handle(MemberId from, const HeartbeatRequest& request);
   void handle(MemberId from, const HeartbeatResponse& response);
-  /// Returns when this leader last heard from a majority of voters. The beginning of its leadership
-  /// counts as contact with all of them.
+  /// Returns when this leader last heard from a majority of voters. Winning the election counts as
+  /// hearing from every voter.
   Time majority_heard_at() const;
 
   // reads.cpp (thesis 6.4)

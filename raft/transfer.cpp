@@ -39,8 +39,8 @@ std::optional<MemberId> Node::State::best_successor() const {
   return best != nullptr ? std::optional<MemberId>(best->id) : std::nullopt;
 }
 
-/// Sends TimeoutNow once the target holds every entry. It can catch up because proposals are
-/// refused during a transfer. Sending TimeoutNow twice is harmless: the target's campaign has
+/// Sends TimeoutNow once the target holds every entry. The target can catch up because proposals
+/// are refused during a transfer. Sending TimeoutNow twice is harmless: the target's campaign has
 /// raised its term, so it ignores the second request.
 void Node::State::push_transfer() {
   if (!leading || !leading->transfer) {

@@ -12,13 +12,13 @@ namespace ticketd::store {
 /// runs as that user, can use all files that the command creates, and symbolic links in the
 /// directory cannot trick root into changing other files.
 ///
-/// Create the object before you lock the directory. The constructor first changes the owner of
-/// files that root has left in the directory to the directory's owner. It does nothing while a
-/// process holds the directory. If the owner has no access to the directory, the command continues
-/// to access files as root.
+/// Create the object before you lock the directory. The constructor first gives any files that root
+/// has left there to the directory's owner. The object has no effect if the directory is already
+/// locked. If the owner has no access to the directory, the command continues to access files as
+/// root.
 class AsOwner {
  public:
-  /// If the directory does not exist, it is created with the owner of its parent directory.
+  /// If the directory does not exist yet, acts as the owner of its nearest existing parent.
   explicit AsOwner(const std::string& path);
   AsOwner(const AsOwner&) = delete;
   AsOwner& operator=(const AsOwner&) = delete;

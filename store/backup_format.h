@@ -18,10 +18,10 @@ struct BackupPreface {
   /// Unix time at which the backup began. The backup includes every ticket that was issued before
   /// this time.
   std::uint64_t time_s = 0;
-  /// Number of tickets issued in the busiest minute of the last 24 hours. If counting began later
-  /// than that, covers only the time since then.
+  /// Number of tickets issued in the busiest minute of the last 24 hours. Covers a shorter period
+  /// if counting began less than 24 hours ago.
   std::uint64_t busiest_minute = 0;
-  /// The length of the period that `busiest_minute` covers is at least this many seconds.
+  /// A lower bound for the period that `busiest_minute` covers, in seconds.
   std::uint64_t counted_s = 0;
   /// Version of the ticketd that wrote the backup.
   std::string program;

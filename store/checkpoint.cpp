@@ -16,8 +16,8 @@ namespace ticketd::store {
 namespace {
 
 /// For each byte that a checkpoint adds to the log, compaction may remove up to this many bytes.
-/// The limit bounds the size of a checkpoint. It is above 2, so that compaction can catch up with a
-/// backlog.
+/// This bounds the size of a checkpoint. The factor is greater than 2, so that compaction can catch
+/// up with a backlog.
 constexpr std::uint64_t kCompactFactor = 4;
 constexpr std::uint64_t kCompactBytesMin = 1 << 20;
 constexpr std::uint64_t kFreedLogBytes = 8 << 20;

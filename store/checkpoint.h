@@ -26,8 +26,8 @@ class Checkpointer {
   CommitResult store(const Batch& batch);
   /// Compacts the log more than usual, to free space in a full map.
   CommitResult free_space();
-  /// Compacts the log as a checkpoint does, if the log has grown beyond the part to keep for
-  /// followers. Always measures the free space.
+  /// Compacts the log as a checkpoint would, if the log is larger than the tail that is kept for
+  /// lagging followers. Measures the free space in either case.
   CommitResult compact_backlog();
   /// Removes a limited part of the generation that is not current. Returns true once that
   /// generation is empty.

@@ -21,8 +21,8 @@ struct Ended {
 };
 
 /// Runs `work` in a child process and waits until it ends. The child has only the standard files
-/// open, and is killed if this process ends. Fails if the child cannot be started. `path` is the
-/// file that the child reads. It is only used in the error message.
+/// open, and is killed if this process ends. Fails if the child cannot be started. `path` names the
+/// file that the child reads, and is used only in the error message.
 Result<Ended> run_in_child(const std::function<Verdict()>& work, const std::string& path);
 
 }  // namespace ticketd::store

@@ -14,8 +14,8 @@ namespace ticketd::store {
 
 class Seal;
 
-/// Thrown if an LMDB call fails. Code outside of store/ never sees this exception. If the database
-/// is damaged, the seal is broken, and what() includes advice for the operator.
+/// Thrown if an LMDB call fails. Code outside of store/ never sees this exception. An error that
+/// indicates damage also breaks the seal (seal.h), and its what() has advice for the operator.
 class DatabaseError : public std::runtime_error {
  public:
   DatabaseError(int code, const std::string& what);
@@ -57,9 +57,9 @@ class Transaction {
   MDB_txn* transaction_ = nullptr;
 };
 
-/// A consistent view of the database. While it is open, LMDB cannot reuse pages, so never hold it
-/// while waiting for anything slower than the disk. May be used on any thread, but only on one at a
-/// time.
+/// A consistent view of the database. LMDB cannot reuse pages while a view is open, so never keep
+/// one open while waiting for anything slower than the disk. May be used on any thread, but only on
+/// one at a time.
 class ReadTransaction : public Transaction {
  public:
   explicit ReadTransaction(const Environment& environment);

@@ -126,8 +126,8 @@ bool has_our_journal(const std::string& path) {
 }
 
 /// Fails if neither the database nor the journal belongs to ticketd. Call this before removing
-/// anything, because other programs also name their files data.mdb. One file that belongs to
-/// ticketd is enough, because the other may be damaged.
+/// anything, because other programs also name their files data.mdb. Recognizing one of the two
+/// files is enough, because the other may be damaged.
 Status check_ours(const std::string& path) {
   const std::string database = in_directory(path, kDatabaseFile);
   if (!holds_data(path) || is_half_restored(path) || has_our_journal(path) ||

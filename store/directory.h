@@ -53,9 +53,9 @@ bool holds_data(const std::string& path);
 /// Returns true if a restore has begun here and has not finished.
 bool is_half_restored(const std::string& path);
 
-/// Deletes the node's files, and the directory if it is empty afterwards. If the deletion is
-/// interrupted, the directory counts as either untouched or empty. Fails, and deletes nothing, if
-/// neither the database nor the journal belongs to ticketd.
+/// Deletes the node's files, then the directory if nothing else is in it. After an interruption,
+/// the directory is either intact or treated as empty. Fails, and deletes nothing, if neither the
+/// database nor the journal belongs to ticketd.
 Status destroy(DirectoryLock lock);
 
 /// Like destroy(), but keeps the directory, the lock, and the marker of an unfinished restore.

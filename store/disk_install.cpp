@@ -89,8 +89,8 @@ void JournaledDisk::clear_step() {
 
 void JournaledDisk::clear_failed(const Error& why) {
   maintaining_ = false;
-  // Clearing is retried after the next checkpoint. A pending installation must fail now: as long as
-  // it waits, there may be nothing to save, and then no checkpoint follows.
+  // Clearing is retried after the next checkpoint. Fail a pending installation now, or it could
+  // wait forever: while it waits, there may be no saves to trigger that checkpoint.
   end_loading(why);
 }
 

@@ -1,7 +1,7 @@
 // Loads records before they are needed.
 //
-// The prefetcher discards what it reads. Its purpose is to bring the pages of the records into
-// memory. The event loop then reads them again from its own view, so it never sees outdated values.
+// The prefetcher reads records only to bring their pages into memory, and discards the values. The
+// event loop then reads the records from its own view, so it never sees outdated values.
 #include <utility>
 
 #include "base/check.h"

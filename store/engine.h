@@ -56,8 +56,8 @@ class Engine {
   virtual CommitResult store(const Batch& batch) = 0;
   /// Compacts the log more than usual, to free space.
   virtual CommitResult free_space() = 0;
-  /// Compacts the log as a checkpoint does, if the log has grown beyond the part to keep for
-  /// followers. Always measures the free space.
+  /// Compacts the log as a checkpoint would, if the log is larger than the tail that is kept for
+  /// lagging followers. Measures the free space in either case.
   virtual CommitResult compact_backlog() = 0;
   /// Removes a limited part of the generation that is not current. Returns true once that
   /// generation is empty.

@@ -118,7 +118,7 @@ int File::try_sync() { return ::fdatasync(descriptor_) == 0 ? 0 : errno; }
 bool File::has_name() const { return store::has_name(descriptor_); }
 
 // The note is stored as the file's write lifetime hint. The kernel keeps the hint with the inode in
-// memory and never writes it to the disk. For a journal, "short" is also the correct hint.
+// memory and never writes it to the disk. The value used, "short", also suits a journal.
 void File::note_intact(bool intact) const {
   std::uint64_t hint = intact ? RWH_WRITE_LIFE_SHORT : RWH_WRITE_LIFE_NOT_SET;
   ::fcntl(descriptor_, F_SET_RW_HINT, &hint);
@@ -144,8 +144,8 @@ Status sync_directory(const std::string& path) {
 }
 
 // Requests only the link count. Since Linux 6.13, reading a file's timestamps forces the next write
-// to update them, and therefore the inode. That update would account for a tenth of the time that
-// it takes to issue a single ticket.
+// to update the timestamps in the inode. That update would account for a tenth of the time needed
+// to issue a single ticket.
 bool has_name(int descriptor) {
   struct statx links {};
   if (::statx(descriptor, "", AT_EMPTY_PATH, STATX_NLINK, &links) == 0) {

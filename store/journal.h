@@ -54,8 +54,8 @@ enum class Ending {
 ///
 /// An invalid record at the end is an unfinished write that was never acknowledged, and is ignored.
 /// An invalid record before a valid one means that the file is damaged, and the error names file
-/// and offset. The exception is kPower: if no later record proves that the invalid one was flushed,
-/// the journal ends there.
+/// and offset. After Ending::kPower, that is an error only if a later record proves that the
+/// invalid one was flushed. Otherwise the journal ends at the invalid record.
 Result<Replayed> replay_journal(const BlockFile& file, const JournalShape& shape,
                                 const JournalMark& mark, Ending ending);
 
@@ -72,8 +72,8 @@ class Journal {
   };
 
   /// Returns false if the save must bypass the journal, because it is too large or raises the log
-  /// format. Older programs must learn of a new format from the database, before they replay the
-  /// journal.
+  /// format. A new format must reach the database first, so that an older release refuses the
+  /// directory before it replays the journal.
   bool can_hold(const raft::Save& save) const;
   /// Call this once the database has recorded this log format. From then on, the journal accepts
   /// saves that use it.

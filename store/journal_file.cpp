@@ -34,8 +34,8 @@ Status JournalFile::write(std::uint64_t offset, std::string_view bytes) {
 Status JournalFile::sync() {
   int error = file_.try_sync();
   // Copy-on-write file systems may allocate space only during the sync. If that fails, the kernel
-  // still marks the pages as written, so the record must be written again. With a durability lower
-  // than "high", this is not possible, because earlier records may be affected as well.
+  // still marks the pages as written, so the record must be written again. That works only at
+  // durability "high". At lower levels, the failed sync may have lost earlier records too.
   while (error != 0 && durability_ == Durability::kHigh && wait_for_space(error)) {
     error = write_when_there_is_space(last_offset_, last_bytes_);
     if (error == 0) error = file_.try_sync();
@@ -60,8 +60,8 @@ bool JournalFile::wait_for_space(int error) {
   return full_;
 }
 
-/// Tells the next start that acknowledged data may be missing: clears the kernel's note, and
-/// creates a file if the disk still allows it.
+/// Tells the next start that acknowledged data may be missing: clears the kernel's note
+/// (File::note_intact()), and tries to create the file `failure_mark_`.
 Error JournalFile::lost(Error why) {
   if (durability_ != Durability::kHigh) {
     file_.note_intact(false);

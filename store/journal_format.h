@@ -44,14 +44,14 @@ Result<JournalShape> decode_journal_header(std::string_view block);
 
 struct RecordHeader {
   /// How many of the preceding records may have been unflushed when this record was written. A
-  /// power cut may lose those and keep this one.
+  /// power cut may lose those records even though this record survives.
   std::uint32_t unflushed = 0;
   /// Number of times that the directory was opened. Distinguishes old records from new ones.
   std::uint64_t epoch = 0;
   /// Sequence number without gaps, across all epochs.
   std::uint64_t sequence = 0;
-  /// Number of checkpoints in LMDB when the record was written. If LMDB contains fewer now, it is
-  /// older than the journal.
+  /// Number of checkpoints in LMDB when the record was written. A lower number in LMDB means that
+  /// the database is older than the journal.
   std::uint64_t checkpoint = 0;
   std::uint64_t payload_bytes = 0;
 };

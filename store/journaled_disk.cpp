@@ -149,8 +149,8 @@ void JournaledDisk::arm_flush() {
     return;
   }
   flush_armed_ = true;
-  // Leave half of the interval for the flush itself. Use the writer's alarm: only journal writes
-  // can delay it, not reads.
+  // Leave half of the interval for the flush itself. Use the writer's alarm, because that thread
+  // only writes the journal, so slow reads cannot delay the alarm.
   writer_.set_alarm(kFlushInterval / 2, [this] { post_to_loop([this] { flush_journal(); }); });
 }
 
@@ -238,8 +238,8 @@ Batch JournaledDisk::gather() {
 void JournaledDisk::begin_checkpoint(Done done) {
   ENSURE(can_begin_checkpoint());
   checkpoint_due_ = false;
-  // The writer may still be writing a record to the old half. That is safe: its save is part of the
-  // batch, and the write ends before the next record is placed.
+  // The writer may still be writing a record to the old half. That is safe: the record's save is
+  // part of the batch, and the write ends before the next record is placed.
   journal_.turn();
   in_flight_ = std::make_shared<InFlight>(InFlight{gather(), std::move(done)});
   submit(false);
@@ -347,8 +347,8 @@ void JournaledDisk::arm_watch() {
     return;
   }
   watch_armed_ = true;
-  // Use the alarm of the thread that loads records, because the checkpointer and the writer need
-  // their own. This alarm may be late, because thousands of records may be queued on that thread.
+  // Each executor has one alarm. Use the prefetcher's, because the checkpointer and the writer need
+  // theirs. The alarm may fire late if the prefetcher has thousands of records to load.
   prefetcher_.set_alarm(kWatchInterval, [this] { post_to_loop([this] { watch_space(); }); });
 }
 

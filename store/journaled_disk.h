@@ -27,16 +27,16 @@ namespace ticketd::store {
 ///   prefetcher    loads records that are about to be needed; separate from the reader, because
 ///                 clients are waiting for them
 ///
-/// Fields that belong to an executor are marked. LmdbDisk owns the Parts. This class uses no LMDB,
-/// files or threads directly, so the simulator tests the same code.
+/// Comments mark the fields that an executor owns. LmdbDisk owns the Parts. This class uses no
+/// LMDB, files or threads directly, so the simulator tests the same code.
 class JournaledDisk final : public Disk {
  public:
   /// Runs a function on the event loop's thread. Thread-safe.
   using Post = std::function<void(std::function<void()>)>;
 
   struct Options {
-    /// A checkpoint begins when this many bytes have been journaled since the previous one, or when
-    /// the oldest of these records has reached the age `checkpoint_interval_us`.
+    /// A checkpoint begins once `checkpoint_bytes` have been journaled since the last checkpoint,
+    /// or once the oldest record since then is `checkpoint_interval_us` old.
     std::uint64_t checkpoint_bytes = 0;
     std::uint64_t checkpoint_interval_us = 0;
     /// Approximate size of the record cache.
@@ -235,8 +235,8 @@ class JournaledDisk final : public Disk {
   bool other_generation_empty_ = false;
   bool maintaining_ = false;
 
-  /// Pending prefetches. Only one prefetch job runs at a time, and the next job handles all of
-  /// these.
+  /// Prefetches that wait for the running prefetch job to finish. The next job handles all of them
+  /// together.
   std::vector<Prefetch> waiting_prefetches_;
   bool prefetching_ = false;
 

@@ -8,8 +8,8 @@
 namespace ticketd::store {
 
 /// Fails if a resource limit prevents this process from creating a file as large as the map, or
-/// from mapping it. LMDB would report a limited file size as a disk failure, and only once the file
-/// has reached the limit.
+/// from mapping it. Without this check, a file size limit would go unnoticed until the file reached
+/// it, and would then look like a disk failure.
 Status check_limits(std::uint64_t map_bytes);
 
 }  // namespace ticketd::store

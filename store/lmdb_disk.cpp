@@ -20,7 +20,7 @@ namespace {
 /// A new snapshot file must leave at least map size / kSpareDivisor free on the disk. Tickets are
 /// refused when less than 1/10 of the map size is free (see checkpoint.cpp). A snapshot for a
 /// lagging member may use part of that reserve. A snapshot for a backup may not, so it must leave
-/// Snapshots::kOrderedSpareFactor times as much.
+/// Snapshots::kOrderedSpareFactor times as much space free.
 constexpr std::uint64_t kSpareDivisor = 20;
 
 /// Returns the newest log format in the configurations of the opened directory.

@@ -22,8 +22,8 @@ struct DiskOptions {
   /// Total size of the applied entries to keep for followers that lag behind. 0 means an eighth of
   /// the map.
   std::uint64_t log_tail_bytes = 0;
-  /// A checkpoint begins when this many bytes have been journaled since the previous one, or when
-  /// the oldest of these records has reached the age `checkpoint_interval_us`.
+  /// A checkpoint begins once `checkpoint_bytes` have been journaled since the last checkpoint, or
+  /// once the oldest record since then is `checkpoint_interval_us` old.
   std::uint64_t checkpoint_bytes = 4 << 20;
   std::uint64_t checkpoint_interval_us = 100'000;
   Durability durability = Durability::kHigh;
@@ -48,9 +48,9 @@ class LmdbDisk : public Disk {
   /// verifies the whole database if another program may have changed it (seal.h). Fails if there is
   /// damage, or if this program cannot read the data, for instance because of a newer schema.
   ///
-  /// `make_writer` creates the executor that writes and flushes the journal. If it is empty, a
-  /// thread is used. It is called after the verification, which forks a process and should do so
-  /// before other threads exist.
+  /// `make_writer` creates the executor that writes and flushes the journal. The default is a
+  /// thread. `make_writer` is called after the verification, because the verification forks, and
+  /// should do so before other threads exist.
   static Result<std::unique_ptr<LmdbDisk>> open(DirectoryLock lock, DiskOptions options, Post post,
                                                 const MakeWriter& make_writer = nullptr);
 
@@ -72,7 +72,7 @@ class LmdbDisk : public Disk {
   /// afterwards and open it again. Opened::must_rejoin is false from then on.
   virtual Status start_over(const Identity& identity) = 0;
   /// Appends entries to the log, and sets the term and the commit index. Afterwards the node need
-  /// not rejoin, because the operator has decided in place of a majority. Blocks until everything
+  /// not rejoin, because the operator has declared this log authoritative. Blocks until everything
   /// is durable. Close the disk afterwards.
   virtual Status append_recovery(const Identity& identity, const raft::HardState& hard_state,
                                  const raft::Entries& entries) = 0;

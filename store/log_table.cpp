@@ -232,8 +232,8 @@ void truncate_log(WriteTransaction& transaction, const Tables& tables, MetaRecor
   Cursor cursor(transaction, tables.log(record.generation));
   bool more = cursor.seek(log_key(first, 0));
   while (more) {
-    // Subtract the entry's charge part by part: each part counts with its piece of the payload, and
-    // part 0 also with the fixed charge per entry.
+    // Subtract Entry::charge() part by part: the payload bytes of each part, plus the fixed
+    // overhead for part 0.
     const bool part_0 = cursor.key().substr(8) == std::string_view("\0\0", 2);
     record.log_bytes -= part_0 ? cursor.value().size() - kHeaderBytes + raft::Entry::kFlatCharge
                                : cursor.value().size();

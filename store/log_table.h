@@ -63,7 +63,7 @@ void append_entry(WriteTransaction& transaction, const Tables& tables, MetaRecor
 void truncate_log(WriteTransaction& transaction, const Tables& tables, MetaRecord& record,
                   raft::Index first);
 
-/// Removes the oldest entries up to `limit`, until at least `bytes` are removed. Stores the newest
+/// Removes the oldest entries until `bytes` are freed, but none after `limit`. Stores the newest
 /// configuration among the removed entries under kLogConfigurationKey.
 void compact_log(WriteTransaction& transaction, const Tables& tables, MetaRecord& record,
                  raft::Index limit, std::uint64_t bytes);

@@ -8,9 +8,9 @@ namespace ticketd::store {
 
 /// While this object exists, an unreadable page of the mapped database ends the process with a
 /// message and kFatalExit, like any other disk failure. Exceeding the file size limit (ulimit -f)
-/// becomes an error of the write. A crash still ends the process, but first breaks the seal,
-/// because a damaged page may be the cause and not every start verifies the database. Create and
-/// destroy it on the same thread.
+/// makes the write fail. A crash still ends the process, but first breaks the seal (seal.h): a
+/// damaged page may be the cause, so the next start must verify the database. Create and destroy
+/// this object on the same thread.
 class MappingFaults {
  public:
   /// `file` is the mapped file.

@@ -135,9 +135,8 @@ CommitResult store_replayed(Checkpointer& checkpointer, const Batch& batch, cons
     try {
       return checkpointer.store(batch);
     } catch (const DatabaseError& error) {
-      // The pages that a transaction has freed cannot be reused by the next transaction, only by
-      // the one after that. So another attempt may succeed even if free_space() has just compacted
-      // nothing.
+      // LMDB reuses freed pages only two transactions later. So give up only after free_space() has
+      // compacted nothing twice in a row.
       if (!is_full(error, path)) {
         throw;
       }
@@ -190,9 +189,9 @@ File journal_of(const DiskOptions& options) {
   return *std::move(file);
 }
 
-/// Determines how the previous process ended. All of its writes are in the file, unless the machine
-/// was rebooted, a write or flush failed, the file system was remounted, or the kernel could not
-/// write the remaining pages.
+/// Determines how the previous process ended. Its unflushed journal writes may be lost after a
+/// reboot, a remount, or a failed write or flush, or if syncing the journal fails now. Otherwise
+/// all of them are in the file.
 Ending last_ending(const DiskOptions& options, const std::optional<std::string>& unflushed,
                    bool noted) {
   if (!unflushed) {
@@ -205,17 +204,16 @@ Ending last_ending(const DiskOptions& options, const std::optional<std::string>&
     if ((!noted || journal.is_noted_intact()) && journal.try_sync() == 0) {
       return Ending::kProcess;
     }
-    // The kernel reports a failure only once, but data may be missing until the node has rejoined.
-    // So record the failure for later starts.
+    // Record the failure for later starts. The kernel reports it only once, but the data stays
+    // missing until the node has rejoined.
     journal.note_intact(false);
     (void)File::open(failed, File::Mode::kCreate);
   }
   return Ending::kPower;
 }
 
-/// If the durability is lower than "high", stores a marker in the database, which says that new
-/// data may be acknowledged before it is flushed. Earlier data is flushed already, because it was
-/// moved to the database.
+/// Below durability "high", marks the database to show that new data may be acknowledged before it
+/// is flushed. Earlier data is already durable, because it was moved to the database.
 void mark_unflushed(const OpenStore& store, const DiskOptions& options) {
   const bool loose = options.durability != Durability::kHigh;
   const File journal = journal_of(options);

@@ -17,8 +17,8 @@ namespace ticketd::store {
 
 /// Changes are collected in the current set. A checkpoint freezes this set and starts a new one.
 /// The frozen set stays readable until the checkpoint is complete and the view of the database is
-/// renewed. A cache holds recently read records with their current values. It is searched first,
-/// and may evict any record at any time. Use this class only on the event loop's thread.
+/// renewed. A cache holds recently read records with their current values. The cache is searched
+/// first, and may evict any record at any time. Use this class only on the event loop's thread.
 class Overlay : public services::Records {
  public:
   /// Approximate size of the cache.

@@ -132,8 +132,8 @@ class Walk {
       throw Damage{"it is too short for a database"};
     }
     const Meta second = read_meta(head, 1);
-    // Transactions write the two meta pages alternately. If one was lost or rolled back, committed
-    // data would be missing.
+    // Transactions write the two meta pages alternately. If their transaction ids are not
+    // consecutive, a page was lost or rolled back, and committed data may be missing.
     const bool fresh = first.transaction == 0 && second.transaction <= 1;
     if (!fresh && (first.transaction % 2 != 0 || second.transaction % 2 != 1 ||
                    std::max(first.transaction, second.transaction) -

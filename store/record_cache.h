@@ -11,8 +11,8 @@
 namespace ticketd::store {
 
 /// An approximate LRU cache with two generations of records. A record that is used moves to the
-/// recent generation. When that reaches half of the maximum size, it replaces the older one. Each
-/// operation is O(1). Not thread-safe.
+/// recent generation. When the recent generation reaches half of the maximum size, it replaces the
+/// older generation. Each operation is O(1). Not thread-safe.
 class RecordCache {
  public:
   /// Approximate memory overhead of a cached record: a map node, two strings and a hash bucket.

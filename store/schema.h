@@ -5,9 +5,9 @@
 //   log.0/1    the log entries: (index, part) -> header and payload
 //   state.0/1  the records of all services, unchanged
 //
-// Log and state belong to a generation. Installing a snapshot fills the tables of the next one, and
-// then a single transaction makes it current. The generations alternate between two pairs of
-// tables, because LMDB's table handles must not be closed while others are reading.
+// The log and the state belong to a generation. Installing a snapshot fills the next generation's
+// tables, and one transaction then makes that generation current. Generations alternate between two
+// pairs of tables, because LMDB's table handles must not be closed while other threads read.
 #pragma once
 
 #include <cstdint>

@@ -38,7 +38,7 @@ FileState state_of(const struct stat& status) {
 
 /// The content of the seal file, a line of text with these fields: the database's inode, the
 /// interval in which it was last changed, whether the kernel has a note (File::note_intact()), and
-/// the boot during which the seal is valid. If `boot_id` is empty, it is valid during any boot.
+/// the boot during which the seal is valid. An empty `boot_id` means any boot.
 struct Content {
   FileState state;
   std::int64_t changed_until_ns = 0;
@@ -96,8 +96,8 @@ Seal::~Seal() {
     (void)remove_file(path_);
     return;
   }
-  // This write is deliberately not flushed. If the power is cut soon, a disk that lies about
-  // flushes may have lost pages of the database, and then the seal is probably lost as well.
+  // Deliberately not flushed. If the disk lies about flushes, a power cut soon after this may lose
+  // database pages. An unflushed seal is then probably lost too, which forces a verification.
   noted_ = false;
   write(changed_ns_, "");
 }
@@ -105,8 +105,8 @@ Seal::~Seal() {
 void Seal::before_write() {
   struct stat status {};
   if (::fstat(database_, &status) != 0 || state_of(status).changed_ns != changed_ns_) {
-    // Another program has written the database, or one of our writes has failed. The next write
-    // must not hide that.
+    // Another program has written the database, or one of our writes has failed. Remove the seal,
+    // because updating it would hide that change from the next start.
     (void)remove_file(path_);
     file_.reset();
   }

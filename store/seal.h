@@ -2,8 +2,8 @@
 // the node starts without verifying the whole database.
 //
 // The seal is a small file beside the database. After each write it contains the database's inode
-// and modification time. Copying, restoring, truncating or editing the database changes one of
-// them. docs/storage.md explains which failures break a seal.
+// and change time (ctime). Copying, restoring, truncating or editing the database changes one of
+// the two. docs/storage.md explains which failures break a seal.
 #pragma once
 
 #include <cstdint>
@@ -43,7 +43,7 @@ class Seal {
   /// system clears the note.
   bool noted_ = false;
   bool writing_ = false;
-  /// The database's inode and modification time after the last write.
+  /// The database's inode and change time (ctime) after the last write.
   std::uint64_t inode_ = 0;
   std::int64_t changed_ns_ = 0;
 };

@@ -18,7 +18,7 @@ constexpr std::size_t kBlockHeaderBytes = 24;
 constexpr std::size_t kTrailerBytes = 48;
 /// A block is written once its payload has reached this size.
 constexpr std::size_t kBlockPayloadBytes = 64 << 10;
-/// The last record of a block may exceed kBlockPayloadBytes by its own size.
+/// A block may exceed kBlockPayloadBytes by the size of its last record.
 constexpr std::size_t kBlockPayloadBytesMax =
     kBlockPayloadBytes + services::kMaxKeyBytes + services::kMaxValueBytes + 2 * kVarintBytesMax;
 
@@ -204,7 +204,7 @@ Result<Records> SnapshotReader::read_block(std::uint32_t payload_bytes, std::uin
   for (std::uint32_t i = 0; i < records && in.ok(); ++i) {
     std::string key(in.string(services::kMaxKeyBytes));
     std::string value(in.string(services::kMaxValueBytes));
-    if (key <= last_key_) {  // last_key_ is empty at first, and no key is
+    if (key <= last_key_) {  // last_key_ starts out empty; valid keys are never empty
       return bad("records out of order");
     }
     if (!machines_->accept(key, value)) {

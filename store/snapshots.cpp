@@ -168,8 +168,8 @@ void Snapshots::make(raft::Index at_least, Made made) {
   ordered_.push_back({at_least, std::move(made)});
 }
 
-/// Answers the requests for a new file. A file that was begun before a request may be too old for
-/// it, so make() checks that, and starts another file if necessary.
+/// Answers the pending make() requests. The finished file may be too old for a request that arrived
+/// after the file was begun, so make() runs again and starts another file if necessary.
 void Snapshots::answer_ordered(const Status& done) {
   for (Ordered& order : std::exchange(ordered_, {})) {
     if (done) {

@@ -27,8 +27,8 @@ class Snapshots {
 
   struct Options {
     std::string path;
-    /// Disk space that must remain free after a new file is written. A file that is not for a
-    /// lagging member must leave kOrderedSpareFactor times as much.
+    /// Disk space that must remain free after a new file is written. A file requested with make(),
+    /// as for a backup, must leave kOrderedSpareFactor times as much.
     std::uint64_t spare_bytes = 0;
     std::uint64_t seed = 0;
     const services::StateMachines* machines = nullptr;

@@ -13,8 +13,8 @@ inline constexpr std::size_t kSnapshotFilesMax = 2;
 
 /// Returns the file to delete, or end() if there is none. Keeps the newest file and the most
 /// recently read one, however many new ones are made in the meantime. `File` must have the fields
-/// `snapshot_id` and `last_read`. The latter is 0 at first, and increases with each chunk that is
-/// read from the file.
+/// `snapshot_id` and `last_read`. `last_read` is 0 for a file that was never read, and is highest
+/// for the file that was read most recently.
 template <class File>
 typename std::vector<File>::iterator surplus(std::vector<File>& files) {
   if (files.size() <= kSnapshotFilesMax) {

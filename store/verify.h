@@ -22,7 +22,7 @@ Result<std::string> verify_directory(const std::string& directory,
                                      const services::StateMachines& machines,
                                      const OnProgress& on_progress);
 
-/// Fails if this program cannot read the database's schema. `path` is for the error.
+/// Fails if this program cannot read the database's schema. `path` is used in the error message.
 Status verify_schema(const Environment& environment, const std::string& path);
 
 /// Returns true if the database has a schema of any version of ticketd. Checks nothing else. Runs

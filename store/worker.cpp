@@ -29,7 +29,7 @@ void do_or_end(const Executor::Job& job) {
 }
 
 Worker::Worker() {
-  const SignalsBlocked blocked;  // the thread inherits it
+  const SignalsBlocked blocked;  // the new thread inherits the signal mask
   thread_ = std::thread([this] { loop(); });
 }
 

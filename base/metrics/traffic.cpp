@@ -10,8 +10,8 @@ namespace ticketd::metrics {
 namespace {
 
 /// Estimates the 99th percentile like Prometheus, which assumes that the answers in a bucket are
-/// distributed evenly. Returns the lower bound of the last bucket if the percentile is in that
-/// bucket.
+/// distributed evenly. The last bucket has no upper bound, so a percentile that falls into it is
+/// reported as the bucket's lower bound.
 std::optional<std::uint64_t> p99_us(const Answers& answers) {
   double all = 0;
   for (const std::uint64_t count : answers.durations) all += static_cast<double>(count);

@@ -63,8 +63,8 @@ class TrafficBook {
   void add(std::uint64_t at, const Second& second);
 
   Traffic last_minute() const;
-  /// Returns kSteps steps, oldest first. Each begins at a multiple of kStepSeconds, so its value
-  /// does not change later. Leaves out the current, incomplete step.
+  /// Returns kSteps steps, oldest first. Steps are aligned to multiples of kStepSeconds, so a step
+  /// is the same in every call. Leaves out the current, incomplete step.
   std::vector<Traffic> steps() const;
 
  private:
