@@ -11,10 +11,10 @@ namespace {
 
 /// Maximum number of records to prefetch for entries after the next one.
 constexpr std::size_t kCachedAhead = 4'096;
-/// Maximum number of prefetch rounds for one entry. Records may refer to others, which the next
-/// round loads: a session of the tree refers to its nodes, and these to their neighbors. An entry
-/// that needs more rounds than this is applied with blocking reads, because the cache is probably
-/// too small to hold its records.
+/// Maximum number of prefetch rounds for one entry. Each round loads the records that the previous
+/// round's records refer to: for example a session, then its ephemeral nodes, then their parents.
+/// An entry that needs more rounds than this is applied with blocking reads, because the cache is
+/// probably too small to hold its records.
 constexpr int kRoundsMax = 6;
 /// Budget for decoding queued entries ahead of time, to find the records that they need. Each
 /// applied entry adds kDecodedPerEntry. Without a limit, a long queue would be decoded again each

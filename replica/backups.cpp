@@ -38,7 +38,7 @@ net::Reply Backups::make() {
     return net::ErrorReply{
         Code::kRefused, "cannot make a snapshot: " + std::exchange(failure_, {}), {}};
   }
-  // The snapshot that is being made may be waiting for space as well.
+  // Check this even while a snapshot is being made, because it may be stalled by the lack of space.
   if (disk_.space().full) {
     return net::ErrorReply{Code::kRefused,
                            "this member's disk or database is full: make room there, or choose "

@@ -1,9 +1,9 @@
 // Sends the state of this member as a snapshot file, chunk by chunk, to `ticketd backup` and
 // `ticketd export`.
 //
-// Readers share the files that the disk keeps for members that lag, so there is nothing to clean up
-// when a reader disappears. The disk keeps two such files. While both are being read, no new one is
-// made for a backup.
+// Backups read the same snapshot files that the disk keeps for lagging members, so there is nothing
+// to clean up when a reader disappears. The disk keeps two such files. While both are being read,
+// no new file is made for a backup.
 #pragma once
 
 #include <cstddef>

@@ -35,7 +35,7 @@ struct ReplicaOptions {
   /// The leader activates a new log format once all members have supported it for this long. If
   /// unset, only an operator can activate it.
   std::optional<raft::Micros> upgrade_after = 3'600'000'000;
-  /// Members to ask if no leader connects to this node while it joins and has no configuration yet.
+  /// Members that a joining node asks if it has no configuration yet and no leader connects to it.
   std::vector<net::Peer> contacts{};
   /// Peer addresses of the old cluster's members, if this cluster was recovered or restored from
   /// its data (old_members.h).

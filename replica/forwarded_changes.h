@@ -22,9 +22,9 @@ namespace ticketd::replica {
 ///   changes.finish(id, answer);
 ///   respond(to_reply(answer));
 ///
-/// Each asker has a ring buffer, indexed by call number. A call is new if its slot holds a lower
-/// number. It then takes over the slot. If the slot holds a higher number, the call may have been
-/// carried out and forgotten, so it is refused, however late it arrives. No timeout is involved.
+/// Each asker (a member that forwards changes) has a ring buffer, indexed by call number. A call is
+/// new if its slot holds a lower number, and then takes over the slot. If the slot holds a higher
+/// number, the call is refused, because it may have been carried out and forgotten.
 class ForwardedChanges {
  public:
   /// Number of calls to remember for each asker. Exceeds the maximum number of pending calls on one

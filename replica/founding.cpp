@@ -119,8 +119,8 @@ std::optional<std::string> in_two_clusters(const View& view,
   return std::nullopt;
 }
 
-/// Several nodes share this node's address, for instance because it belongs to a load balancer.
-/// Each of them would bootstrap its own cluster, or replace another member.
+/// Waits because several nodes share this node's address, such as that of a load balancer. If they
+/// went ahead, each would bootstrap its own cluster or replace another member.
 Verdict wait_for_own_address(const View& view, std::size_t place) {
   return wait_for("a --cluster list that names each node: " + view.address(place) +
                   " leads to more than one node (" + view.shared(place) +
@@ -170,8 +170,8 @@ Verdict decide_bootstrapping(const Listed& node, const View& view) {
     // This node's own cluster may be open already, even if this node's log does not show that yet.
     if (here && may_be_open) return wait_for("a leader");
     all_here = all_here && here;
-    // If both clusters are closed, the one with the higher id wins, so that they do not wait for
-    // each other.
+    // If both clusters are closed, the one with the higher id wins. Otherwise each would wait for
+    // the other.
     another_counts = another_counts || may_be_open ||
                      (other.state == State::kClosed && other.cluster_id > node.self.cluster_id);
   }
@@ -217,8 +217,8 @@ Verdict decide_by_list(const Listed& node, const std::vector<ProbeResult>& resul
 State state_of(const raft::Configuration& newest, raft::MemberId self, bool joined_early) {
   if (!newest.empty() && newest.is_open()) return State::kOpen;
   if (newest.is_full()) return State::kFull;
-  // A node that has not received the log up to its own admission cannot know whether the cluster
-  // was full before, so assume that it was.
+  // If the node's log does not include its own admission yet, the node cannot tell whether the
+  // cluster was already full. To be safe, assume that it was.
   return newest.find(self) != nullptr || joined_early ? State::kClosed : State::kFull;
 }
 

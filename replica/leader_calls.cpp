@@ -212,9 +212,9 @@ void LeaderCalls::send(const std::shared_ptr<Asked>& asked, raft::MemberId leade
   core_.transport.call(leader, asked->call, left, ended);
 }
 
-/// Gives the call an id if that leader supports ids. A call that may already have been carried out
-/// keeps its id. Returns false if the leader could not recognize a copy of the call, because the
-/// connection uses an older version of the protocol.
+/// Gives the call an id if `leader` supports ids. A call that may already have been carried out
+/// keeps its id. Returns false if resending such a call is unsafe, because the connection uses an
+/// older protocol version in which the leader cannot recognize duplicates.
 bool LeaderCalls::identify(Asked& asked, const std::optional<raft::Member>& leader) {
   auto* change = std::get_if<net::ChangeCall>(&asked.call);
   if (change == nullptr || asked.idempotent) return true;

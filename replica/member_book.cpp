@@ -34,8 +34,8 @@ bool MemberBook::reported(raft::MemberId member, const net::MemberStatus& status
   if (committed_.find(member) == nullptr && !advertised_.contains(member)) return false;
   reports_[member] = {status, now, true};
   refusals_.erase(member);
-  // The member has applied the configuration at that index, so the addresses that it reports are at
-  // least as new as those in the configuration.
+  // The member knows every configuration up to its applied index, so the addresses that it reports
+  // are at least as new as the ones in those configurations.
   return are_addresses(status.addresses) &&
          note_advertised(member, status.addresses, status.applied_index);
 }

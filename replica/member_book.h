@@ -21,27 +21,27 @@ class MemberBook {
   explicit MemberBook(raft::MemberId self, raft::Addresses own_addresses)
       : self_(self), own_addresses_(std::move(own_addresses)) {}
 
-  /// Records addresses from a handshake. They take precedence over those in the configuration,
-  /// which the leader then corrects. This node can then also reach members that are not in its log
-  /// yet, because the node lags or is joining. `known` is the newest committed configuration that
-  /// the member knew. Returns false if nothing changed.
+  /// Records addresses from a handshake. They override the addresses in the configuration until the
+  /// leader updates it. They also let a lagging or joining node reach members that are not in its
+  /// log yet. `known` is the index of the newest committed configuration that the member knew.
+  /// Returns false if nothing changed.
   bool note_advertised(raft::MemberId member, const raft::Addresses& addresses,
                        raft::Index known = raft::Index(0));
   /// Records the status that a member reported. Returns true if the member's addresses have
   /// changed.
   bool reported(raft::MemberId member, const net::MemberStatus& status, raft::Time now);
-  /// Records that a member refused this node's handshake. Returns false if the refusal need not be
-  /// logged, because the member's previous refusal had the same reason and the member has not
-  /// reported since.
+  /// Records that a member refused this node's handshake. Returns true if the refusal is worth
+  /// logging: it is the member's first, or its reason has changed, or the member has reported its
+  /// status since the previous refusal.
   bool refusal_is_news(raft::MemberId member, net::Refused::Reason reason);
-  /// Call this when `configuration` is committed. Forgets removed members, and advertised addresses
-  /// that are older than those in `configuration`. After a partition, stale addresses must not
-  /// override what the cluster has learned. An advertised address is kept if the member already
-  /// knew `configuration` when it advertised the address.
+  /// Call this when `configuration` is committed. Forgets removed members. Also forgets advertised
+  /// addresses, unless the member already knew `configuration` when it advertised them. Otherwise,
+  /// after a partition, stale addresses could override newer ones that the cluster has committed in
+  /// the meantime.
   void committed(const raft::ConfigurationAt& configuration);
-  /// Records addresses of members, as reported by a third member whose newest committed
-  /// configuration has index `committed`. They override this node's configuration until
-  /// forget_told(), but not what the member itself advertises. Returns false if nothing changed.
+  /// Records addresses that one member reported for others. `committed` is the index of its newest
+  /// committed configuration. Until forget_told(), these addresses override this node's
+  /// configuration, but not the addresses from note_advertised(). Returns false if nothing changed.
   bool told_of(raft::Index committed, const std::vector<net::Peer>& peers);
   /// Drops the addresses recorded by told_of(). Returns false if there were none.
   bool forget_told();
@@ -49,9 +49,9 @@ class MemberBook {
   /// Returns the newest known addresses. The reference is valid until this object changes, or
   /// `member` is destroyed.
   const raft::Addresses& addresses(const raft::Member& member) const;
-  /// Returns all other nodes with their newest addresses: the members of both configurations,
-  /// because a removed member must still learn of its removal, and all members that were recorded
-  /// with note_advertised() or told_of().
+  /// Returns all other nodes with their newest addresses. Includes the members of both
+  /// configurations, because a removed member must still learn of its removal. Also includes the
+  /// members that were recorded with note_advertised() or told_of().
   std::vector<net::Peer> peers(const raft::Configuration& newest,
                                const raft::Configuration& committed) const;
   /// Returns a member whose newest addresses differ from those in the configuration, or nullopt if

@@ -146,8 +146,8 @@ void Membership::begin_removal(const raft::Member& member, raft::Index expected,
   if (member.voter && configuration.voter_count() == 1) {
     return respond(leader_.refusal(raft::Refusal::kLastVoter, member.id.node));
   }
-  // Wait for messages from a majority of the new configuration. A member that has just died still
-  // counts as alive, and removing another one might leave the cluster without a live majority.
+  // First wait until a majority of the new configuration has been heard from again. A member that
+  // has just died still looks alive, so the removal could otherwise leave no live majority.
   const raft::Configuration next = configuration.without(member.id);
   waits_.add(
       [this, respond, next, id = member.id, expected, asked = core_.now()] {
@@ -365,8 +365,8 @@ void Membership::follow() {
 /// Returns why that format cannot be activated now, and which member must be upgraded first. Empty
 /// if every member can read it.
 std::string Membership::obstacle_to(raft::LogFormat format) const {
-  // The entry bypasses the journal, and a node without room for it in the database cannot save
-  // anything else.
+  // The entry that activates the format bypasses the journal. If a node's database has no room for
+  // that entry, the node cannot save any later entry either.
   if (std::string lack = core_.host.lack_of_space(); !lack.empty()) return lack;
   for (const raft::Member& member : core_.members().members()) {
     if (member.id == core_.self()) continue;
@@ -387,8 +387,8 @@ std::string Membership::obstacle_to(raft::LogFormat format) const {
   return {};
 }
 
-/// Every member measures for how long all members have been able to read the format, so that a new
-/// leader need not start over.
+/// Tracks how long all members have been able to read a newer format. Followers track this too, so
+/// that the wait does not restart when the leader changes.
 void Membership::follow_formats() {
   const raft::Configuration& configuration = core_.members();
   raft::LogFormat common = core_.options.newest_format;
@@ -407,8 +407,8 @@ void Membership::follow_formats() {
   }
 }
 
-/// Warns if the member cannot read the active log format. Repeats the warning only if the member
-/// has run a newer program in the meantime.
+/// Warns if the member cannot read the active log format. Warns again only if the member was
+/// upgraded and then downgraded again.
 void Membership::warn_of_old_program(raft::MemberId member, const net::MemberStatus& status) const {
   const raft::LogFormat in_force = core_.committed_members().log_format();
   if (status.newest_format >= in_force) return;

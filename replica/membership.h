@@ -43,8 +43,8 @@ class Membership {
   /// Answers once the learner with that node id has become a voter. The leader promotes it when it
   /// has caught up. Refused if no node is joining from that peer address.
   void await_voter(raft::NodeId node, const std::string& address, net::Responder respond);
-  /// Removes a member, as a net::RemoveCall requests. Refused if `address` is set, but is not the
-  /// member's peer address, or if the newest configuration is not the one at `expected`.
+  /// Handles a net::RemoveCall. Refuses it if `address` is set and differs from the member's peer
+  /// address. Also refuses it if `expected` is outdated (see outdated()).
   void remove_server(raft::NodeId node, const std::string& address, raft::Index expected,
                      const net::Responder& respond);
   /// Returns an error if the newest configuration is not the one at `expected`. If `expected` is 0,

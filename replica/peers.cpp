@@ -13,11 +13,11 @@ namespace ticketd::replica {
 
 namespace {
 
-/// After this many election timeouts without a leader, this node assumes that a leader may exist,
-/// but cannot reach this node.
+/// After this many election timeouts without a leader, this node suspects that there is a leader
+/// that cannot reach it, and asks the other members.
 constexpr std::uint64_t kElectionsAlone = 2;
-/// An old member counts as running for this long after its last contact, plus an election timeout.
-/// An old member that is running reconnects at shorter intervals.
+/// An old member counts as running for this long, plus an election timeout, after its last contact.
+/// This is longer than the interval at which a running old member reconnects.
 constexpr raft::Micros kOldMemberCounts = 5'000'000;
 /// Time for which a recovered node delays requests while it searches for old members, because a
 /// service manager may be starting them at the same time. Longer than the first round of probes
@@ -185,8 +185,8 @@ void Peers::ask_for_members() {
   }
 }
 
-/// Checks whether the other member reports that it cannot connect to this node, which explains why
-/// no leader does.
+/// Checks whether another member's status says that it cannot connect to this node. That would
+/// explain why this node hears from no leader.
 void Peers::learn_about_self(const net::StatusReply& status) {
   if (status.cluster_id != core_.options.cluster_id) return;
   const auto self =
@@ -206,10 +206,9 @@ void Peers::learn_about_self(const net::StatusReply& status) {
   if (news) spdlog::warn("{}", unreachable_);
 }
 
-/// Records the members' addresses from another member's status report. Ignores them if this node's
-/// own configuration is newer. Even if the configurations are the same, the report may contain new
-/// addresses, because a member whose address changed may have contacted only the member that sent
-/// this report.
+/// Records the members' addresses from another member's status report, unless this node's
+/// configuration is newer. A report with the same configuration is still useful, because a member
+/// that moved may have given its new address only to the sender of the report.
 void Peers::receive(const net::StatusReply& status) {
   const raft::Index newest = core_.node.configuration().index;
   if (status.cluster_id != core_.options.cluster_id || status.configuration_index < newest) return;
@@ -317,8 +316,8 @@ void Peers::watch_old_members() {
   }
 }
 
-/// Old members may have contacted this member but not the leader, which then still issues numbers.
-/// So this member takes over the leadership, and issues no numbers.
+/// If old members have contacted this member but not the leader, the leader keeps issuing numbers.
+/// To stop that, this member asks for the leadership, and then refuses to issue numbers.
 void Peers::take_over_from_unaware_leader() {
   const raft::Micros timeout = core_.options.raft.election_timeout_max;
   const auto answered = [this, timeout](const net::CallResult& result) {

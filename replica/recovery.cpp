@@ -103,8 +103,8 @@ raft::Entries entries_of(const RecoveryPlan& plan, const raft::Configuration& al
       batch.operations.clear();
     }
   }
-  // This operation must be the last one, because a sequence that is only in `floors` may have a
-  // lower last number than plan.beginning.
+  // Raise the beginning last. Otherwise a sequence that is only in `floors` could not be advanced
+  // to a floor below plan.beginning.
   batch.operations.push_back({ticket::Kind::kRaiseBeginning, "", {plan.beginning}, {}});
   append(raft::EntryType::kCommand, ticket::encode(batch));
   const services::Resumed now{plan.stamp_us, wall_clock_ms(), plan.members.log_format()};

@@ -37,13 +37,13 @@ struct RecoveryPlan {
   /// Every sequence with its last number, as if all entries of the log were committed. The number
   /// is unset if only `floors` contains the sequence.
   std::vector<ticket::Found> sequences;
-  /// Last numbers that the operator has set for some sequences. These sequences continue there
-  /// instead of moving forward by `forward`. No floor may be lower than the sequence's last number
-  /// in `sequences`.
+  /// Last numbers that the operator has set for some sequences. Such a sequence continues after its
+  /// floor instead of moving forward by `forward`. No floor may be lower than the sequence's last
+  /// number in `sequences`.
   std::map<std::string, std::uint64_t> floors;
-  /// First number of all other named sequences. An earlier recovery may have chosen such a number
-  /// too, and lost sequences may have started there. So this number is higher than the earlier one
-  /// by `forward`.
+  /// First number of named sequences that this node does not know. Lost sequences may have started
+  /// at the `beginning` of an earlier recovery, so the new value is the earlier value plus
+  /// `forward`.
   std::uint64_t beginning = 0;
   /// Records that the services need for their first commands (services::StateMachine::recovery()).
   std::vector<services::Record> records;

@@ -85,7 +85,7 @@ void Replica::turn() {
   arm();
 }
 
-/// Lets the services propose entries and begin reads if the node accepts them.
+/// Lets the services propose entries and begin reads, if raft::Node is ready for them.
 void Replica::lead() {
   const bool ready = node_.ready_to_serve();
   const bool waits = saving_ || peers_.looks_for_old_members();

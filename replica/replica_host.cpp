@@ -18,10 +18,10 @@ using Code = net::ErrorReply::Code;
 
 namespace {
 
-/// Returns an error message if the leader assumes that this node has entries which are missing
-/// here. A node only acknowledges durable entries, so either this node runs on an old copy of its
-/// data, or a second copy is running. The cluster may depend on the lost entries. raft::Node must
-/// not receive such a message.
+/// Returns an error message if the leader's message assumes that this node has entries that it
+/// lacks. A node acknowledges only durable entries, so either this node runs on an old copy of its
+/// data, or a second instance of it is running. The cluster may depend on the missing entries, so
+/// do not pass the leader's message to raft::Node.
 std::string stale_data(const raft::Node& node, const raft::Envelope& envelope) {
   const auto* heartbeat = std::get_if<raft::HeartbeatRequest>(&envelope.message);
   if (heartbeat == nullptr || envelope.to != node.self() || envelope.from == node.self() ||

@@ -21,8 +21,8 @@ void add(const services::Record& record, RecoveryPlan& plan) {
   }
 }
 
-/// Adds the sequences in `floors` that began after the backup. Skips those whose floor is below the
-/// first number of unknown sequences.
+/// Adds the sequences that are in `floors` but not in the backup. Skips a sequence if its floor is
+/// below `beginning`, the number at which it would have started.
 void add_unknown(std::uint64_t beginning, RecoveryPlan& plan) {
   std::map<std::string, std::uint64_t> unknown = plan.floors;
   for (const ticket::Found& found : plan.sequences) unknown.erase(found.sequence);

@@ -87,8 +87,8 @@ void Tickets::find_leader(ticket::Elsewhere elsewhere, std::function<void(Answer
   });
 }
 
-/// Wraps `done` for requests that only this member may answer. If this member loses leadership
-/// before it has done anything, the refusal names the next leader, unless `latest` has passed.
+/// Wraps `done` for requests that must not be forwarded. If the request is refused because this
+/// member no longer leads, looks up the new leader for the refusal, unless `latest` has passed.
 template <class Answer>
 std::function<void(Answer)> Tickets::naming_leader(ticket::Elsewhere elsewhere, raft::Time latest,
                                                    std::function<void(Answer)> done) {

@@ -27,7 +27,7 @@ class Waits {
 
   explicit Waits(services::Host& host) : host_(host) {}
 
-  /// Refuses the request if too many are waiting. Call this first, and return if it returns true.
+  /// Refuses the request and returns true if too many requests are waiting. Call this before add().
   bool refuse(const net::Responder& respond) const;
   /// `attempt` must return true once the request has been answered. If that does not happen within
   /// `timeout`, or before the replica is closed, `expired` is called instead.

@@ -30,8 +30,8 @@ class AsioLoop : public replica::Loop {
   asio::steady_timer timer_;
   std::function<void()> turn_handler_;
   std::function<void()> handler_;
-  /// When the timer will fire. set_alarm() does not reset the timer for a later alarm, because most
-  /// alarms are postponed with every heartbeat. The timer then fires early, and is set again.
+  /// When the timer will fire. If an alarm is postponed, as happens with every heartbeat,
+  /// set_alarm() does not reset the timer. The timer fires early instead, and is then set again.
   std::optional<raft::Time> armed_;
   std::optional<raft::Time> wanted_;
 };

@@ -58,8 +58,8 @@ void LoopWriter::take_turn() {
   Job job;
   {
     const std::lock_guard lock(mutex_);
-    // The standby thread must not run jobs, because no other thread could take over the loop from
-    // it.
+    // The standby thread must not run jobs. If a job hung there, no thread would be left to run the
+    // loop.
     if (busy_ || on_standby_ || jobs_.empty()) return;
     job = std::move(jobs_.front());
     jobs_.pop_front();
@@ -124,8 +124,8 @@ void LoopWriter::run_loop() {
 
 void LoopWriter::wake_standby() {
   changed_.notify_all();
-  // Post from another thread. Asio might keep an event that this thread posts in a private queue
-  // until the current handler has returned.
+  // Post from the worker thread. If this thread posted the event, Asio might hold it in a private
+  // queue until the current handler has returned.
   worker_.post([&loop = loop_] { asio::post(loop, [] {}); });
 }
 

@@ -72,8 +72,8 @@ class NodeProcess {
               std::function<void()> serving)
       : options_(options), begin_(begin), signals_(signals), serving_(std::move(serving)) {}
   ~NodeProcess() {
-    // Ignore signals now that the node has stopped. If it starts over, a signal ends the process
-    // immediately until run() is called again.
+    // The node has stopped, so ignore stop signals. The exception is a node that starts over: until
+    // its next run(), a stop signal ends the process immediately.
     signals_.on_stop(begins_again() ? std::function<void()>() : [] {});
     signals_.on_new_options([](const NodeOptions&) {});
     signals_.on_hang_up([] {});
@@ -162,8 +162,8 @@ class NodeProcess {
   std::vector<std::string> old_places_;
   bool turning_away_ = false;
   bool stopping_ = false;
-  /// True if the node gives up its cluster, because the cluster has never opened, or has opened
-  /// without this node's vote.
+  /// True if the node abandons its cluster, because the cluster never opened, or opened without
+  /// this node as a voter.
   bool forgets_ = false;
   /// True if the node was asked to stop.
   bool leaves_ = false;
@@ -272,8 +272,8 @@ void NodeProcess::forget_cluster() {
   spdlog::warn(
       "leaving a cluster that was never opened, or that opened without this node; starting over");
   forgets_ = true;
-  // Close the replica first. Its acknowledgements could still open the cluster, and its disk is
-  // about to be deleted.
+  // Close the replica first. Otherwise it could acknowledge entries that open the cluster, just
+  // before its disk is deleted.
   member_->replica().close();
   stop(kExitOk);
 }
@@ -393,7 +393,7 @@ void NodeProcess::look_for_old_members() {
                      [this, &peers](const std::vector<replica::ProbeResult>& results) {
                        for (std::size_t i = 0; i < results.size(); ++i) {
                          const auto& there = results[i].answer;
-                         // Nodes in any other state may be waiting to join this cluster.
+                         // A node that is not in an open cluster may be waiting to join this one.
                          if (!there || there->state != net::Probed::State::kOpen) continue;
                          peers.told_of_other_cluster(there->cluster_id, there->member.node,
                                                      old_places_[i]);
@@ -404,7 +404,7 @@ void NodeProcess::look_for_old_members() {
 void NodeProcess::end(replica::End why, const std::string& message) {
   const bool is_out = why == replica::End::kRemoved || why == replica::End::kForeignCluster;
   const raft::Configuration& newest = member_->replica().node().configuration().configuration;
-  // True if the cluster was not open when this node lost its vote, or if the node never had a vote.
+  // True if this node is not a voter in the newest configuration, and the cluster is not open yet.
   const bool opens_without =
       !newest.empty() && !newest.is_open() && !newest.is_voter(member_->replica().node().self());
   if (is_out && begin_.how == Begin::How::kByList &&
@@ -423,7 +423,7 @@ void NodeProcess::end(replica::End why, const std::string& message) {
   asio::post(context_, [this, code = expected ? kExitOk : exit_code(why)] { stop(code); });
 }
 
-/// Shuts down after a signal, with NodeOptions::shutdown_delay.
+/// Handles a stop signal: shuts down once NodeOptions::shutdown_delay has passed.
 void NodeProcess::leave() {
   leaves_ = true;
   if (stopping_ || options_.shutdown_delay.count() == 0) return stop(kExitOk);

@@ -26,8 +26,8 @@ sigset_t answered_signals() { return set_of({SIGTERM, SIGINT, SIGHUP, SIGUSR1, S
   const sigset_t set = set_of({number});
   ::pthread_sigmask(SIG_UNBLOCK, &set, nullptr);
   ::raise(number);
-  // The process is still running, so the signal was ignored: process 1 of a container has no
-  // default actions.
+  // The signal did not end the process. That happens to PID 1 in a container, for which the kernel
+  // skips default actions.
   std::_Exit(128 + number);
 }
 

@@ -39,8 +39,8 @@ class Signals {
   Signals& operator=(const Signals&) = delete;
 
   /// Sets the function to call when the node must stop. It runs on the thread of this object. Until
-  /// a function is set, a stop signal ends the process, which is safe because all decisions are on
-  /// the disk.
+  /// a function is set, a stop signal ends the process, which is safe because the node has no state
+  /// yet that is not on the disk.
   void on_stop(std::function<void()> stop);
   /// Sets the function to call with new options after SIGHUP. It runs on the thread of this object.
   /// If new options have arrived already, it is called with them immediately.

@@ -15,8 +15,8 @@ namespace ticketd::services {
 /// then contains only half of the requests, at the same cost.
 ///
 /// To avoid this, the next entry waits briefly for the clients that were just answered, as long as
-/// requests keep arriving. After a useless wait, some entries are proposed immediately. The number
-/// of these entries doubles with each useless wait.
+/// requests keep arriving. After a useless wait, the next few entries are proposed without waiting.
+/// Each further useless wait doubles the number of such entries.
 class BatchDelay {
  public:
   /// Stop waiting if no request arrives for this long.

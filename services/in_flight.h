@@ -27,8 +27,8 @@ class InFlight {
   using Answer = typename Traits::Answer;
   using Waiter = services::Waiter<Answer>;
   using Waiters = std::vector<Waiter>;
-  /// Maximum number of requests in all proposals together. Each request of a run counts. A request
-  /// that has timed out still counts until its whole proposal has been answered.
+  /// Maximum number of requests in all proposals, counting a Waiter as Waiter::times requests. A
+  /// request that has timed out still counts until its whole proposal has been answered.
   static constexpr std::size_t kMaxHeld = std::size_t{4} * 65'536;
   std::size_t room() const { return kMaxHeld - held_; }
 
@@ -53,8 +53,8 @@ class InFlight {
   std::size_t waiting() const { return waiting_; }
 
   /// Call this after the entry at `log_position` has been applied. Answers the requests that were
-  /// proposed at that index: with the outcomes if this entry contains them, and with a refusal if
-  /// it was committed in place of theirs.
+  /// proposed at that index. If the applied entry is the one that was proposed, they receive
+  /// `outcomes`. If a different entry was committed instead, they are refused.
   void applied(LogPosition log_position, std::span<const Outcome> outcomes) {
     while (!proposals_.empty() && proposals_.begin()->first.index <= log_position.index) {
       const auto node = proposals_.extract(proposals_.begin());

@@ -25,8 +25,8 @@ namespace ticketd::services {
 /// when their entry is applied. When an entry can be written, all queued requests go into it
 /// together (group commit).
 ///
-/// Each service owns a Proposer and forwards the calls of services::Service to the function with
-/// the same name. The service describes its requests with `Traits`:
+/// Each service owns a Proposer, and its overrides of services::Service call the Proposer's
+/// functions of the same name. The service describes its requests with `Traits`:
 ///
 ///   struct Traits {
 ///     using Request = ...;

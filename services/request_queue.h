@@ -30,7 +30,7 @@ class RequestQueue {
  public:
   using Waiter = services::Waiter<Answer>;
   using Waiters = std::vector<Waiter>;
-  /// The waiter at an index belongs to the request at the same index.
+  /// The requests for one entry, and their waiters in the same order.
   struct Group {
     std::vector<Request> requests;
     Waiters waiters;
@@ -39,7 +39,7 @@ class RequestQueue {
   static constexpr std::size_t kMaxGroup = 4'096;
   static constexpr std::size_t kMaxWaiting = 65'536;
 
-  /// Number of queued requests. Each request of a run counts.
+  /// Number of queued requests, counting a Waiter as Waiter::times requests.
   std::size_t size() const { return requests_; }
   std::size_t room() const { return kMaxWaiting - requests_; }
   bool empty() const { return requests_ == 0; }

@@ -64,8 +64,8 @@ class Host {
 
   /// Calls `done` as soon as a leader is known, or with NoLeader after about an election timeout.
   virtual void find_leader(std::function<void(Leader)> done) = 0;
-  /// Schedules a turn. If this member leads, the turn calls Service::propose() and
-  /// Service::begin_reads().
+  /// Schedules a turn of the event loop. If this member leads, Service::propose() and
+  /// Service::begin_reads() are called in that turn.
   virtual void wake() = 0;
 
   // --- At the leader -----------------------------------------------------------------------------
@@ -121,7 +121,7 @@ class Service {
  public:
   virtual ~Service() = default;
   virtual const StateMachine& machine() const = 0;
-  /// Called once, before all functions below. `host` outlives the service's last call.
+  /// Called once, before any function below. `host` stays valid until close() has returned.
   virtual void start(Host& host) = 0;
 
   // --- The leader's turn -------------------------------------------------------------------------

@@ -23,7 +23,7 @@ class Command {
   /// Replicated time that the leader wrote into the entry.
   virtual std::uint64_t time_us() const = 0;
   /// Appends the keys of the records that apply() needs and that are not cached. Call this again
-  /// once those records are cached, because they may refer to further ones.
+  /// once those records are cached, because they may refer to other records.
   virtual void missing(const StateStore& state, std::vector<std::string>& keys) const = 0;
   /// Called once. Concrete commands store the outcome for their service.
   virtual void apply(StateStore& state) = 0;
@@ -62,8 +62,8 @@ class StateMachine {
   /// The log format that introduced this service. Releases without the service cannot read this
   /// format or a later one. Must never change after a release.
   virtual raft::LogFormat first_log_format() const = 0;
-  /// Returns why the service cannot write entries in that log format, or an empty string if it can.
-  /// A member without the service would stop at the service's first entry.
+  /// Returns why the service cannot write entries in `log_format`, or an empty string if it can.
+  /// Older formats allow members that lack the service and would stop at its first entry.
   std::string obstacle(raft::LogFormat log_format) const;
   /// Decodes an entry that this or an earlier release wrote. The error says what to do.
   virtual Result<std::unique_ptr<Command>> decode(std::string_view entry) const = 0;
@@ -71,8 +71,8 @@ class StateMachine {
   // --- For records of a snapshot or a database that may be damaged -------------------------------
   /// Returns true if this service may have written the record.
   virtual bool accepts(std::string_view key, std::string_view value) const = 0;
-  /// Fails if `census` does not match `position`. The error message continues a sentence that
-  /// begins with "it".
+  /// Fails if `census` does not match `position`. Word the error message so that the caller can put
+  /// "it" in front to form a sentence.
   virtual Status matches(const Census& census, const Position& position) const;
   /// Returns the part of the digest that comes from Position::counters.
   virtual std::uint64_t counters_hash(const Position& position) const;

@@ -28,7 +28,7 @@ class StateStore {
   bool is_cached(std::string_view key) const { return records_.is_cached(key); }
 
   /// Applies the next entry of the log. Requires index == position().index + 1. `command` is null
-  /// for an entry without one.
+  /// if the entry has no command.
   void apply(raft::Index index, raft::Term term, Command* command);
   /// Call this when a snapshot has replaced the records.
   void reset(const Position& position) { position_ = position; }

@@ -204,9 +204,9 @@ Status settle_identity(store::LmdbDisk& disk, const std::string& path, const Beg
 }
 
 bool needs_admission(const store::Opened& opened) {
-  // A node that was admitted but has no log entries does not know the members yet, and they may
-  // know an outdated address of this node. If it asks again with the same token, the cluster only
-  // updates the address.
+  // A node that was admitted but has no log entries asks again. It does not know the members yet,
+  // and they may have an outdated address for it. Asking again with the same token is harmless: the
+  // cluster only updates the address.
   return opened.identity->incarnation.value == 0 || opened.restored.last_index.value == 0;
 }
 

@@ -54,8 +54,8 @@ Result<Admission> ask_for_admission(store::LmdbDisk& disk, const raft::Addresses
 
 /// Like ask_for_admission(), but for a node that may have lost acknowledged data. The node rejoins
 /// as a new incarnation, which replaces its current one. Afterwards the disk is reset, and must be
-/// opened again. If the node was removed in the meantime, it does not ask to rejoin. That would
-/// undo the removal, or take the id from the node that has it now.
+/// opened again. A node that was removed in the meantime does not ask to rejoin, because rejoining
+/// would undo the removal, or take the id from the node that has it now.
 Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Addresses& addresses,
                                       const RunAside& aside, const PeerSecurity& security);
 

@@ -32,8 +32,8 @@ class ListEntry {
     std::vector<net::Peer> members{};
   };
 
-  /// `process` is the id by which Probes recognize this process. `waits` is called with the reason
-  /// whenever the node begins to wait for something else, and with an empty string at the end.
+  /// `process` is the id by which Probes recognize this process. `waits` is called whenever the
+  /// reason for waiting changes, and with an empty string when the wait is over.
   ListEntry(const NodeOptions& options, const PeerSecurity& security, std::uint64_t process,
             RunAside aside, std::function<void(const std::string&)> waits);
 
@@ -59,9 +59,9 @@ class ListEntry {
   std::vector<replica::ProbeResult> probe(const std::vector<std::string>& list);
   /// Probes the list until the node can found or join a cluster. Fails if the list is wrong.
   Result<replica::Verdict> next_step();
-  /// Returns true if it is certain that the only address on the list belongs to this node alone. A
-  /// name for several nodes may resolve to one of them at first, and a load balancer alternates
-  /// between them. If a different node has answered at the address before, notes that in `result`.
+  /// For a list with one address: returns true once it is certain that the address leads only to
+  /// this node. One probe is not enough, because DNS or a load balancer may alternate between
+  /// nodes. Sets `result.shared` if a different node has ever answered at the address.
   bool is_settled(replica::ProbeResult& result);
   void wait_for(const std::string& reason);
   Status found(store::LmdbDisk& disk, std::size_t place, const raft::Addresses& addresses);
@@ -78,8 +78,8 @@ class ListEntry {
   Clock::time_point said_at_;
   /// When two addresses on the list were first found to lead to the same node.
   std::optional<Clock::time_point> wrong_since_;
-  /// Since this time, no probe has found a different node at the only address on the list. See
-  /// is_settled().
+  /// For a list with one address: start of the period in which no probe has found another node at
+  /// that address. See is_settled().
   std::optional<Clock::time_point> alone_since_;
   bool led_elsewhere_ = false;
   bool looked_ = false;

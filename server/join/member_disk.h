@@ -28,7 +28,7 @@ class MemberDisk {
     std::function<void()> opened;
     /// Called when the node needs the other nodes on the list, which may start later.
     std::function<void()> needs_others;
-    /// Called with what the node is waiting for, and with an empty string at the end.
+    /// Called with the reason why the node is waiting, and with an empty string when the wait ends.
     std::function<void(const std::string& reason)> waits;
   };
 
@@ -52,7 +52,7 @@ class MemberDisk {
   /// Returns true if open() failed because the node was removed from its cluster.
   bool was_removed() const { return was_removed_; }
 
-  /// Requires that open() has opened the disk, even if it failed afterwards.
+  /// Requires that open() got as far as opening the disk. A later step of open() may have failed.
   store::LmdbDisk& operator*() const { return *disk_; }
   store::LmdbDisk* operator->() const { return disk_.get(); }
 

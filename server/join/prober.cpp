@@ -30,9 +30,9 @@ replica::ProbeResult probe_one(const std::string& address, const net::Security& 
   if (found == nullptr) return {std::nullopt, answers->back().node.error().message};
   replica::ProbeResult result{*found->node};
   for (const net::ProbedAt& each : *answers) {
-    // A name may lead to several nodes. An address that does not answer is assumed to belong to
-    // another node, which has not started yet. The exceptions are addresses of this machine, and
-    // those of the other address family, because this node may listen on IPv4 or IPv6 only.
+    // A name may resolve to several addresses. Assume that a silent address belongs to another node
+    // that has not started yet, unless it is local or of the other address family. Those may be
+    // addresses of this node, which may listen on only IPv4 or only IPv6.
     const bool is_another = each.node
                                 ? each.node->process != found->node->process
                                 : found->node->process == self && !net::is_local(each.address) &&

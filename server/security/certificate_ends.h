@@ -20,13 +20,13 @@ class CertificateEnds {
  public:
   struct Certificate {
     tls::CertificateFacts facts;
-    /// The smallest number of days before expiry for which a warning has been returned.
+    /// The last warning threshold that was reported, in days before expiry.
     std::chrono::days reminded = std::chrono::days::max();
   };
 
   explicit CertificateEnds(asio::io_context& loop) : timer_(loop) {}
 
-  /// `use` names the peers that see the certificate, such as "clients". `facts` is unset if there
+  /// `use` says to whom the certificate is presented, such as "clients". `facts` is unset if there
   /// is no longer a certificate for this use.
   void set(const std::string& use, const std::optional<tls::CertificateFacts>& facts);
   /// The certificates, by their use.

@@ -39,8 +39,8 @@ class PeerSecurity {
   net::Security now() const;
 
  private:
-  /// The next two functions return the loaders of two separate groups of files. So a client
-  /// certificate that does not match its key yet does not delay a change of the cluster key.
+  /// The next two functions return the loaders of two groups of files. The groups are separate so
+  /// that a half-replaced certificate for clients cannot delay a change of the cluster key.
   Reloads::Load loading(const SecurityOptions& options);
   Reloads::Load loading_callers(const SecurityOptions& options);
   void install(net::Security security);

@@ -103,8 +103,8 @@ class PrincipalRights final : public net::Rights {
   }
   Refused authorize(const net::StatusCall&) { return needs(Permission::kObserve); }
   Refused authorize(const net::OverviewCall&) { return needs(Permission::kObserve); }
-  /// All other calls require the admin permission, including backups, which contain more than
-  /// numbers.
+  /// All other calls require the admin permission. That includes backups, which expose the whole
+  /// state and not just the sequences.
   template <class Other>
   Refused authorize(const Other&) {
     return needs(Permission::kAdmin);

@@ -19,8 +19,8 @@
 namespace ticketd::server {
 
 /// Polls files for changes on its own thread, because a hung disk must not block the event loop.
-/// inotify does not work here: Kubernetes and certbot replace a link above the file, which a watch
-/// on the file does not report.
+/// inotify does not work here: Kubernetes and certbot replace a symbolic link on the path to the
+/// file, and a watch on the file does not report that.
 ///
 /// Files that belong together form a group. They may be replaced one after the other, so a group
 /// that is rejected is loaded again at the next check. The rejection is logged and counted only if
@@ -43,8 +43,8 @@ class Reloads {
   /// Loads the group now, and again whenever one of `files` changes. Replaces the group with that
   /// name. After an error, nothing has changed. May block on the disk.
   Status set(const std::string& group, std::vector<std::string> files, Load load);
-  /// Changes the files of a group in a running node. Loads them on the thread of this object:
-  /// immediately, and then again until they are valid. Until then, the previous files stay active.
+  /// Changes the files of a group in a running node. Loads them immediately on the thread of this
+  /// object, and retries until they are valid. Until then, the previous files stay active.
   void replace(const std::string& group, std::vector<std::string> files, Load load);
   /// Stops polling the group. The loaded files stay active.
   void forget(const std::string& group);

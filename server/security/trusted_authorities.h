@@ -11,9 +11,9 @@
 
 namespace ticketd::server {
 
-/// Every certificate that members trust makes its owner an administrator. So the authorities of
-/// members must not also sign for clients or for the public, unless --peer-names restricts the
-/// hosts of members.
+/// Anyone with a certificate that members trust is an administrator. So the authorities that sign
+/// members' certificates must not also sign certificates for clients or for the public, unless
+/// --peer-names restricts the host names of members.
 ///
 /// Knows the active authorities, and checks the authorities in new files before they are used.
 /// Thread-safe.
@@ -36,8 +36,8 @@ class TrustedAuthorities {
 
   const std::vector<std::string> public_stores_;
   std::mutex mutex_;
-  /// The authorities for members. Empty if --peer-names protects the members, or if they use no
-  /// certificates.
+  /// The authorities that sign members' certificates. Empty if --peer-names is set, or if members
+  /// use no certificates.
   tls::Authorities members_;
   tls::Authorities clients_;
 };

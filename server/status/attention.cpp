@@ -19,7 +19,7 @@ constexpr std::uint64_t kBackupAgeMaxS = 2UL * 86'400;
 /// at the same time.
 constexpr std::uint64_t kCertificateNearS = 14UL * 86'400;
 
-/// Silence after which a member counts as gone. Restarting a machine takes less time.
+/// A member counts as gone for good after this much silence, which is longer than a reboot takes.
 constexpr std::uint64_t kReplacedUs = 60'000'000;
 
 /// Returns "nodes 1 and 2 run 1.2.0, node 3 runs 1.1.0", or an empty string if all are equal.

@@ -40,10 +40,10 @@ class Html {
   std::string out_;
 };
 
-/// Marks invisible characters, characters that change the text direction, and repeated, leading and
-/// trailing spaces. Use this for the content of an element. When a user copies the text from a
-/// browser, the marks are not included. If `whole` is false, leading and trailing spaces are not
-/// marked.
+/// Escapes text for the content of an element, and highlights what is hard to see: invisible
+/// characters, changes of text direction, and repeated spaces. If `whole` is true, also highlights
+/// leading and trailing spaces. The highlighting is not included when a user copies the text from a
+/// browser.
 Html visible(std::string_view text, bool whole = true);
 
 /// Escapes a value for the query of a URL, except letters, digits and "-._~".

@@ -70,7 +70,7 @@ class Monitor final : public http::Monitor {
   void status_page(ticket::Listing sequences, std::function<void(http::Response)> done) override;
 
  private:
-  /// The node counts as up to date if it still has to apply fewer committed entries than this.
+  /// The node counts as up to date if fewer than this many committed entries remain to be applied.
   static constexpr std::uint64_t kBehindMax = 1'000;
 
   bool is_ready();

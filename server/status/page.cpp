@@ -179,7 +179,7 @@ Html members(const StatusView& view) {
 
 // --- Space ---------------------------------------------------------------------------------------
 
-/// Returns the length of a bar that shows `part`, if a bar for `all` has the length 1000.
+/// Returns `part` in thousandths of `all`, or 0 if `all` is 0.
 std::uint64_t share(std::uint64_t part, std::uint64_t all) {
   return all == 0 ? 0
                   : static_cast<std::uint64_t>(

@@ -14,7 +14,7 @@ Answer to_answer(const Outcome& outcome);
 /// outcomes.
 Answer to_answer(std::span<const Outcome> run);
 
-/// Returns the outcome under which metrics count an answer. It is the same for all protocols.
+/// Returns the metrics category of an answer, which is the same for all protocols.
 metrics::Outcome outcome_of(const NotDone& answer);
 metrics::Outcome outcome_of(const Answer& answer);
 metrics::Outcome outcome_of(const QueryAnswer& answer);

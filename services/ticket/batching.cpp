@@ -55,8 +55,7 @@ class BatchBuilder {
  private:
   std::vector<Operation> operations_;
   std::vector<Waiters> waiters_;  // one list for each operation
-  /// For each sequence, the position of the operation to which further requests for numbers can be
-  /// added.
+  /// For each sequence, the index of the operation that later kTake requests can be merged into.
   std::unordered_map<std::string, std::size_t> open_;
   bool keyed_ = false;
 };

@@ -11,8 +11,8 @@ namespace ticketd::ticket {
 
 namespace {
 
-/// Version of the layout. Write a newer one only in a log format that allows it
-/// (raft/log_format.h). This one must remain readable forever.
+/// Version of the entry layout. A newer version may be written only if the active log format allows
+/// it (raft/log_format.h). This version must remain readable forever.
 constexpr std::uint8_t kVersion = 3;
 constexpr std::uint8_t kKeyed = 0x80;
 

@@ -69,8 +69,8 @@ class Issuer final : public services::Service {
   void stop() override { queries_->refuse_awaiting(); }
   bool is_idle() const override { return proposer_.is_idle(); }
   void close() override;
-  /// Handles an import (services/ticket/import.h). All other requests have their own message types,
-  /// which existing releases use.
+  /// Handles an import (services/ticket/import.h). Other requests do not arrive here: they have
+  /// their own message types, for compatibility with existing releases.
   bool serve(std::string_view request, raft::Micros timeout,
              std::function<void(services::LeaderReply)> reply) override;
   services::RequestCounts request_counts() const override {

@@ -79,7 +79,7 @@ Queries::Shared Queries::add(Query query, raft::Micros timeout, QueryDone done) 
   return pending;
 }
 
-/// A query is in at most one list, so the limit of all_ applies to each list.
+/// A query is in all_ and in at most one other list, so no list can grow larger than all_.
 void Queries::put_into(List& list, const Shared& pending) {
   ENSURE(pending->list == nullptr && pending->done != nullptr);
   pending->list = &list;
@@ -179,8 +179,8 @@ std::function<void()> Queries::answer_when_cached(std::vector<Shared> queries) {
   };
 }
 
-/// Returns the keys of up to `most` sequences that have not been processed yet. Sequences whose
-/// records are cached count as well, because checking them also takes time.
+/// Returns the next keys of a lookup, at most `most` of them. Keys whose records are already cached
+/// count toward the limit, because checking them also takes time.
 std::vector<std::string> Queries::next_keys(Pending& pending, std::size_t most) {
   std::vector<std::string> keys;
   const auto* lookup = std::get_if<Lookup>(&pending.query);

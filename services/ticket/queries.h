@@ -27,10 +27,10 @@ using QueryDone = std::function<void(QueryAnswer)>;
 /// serves all waiting queries. Stale queries need no confirmation. Queries that are long, or whose
 /// records are not cached, are processed in several steps, after the others.
 ///
-/// A query may also wait until its sequence reaches a number. It begins with a normal read. If the
-/// number has not been issued yet, a later log entry will issue it, and this member answers when it
-/// applies that entry, even if it does not lead. This is linearizable, because the answer was true
-/// at some time after the query began.
+/// A query may also wait until its sequence reaches a given number. Such a query begins with a
+/// normal read. If the number has not been issued yet, this member answers when it applies the
+/// entry that issues the number, even if it does not lead. This is linearizable, because the answer
+/// was true at some time after the query began.
 class Queries {
  public:
   /// Maximum number of waiting queries, and maximum total size of their names.
@@ -49,7 +49,7 @@ class Queries {
   /// reached `read.at_least`. Answers NotDone at `deadline`.
   void await(const Read& read, raft::Index not_before, raft::Time deadline, QueryDone done);
 
-  /// Asks the cluster to confirm that this member still leads, for all queries that wait for that.
+  /// Asks the cluster to confirm that this member still leads, once for all unconfirmed queries.
   void begin_reads();
   /// Call this after an entry with these changes has been applied.
   void note_changes(const Batch& batch);
@@ -84,8 +84,8 @@ class Queries {
     List::iterator place_in_list;
     /// For a lookup: number of sequences that are cached or being loaded.
     std::size_t cached = 0;
-    /// For a lookup of one sequence: the query is answered only when the sequence's last number is
-    /// at least this one.
+    /// For a lookup of one sequence: the query waits until the sequence's last number has reached
+    /// this value.
     std::optional<std::uint64_t> at_least;
     /// The query is answered only when this member has applied the entry at this index.
     raft::Index not_before;
@@ -116,8 +116,8 @@ class Queries {
   /// Queries that can be answered once their records are cached.
   List uncached_;
   bool caching_ = false;
-  /// Queries that wait for a number. awaited_ also counts the ones that are still in their first
-  /// read.
+  /// Queries that wait for a number. The counter awaited_ includes these, and also queries that
+  /// will wait for a number once their initial read is done.
   Awaiting awaiting_;
   std::size_t awaited_ = 0;
   /// Queries that wait for a number and whose sequence has just changed.

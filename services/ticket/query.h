@@ -40,8 +40,8 @@ struct Read {
   Query query;
   /// If true, the answer comes from the state of this member, however old that state is.
   bool stale = false;
-  /// If set, the query waits until the sequence's last number is at least this one. Allowed only in
-  /// a lookup of one sequence.
+  /// If set, the query waits until the sequence's last number has reached this value. Allowed only
+  /// in a lookup of one sequence.
   std::optional<std::uint64_t> at_least{};
 };
 

@@ -16,7 +16,7 @@ namespace ticketd::ticket {
 
 /// Maximum of Request::times.
 inline constexpr std::uint32_t kMaxTimes = 1'024;
-/// Maximum number of requests in an atomic batch. Each request of a run counts.
+/// Maximum number of requests in an atomic batch, counting a Request as Request::times requests.
 inline constexpr std::uint32_t kMaxGroup = 4'096;
 
 struct Request {
@@ -88,9 +88,9 @@ struct Unknown {
 };
 
 using Answer = std::variant<Done, NotDone, Unknown>;
-/// Answer to an atomic batch. If the batch was applied, a vector with the answer to each request
-/// (Done or NotDone), in order. NotDone if no request was carried out. Unknown if the batch may or
-/// may not be applied, always as a whole.
+/// Answer to an atomic batch. If the batch was applied, a vector holds the answer to each request
+/// (Done or NotDone), in order. NotDone means that no request was carried out. Unknown means that
+/// the batch may or may not be applied, but never in part.
 using GroupAnswer = std::variant<std::vector<Answer>, NotDone, Unknown>;
 /// After NotDone, the client may try again.
 using QueryAnswer = std::variant<QueryResult, NotDone>;

@@ -40,17 +40,17 @@ struct AclEntry {
 using Acl = std::vector<AclEntry>;
 
 /// Limits of an ACL: total bytes of its strings, and number of entries. They are low because one
-/// request may change thousands of nodes, and each event carries an ACL for the watches.
+/// request may change thousands of nodes, and the Event for each change holds a copy of an ACL.
 inline constexpr std::size_t kAclBytesMax = 8 << 10;
 inline constexpr std::size_t kAclEntriesMax = 64;
 
-/// Returns the ACL to store for a client that requests `asked`, or nullopt if that is invalid.
+/// Returns the ACL to store when `client` requests `asked`, or nullopt if `asked` is invalid.
 std::optional<Acl> accept_acl(const Acl& asked, const Identities& client);
 
 /// Returns `acl`, or an explicit entry for everybody if it is empty.
 Acl spelled_out(const Acl& acl);
 
-/// Returns `acl`, or an empty (open) one if everybody may read.
+/// Returns an empty (open) ACL if `acl` lets everybody read. Otherwise returns `acl`.
 Acl readers_of(const Acl& acl);
 
 /// Returns true if the client has one of these permissions.

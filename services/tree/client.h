@@ -10,7 +10,7 @@
 
 namespace ticketd::tree {
 
-/// The session that this connection carries from now on.
+/// The session to which a connection has just been attached.
 struct Attached {
   std::uint64_t session = 0;
   std::string password;
@@ -39,7 +39,7 @@ class Client {
   /// Called after on_written(), once all events of the log entry were delivered. Only then may the
   /// client read what it has written.
   virtual void on_settled() = 0;
-  /// Called if Tree::may_hear() has returned false, as soon as it may return true again.
+  /// Called after Tree::may_hear() has returned false, once contact with the leader is restored.
   virtual void on_contact() = 0;
   /// Called when the outcomes of pending requests can no longer be known. The client must close the
   /// connection without answering these requests. This is the last callback.

@@ -12,7 +12,7 @@ namespace ticketd::tree {
 
 namespace {
 
-/// Version 2 stands for a batch with Batch::large_sessions, and version 1 for any other.
+/// A batch is written as version 2 if Batch::large_sessions is set, and as version 1 otherwise.
 constexpr std::uint8_t kVersion = 2;
 /// Limit for passwords that clients send.
 constexpr std::size_t kPasswordBytesMax = 64;

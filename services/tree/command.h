@@ -81,7 +81,7 @@ struct Check {
 
   bool operator==(const Check&) const = default;
 };
-/// Replaces a change that was rejected before it was logged. Always fails with `code`.
+/// Placeholder for a change that was rejected before it reached the log. Always fails with `code`.
 struct Refuse {
   Code code = Code::kBadArguments;
 
@@ -94,8 +94,8 @@ struct Advance {
 
   bool operator==(const Advance&) const = default;
 };
-/// The limit of the counter in ZooKeeper. The counter here is larger, and this limit keeps clients
-/// from exhausting it.
+/// Maximum of Advance::number, equal to the maximum of ZooKeeper's counter. Our counter has 64
+/// bits, so clients cannot exhaust it by advancing it.
 inline constexpr std::uint64_t kAdvanceMax = (std::uint64_t{1} << 31) - 1;
 using Change = std::variant<Create, Delete, SetData, SetAcl, Check, Refuse, Advance>;
 

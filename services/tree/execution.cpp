@@ -286,8 +286,8 @@ Verdict Execution::carry_out(const Advance& change, const Write& write, Outcome&
   std::optional<Node> found = node(change.path);
   if (!found) return {.code = Code::kNoNode};
   if (!permits(found->acl, kCreate, write.client)) return {.code = Code::kNoAuth};
-  // Leave a container alone if it has never had a child. With a higher counter, it would look as if
-  // its last child had been deleted, and so the container would be deleted.
+  // Do not advance a container that has never had a child. A nonzero counter would make it look as
+  // if its last child had been deleted, which would get the container deleted too.
   const bool waits = found->kind == Node::Kind::kContainer && found->creations == 0;
   if (change.number <= found->creations || waits) return {};
   found->creations = change.number;

@@ -12,9 +12,9 @@
 
 namespace ticketd::tree {
 
-/// Tracks when each session was last heard from. A client gives up after two thirds of its timeout
-/// without an answer, and its last message may have been sent another third of the timeout earlier.
-/// So a session expires only after 1.25 times its timeout.
+/// Tracks when each session was last heard from. A client gives up two thirds of its timeout after
+/// the last answer, which may come a third of the timeout after its last message. It may thus rely
+/// on its session for a whole timeout. To leave a margin, sessions expire after 1.25 timeouts.
 ///
 /// Time during which this process was suspended does not count, because messages of clients may
 /// still be unread.
@@ -60,9 +60,9 @@ class Expiry {
   /// Running time of this process until last_.
   raft::Micros awake_ = 0;
   std::unordered_map<std::uint64_t, Lease> leases_;
-  /// The sessions to check at each time, in tenths of a second. Messages from clients do not update
-  /// this map. An entry is stale, and ignored, if its time differs from `due` in the session's
-  /// lease.
+  /// The sessions to check, by due time in tenths of a second. Messages from clients do not update
+  /// this map. An entry whose time differs from `due` in the session's lease is stale and is
+  /// ignored.
   std::map<raft::Micros, std::vector<std::uint64_t>> due_;
 };
 

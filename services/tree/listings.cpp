@@ -29,7 +29,7 @@ void Listings::read_on(const std::string& path) {
   host_.cache(range, [this, alive = alive_, path, range] {
     if (!*alive) return;
     const auto found = all_.find(path);
-    // The list was evicted in the meantime, and reading it may have started over.
+    // The result is stale if the list was evicted in the meantime, and perhaps requested again.
     if (found == all_.end() || found->second.cursor != range.after || found->second.complete)
       return;
     Listing& listing = found->second;

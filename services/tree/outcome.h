@@ -65,7 +65,7 @@ struct Outcome {
     kRepeated,
     /// The session has expired or never existed, or the password is wrong.
     kNoSession,
-    /// A newer connection carries the session.
+    /// The session has moved to a newer connection.
     kFenced,
     /// Not applied, because an earlier write of the same connection is missing. Both will be sent
     /// again.

@@ -64,8 +64,8 @@ struct Node {
   /// Number of children created so far, which is also the next sequential number.
   std::uint64_t creations = 0;
   std::uint64_t children = 0;
-  /// No explicitly named child ends in this sequence number or a higher one. So sequential names
-  /// with these numbers need no existence check.
+  /// Greater than every sequence number at the end of a name that a client chose explicitly.
+  /// Sequential names from this number on cannot exist yet, so they need no existence check.
   std::uint64_t free_from = 0;
   Acl acl;
   /// Unset if the data is null, which differs from empty, or if it has a separate record.
@@ -86,8 +86,8 @@ bool is_unused(const Node& node, std::uint64_t now_us);
 /// State of a session. Small, because each write of the client changes it.
 struct Session {
   std::uint32_t timeout_ms = 0;
-  /// Number of connections that have carried the session. Writes from earlier connections are
-  /// ignored.
+  /// Number of connections that have attached to the session so far. Writes from all but the newest
+  /// connection are ignored.
   std::uint64_t epoch = 0;
   /// Write::ordinal of the last write from the current connection.
   std::uint64_t ordinal = 0;

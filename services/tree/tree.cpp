@@ -144,7 +144,7 @@ void Tree::close_session(Client& client) {
   Session* session = session_of(client);
   ENSURE(session != nullptr);
   const std::uint64_t id = session_by_client_.at(client.number());
-  // If two clients carry the session, either one may end it for both.
+  // If a newer connection has attached to the session, this client may still close it for both.
   const bool is_shared = session->newest > session->epoch;
   const std::uint64_t ordinal = ++session->ordinal;
   const Close close =
@@ -167,7 +167,8 @@ void Tree::answer_written(std::uint64_t ordinal, const Outcome& outcome) {
     case Outcome::Fate::kNoSession:
       return cut_off(*session.client, "its session has expired");
     case Outcome::Fate::kFenced:
-      // Ignore copies of writes that were applied before the session moved.
+      // A fenced write may be a duplicate of one that was applied before the session moved.
+      // Disconnect the client only if it is still waiting for this write.
       if (is_first) cut_off(*session.client, "its session moved to another connection");
       return;
     case Outcome::Fate::kRepeated:
@@ -231,8 +232,8 @@ void Tree::stop() {
   part_with_idle();
 }
 
-/// Disconnects each client as soon as its writes are answered, so that it moves to another member.
-/// If an answer were lost, the client might repeat the write, which would fail or be applied twice.
+/// Disconnects the clients that have no pending writes, so that they move to another member. The
+/// rest stay until they are answered, because a repeated write could fail or be applied twice.
 void Tree::part_with_idle() {
   std::vector<Client*> clients;
   for (const auto& [id, session] : sessions_) {
@@ -298,7 +299,7 @@ void Tree::answer(const Operation& operation, const Outcome& outcome) {
   }
 }
 
-/// There are no events or outcomes for entries that the snapshot covers.
+/// Disconnects all clients, because the events and outcomes of the skipped entries are unknown.
 void Tree::replaced(raft::Index /*index*/) {
   cut_off_all("this node was far behind and installed a snapshot");
   listings_->clear();

@@ -58,7 +58,7 @@ class Tree final : public services::Service {
   // --- For clients. Call leave() before a client is destroyed ------------------------------------
   /// Begins a session.
   void open(Client& client, std::uint32_t timeout_ms);
-  /// Continues a session, even if another connection carries it.
+  /// Attaches the client to an existing session, even if another connection is using it.
   void attach(Client& client, std::uint64_t session, std::string password,
               std::uint32_t timeout_ms);
   /// Makes either all changes or none. Requires an attached client. Returns false, and calls no
@@ -72,8 +72,8 @@ class Tree final : public services::Service {
   /// minimum timeout.
   void leave(Client& client, bool ends_soon = false);
 
-  /// Calls `done(true)` once this member has applied everything that was committed before the call,
-  /// or `done(false)` if that cannot be confirmed. Then the client must try a different member.
+  /// Calls `done(true)` once this member has applied everything that was committed before the call.
+  /// Calls `done(false)` if that cannot be confirmed, and the client must then try another member.
   void sync(std::function<void(bool)> done);
 
   // --- Views of the state that this member has applied -------------------------------------------
@@ -86,9 +86,9 @@ class Tree final : public services::Service {
   /// Returns true if this member and the leader exchanged reports less than a quarter of
   /// `timeout_ms` ago. Otherwise clients with that timeout cannot rely on their sessions.
   bool is_in_contact(std::uint32_t timeout_ms) const;
-  /// Returns false if nothing may be sent to the client now. Any message would tell it that its
-  /// session is alive, which this member cannot know without contact with the leader.
-  /// Client::on_contact() or on_lost() follows.
+  /// Returns false if nothing may be sent to the client now. The client would take any message as
+  /// proof that its session is alive, but without contact with the leader this member cannot know
+  /// that. After false, Client::on_contact() or Client::on_lost() will be called.
   bool may_hear(Client& client);
   bool is_serving() const {
     return is_in_contact(std::min(options_.timeout_min_ms, Options().timeout_min_ms));
@@ -176,8 +176,8 @@ class Tree final : public services::Service {
   bool take(std::vector<std::string> operations, Origin origin);
   void begin_to_lead();
   void cache_records(const std::string& entry);
-  /// Calls `done(true)` if this member still led after the call, and has applied everything that
-  /// was committed before.
+  /// Calls `done(true)` once this member has confirmed its leadership and has applied everything
+  /// that was committed before the call. Calls `done(false)` if it does not lead.
   void confirm(std::function<void(bool)> done);
   void watch_sessions(const Operation& operation, const Outcome& outcome);
   void load_sessions(std::string after);
@@ -215,9 +215,9 @@ class Tree final : public services::Service {
   std::unordered_map<std::string, Opening> openings_;
   /// The token of each client's pending Open or Attach, by client number.
   std::unordered_map<std::uint64_t, std::string> token_by_client_;
-  /// Outbox numbers of Opens whose clients have left, by token. Such a session is closed as soon as
-  /// it is created, because no client knows it. If two leaders wrote the Open, the second session
-  /// expires after its timeout.
+  /// Outbox numbers of Opens whose clients have left, by token. No client knows the resulting
+  /// session, so it is closed as soon as it is created. If two leaders both logged the Open, it
+  /// creates a second session, which simply expires.
   std::unordered_map<std::string, std::uint64_t> unclaimed_;
   /// Sessions that leave() will end soon, ordered by time.
   std::deque<std::pair<raft::Time, Close>> ending_;
@@ -225,9 +225,9 @@ class Tree final : public services::Service {
   std::map<std::uint64_t, Client*> answered_;
   std::deque<Sync> syncs_;
 
-  /// Time of the last contact with the leader (see is_in_contact()). The leader knows when each
-  /// client of this member was last heard from, up to that time. This member has applied everything
-  /// that the leader had applied at that time.
+  /// Time of the last contact with the leader (see is_in_contact()). The leader has been told of
+  /// all client activity on this member up to that time, and this member has applied everything
+  /// that the leader had applied by then.
   std::optional<raft::Time> contact_at_;
   /// Clients that wait for Client::on_contact(), by number.
   std::map<std::uint64_t, Client*> held_;

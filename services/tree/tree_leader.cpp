@@ -18,7 +18,7 @@ constexpr std::size_t kQueueBytesMax = 64 << 20;
 constexpr std::size_t kEntryBytes = 256 << 10;
 /// Maximum number of records to read at a time.
 constexpr std::size_t kRecordsAtOnce = 1'000;
-/// At least one in this many entries is checked for records that are not cached.
+/// Maximum interval, in entries, between two checks for uncached records (see cache_records()).
 constexpr std::uint32_t kCheckIntervalMax = 16;
 /// Maximum number of sessions to expire per tick.
 constexpr std::size_t kSessionsAtOnce = 1'000;
@@ -37,11 +37,11 @@ bool grows(const Write& write) {
   });
 }
 
-/// Returns the entry that creates the tree. The first zxid is derived from its time
-/// (Execution::found), which is in seconds instead of milliseconds, so that zxids stay below 2^53
-/// and JavaScript can represent them exactly. This works with members of every release. The entry
-/// has no operations, because their nodes would get the wrong time. It has no effect if the tree
-/// exists.
+/// Returns the entry that creates the tree. The entry has no effect if the tree exists.
+/// Execution::found() derives the first zxid from the entry's wall-clock time. That time is given
+/// in seconds instead of milliseconds, so that zxids stay below 2^53 and JavaScript can represent
+/// them exactly. Members of every release can apply the entry. It has no operations, because the
+/// nodes that they create would get the wrong time.
 std::string first_entry(std::uint64_t time_us, std::uint64_t time_ms) {
   return encode_batch(time_us, time_ms / 1'000, {});
 }
@@ -131,8 +131,8 @@ void Tree::propose() {
 }
 
 /// While the entry is being replicated, loads the records that it needs, so that it can be applied
-/// without waiting for the disk. If nothing is missing, because the tree fits into memory, fewer of
-/// the next entries are checked.
+/// without waiting for the disk. The check backs off while it finds nothing to load, as happens
+/// when the tree fits into memory.
 void Tree::cache_records(const std::string& entry) {
   if (caching_ || ++unchecked_turns_ < check_interval_) return;
   unchecked_turns_ = 0;
@@ -252,10 +252,10 @@ bool Tree::may_hear(Client& client) {
   return false;
 }
 
-/// Closes the connections of clients that could not be answered for half of their session timeout,
-/// so that they have time to find another member. Runs right after report(), before the reply can
-/// restore contact. Otherwise clients whose session the leader may have ended would receive answers
-/// that were held back.
+/// Disconnects clients that could not be answered for half of their session timeout, so that they
+/// have time to find another member. Must run right after report(), before the leader's reply can
+/// restore contact. Restoring contact releases delayed answers, and those must not reach a client
+/// whose session may have expired.
 void Tree::cut_off_silenced(raft::Time now) {
   std::vector<Client*> silenced;
   for (const auto& [token, opening] : openings_) {
@@ -323,9 +323,9 @@ void Tree::end_silent_sessions(raft::Time now) {
   host_->cache(std::move(keys), [this, silent = std::move(silent)] { end_sessions(silent); });
 }
 
-/// Deleting ephemeral nodes blocks every member, so all sessions that are ended in one batch
-/// together own no more of these nodes than a single session may own. Expiry will return the
-/// remaining sessions again.
+/// Closes expired sessions. Deleting ephemeral nodes blocks every member, so one batch deletes at
+/// most kEndedAtOnce of them. Sessions that do not fit are left for later, when Expiry returns them
+/// again.
 void Tree::end_sessions(const std::vector<Expiry::Silent>& silent) {
   std::vector<std::string> ends;
   std::uint32_t nodes = 0;

@@ -20,8 +20,8 @@ inline constexpr std::uint8_t kDataWatch = 1;
 inline constexpr std::uint8_t kChildWatch = 2;
 /// Combines both kinds above, and remains active after it has fired.
 inline constexpr std::uint8_t kPersistentWatch = 4;
-/// Receives events of the node and of all nodes below it, except changes of their children. Remains
-/// active after it has fired.
+/// Receives the events of the node and of all its descendants, except "children changed" events.
+/// Remains active after it has fired.
 inline constexpr std::uint8_t kRecursiveWatch = 8;
 inline constexpr std::uint8_t kAnyWatch = 15;
 
