@@ -9,8 +9,8 @@ namespace {
 using jute::Op;
 
 constexpr std::size_t kLengthBytes = 4, kPasswordBytes = 16;
-/// Maximum size of a frame. If a server speaks a different protocol, its first bytes look like a
-/// larger size.
+/// Maximum size of a frame. Also detects a server that speaks a different protocol, because its
+/// first bytes decode to a larger size.
 constexpr std::uint32_t kFrameBytesMax = 1 << 28;
 constexpr std::int32_t kAllPermissions = 31;
 

@@ -24,8 +24,8 @@ struct SessionKey {
   std::int64_t id = 0;
   std::string password{};
 };
-/// Returns the first message of a connection, as a frame. A server that has not applied the
-/// transaction `last_zxid` yet refuses the client.
+/// Returns the first message of a connection, as a frame. The server refuses the client if the
+/// server has not yet applied the transaction `last_zxid`.
 std::string greeting(const SessionKey& session, std::int64_t last_zxid, std::int32_t timeout_ms);
 
 struct ConnectResponse {

@@ -36,8 +36,8 @@ Credentials read_credentials(std::string_view authorization) {
   return {pair->substr(0, colon), pair->substr(colon + 1)};
 }
 
-/// Returns true for a CORS preflight: a browser asks whether a page of a known site may send a
-/// request. Preflights contain no credentials.
+/// Returns true for a CORS preflight, in which a browser asks whether a page from a --web-pages
+/// site may send a request. Preflights contain no credentials.
 bool is_preflight(const Request& request, Framing framing) {
   return request.method == Method::kOptions && !framing.site.empty();
 }

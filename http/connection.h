@@ -90,8 +90,8 @@ class Connection final : public serve::Protocol {
   serve::Connection& connection_;
   Owner& owner_;
   access::Principal principal_;
-  /// The Authorization header that principal_ has processed. Most requests repeat the same header,
-  /// so its token need not be hashed again.
+  /// The last Authorization header that was passed to principal_. Most requests repeat the header,
+  /// and comparing it with this copy avoids hashing the token again.
   std::string authorization_;
   Parser parser_;
   Pipeline pipeline_;

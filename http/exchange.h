@@ -45,8 +45,8 @@ class Exchange {
   const Request& request() const { return request_; }
   /// Returns the path segment at "{key}" in the route, still percent-encoded.
   std::string_view key() const { return key_segment(route_, request_.path()); }
-  /// Returns true if the request was sent by a page of a --web-pages site. Do not redirect such a
-  /// request, because browsers do not reveal the page's site after a redirect.
+  /// Returns true if the request comes from a web page whose origin is listed in --web-pages. Do
+  /// not redirect such a request, because browsers hide the page's origin after a redirect.
   bool is_of_page() const { return !framing_.site.empty(); }
 
   /// Returns true if the client has the permission.
@@ -56,8 +56,8 @@ class Exchange {
   std::optional<Response> refuse(access::Permission permission,
                                  const access::Subject& subject = {}) const;
 
-  /// Answers the request now. If the response refuses an operation, pass it as `refused`, so that
-  /// it is counted.
+  /// Answers the request now. If the response is a refusal, pass the refused operation as
+  /// `refused`, so that the metrics count it.
   void answer(const Response& response,
               metrics::Operation refused = metrics::Operation::kNone) const;
   /// Returns a Reply, to answer the request later. `bytes` is an upper bound for the memory that

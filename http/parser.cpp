@@ -142,7 +142,7 @@ llhttp_errno_t Parser::execute_head(std::string_view head) {
   return llhttp_execute(&llhttp_, head.data(), head.size());
 }
 
-/// The head may be in the caller's buffer, so copy it.
+/// Copies the strings that the request points to, because the caller may reuse its buffer.
 void Parser::keep_views() {
   Request& request = fields_.request;
   if (request.target.data() != target_.data()) {
@@ -195,7 +195,7 @@ Parsed Parser::llhttp_failure() {
     return fail(error_.status, std::move(error_.message));
   }
   const llhttp_errno_t outcome = llhttp_get_errno(&llhttp_);
-  // The format of the request line was checked before, so only the method can be the reason.
+  // The format of the request line was already checked, so these errors mean an unknown method.
   if (outcome == HPE_INVALID_METHOD || outcome == HPE_INVALID_CONSTANT) {
     return fail(Status::kNotImplemented, "unknown method");
   }

@@ -48,8 +48,8 @@ class Parser {
   /// Returns true if only a part of a request has arrived.
   bool in_request() const { return phase_ != Phase::kHead || (!head_.empty() && !head_was_read_); }
 
-  /// Frees the memory of the last request, which is invalid afterwards. Does nothing in the middle
-  /// of a request.
+  /// Frees the memory of the last request, which invalidates that request. Does nothing while a
+  /// request is only partly parsed.
   void give_back_memory() {
     if (!in_request()) forget_request();
   }
@@ -119,8 +119,8 @@ class Parser {
   /// point into it.
   std::string head_;
   bool head_was_read_ = false;
-  /// Storage for views that cannot point into the head, because a body follows, or because a slash
-  /// had to be added to the target.
+  /// Copies of the request's strings. Used if the head's buffer may be gone before the body is
+  /// complete, or if a slash had to be added to the target.
   std::string target_;
   std::string host_;
   std::string idempotency_key_;
@@ -132,9 +132,9 @@ class Parser {
   bool refused_ = false;
   RequestError error_;
 
-  // The state of a chunked body: where the unchecked framing begins, how many bytes of framing have
-  // followed the last data, how many bytes of the current chunk are missing, and whether the line
-  // end after its data comes next.
+  // State of a chunked body, in the order of the fields: the start of the unchecked framing, the
+  // number of framing bytes since the last chunk data, the number of bytes missing from the current
+  // chunk, and whether the CR LF that ends a chunk comes next.
   const char* framing_ = nullptr;
   std::size_t framing_bytes_ = 0;
   std::uint64_t chunk_bytes_left_ = 0;

@@ -160,7 +160,7 @@ void ResponseWriter::write(std::string& out, const Response& response, Framing f
     write_header(out, "Allow", response.allow);
   }
   if (response.status == Status::kUnauthorized) {
-    // Use two headers, because browsers ignore the part after a comma.
+    // Send one header per scheme, because browsers ignore a second scheme after a comma.
     write_header(out, "WWW-Authenticate",
                  response.wrong_token ? "Bearer realm=\"ticketd\", error=\"invalid_token\""
                                        : "Bearer realm=\"ticketd\"");
@@ -172,12 +172,12 @@ void ResponseWriter::write(std::string& out, const Response& response, Framing f
   if (!response.constant) {
     write_header(out, "Cache-Control", "no-store");
   } else if (framing.site.empty()) {
-    // The response has no CORS headers, so caches must not reuse it for a page of --web-pages.
+    // This response lacks CORS headers, so caches must not serve it to a --web-pages origin.
     write_header(out, "Vary", "Origin");
   }
   if (response.preflight) {
-    // Allow everything that the API uses. If the method is wrong for this path, the page can read
-    // that from the response to its actual request.
+    // Allow every method and header of the API, regardless of the path. A page that uses the wrong
+    // method then gets a 405 that it can read, instead of an opaque CORS error.
     out.append(
         "Access-Control-Allow-Methods: GET, HEAD, POST, PUT, DELETE\r\n"
         "Access-Control-Allow-Headers: Authorization, Content-Type, Idempotency-Key\r\n"

@@ -38,8 +38,8 @@ struct Response {
   bool preflight = false;
   /// Adds "Retry-After: 1". The request was not carried out, and may succeed soon.
   bool retry = false;
-  /// True if the response never changes while this program runs. All other responses have
-  /// Cache-Control: no-store. Errors need it too, because caches may otherwise store a 404 or 405
+  /// True if the response never changes while this program runs. All other responses get
+  /// Cache-Control: no-store. That includes errors, because caches may otherwise store a 404 or 405
   /// (RFC 9110, 15.1).
   bool constant = false;
   /// Adds "Idempotency-Replayed: true".
@@ -56,8 +56,8 @@ struct Framing {
   bool persistent = false;
   /// True for a HEAD request: write the headers that describe the body, but not the body.
   bool without_body = false;
-  /// The site whose page sent the request, if --web-pages contains that site. The headers of the
-  /// response then let the page read the response. Must outlive the response.
+  /// Origin of the web page that sent the request, if --web-pages lists that origin. The response
+  /// then gets CORS headers, so that the page can read it. Must outlive the response.
   std::string_view site{};
 };
 

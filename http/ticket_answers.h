@@ -11,8 +11,8 @@ namespace ticketd::http {
 /// 200 with the numbers, or 404 if the sequence to delete does not exist. JSON contains numbers as
 /// strings if they may exceed 2^53.
 Response done(Shape shape, const ticket::Done& answer);
-/// 200 with the result, and the log index of the state that was read. In JSON, invalid UTF-8 is
-/// replaced with U+FFFD. It can only occur in names that were created through other protocols.
+/// 200 with the result, and the log index of the state that was read. Names created through other
+/// protocols may contain invalid UTF-8, which JSON responses replace with U+FFFD.
 Response found(Shape shape, const ticket::QueryResult& result);
 
 /// 400. Existing clients expect exactly this text, without a newline.

@@ -15,7 +15,7 @@ namespace ticketd::http {
 
 namespace {
 
-/// Maximum number of characters into which JSON escapes one byte, as in \u0000.
+/// Maximum length of one byte after JSON escaping, as in \u0000.
 constexpr std::size_t kEscapedBytes = 6;
 /// Number of bytes that each sequence adds to a response besides its name: punctuation, field names
 /// and the number.
@@ -244,8 +244,8 @@ std::variant<ParsedRequest, Response> look_up_sequences(const Request& request, 
 
 namespace {
 
-/// Returns the value of `parameter` in a request for a list of sequences. It is either the prefix
-/// of the names, or the name after which the listing continues. May be empty.
+/// Returns a parameter of a listing request that holds all or part of a sequence name: the prefix
+/// to match, or the name after which the listing continues. The result may be empty.
 Result<std::string> name_part(std::string_view query, std::string_view parameter) {
   auto value = single(query, parameter);
   if (!value) {

@@ -83,9 +83,9 @@ class Handler {
 
  private:
   void ask(const Exchange& exchange, ParsedRequest asked) const {
-    // If this node leads now, but loses its leadership before it can answer, it forwards the
-    // request to the new leader. The client may not expect a redirect from a node that was the
-    // leader.
+    // A node that is the leader when the request arrives never redirects, because the client may
+    // not expect that. If the node loses its leadership before it can answer, it forwards the
+    // request to the new leader.
     const bool redirects =
         mode_ != RedirectMode::kProxy && !exchange.is_of_page() && !service_.leads();
     const auto elsewhere = redirects ? ticket::Elsewhere::kRefuse : ticket::Elsewhere::kForward;

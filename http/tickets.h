@@ -45,8 +45,8 @@ inline constexpr TicketRoute kTicketRoutes[] = {
 /// Returns the routes in the order of kTicketRoutes. `service` must outlive them.
 std::vector<Route> ticket_routes(ticket::Service& service, const Options& options);
 
-/// Returns the status for redirects to the leader. GET always gets 307, and only POST can get 301.
-/// So every client keeps its method, and no client caches the redirect.
+/// Returns the status for redirects to the leader. GET always gets 307, so that clients do not
+/// cache the redirect. Only POST can get 301, which lets a client change the method.
 Status redirect_status(Method method, RedirectMode mode);
 
 }  // namespace ticketd::http

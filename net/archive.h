@@ -25,8 +25,8 @@ inline constexpr bool kIsNumber = false;
 template <class Kind>
 inline constexpr bool kIsNumber<raft::Number<Kind>> = true;
 
-/// Returns the maximum value of a field of type T. Set `reads` for received values: their terms and
-/// indexes have a lower maximum.
+/// Returns the maximum value of a field of type T. Pass `reads` = true when decoding, because
+/// received terms and indexes have a lower maximum.
 template <class T>
 constexpr std::uint64_t varint_max(bool reads) {
   if constexpr (std::is_same_v<T, raft::Term> || std::is_same_v<T, raft::Index>) {

@@ -25,8 +25,8 @@ struct CallId {
   std::uint64_t asker = 0;
   /// Sequence number of the call, starting at 1.
   std::uint64_t number = 0;
-  /// Only the leader of this term may carry out the call, because later leaders do not know whether
-  /// it was carried out.
+  /// Only the leader of this term may carry out the call, because a later leader cannot tell
+  /// whether the call was already carried out.
   raft::Term term;
 
   bool operator==(const CallId&) const = default;
@@ -79,11 +79,11 @@ struct JoinCall {
   raft::LogFormat newest_format = 0;
   /// True to refuse the request if the member to replace is alive.
   bool spare_living = false;
-  /// True to join as a permanent learner. False promotes the node if it is a permanent learner
-  /// already.
+  /// True to join as a permanent learner. If false, a node that is already a permanent learner is
+  /// promoted to voter.
   bool learner = false;
-  /// True if the caller claims to be a member already. If it is not one, it is refused instead of
-  /// admitted.
+  /// True if the caller believes that it is already a member. If the caller is wrong, the request
+  /// is refused, so such a request never admits a new node.
   bool is_member = false;
 
   bool operator==(const JoinCall&) const = default;
@@ -131,8 +131,8 @@ struct ServiceCall {
 struct BackupCall {
   /// The snapshot must include the log up to this index.
   raft::Index at_least;
-  /// Id of the snapshot, as returned in the first reply. Unset in the first request, so that the
-  /// member chooses a snapshot that is recent enough.
+  /// Id of the snapshot, as returned in the first reply. Leave it unset in the first request; the
+  /// member then chooses a snapshot that is recent enough.
   std::optional<raft::SnapshotId> snapshot_id;
   std::uint64_t file_id = 0;
   std::uint64_t offset = 0;

@@ -104,8 +104,8 @@ class Search {
     return ErrorReply{ErrorReply::Code::kUnknown, message, "", false};
   }
 
-  /// Returns the final reply to a call that an earlier attempt may have carried out. If a change is
-  /// refused now, the earlier attempt may still have succeeded, so the outcome is unknown.
+  /// Returns the reply to report when an earlier attempt may have carried out the call. An error
+  /// that says nothing about that attempt (see is_verdict()) makes a change's outcome unknown.
   static Reply in_view_of_earlier(const Call& call, Reply reply) {
     if (!std::holds_alternative<ChangeCall>(call) || is_verdict(reply)) {
       return reply;
@@ -113,8 +113,8 @@ class Search {
     return unknown_outcome(std::get<ErrorReply>(reply).message);
   }
 
-  /// Moves on to the next member. Pauses after each round. Also pauses if a node that was named as
-  /// the leader has not answered the call, because an election may be under way.
+  /// Moves on to the next member. Pauses after each round. Also pauses if the last attempt followed
+  /// a redirect to the leader (`hinted`) and still failed, because an election may be under way.
   void advance(bool hinted) {
     next_ = (next_ + 1) % addresses_.size();
     if (next_ == 0) {
@@ -143,12 +143,12 @@ class Search {
   std::size_t next_ = 0;
   std::optional<std::string> hint_;
   std::string last_;
-  /// What members reported in this round. leaderless_: the cluster has had no leader for longer
-  /// than an election takes. hopeful_: there is a reason to retry.
+  /// Summary of the errors in this round. leaderless_: a member has had no leader for longer than
+  /// an election takes. hopeful_: a member returned some other error that is worth a retry.
   bool leaderless_ = false, hopeful_ = false;
   bool gives_up_ = false;
-  /// barring_ counts the members in this round that use a different key than this client. barred_
-  /// is set if any round had such a member.
+  /// barring_ counts the members in this round whose cluster key differs from this client's.
+  /// barred_ is true once any round has found such a member.
   std::size_t barring_ = 0;
   bool barred_ = false;
   /// True if an earlier attempt may have carried out the call.

@@ -14,8 +14,8 @@
 namespace ticketd::net {
 
 /// Appends the message to `out`, as a frame in the given protocol version. The process aborts if
-/// the message is invalid, that is, if decode() would reject it. Texts for the user may exceed
-/// their maximum length, and are truncated.
+/// decode() would reject the message. As an exception, human-readable text that is too long is
+/// truncated.
 void encode(const Hello& message, std::string& out, std::uint8_t version = kProtocolVersion);
 void encode(const ClientHello& message, std::string& out, std::uint8_t version = kProtocolVersion);
 void encode(const Welcome& message, std::string& out, std::uint8_t version = kProtocolVersion);

@@ -121,8 +121,8 @@ void Connection::take_frames() {
   while (is_open() && !finishing_) {
     Result<std::optional<Frame>> next = decoder_.next();
     if (!next) {
-      // Use only the text before the colon as the kind of warning, because the rest contains
-      // received bytes.
+      // Warnings are rate-limited by kind. Use only the text before the colon as the kind, because
+      // the rest quotes received bytes and so varies.
       const std::string& reason = next.error().message;
       warnings_->warn(reason.substr(0, reason.find(':')),
                       "closed the connection with " + remote_ + ": " + reason);
@@ -208,7 +208,7 @@ void Connection::sweep(Clock::time_point now) {
   if (finishing_ && now >= finish_by_) {
     return fail("it did not close in time");
   }
-  // If this process was paused, it cannot tell whether the peer was slow.
+  // A long gap between sweeps means that this process was paused. Do not blame the peer for it.
   const bool stood_still = now - swept_at_ > stall_limit_ / 2;
   swept_at_ = now;
   if (speech_ == Speech::kHandshake) {

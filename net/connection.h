@@ -34,8 +34,8 @@ class ConnectionHandler {
 /// enough: it does not fire in every state, and ignores bytes that are still queued in this object.
 /// A slow connection stays open as long as the peer keeps acknowledging data.
 ///
-/// With TLS, frames are encrypted when the buffers swap, so the byte counters match those of the
-/// kernel.
+/// With TLS, frames are encrypted when the two buffers swap. The byte counters thus count encrypted
+/// bytes, as the kernel does.
 ///
 /// Use only on the event loop's thread. Keeps itself and its handler alive while open.
 class Connection : public std::enable_shared_from_this<Connection> {
@@ -47,8 +47,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   /// For accepted connections: uses TLS if the peer's first byte starts a TLS handshake. See
   /// tls::Channel::accept() for the contexts; if both are null, TLS is refused. If the handshake
-  /// fails, `refused` is called with the reason. Messages that are sent after the failure follow
-  /// the TLS alert in plain text. Call this before start().
+  /// fails, `refused` is called with the reason. Any message sent after that goes out in plain
+  /// text, behind the TLS alert. Call this before start().
   void accept_tls(std::shared_ptr<const tls::Context> members,
                   std::shared_ptr<const tls::Context> callers, tls::Handshakes& handshakes,
                   std::function<void(const std::string& reason)> refused);

@@ -64,8 +64,8 @@ void Connection::take_step(const std::string& received, tls::Handshakes::Step st
     }
   } else if (refused_) {
     speech_ = Speech::kPlain;
-    // Send the alert together with the text that follows it. Otherwise a peer that reads only once
-    // could miss the text.
+    // Queue the alert, so that it goes out in one write with the explanation that refused_() sends.
+    // Otherwise a peer that reads only once could miss the explanation.
     gathering_ = std::move(step.to_send);
     refused_(step.status.error().message);
   } else {

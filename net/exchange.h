@@ -46,9 +46,9 @@ struct ProbedAt {
   Result<Probed> node;
 };
 
-/// Identifies the nodes at all addresses of HOST:PORT, including nodes that belong to no cluster.
-/// Nodes that run an earlier release do not support this request. If such a node belongs to a
-/// cluster, its cluster is reported as open. Fails if the name has no address.
+/// Identifies the node at each address of HOST:PORT, even if the node belongs to no cluster. Fails
+/// if the name has no address. A cluster member whose release is too old to support Probe is
+/// reported with the state kOpen.
 Result<std::vector<ProbedAt>> probe(const std::string& address, Clock::time_point deadline,
                                     const Security& security);
 

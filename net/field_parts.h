@@ -20,8 +20,8 @@ namespace ticketd::net {
 template <class M, class T>
 concept Like = std::same_as<std::remove_const_t<M>, T>;
 
-/// Terms and indexes must be less than the returned number. Set `reads` for received values, whose
-/// limit is stricter.
+/// Returns the exclusive upper bound for terms and indexes. Pass `reads` = true when decoding,
+/// because the limit for received values is stricter.
 constexpr std::uint64_t number_end(bool reads) { return reads ? kReadNumberEnd : kNumberEnd; }
 
 /// The smallest and the largest value of an enum that may occur in messages.

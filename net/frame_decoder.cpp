@@ -12,7 +12,7 @@ namespace ticketd::net {
 
 namespace {
 
-/// If a large frame has made the buffer grow beyond this size, it is freed once it is empty.
+/// A buffer that has grown beyond this size is freed as soon as it is empty.
 constexpr std::size_t kKeptBytes = 1 << 20;
 
 bool may_come(Expected expected, FrameType type) {

@@ -61,8 +61,8 @@ struct Refused {
     kWrongCluster = 1,
     /// `Hello::to` is not the member that listens here.
     kWrongMember = 2,
-    /// The committed configuration is newer than the dialer's admission, and does not contain the
-    /// dialer.
+    /// The dialer was removed: the committed configuration does not contain the dialer, although it
+    /// is newer than the configuration that admitted the dialer.
     kRemoved = 3,
     kUnknownMember = 4,
     kStarting = 5,
@@ -88,9 +88,9 @@ struct Probed {
   enum class State : std::uint8_t {
     /// The node belongs to no cluster.
     kEmpty = 0,
-    /// The node belongs to a closed cluster, and its disk proves that the cluster was never open.
+    /// The node's disk proves that its cluster has never opened, that is, begun to issue numbers.
     kClosed = 1,
-    /// The node belongs to a cluster that may have been open already.
+    /// The node belongs to a cluster, but cannot tell whether that cluster has opened.
     kFull = 2,
     kOpen = 3,
   };
@@ -102,7 +102,7 @@ struct Probed {
   raft::MemberId member;
   /// The --cluster list of the node. Empty if there is none, or if the cluster is open.
   std::vector<std::string> founders;
-  /// The event for which the node is waiting, to be shown in messages. Empty if it is not waiting.
+  /// What the node is waiting for, as text for messages. Empty if the node is not waiting.
   std::string waits_for;
 
   bool operator==(const Probed&) const = default;

@@ -46,8 +46,8 @@ void PeerLink::wake() {
 }
 
 void PeerLink::nudge() {
-  // Do nothing if the last connection broke soon after it was made. Otherwise two peers with this
-  // problem would keep making each other reconnect.
+  // Keep backing off if the last connection broke soon after it was made. Otherwise two peers whose
+  // connections keep breaking would make each other reconnect in a tight loop.
   if (state_ == State::kWaiting && Clock::now() - ready_at_ > core_->election_timeout()) {
     state_ = State::kRest;
     wake();
@@ -111,8 +111,8 @@ void PeerLink::resolve() {
   });
 }
 
-/// Keeps a late result for the next attempt. Otherwise a node could never be reached if resolving
-/// its name always took longer than the time limit of an attempt.
+/// Saves the result of a slow lookup for the next attempt. Otherwise a node would be unreachable if
+/// looking up its name always took longer than one attempt may take.
 void PeerLink::resolved_late(Result<Endpoints> found) {
   if (!found || found->empty() || state_ == State::kReady || state_ == State::kClosed) {
     return;
@@ -159,7 +159,7 @@ void PeerLink::connect() {
         }
         if (error) {
           if (self->lost_at_) {
-            // nothing listens there, not even a proxy, so there is no need to wait
+            // Not even a proxy accepted the connection, so the peer counts as lost right away.
             self->lost_at_ = Clock::now();
           }
           return self->attempt_failed(error.message());
@@ -171,8 +171,8 @@ void PeerLink::connect() {
 void PeerLink::connected() {
   asio::error_code error;
   if (socket_->local_endpoint(error) == socket_->remote_endpoint(error)) {
-    // Without a listener, TCP may connect a local port to itself, if the kernel chooses it as the
-    // source port.
+    // The socket has connected to itself. TCP allows this if nothing listens on a local port and
+    // the kernel picks that same port as the source port.
     return attempt_failed("connection refused");
   }
   break_when_unacknowledged(*socket_, core_->election_timeout());
@@ -244,9 +244,9 @@ void PeerLink::attempt_failed(const std::string& reason) {
   const bool lost = !backlog_.empty();
   backlog_.clear();
   wait();
-  // Report the loss of messages on the bulk lane, because a lost chunk would only be repeated after
-  // a long timeout. On the control lane, the disconnection was reported earlier, and messages are
-  // repeated soon.
+  // Report lost bulk messages, because a snapshot chunk would otherwise be resent only after a long
+  // timeout. The control lane needs no report here: its disconnection was already reported, and its
+  // messages are resent soon.
   if (lost && lane_ == Lane::kBulk) {
     core_->later([self = shared_from_this()] {
       if (self->state_ != State::kClosed && self->core_->events() != nullptr) {

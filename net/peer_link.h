@@ -29,7 +29,7 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   bool is_ready() const { return state_ == State::kReady; }
   /// Returns true if the link is ready and the peer supports the given protocol version.
   bool speaks(std::uint8_t version) const { return is_ready() && version_ >= version; }
-  /// Returns the reason for the last failure, or an empty string if the link has been ready since.
+  /// Returns the reason for the last failure. Cleared when the link becomes ready.
   const std::string& fault() const { return told_; }
   /// Returns true if the last attempt failed and the next one is not due yet.
   bool has_failed() const { return state_ == State::kWaiting; }
@@ -164,9 +164,9 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
 
   /// Protocol version of the current handshake.
   std::uint8_t version_ = kProtocolVersion;
-  /// True if the peer supported the newest version when it was last connected. In that case a
-  /// failed handshake is repeated once before this link tries an older version, because a proxy may
-  /// have closed the connection.
+  /// True if the peer supported the newest version when it was last connected. A failed handshake
+  /// then gets one retry before this link falls back to an older version, because the cause may be
+  /// a proxy that closed the connection.
   bool speaks_newest_ = false;
 
   /// Frames to send once the link is ready. They use the oldest protocol version, because the

@@ -12,9 +12,9 @@
 
 namespace ticketd::net {
 
-/// The calls on one connection that wait for a reply. Assigns consecutive numbers to them, and
-/// returns the callback of each call exactly once. The calls are stored in a queue in the order of
-/// their numbers, which avoids an allocation for each call.
+/// Tracks the calls that await a reply on one connection. Numbers the calls consecutively, and
+/// returns the callback of each call exactly once. The calls are stored in a queue, ordered by
+/// number, which avoids an allocation for each call.
 class PendingCalls {
  public:
   using Done = std::function<void(CallResult)>;

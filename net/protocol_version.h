@@ -10,7 +10,7 @@ inline constexpr std::uint8_t kProtocolVersion = 4;
 /// The oldest version that this build supports. Older versions are supported so that nodes can be
 /// upgraded one by one.
 inline constexpr std::uint8_t kOldestProtocolVersion = 2;
-/// The oldest version that is used over TLS, because every release with TLS supports it.
+/// The oldest version to try over TLS. Every release with TLS supports this version.
 inline constexpr std::uint8_t kOldestVersionOverTls = 3;
 /// The first version that supports Probe.
 inline constexpr std::uint8_t kOldestVersionOfProbes = 3;

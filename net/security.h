@@ -50,8 +50,8 @@ struct Security {
   TlsReport report() const;
 };
 
-/// Returns the protection of a connection: the id of a cluster key, "certificate", "secret" for TLS
-/// with neither of them, or an empty string for plain text.
+/// Returns how a connection is protected: the id of its cluster key, "certificate", "secret" (TLS
+/// with neither a key nor a certificate), or an empty string (plain text).
 std::string protection_of(const tls::Channel* channel);
 
 /// When a TLS handshake fails, a node sends an alert, followed by a Refused message in plain text.
@@ -60,8 +60,8 @@ std::string protection_of(const tls::Channel* channel);
 std::string words_behind_alert(std::string_view received);
 
 /// Returns an error message for `channel`, which failed with `error` after receiving `received`.
-/// Appends the node's own explanation, if there is one. If the node has refused our certificate,
-/// its explanation is left out, because it only lists the accepted credentials.
+/// Appends the remote node's explanation, if it sent one. Omits the explanation if the node refused
+/// our certificate, because it would only list the kinds of credentials that the node accepts.
 std::string failure_in_words(const Error& error, const tls::Channel& channel,
                              std::string_view received);
 

@@ -231,8 +231,8 @@ void Session::take(Request request) {
   if (auto refusal = rights_ ? rights_->refuse(request.call) : std::nullopt) {
     return respond(request.id, *std::move(refusal));
   }
-  // Ignore the call ids of clients. The leader remembers the ids of a limited number of callers,
-  // which is enough for all members but not for clients.
+  // Ignore call ids from clients. The leader remembers call ids for only a limited number of
+  // callers: enough for every member, but not for every client.
   if (auto* change = std::get_if<ChangeCall>(&request.call); change != nullptr && is_client_) {
     change->call_id.reset();
   }

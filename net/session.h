@@ -24,8 +24,8 @@ class Session : public ConnectionHandler, public std::enable_shared_from_this<Se
   static constexpr std::size_t kRequestsMax = 10'000;
   /// Maximum number of queued bytes. A long reply that does not fit is replaced with an error.
   static constexpr std::size_t kUnreadBytesMax = 4 << 20;
-  /// Additional queue space for errors and other short replies. If this is full as well, the client
-  /// does not read its replies, and the connection is closed.
+  /// Additional queue space for errors and other short replies. If this space fills up too, the
+  /// client is evidently not reading its replies, and the connection is closed.
   static constexpr std::size_t kShortAnswersReserve = 64 << 10;
 
   Session(std::shared_ptr<TransportCore> core, asio::ip::tcp::socket socket);
@@ -47,15 +47,15 @@ class Session : public ConnectionHandler, public std::enable_shared_from_this<Se
     /// The id of this node, as sent by the member in Hello.
     raft::MemberId to;
     Lane lane;
-    /// IP address and advertised address of the member. Distinguishes two processes that run on
-    /// copies of the same directory, one of which must be refused.
+    /// IP address and advertised address of the member. Tells apart two processes that claim the
+    /// same member id because they run on copies of one data directory. One must be refused.
     std::string origin;
   };
   /// Unset for a client, and after make_way().
   const std::optional<Member>& member() const { return member_; }
-  /// Call this when the member has opened a newer connection on this lane. A control connection
-  /// from the same address stays open until its pending requests are answered, but its messages are
-  /// ignored. Returns true in that case. Otherwise closes this connection and returns false.
+  /// Call this when the member has opened a newer connection on this lane. If both are control
+  /// connections with the same origin, returns true: this one stays open to answer its pending
+  /// requests, but ignores Raft messages. Otherwise closes this connection and returns false.
   bool make_way(const Member& newer);
   /// Undoes make_way(), after the member has closed the newer connection instead of this one.
   void come_back() {

@@ -36,8 +36,8 @@ std::string remote_name(const asio::ip::tcp::socket& socket);
 std::optional<asio::ip::tcp::endpoint> literal_endpoint(const Address& address);
 
 /// Replaces the zone of a link-local IPv6 endpoint with the zone of `host`, the address on which
-/// this node listens. An endpoint that was sent by another machine needs this, because its zone is
-/// only valid on that machine. Returns `endpoint` unchanged unless both addresses are link-local.
+/// this node listens. Use this for endpoints received from another machine, because a zone is only
+/// valid on its own machine. Returns `endpoint` unchanged unless both addresses are link-local.
 asio::ip::tcp::endpoint in_zone_of(const std::string& host, asio::ip::tcp::endpoint endpoint);
 
 /// Returns true if this machine has that address.

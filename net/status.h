@@ -38,13 +38,13 @@ struct MemberStatus {
   /// The newest log format that the sender can read.
   raft::LogFormat newest_format = 0;
   Durability durability = Durability::kHigh;
-  /// Addresses of the sender. Members need them if they have missed the sender's last handshake, or
-  /// received an older handshake after it.
+  /// Addresses of the sender. The handshake carries them too, but a member may have missed the
+  /// sender's latest handshake, or received handshakes out of order.
   raft::Addresses addresses{};
   /// Time since the sender started. Unset if the sender's release does not report it.
   std::optional<std::uint64_t> uptime_us{};
-  /// If space_low is set: true if the disk is short of space, and false if the database map
-  /// (--db-size) is. Unset if the sender's release does not report it.
+  /// Says which space is low if space_low is set: true for the disk, false for the database map
+  /// (--db-size). Unset if the sender's release does not report it.
   std::optional<bool> disk_short{};
   /// Version of ticketd that the sender runs. Empty if the sender's release does not report it.
   std::string version{};
@@ -74,8 +74,8 @@ struct MemberStatus {
 /// What the answering node knows about one member.
 struct MemberView {
   raft::Member member;
-  /// Index of the last entry that the member is known to have. Unless the answering node is the
-  /// leader, it knows this only about itself.
+  /// Index of the last entry that the member is known to have. The leader knows this index for
+  /// every member; any other node knows only its own.
   std::optional<raft::Index> match_index;
   /// Microseconds since the answering node last heard from the member.
   std::optional<std::uint64_t> last_heard_us;
@@ -83,8 +83,8 @@ struct MemberView {
   /// Why the answering node cannot connect to the member's peer address. Empty if it can connect,
   /// has not tried, or does not report the reason.
   std::string unreachable{};
-  /// True if the --cluster list of the answering node does not contain this member, although it
-  /// contains the node itself.
+  /// True if this member is missing from the answering node's --cluster list. Always false if the
+  /// answering node is missing from that list too.
   bool unlisted = false;
 
   bool operator==(const MemberView&) const = default;

@@ -19,7 +19,7 @@ struct TcpOptions {
   std::uint16_t port = 0;
   /// The longest election timeout. Also limits the duration of a connection attempt, and how long
   /// data may stay unacknowledged (TCP_USER_TIMEOUT). The backoff between attempts is at most half
-  /// of it.
+  /// this timeout.
   raft::Micros election_timeout = 500'000;
   /// Maximum size of the queue for each peer and lane. Further messages are dropped.
   std::size_t max_queue_bytes = 16 << 20;
@@ -78,9 +78,9 @@ class TcpTransport : public Transport {
   virtual void turn_away() = 0;
   /// Starts to accept and dial connections. `events` must remain valid until close() has returned.
   virtual void start(TransportEvents& events) = 0;
-  /// Sets the security of new connections. Renews the connections to members, one per second.
-  /// Afterwards closes the connections that the new settings do not allow, those of one member per
-  /// second.
+  /// Sets the security settings for new connections, and reconnects to one member per second. After
+  /// `renewal_time`, closes the connections that the new settings do not allow, again at a rate of
+  /// one member per second.
   virtual void set_security(Security security) = 0;
   virtual std::uint16_t port() const = 0;
   virtual TransportCounters counters() const = 0;

@@ -269,8 +269,8 @@ void TransportCore::ended(const std::shared_ptr<Session>& session) {
   const bool known = sessions_.erase(session) > 0;
   const auto& member = session->member();
   if (known && member && member->lane == Lane::kControl) {
-    // If the member has opened two connections at the same time, it may have closed the newer one
-    // and kept the older one.
+    // Fall back to the member's previous connection, if it is still open. A member that opened two
+    // connections at once may have closed the newer one and kept the older one.
     std::shared_ptr<Session> older;
     for (const std::shared_ptr<Session>& each : sessions_) {
       if (each->is_of(*member) && (!older || each->accepted_at() > older->accepted_at())) {
@@ -315,8 +315,8 @@ void TransportCore::lost(raft::MemberId peer) {
     if (events_ == nullptr || has_connection(peer)) {
       return;
     }
-    // Close the bulk connection of a dead leader as well, because data that is still in its buffers
-    // must not count as a sign of life.
+    // Close the peer's bulk connection as well. If the peer was the leader, data still buffered
+    // there would make it look alive.
     std::erase_if(sessions_, [peer](const std::shared_ptr<Session>& session) {
       const bool left = session->member() && session->member()->id == peer;
       if (left) {
@@ -375,9 +375,9 @@ void TransportCore::later(std::function<void()> event) {
   }
 }
 
-/// Runs the events in later_. Events that they add run in the next turn, so that immediate retries
-/// do not block the loop. Removes events one by one, because an event may call close(), which runs
-/// the remaining ones.
+/// Runs the events in later_. Events added meanwhile wait for the next turn, so that immediate
+/// retries do not block the loop. Pops events one at a time, because an event may call close(),
+/// which runs the remaining ones.
 void TransportCore::run_later() {
   for (std::size_t count = later_.size(); count > 0 && !later_.empty(); --count) {
     const std::function<void()> event = std::move(later_.front());

@@ -36,10 +36,10 @@ class TransportCore final : public TcpTransport,
   /// Number of accepted connections that are reserved for members, so that clients cannot lock them
   /// out.
   static constexpr std::size_t kMemberReserve = 2 * raft::Configuration::kMaxMembers;
-  /// Maximum number of additional connections that have not completed their handshake. When it is
-  /// reached, the client address with the most such connections loses its oldest one. So
-  /// unauthenticated clients cannot keep a member out, however many connections they open, and
-  /// hardly delay its TLS handshake.
+  /// Maximum number of additional connections that have not completed their handshake. At this
+  /// limit, the address with the most such connections loses its oldest one. So however many
+  /// connections unauthenticated clients open, they cannot lock out a member, and can delay the
+  /// member's TLS handshake only slightly.
   static constexpr std::size_t kUnknownConnectionsMax = 64;
 
   TransportCore(asio::io_context& loop, TcpOptions options);
@@ -87,8 +87,8 @@ class TransportCore final : public TcpTransport,
   /// Returns the answer to a Probe, or nullopt if this node does not answer Probes.
   std::optional<Probed> probed() const { return probed_ ? std::optional(probed_()) : std::nullopt; }
 
-  /// Calls `event` from the loop, or from close() if that comes first. Use this for callbacks into
-  /// the owner, which must not run inside one of its calls.
+  /// Calls `event` from the loop, or from close() if that comes first. Use this for callbacks, so
+  /// that the owner is never called back while it is calling the transport.
   void later(std::function<void()> event);
   /// Resolves a name. `done` runs on the loop, and never after close().
   void resolve(const Address& address, std::function<void(Result<Endpoints>)> done);
@@ -158,8 +158,8 @@ class TransportCore final : public TcpTransport,
   /// Runs the TLS handshakes of the peer port. Client ports use a separate thread, so that clients
   /// do not delay members. Null after close().
   std::unique_ptr<tls::Handshakes> handshakes_;
-  /// A new control link that replaces the current one to the same peer once it is ready. Null if no
-  /// renewal is in progress.
+  /// A control link that is still connecting. Once ready, it replaces the current link to the same
+  /// peer. Null if no renewal is in progress.
   std::shared_ptr<PeerLink> successor_;
   /// Links that were replaced, but still wait for replies.
   std::vector<std::shared_ptr<PeerLink>> former_links_;

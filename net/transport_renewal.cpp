@@ -82,8 +82,8 @@ void TransportCore::follow_renewal(Clock::time_point now) {
   successor->close();
 }
 
-/// Replaces the current link immediately, because the peer only accepts messages on the newest
-/// connection.
+/// If `link` is successor_, switches to it immediately, because the peer accepts messages only on
+/// the newest connection.
 void TransportCore::is_ready(PeerLink& link) {
   const auto found = links_.find(link.peer().id);
   if (successor_.get() != &link || found == links_.end() ||

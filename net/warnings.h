@@ -14,8 +14,8 @@ namespace ticketd::net {
 /// kind.
 class Warnings {
  public:
-  /// A warning of a known kind is only logged if fewer than this many warnings of any kind have
-  /// been logged in the window.
+  /// Once this many warnings have been logged in a window, a further warning is logged only if it
+  /// is the first of its kind.
   static constexpr std::size_t kBurst = 10;
   /// Maximum number of distinct kinds per window, because remote peers can provoke new ones.
   static constexpr std::size_t kKindsMax = 50;

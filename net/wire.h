@@ -23,8 +23,8 @@ namespace ticketd::net {
 ///   offset 8   length     4 bytes  of the payload
 ///   offset 12  checksum   8 bytes  XXH64 of the payload, seeded with bytes 4 to 11 as a number
 ///
-/// The check detects a corrupt length before the receiver waits for that many bytes. The seed makes
-/// the checksum cover the header, so that a frame is never taken for one of another type.
+/// `check` exposes a corrupt length before the receiver waits for that many bytes. The seed makes
+/// `checksum` cover the header too, so that a corrupt type cannot go unnoticed.
 inline constexpr std::string_view kMagic = "tktd";
 inline constexpr std::size_t kVersionOffset = 4;
 inline constexpr std::size_t kTypeOffset = 5;

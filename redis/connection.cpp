@@ -118,8 +118,7 @@ void Connection::take_repeats(ticket::Request& request, std::string_view& input)
   if (!request.key.empty()) {
     return;  // all copies must get the reply of the first one
   }
-  // The copies are not limited by output_bytes, because each one needs only the memory for a
-  // number.
+  // Ignore Limits::output_bytes here, because the reply to each copy is only a number.
   const std::size_t room =
       std::min<std::size_t>(connection_.limits().pipeline - pipeline_.size(), ticket::kMaxTimes);
   const std::size_t repeats = parser_.take_repeats(input, room - 1);

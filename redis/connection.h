@@ -149,7 +149,7 @@ class Connection final : public serve::Protocol, private Clients {
   std::uint64_t next_to_ask_ = 0;
   /// True while ask_next() runs. Its loop also handles requests that are added in the meantime.
   bool asking_ = false;
-  /// Number of pending changes and reads. At least one of them is 0.
+  /// Number of pending changes and reads. They never overlap, but find_leader() counts as both.
   std::size_t changes_ = 0;
   std::size_t reads_ = 0;
 };

@@ -65,7 +65,7 @@ void Connection::hand_over(std::uint64_t place) {
   ask_service(place, std::move(asked));
 }
 
-/// Later requests may depend on the answer, so they wait for it.
+/// Counts as both a read and a change, so that later requests wait: they may depend on the answer.
 template <class OnLeader>
 void Connection::find_leader(OnLeader on_leader) {
   call_begun();

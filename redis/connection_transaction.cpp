@@ -1,7 +1,7 @@
 // MULTI, EXEC, and the commands between them.
 //
-// If this node leads, commands are answered with QUEUED, otherwise with a redirect to the leader.
-// This is what clients of Redis Cluster expect.
+// Within a transaction, the leader answers commands for the service with QUEUED, and other nodes
+// answer them with a redirect to the leader. This is what clients of Redis Cluster expect.
 #include <utility>
 #include <variant>
 
@@ -17,8 +17,8 @@ constexpr std::string_view kDiscarded =
 
 }  // namespace
 
-/// Returns true if the command becomes part of the open transaction, like every command that does
-/// not end the transaction.
+/// Returns true if a transaction is open and the command becomes part of it. Only commands that end
+/// the transaction are not queued.
 bool Connection::is_queued(const Command& command) const {
   if (transaction_ == nullptr) {
     return false;
@@ -48,7 +48,7 @@ void Connection::queue(const Command& command, Arguments arguments) {
 void Connection::begin_transaction() {
   TransactionLimits limits = owner_.options().transaction;
   if (principal_.has_access_file() && principal_.user() == nullptr) {
-    // Unauthenticated clients could open many connections, and leave a transaction open on each.
+    // Keep unauthenticated clients from tying up memory with many open transactions.
     limits.commands /= 16;
     limits.bytes /= 16;
   }
@@ -99,8 +99,8 @@ void Connection::on_queued(std::uint64_t place, Transaction& transaction,
   reply_leader(place, leader);
 }
 
-/// Answers an EXEC whose transaction has failed. Use this if a command was refused only after the
-/// client had sent EXEC.
+/// Answers an EXEC that was already waiting in the pipeline when one of the commands of its
+/// transaction was refused.
 void Connection::discard(std::uint64_t place) {
   pipeline_.end_as(place, metrics::Outcome::kRefused);
   answer(place, [](ReplyWriter& writer) { writer.error(kDiscarded); });

@@ -1,4 +1,4 @@
-// The interface to the node that RAFT.*, CLUSTER and INFO need in addition to the ticket service.
+// The node operations that RAFT.*, CLUSTER and INFO need, beyond those of the ticket service.
 #pragma once
 
 #include <cstdint>
@@ -83,8 +83,8 @@ struct Outcome {
   std::string message;
 };
 
-/// Use only on the event loop's thread. Each callback is called exactly once, even during shutdown,
-/// within about two request timeouts, and possibly before the function returns.
+/// Use only on the event loop's thread. Each callback is called exactly once, even during shutdown.
+/// It may run before the function returns, and runs within about two request timeouts.
 class Operations {
  public:
   using Done = std::function<void(Outcome)>;

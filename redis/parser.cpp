@@ -136,7 +136,7 @@ Parser::Step Parser::take_line(std::string_view text, std::string_view fault,
   if (end == std::string_view::npos) {
     return window.size() < kNumberLineBytes ? Step::kMore : wrong(std::string(fault));
   }
-  // If the CR is missing, use an empty line, which is then rejected as a number.
+  // If the CR is missing, return an empty line, so that parsing it as a number fails.
   line = end > 0 && window[end - 1] == '\r' ? window.substr(0, end - 1) : std::string_view();
   at_ += end + 1;
   return Step::kWhole;
@@ -183,7 +183,7 @@ Parser::Step Parser::scan_data(std::string_view text) {
   if (text.size() < at_ + length_ + 2) {
     return Step::kMore;
   }
-  // Redis does not check this, but different bytes mean that the client has miscounted.
+  // Redis skips these two bytes unchecked, but anything other than CRLF means a wrong length.
   if (text[at_ + length_] != '\r' || text[at_ + length_ + 1] != '\n') {
     return wrong("expected CRLF after a bulk string");
   }
@@ -206,7 +206,7 @@ Parser::Step Parser::scan_inline(std::string_view text) {
   if (line.ends_with('\r')) {
     line.remove_suffix(1);
   }
-  // Skip telnet's control sequences, which it sends for example after Ctrl-C.
+  // Skip the control sequences that telnet sends, for example after Ctrl-C.
   while (!line.empty() && !is_visible(line.front()) && line.front() != ' ') {
     line.remove_prefix(1);
   }

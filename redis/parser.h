@@ -47,8 +47,8 @@ class Parser {
   /// Returns true if only a part of a request has arrived.
   bool in_request() const { return !whole_ && !held_.empty(); }
 
-  /// Frees the memory of the last request, which is invalid afterwards. Does nothing in the middle
-  /// of a request.
+  /// Frees the memory of the last request, which invalidates its arguments. Does nothing while a
+  /// request is only partly parsed.
   void give_back_memory() {
     if (!in_request()) reset();
   }
@@ -72,11 +72,11 @@ class Parser {
   void reset();
 
   const RequestLimits limits_;
-  /// The buffer for a partial request. Once it is complete, its arguments point here.
+  /// Collects a request that arrives in pieces. The parsed arguments then point into this buffer.
   std::string held_;
   bool whole_ = false;
-  /// The bytes of the last request if it arrived in one piece. Its arguments then point here.
-  /// Otherwise empty.
+  /// The bytes of the last request, to which its arguments point. Empty unless that request arrived
+  /// in one piece.
   std::string_view piece_;
 
   Expected expected_ = Expected::kAny;

@@ -55,7 +55,7 @@ ParsedCommand Pipeline::take_asked(std::uint64_t place) {
   slot.state = Slot::State::kWaiting;
   slot.key_slot = slot_of(slot.asked);
   slot.text.assign(sequence_of(slot.asked));
-  // After the move, slot.asked still has its members that are not strings, such as the shape.
+  // Plain fields of slot.asked, such as the shape, keep their values after the move.
   return std::move(slot.asked);
 }
 
@@ -90,7 +90,7 @@ void Pipeline::write(const Slot& slot, std::string& out) {
   reply_run(slot.asked.shape, slot.done, slot.times, writer);
 }
 
-/// Counts the requests of a slot. If the slot is a run, its last requests may have been refused.
+/// Adds a slot's requests to the metrics. In a run of identical ones, the last few may be refused.
 void Pipeline::count(const Slot& slot, metrics::Requests& requests,
                      metrics::Clock::time_point now) {
   const std::uint32_t done = slot.state == Slot::State::kNumbers ? slot.done.times : slot.times;

@@ -37,9 +37,9 @@ class Pipeline {
   Protocol protocol(std::uint64_t place) { return ring_.at(place).protocol; }
   /// Returns the format of the reply. Requires that take_asked() was called.
   Shape shape(std::uint64_t place) { return ring_.at(place).asked.shape; }
-  /// The value of slot_of() for the request that was taken.
+  /// The request's slot_of(). Requires that take_asked() was called.
   std::uint16_t key_slot(std::uint64_t place) { return ring_.at(place).key_slot; }
-  /// The value of sequence_of() for the request that was taken, until it is answered.
+  /// The request's sequence_of(). Valid from take_asked() until the request is answered.
   const std::string& sequence(std::uint64_t place) { return ring_.at(place).text; }
   const metrics::Request& counted(std::uint64_t place) { return ring_.at(place).counted; }
   /// Sets the outcome to count. The default is success.
@@ -48,7 +48,7 @@ class Pipeline {
   }
   /// Answers the request. Call one of these two functions, once.
   void answer_numbers(std::uint64_t place, const ticket::Done& done);
-  /// Gives the same reply to each request of a run.
+  /// If the place holds a run of identical requests, each of them gets this reply.
   void answer_written(std::uint64_t place, std::string bytes);
 
   /// Removes all replies that can be written now, appends them to `out`, and counts their requests.
@@ -58,8 +58,8 @@ class Pipeline {
   void give_back_memory() { ring_.give_back(); }
 
   bool empty() const { return ring_.empty(); }
-  /// Number of requests. A run (ticket::Request::times) has one place, but each of its requests
-  /// counts.
+  /// Number of requests. A run of identical requests (ticket::Request::times) takes up only one
+  /// place, but every request in the run is counted.
   std::size_t size() const { return size_; }
   /// Size of the buffered replies, plus an upper bound for pending requests and their replies.
   std::size_t held_bytes() const { return held_bytes_; }

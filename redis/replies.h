@@ -93,8 +93,8 @@ void reply_found(Shape shape, std::span<const ticket::Found> found, ReplyWriter&
 std::uint16_t slot_of(const ParsedCommand& asked);
 /// Returns the sequence of the request. Empty for the unnamed one, and if there are several.
 std::string_view sequence_of(const ParsedCommand& asked);
-/// Redirects the client to the leader. If there is none, or if it is this node again, tells the
-/// client to retry.
+/// Redirects the client to the leader. Tells the client to retry instead if there is no leader, or
+/// if this node has become the leader in the meantime.
 void reply_elsewhere(const services::Leader& leader, std::uint16_t slot, ReplyWriter& reply);
 
 }  // namespace ticketd::redis

@@ -53,8 +53,8 @@ struct ParsedCommand {
   Shape shape = Shape::kSimple;
 };
 
-/// Parses a command. Requires that its number of arguments was checked. If this function returns an
-/// error, the message is the reply, including its code.
+/// Parses a command. The caller must have checked the number of arguments. On error, the message is
+/// the complete error reply, including the Redis error code.
 using ParseCommand = Result<ParsedCommand>(Arguments arguments);
 
 ParseCommand take_ticket;    // TICKET [KEY [COUNT n] [IDEMPOTENT token]]

@@ -63,7 +63,7 @@ class Transaction {
     Reply* reply = nullptr;
     /// Format of the reply, for commands that the service answers.
     Shape shape = Shape::kSimple;
-    /// For a take: number of commands. For a read: number of sequences.
+    /// Number of commands if the part takes tickets, or number of sequences if it reads.
     std::uint32_t size = 1;
     /// For a command that does not need the service: its argument.
     std::optional<std::string> text{};

@@ -90,8 +90,8 @@ Connection::Connection(serve::Connection& connection, Owner& owner)
 
 Connection::~Connection() { leave_tree(); }
 
-/// Ends the session soon if the client has not proven that it may use it. Otherwise unauthenticated
-/// clients could create an unlimited number of sessions.
+/// Detaches from the session. If the client never used the tree and lacks permission to, the
+/// session expires early. Otherwise unauthenticated clients could pile up sessions.
 void Connection::leave_tree() {
   if (stage_ != Stage::kEntering && stage_ != Stage::kServing) return;
   owner_.tree().leave(*this, is_unused_ && !principal_.may(access::Permission::kTree));
@@ -129,8 +129,8 @@ void Connection::take(std::string_view& input) {
   take_frame(std::string_view(frame).substr(kLengthBytes));
 }
 
-/// Returns true if the client has not shown that it may use the tree. Clients whose credentials are
-/// still in the queue are not considered unproven.
+/// Returns true if the client lacks permission to use the tree, and has no auth request in the
+/// queue that might grant it.
 bool Connection::is_unproven() {
   return !principal_.may(access::Permission::kTree) &&
          std::none_of(queue_.begin(), queue_.end(),
@@ -207,9 +207,9 @@ void Connection::greet(std::string_view frame) {
   std::optional<Greeting> greeting = read_greeting(frame);
   if (!greeting) return end(kNoGreeting);
   tree::Tree& tree = owner_.tree();
-  // A client must never see a state that is older than one it has seen before. If it continues a
-  // session, on_attached() compares the states instead, so that a client of a deleted cluster is
-  // first told that its session has expired.
+  // A client must never see an older state than it has already seen. For a resumed session,
+  // on_attached() makes this check instead, so that a client of a deleted cluster first learns that
+  // its session has expired.
   if (greeting->session == 0 && tree.zxid() > 0 &&
       greeting->last_zxid_seen > static_cast<std::int64_t>(tree.zxid())) {
     return end(kHasSeenMore);
@@ -240,7 +240,7 @@ void Connection::on_attached(const std::optional<tree::Attached>& attached) {
   stage_ = Stage::kServing;
   if (last_zxid_seen_ > static_cast<std::int64_t>(owner_.tree().zxid())) return end(kHasSeenMore);
   append_greeting(ready_, *attached, has_read_only_);
-  // Hold reads until the whole entry has been reported, so that watches fire first.
+  // Hold reads until all results and events of this log entry are sent, so that watches fire first.
   unsettled_ = true;
   connection_.write_soon();
 }

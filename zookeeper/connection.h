@@ -159,8 +159,8 @@ class Connection final : public serve::Protocol, private tree::Client {
 
   serve::Connection& connection_;
   Owner& owner_;
-  /// Created when the connect request arrives, because the server may not have been started
-  /// earlier.
+  /// Created when the connect request arrives, because the server may not have been started yet
+  /// when this object is constructed.
   std::optional<tree::Reader> reader_;
   Stage stage_ = Stage::kNew;
   bool has_read_only_ = false;
@@ -189,7 +189,7 @@ class Connection final : public serve::Protocol, private tree::Client {
   bool advancing_ = false;
   /// Number of events sent to the client.
   std::uint64_t events_ = 0;
-  /// True after a write was applied, until all results and events of its entry were sent.
+  /// True from when a write is applied until all results and events of its log entry are sent.
   bool unsettled_ = false;
   /// Becomes false when this object is destroyed, so that late answers are ignored.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

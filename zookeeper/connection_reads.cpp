@@ -15,8 +15,8 @@ using tree::Code;
 
 namespace {
 
-/// Returns the identity of a user in ACLs. It does not depend on the user's token or certificate,
-/// which may change, and cannot be equal to a digest.
+/// Returns the identity of a user in ACLs. The identity does not depend on the user's token or
+/// certificate, which may change. It cannot collide with the digest of a password.
 tree::Identity identity_of(const access::User& user) { return {"digest", user.name + ":ticketd"}; }
 
 }  // namespace
@@ -263,7 +263,7 @@ void Connection::read_on(const std::shared_ptr<MultiRead>& multi) {
 void Connection::set_watches(jute::Reader& in, bool persistent_too) {
   struct Wanted {
     std::string path;
-    /// The request has up to five lists of paths. This is the index of the list with this path.
+    /// Which of the request's lists of paths (there are up to five) contained this path.
     int list = 0;
   };
   const auto since = static_cast<tree::Zxid>(in.i64());
@@ -305,8 +305,8 @@ void Connection::set_watches(jute::Reader& in, bool persistent_too) {
         default:
           kind = tree::kRecursiveWatch;
       }
-      // If there is no room for the watch, send an event, so that the client reads again and
-      // receives the error.
+      // If the client has too many watches, fake an event. The client then repeats its read, and
+      // that read reports the error.
       if (!missed && !watch(path, kind)) {
         missed = kind == tree::kChildWatch ? Kind::kChildrenChanged : Kind::kDataChanged;
       }
@@ -370,8 +370,8 @@ void Connection::authenticate(jute::Reader& in) {
   }
   const std::string name = credential.substr(0, credential.find(':'));
   const std::string password = credential.substr(std::min(name.size() + 1, credential.size()));
-  // Only passwords with the format of a token are checked against the access file. Other passwords
-  // are only used in ACLs. If there is no access file yet, the token is used once there is one.
+  // Only a password that looks like a token is checked against the access file; other passwords
+  // matter only to ACLs. A token is remembered even without an access file, in case one is added.
   const bool is_token = access::digest_of(password).has_value();
   if (is_token) {
     principal_.set_token(name, password);

@@ -19,7 +19,7 @@ inline constexpr std::size_t kFrameBytesMax = 0xfffff;
 inline constexpr std::size_t kGreetingBytesMax = 1'024;
 /// Maximum size of a request before the client has proven that it may use the tree.
 inline constexpr std::size_t kUnauthenticatedFrameBytesMax = 64 << 10;
-/// Maximum number of identities per connection. Every write carries them.
+/// Maximum number of identities per connection. Limited because every write includes all of them.
 inline constexpr std::size_t kIdentitiesMax = 20;
 inline constexpr std::size_t kCredentialBytesMax = 512;
 /// Maximum size of the answers and events that a client has not read. Above it, the connection is
@@ -43,8 +43,8 @@ struct Options {
   /// 0 chooses a free port.
   std::uint16_t port = 0;
   serve::Limits limits = default_limits();
-  /// Clients with this identity ("user:digest", as in an ACL) pass every ACL check. Empty if no
-  /// client should.
+  /// Clients with this identity ("user:digest", as in an ACL) pass every ACL check. Empty if there
+  /// is no super user.
   std::string super;
   /// Logs slow requests. Must outlive the server. May be null.
   serve::SlowRequests* slow_requests = nullptr;

@@ -24,9 +24,9 @@ void put_result(jute::Writer& out, Op op, const tree::Verdict& result) {
   }
 }
 
-/// Returns the operation whose answer format is used for a change in a multi. As in ZooKeeper, a
-/// create2 is answered like a create. Only the creation of containers and of nodes with a time to
-/// live is answered like a create2. Clients rely on this.
+/// Returns the operation whose answer format a multi uses for `op`. Clients rely on ZooKeeper's
+/// quirks here: create2 is answered like create, while createContainer and createTTL are answered
+/// like create2.
 Op told_as(Op op) {
   if (op == Op::kCreateContainer || op == Op::kCreateTtl) return Op::kCreate2;
   return op == Op::kCreate2 ? Op::kCreate : op;

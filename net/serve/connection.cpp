@@ -155,7 +155,7 @@ void Connection::advance() {
   settle();
 }
 
-/// Leaves requests in `input` if there is no room for them.
+/// Parses requests from `input` until the pipeline is full. Leaves the rest in `input`.
 void Connection::parse(std::string_view& input) {
   ENSURE(!parsing_);
   parsing_ = true;
@@ -298,8 +298,8 @@ void Connection::check_time(Clock::time_point now) {
   }
 }
 
-/// If a refused client sends no request for a while, tells it the reason and closes the connection,
-/// because the number of such connections is limited.
+/// Ends the connection of a refused client that stays silent, after telling it the reason. Only a
+/// limited number of refused connections may be open at once.
 void Connection::check_refused(Clock::duration idle) {
   if (idle >= limits_.linger_time) {
     end(*refusal_);
@@ -424,7 +424,7 @@ void Connection::on_first_bytes(std::string_view bytes) {
   on_bytes(bytes);
 }
 
-/// Parses requests directly in the read buffer. Copies only the rest that has to wait.
+/// Parses requests directly in the read buffer. Copies only the bytes that cannot be parsed yet.
 void Connection::on_bytes(std::string_view bytes) {
   if (refusal_ && !protocol_->answers_refused()) {
     return end(*refusal_);

@@ -45,8 +45,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
     virtual ReadySet& ready_set() = 0;
     /// Returns the TLS settings and state, or null if the server does not use TLS.
     virtual Encryption* encryption() = 0;
-    /// Called when a client is rejected because TLS was unexpected, missing or failed. `why`
-    /// continues a sentence that begins with "it".
+    /// Called when a client is rejected because TLS was unexpected, missing or failed. `why` is a
+    /// clause about the client, such as "it did not finish the TLS handshake".
     virtual void turned_away(const Connection& connection, const std::string& why) = 0;
     /// Calls resume() soon, but not from within this call.
     virtual void resume_later(std::shared_ptr<Connection> connection) = 0;
@@ -71,8 +71,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   void resume();
   /// Enforces the timeouts. Call this periodically.
   void check_time(Clock::time_point now);
-  /// Call this when there is no room for another client. Closes the connection, and returns true,
-  /// if the client has had enough time to authenticate but has not.
+  /// Call this when there is no room for another client. Closes the connection and returns true if
+  /// the client is still silent or unauthenticated after a grace period.
   bool give_way(Clock::time_point now);
   /// Makes the next response the last one, if the protocol can announce that (HTTP: `Connection:
   /// close`).
@@ -98,8 +98,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   /// Returns the reason if the client is being refused. In that case the protocol may answer one
   /// request, without calling a service.
   std::optional<Reason> refusal() const { return refusal_; }
-  /// Returns the time at which the current batch of requests was received, or at which the server
-  /// began to write the current batch of responses. Requires serving().
+  /// Returns when the server began its current batch of work: reading requests or writing
+  /// responses. Cheaper than reading the clock. Requires serving().
   Clock::time_point batch_time() const { return owner_->ready_set().time(); }
   Transport transport() const { return socket_.transport(); }
   /// See Socket::client().
@@ -199,8 +199,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   std::size_t calls_ = 0;
   std::shared_ptr<Connection> held_by_calls_;
 
-  /// The time of the first check_time() after the last request or response. Unset until that call,
-  /// so that requests need not read the clock.
+  /// Start of the idle period. A request or response only clears this field, and the next
+  /// check_time() sets it, so that requests need not read the clock.
   std::optional<Clock::time_point> idle_since_;
   /// When the first byte of a partial request arrived. Unset if there is no partial request.
   std::optional<Clock::time_point> request_began_;

@@ -8,12 +8,12 @@ namespace ticketd::serve {
 
 inline constexpr std::size_t kConnectionsMax = 10'000;
 
-/// Timeouts are checked periodically, so they may expire late. The delay is at most a quarter of
-/// the shortest timeout (half of it for idle connections), or 5 ms if that is longer.
+/// Timeouts are checked periodically, so they may expire late: by up to a quarter of the shortest
+/// timeout, or by 5 ms if that is more. The idle timeout may be late by twice as much.
 struct Limits {
-  /// Maximum number of open connections. At this limit, a new connection replaces the connection of
-  /// an idle or unauthenticated client. If there is no such client, the new one is refused with a
-  /// message.
+  /// Maximum number of open connections. At this limit, a new client displaces one that has sent
+  /// nothing yet or has not authenticated. If no such client is found, the new one is refused with
+  /// a message.
   std::size_t connections = kConnectionsMax;
   /// Maximum number of connections per client address. Further connections are closed without a
   /// message. 0 disables this limit.
@@ -28,8 +28,8 @@ struct Limits {
   /// Connections that send no request for this long are closed. 0 disables this timeout, but TCP
   /// keep-alive still detects dead clients (see Listener).
   std::chrono::milliseconds idle_time{0};
-  /// How long a client without any permission may take to authenticate. If there is no room for
-  /// other clients, the limit is a tenth of this.
+  /// How long a client without any permission may take to authenticate. When the server is at its
+  /// connection limit, the client gets only a tenth of this time.
   std::chrono::milliseconds authentication_time{30'000};
   /// The connection is closed if the client does not read any part of a pending response for this
   /// long.

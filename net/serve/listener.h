@@ -22,8 +22,8 @@ namespace ticketd::serve {
 /// Pause after a failed accept(). Clients wait in the backlog.
 inline constexpr std::chrono::milliseconds kAcceptPause{100};
 
-/// Minimum interval between warnings. They would be too frequent otherwise: if only one descriptor
-/// is free, accept() fails after every accepted client.
+/// Minimum interval between warnings. Without it, a process with only one free descriptor would log
+/// a failed accept() after every accepted client.
 inline constexpr std::chrono::seconds kBetweenWarnings{10};
 
 /// TCP keep-alive detects a dead client after kKeepAliveSeconds + kKeepAliveProbes *

@@ -30,8 +30,8 @@ enum class Reason {
   kNotServing,
   /// The client uses plain text, but the server requires TLS.
   kTlsRequired,
-  /// The client uses TLS, but the server does not. The message is sent in plain text, which shows
-  /// the client what is wrong.
+  /// The client uses TLS, but the server does not. The server answers in plain text, so the
+  /// client's TLS handshake fails with an error that points to the mismatch.
   kTlsUnknown,
 };
 
@@ -54,12 +54,12 @@ class Protocol {
   virtual Load load() const = 0;
   /// Appends everything that can be sent, with responses in the order of the requests.
   virtual void write_ready(std::string& out) = 0;
-  /// Returns the length of the first message in `out`. Each message gets its own TLS records. Some
-  /// clients read one message and then wait for the socket, and would miss a second message that
-  /// their TLS library has already decrypted.
+  /// Returns the length of the first message in `out`, so that no TLS record holds two messages.
+  /// Some clients read one message and then poll the socket. They would miss a second message that
+  /// their TLS library had already decrypted.
   virtual std::size_t message_bytes(std::string_view out) const { return out.size(); }
-  /// Called when a slow client has read some of its responses. This proves that the client is
-  /// alive. No requests are read from it until it has caught up.
+  /// Called when a slow client has read some of its responses. Treat this as a sign of life,
+  /// because the server reads no requests from such a client until the client catches up.
   virtual void note_reading() {}
   /// Queues a last message with the reason for closing, if the protocol supports that.
   virtual void last_words(Reason why) = 0;

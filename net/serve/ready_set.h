@@ -12,10 +12,10 @@
 
 namespace ticketd::serve {
 
-/// Waits for all sockets of a server together. Asio makes an additional system call for each
-/// request: it registers the socket again, or tries a read that finds nothing. Here each socket is
-/// registered once, and only changes are reported (edge-triggered). A read that returns less than
-/// the buffer size has read everything.
+/// Waits for all sockets of a server together. Asio would cost an extra system call per request, to
+/// register the socket again or to try a read that finds nothing. This class registers each socket
+/// once, and reports only changes (edge-triggered). A read that does not fill the buffer has
+/// emptied the socket, so no second read is needed.
 ///
 /// Use only on the event loop's thread.
 class ReadySet : public std::enable_shared_from_this<ReadySet> {

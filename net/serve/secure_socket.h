@@ -55,8 +55,8 @@ class SecureSocket final : private Socket::User {
   Clock::duration handshake_time(Clock::time_point now) const;
   /// Returns the names in the client's verified certificate, or an empty list if it has sent none.
   std::vector<std::string> proven_names() const;
-  /// Returns why the handshake failed, as the end of a sentence that begins with "it", or an empty
-  /// string if it has not failed.
+  /// Returns why the handshake failed, as a clause that calls the client "it". Returns an empty
+  /// string if the handshake has not failed.
   std::string handshake_fault() const { return tls_ ? tls_->fault : std::string(); }
 
   // --- Like Socket -------------------------------------------------------------------------------

@@ -175,8 +175,8 @@ void Server::Inside::on_accept(asio::ip::tcp::socket socket) {
   }
 }
 
-/// Closes an idle connection to make room for a new client. Examines only a few candidates, to
-/// limit the cost.
+/// Makes room for a new client by closing a connection that is silent or unauthenticated. Examines
+/// only a few candidates, to limit the cost.
 void Server::Inside::make_room() {
   constexpr std::size_t kCandidates = 16;
   const Connection::Clock::time_point now = Connection::Clock::now();
@@ -274,8 +274,8 @@ void Server::Inside::check_later() {
 /// request.
 void Server::Inside::check() {
   const Connection::Clock::time_point now = Connection::Clock::now();
-  // Iterates backwards, because closing a connection moves the last connection in the list to its
-  // place. That connection was checked already.
+  // Iterate backward. Closing a connection moves the last one in the list into the gap, and in this
+  // order the moved connection has already been checked.
   for (std::size_t i = connections_.size(); i > 0; --i) {
     const std::shared_ptr<Connection> connection = connections_[i - 1];
     connection->check_time(now);

@@ -87,8 +87,8 @@ class Server {
 
   /// Starts to serve. Call this once.
   void start();
-  /// Closes all connections immediately. Call this in the destructor of a derived class whose
-  /// members the protocols use.
+  /// Closes all connections immediately. If the protocols use members of a derived class, call this
+  /// in the destructor of that class.
   void abandon();
 
   /// Calls `see` for the protocol of each open connection, in no particular order.
@@ -96,7 +96,7 @@ class Server {
 
  private:
   /// Creates the protocol of a new connection. The protocol may outlive the server until its
-  /// pending calls have ended. Before start(), only last_words() is called.
+  /// pending calls have ended. Also called before start(), for clients that are turned away.
   virtual std::unique_ptr<Protocol> speak(Connection& connection) = 0;
 
   /// Shared with pending handlers of the event loop.

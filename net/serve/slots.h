@@ -12,8 +12,8 @@
 namespace ticketd::serve {
 
 /// Limits how many clients can do something at the same time. An address gets another slot only if
-/// more slots are free than it already has, so its clients never use more than half of all slots.
-/// Clients without a slot wait for one.
+/// it holds fewer slots than are still free, so one address never holds more than half of all
+/// slots. Clients without a slot wait for one.
 ///
 /// Not thread-safe.
 class Slots {
@@ -66,8 +66,8 @@ class Slots {
   /// `begin` may release slots before it returns, which calls this function again.
   void let_in() {
     if (std::exchange(letting_in_, true)) return;
-    // Only a few addresses are skipped, because each skipped address already has at least as many
-    // slots as are free.
+    // This loop skips an address only if it holds at least as many slots as are free. Few addresses
+    // can hold that many, so the loop is short.
     for (std::size_t passed = 0; free_ > 0 && passed < turns_.size();) {
       const asio::ip::address address = turns_.front();
       turns_.pop_front();

@@ -63,12 +63,12 @@ class Socket final : private ReadySet::Member {
 
   /// Returns the number of bytes that the kernel accepted, or nullopt if the connection is broken.
   std::optional<std::size_t> write(std::string_view bytes);
-  /// Returns when the socket buffer became full or, if that was later, when takes_bytes() last
-  /// returned true. Returns nullopt if there is room.
+  /// Returns the time since which the socket buffer has been full without progress, or nullopt if
+  /// there is room. The time restarts whenever takes_bytes() returns true.
   std::optional<Clock::time_point> full_since() const { return full_since_; }
   /// Returns true if the socket buffer is full, but the client has received data since the last
-  /// call. The kernel reports room only when a third of its buffer is free, which may take minutes
-  /// with a slow client.
+  /// call. This detects progress sooner than epoll, which reports room only when a third of the
+  /// buffer is free. With a slow client, that may take minutes.
   bool takes_bytes(Clock::time_point now);
 
   /// Closes the sending side. The client can still send. Returns false if the connection is broken.

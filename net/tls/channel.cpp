@@ -40,7 +40,7 @@ SSL_SESSION* session_of(SSL* ssl, const ClusterKey& key) {
   return made ? session.release() : nullptr;
 }
 
-/// Describes an alert of the peer about our certificate. Returns null for other alerts.
+/// Explains a TLS alert with which the peer rejected our certificate. Null for other alerts.
 const char* complaint_of(int reason) {
   switch (reason) {
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
@@ -280,8 +280,8 @@ Status Channel::read(std::string& plain) {
       ended_ = error == SSL_ERROR_ZERO_RETURN;
       if (ended_) return {};
       if (error != SSL_ERROR_WANT_READ) return Error{why()};
-      // Fail, because seal() would not work until the rest of the message arrives. Real peers do
-      // not split these messages.
+      // The peer has sent only part of a handshake message, and seal() would not work until the
+      // rest arrives. Treat this as an error, because real peers do not split these messages.
       if (SSL_in_init(ssl_) != 0) return Error{"it sent an incomplete TLS handshake message"};
       return {};
     }
@@ -296,8 +296,8 @@ void Channel::seal(std::string_view plain, std::string& to_send) {
   ERR_clear_error();
   wire_ = {{}, &to_send};
   std::size_t taken = 0;
-  // Writing to memory always succeeds. Errors that a peer provokes in OpenSSL must not end this
-  // process.
+  // The write to memory cannot fail, but a peer may have put OpenSSL into an error state. That must
+  // not abort this process, so the next open() reports the failure.
   failed_ = SSL_write_ex(ssl_, plain.data(), plain.size(), &taken) != 1;
   wire_ = {};
 }

@@ -17,8 +17,8 @@ inline constexpr char kFirstByte = 0x16;
 
 /// Decrypts received data and encrypts data to send. Not thread-safe.
 ///
-/// Each call of open() decrypts everything that was received. Any data that was left in the channel
-/// would wait for a socket event that may never come.
+/// Each call of open() decrypts everything that was received. If data stayed in the channel, it
+/// would be stuck there until the next socket event, which may never come.
 class Channel {
  public:
   /// Creates the channel for an accepted connection from a client.
@@ -47,8 +47,8 @@ class Channel {
   /// Appends the TLS close message to `to_send`.
   void finish(std::string& to_send);
 
-  /// Returns true if the handshake with a caller has paused before its expensive part. To continue
-  /// it, call open() when no member is waiting for a handshake.
+  /// Returns true if the handshake with a caller (see is_caller()) has paused before its expensive
+  /// step. Call open() to continue, once no member is waiting for a handshake.
   bool is_paused() const { return paused_; }
   /// Returns true if the handshake is complete.
   bool is_open() const { return open_; }

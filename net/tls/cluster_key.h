@@ -39,8 +39,8 @@ inline constexpr std::size_t kClusterKeysMax = 16;
 /// Returns a new random key as a line for a key file: "ck_" and 43 characters.
 std::string new_cluster_key();
 
-/// Parses a key file. Skips empty lines and those that begin with #. Errors name `file` and the
-/// line number, but never its contents.
+/// Parses a key file. Skips empty lines and lines that begin with #. Errors name `file` and the
+/// line number, but never quote the line.
 Result<ClusterKeys> parse_cluster_keys(std::string_view content, const std::string& file);
 
 }  // namespace ticketd::tls

@@ -18,8 +18,8 @@ namespace ticketd::tls {
 
 namespace {
 
-/// OpenSSL's preferred cipher suites with SHA-256, because a pre-shared key only works with suites
-/// that use its hash.
+/// A pre-shared key works only with cipher suites that use the same hash as the key. These are
+/// OpenSSL's preferred suites for SHA-256.
 constexpr const char* kSuitesForKeys = "TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256";
 
 /// Returns the reason why the last OpenSSL call failed.

@@ -45,9 +45,9 @@ class Handshakes {
   /// Calls channel->open(received) on the thread, then `done` on the event loop. Call this from one
   /// thread at a time.
   ///
-  /// Skips both calls if `wanted` returns false when the thread gets to this job. Clients that were
-  /// not served in time connect again. Their new handshakes must not wait for the handshakes of
-  /// their abandoned connections.
+  /// Skips both calls if `wanted` returns false when the thread gets to this job. Under load,
+  /// clients time out and reconnect, and their new handshakes should not have to wait behind the
+  /// ones that they abandoned.
   void take(std::unique_ptr<Channel> channel, std::string received, Done done,
             std::function<bool()> wanted = {});
 

@@ -12,8 +12,8 @@ namespace ticketd::tls {
 
 Time now();
 
-/// Returns why the certificate is not valid at `time`, with its file and dates, or an empty string
-/// if it is valid.
+/// Returns an empty string if the certificate is valid at `time`. Otherwise returns an error
+/// message that names the certificate's file and the relevant dates.
 std::string fault_at(const CertificateFacts& certificate, Time time);
 
 /// Fails if `next` would replace a valid certificate with one that has expired or is not valid yet,

@@ -21,7 +21,7 @@ class Reader {
   bool boolean();
   /// Returns nullopt for null, which differs from empty.
   std::optional<std::string> buffer();
-  /// Returns an empty string for null, which some clients send instead.
+  /// Reads null as an empty string, because some clients encode empty strings as null.
   std::string text();
   /// Number of items that follow. Null counts as 0.
   std::size_t count();
