@@ -116,8 +116,8 @@ std::uint64_t Clients::begin_attempt(std::uint32_t number, Process& process,
   const Knobs& knobs = simulation_.knobs;
   if (!simulation_.healed() && knobs.give_up_permille > 0 &&
       random_.chance(knobs.give_up_permille, 1'000)) {
-    // Often give up very early, so that the client keeps sending new requests to an isolated
-    // leader, which appends them all.
+    // The time limit is often very short, so that the client keeps sending new requests to an
+    // isolated leader, which appends them all.
     client.give_up_at =
         simulation_.events.now() + log_uniform(random_, 1'000, knobs.request_timeout);
     sleep(number, client.give_up_at - simulation_.events.now());
@@ -163,7 +163,7 @@ void Clients::reached(const Process& process, std::uint64_t id) {
 /// Handles the request like one of the front ends, some of which forward requests to the leader,
 /// while others redirect the client.
 void Clients::at_front_end(Process& process, std::uint64_t id, ticket::Request request) {
-  // Only redis/ combines equal requests, and it always redirects clients.
+  // Only the Redis front end combines equal requests, and it always redirects clients.
   const bool redirects = request.times > 1 || random_.chance(1, 2);
   attempts_.at(id).reached_replica = true;
   std::get<SentRequest>(attempts_.at(id).asked).forwarded = !redirects;

@@ -10,7 +10,7 @@ using ticket::Kind;
 
 namespace {
 
-/// The smallest unique count. Each unique count is used by only one request.
+/// The first of the counts that are each given to only one request, to make its answer unique.
 constexpr std::uint64_t kFirstDistinct = 1'000;
 /// Maximum number of equal requests in a pipeline.
 constexpr std::uint64_t kMaxRepeats = 9;

@@ -15,8 +15,8 @@ namespace {
 /// clogs, operations of hung disks, and a crash during the last write, followed by a restart.
 constexpr Micros kSettleTime = 5'000'000;
 /// Time limit for electing a leader after kSettleTime, in election timeouts. Nodes notice after one
-/// timeout that there is no leader, and split votes may cost further timeouts. The maximum in 300
-/// runs was 3.2, including kSettleTime.
+/// timeout that there is no leader, and split votes may cost further timeouts. The longest wait in
+/// 300 runs was 3.2 timeouts, including kSettleTime.
 constexpr Micros kElectionTimeouts = 10;
 /// Time limit for answering all clients. A request may time out at one troubled node after another,
 /// and each timeout is up to 6 s. The maximum in 300 runs, including convergence, was 30 s.
@@ -108,8 +108,8 @@ void ConvergenceChecks::await_answers() {
           describe_problems());
 }
 
-/// With tiny limits, each round trip may bring a follower only one entry, and its journal may need
-/// a checkpoint for each entry. A new node needs the whole log.
+/// Returns the extra time that a new node needs to receive the whole log under tiny limits, where
+/// each entry may take a round trip and a checkpoint.
 Micros ConvergenceChecks::catch_up_time() const {
   const Knobs& knobs = simulation_.knobs;
   if (!simulation_.plan.faults.has(Fault::kTinyLimits)) return 0;
@@ -199,8 +199,8 @@ std::string ConvergenceChecks::describe_problems() const {
   return text;
 }
 
-/// Returns true if a process runs this member. Also returns true for a previous incarnation, which
-/// has no process, if its successor was removed, stays in trouble, or waits for an operator.
+/// Returns true if a process runs this member. An old incarnation has no process, but is excused if
+/// the node's new incarnation was removed, is in the troubled minority, or is refused for good.
 bool ConvergenceChecks::has_process(raft::MemberId member) const {
   const auto& processes = simulation_.processes();
   return std::any_of(processes.begin(), processes.end(), [&](const auto& process) {

@@ -64,7 +64,7 @@ Micros SimulatedDisk::duration(SimulatedExecutor::Duty duty) {
       return delay;
     }
     case SimulatedExecutor::Duty::kCheckpoints: {
-      // Only one of a checkpoint's writes may be slow.
+      // Draw a random delay for only one of the checkpoint's writes. The others take write_max.
       const Knobs& knobs = simulation_.knobs;
       Micros delay = (knobs.checkpoint_writes - 1) * knobs.write_max + write_delay();
       if (simulation_.oracle.is_replacing_log(process_.index()))
@@ -106,8 +106,8 @@ Micros SimulatedDisk::write_delay() {
   return random.between(knobs.write_min, knobs.write_max);
 }
 
-/// Sometimes crashes the process within `delay`. The probability is `times` times that of a crash
-/// during a small write.
+/// Sometimes crashes the process within `delay`. The probability is crash_on_write_permille
+/// multiplied by `times`.
 void SimulatedDisk::maybe_crash_during(Micros delay, unsigned times) {
   const Knobs& knobs = simulation_.knobs;
   if (simulation_.healed() || knobs.crash_on_write_permille == 0 ||
@@ -230,7 +230,7 @@ void SimulatedDisk::check_promises(const store::Batch& recovered) const {
                                       recovered.entries[place].term == stored.entry.term
                                 : place < durable_.stored.log.size() &&
                                       durable_.stored.log[place].chain == stored.chain;
-    // A save that was in progress may have replaced the entry with this configuration.
+    // The configuration entry may be gone if the save in progress was overwriting it.
     const bool cut = outstanding_ && !outstanding_->durable &&
                      !outstanding_->save.entries.empty() &&
                      outstanding_->save.entries.front().index <= index;
@@ -365,7 +365,7 @@ void SimulatedDisk::before_switch(raft::SnapshotId snapshot_id, const store::Swi
   ++simulation_.statistics.snapshots_installed;
 }
 
-/// Only now is it clear whether the transaction contained a save that bypassed the journal.
+/// Checks whether the finished transaction stored a save that was too large for the journal.
 void SimulatedDisk::after_store() {
   if (outstanding_ && !outstanding_->durable && !journal_.can_hold(outstanding_->save)) {
     (void)recover_and_compare();

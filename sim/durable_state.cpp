@@ -116,8 +116,8 @@ store::MetaRecord DurableState::record() const {
   return record;
 }
 
-/// Recovers as after the death of a process, which loses no records. So a gap in the journal is an
-/// error.
+/// Recovers in the mode for a killed process. A kill loses no journal records, so a gap in the
+/// journal is an error.
 Result<store::Recovered> DurableState::recover() const {
   return store::recover(journal, record(), store::Ending::kProcess);
 }

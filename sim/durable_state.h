@@ -111,8 +111,8 @@ struct DurableState {
   void recovered_at_crash(store::Recovered recovered) { recovered_ = std::move(recovered); }
   /// Returns true if the database plus this batch is exactly what the oracle knows to be durable.
   bool matches(const store::Batch& recovered) const;
-  /// A byte of the journal in which to flip a bit. If the last record is not in the database yet,
-  /// the byte is never part of it, because the damage would look like an interrupted write.
+  /// A byte of the journal in which to flip a bit. The last record is spared until it is in the
+  /// database, because damage to that record would look like an interrupted write.
   struct RotPosition {
     std::uint64_t offset = 0;
     /// True if the byte belongs to acknowledged data, so that recovery must detect the damage.

@@ -33,8 +33,8 @@ class ListedWalk final : public store::RecordWalk {
   const RecordStore::const_iterator end_;
 };
 
-/// Always shows the newest state of the table. Some of its changes may still be in the write buffer
-/// as well.
+/// A live view: it always shows the table's newest state, including changes that the write buffer
+/// may still hold as well.
 class TableView final : public store::StateView {
  public:
   TableView(const DurableState& durable, std::uint64_t generation)

@@ -151,7 +151,7 @@ void Faults::cut(const Cuts& cuts) {
   for (const Cut& each : cuts) simulation_.network.cut(each.from, each.to);
 }
 
-/// Does nothing once all faults have ended, because these cuts have been healed by then.
+/// Heals the cuts, unless Simulation::heal() has already healed all links.
 void Faults::heal(const Cuts& cuts) {
   if (simulation_.healed()) return;
   for (const Cut& each : cuts) simulation_.network.heal(each.from, each.to);

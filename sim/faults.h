@@ -16,8 +16,8 @@ class Faults {
  public:
   explicit Faults(Simulation& simulation);
 
-  /// Returns the maximum duration of a fault. It exceeds every timeout in the checks, so that the
-  /// checks detect a cluster that makes no progress until the fault ends.
+  /// Returns the maximum duration of a fault. It exceeds every timeout in the checks, so a cluster
+  /// that just waits for the fault to end fails them.
   static Micros longest(const Knobs& knobs);
   /// Injects random faults until the simulation heals.
   void begin();

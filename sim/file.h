@@ -62,8 +62,8 @@ class SimulatedFile final : public store::BlockFile {
 
   std::string name_;
   std::string durable_;
-  /// The first unsynced_count_ elements are unsynced writes, in order. The others keep their
-  /// buffers for later writes.
+  /// The first unsynced_count_ elements are the unsynced writes, in order. The remaining elements
+  /// are kept so that later writes can reuse their buffers.
   std::vector<Unsynced> unsynced_;
   std::size_t unsynced_count_ = 0;
   std::uint64_t writes_ = 0;

@@ -113,7 +113,7 @@ class Founding {
   EventQueue events_;
   List list_;
   std::vector<std::unique_ptr<Host>> hosts_;
-  /// For a pair of hosts: when messages between them stop being lost.
+  /// For each pair of hosts: the time until which messages between them are lost.
   std::map<std::pair<std::uint32_t, std::uint32_t>, Micros> cut_until_;
   bool healed_ = false;
   /// For each cluster: the list from which it was founded.

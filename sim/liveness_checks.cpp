@@ -16,8 +16,8 @@ constexpr Micros kSettleTimeouts = 5;
 /// Time to answer a request after kSettleTimeouts, in election timeouts. Requests that are refused
 /// temporarily are retried.
 constexpr Micros kAnswerTimeouts = 10;
-/// How long the cluster may refuse changes after a member has reported low space. Members rely on
-/// such a report for 10 s.
+/// How long the cluster may refuse changes after a member has reported low space. Such a report
+/// stays in effect for 10 s.
 constexpr Micros kSpaceReportTimeout = 11'000'000;
 /// Maximum number of lost messages per thousand. If more are lost, no majority counts as connected.
 constexpr unsigned kMaxLoss = 20;

@@ -52,8 +52,8 @@ class LivenessChecks {
   std::optional<Leadership> leadership_;
   Micros leads_since_ = 0;
   Micros refused_until_ = 0;
-  /// Last committed index at the previous check, and for each process the time of the last check at
-  /// which it lagged behind that index.
+  /// committed_ is the commit index at the previous check. lagged_at_ is, for each process, the
+  /// last time that a check found its log behind committed_.
   raft::Index committed_;
   std::vector<Micros> lagged_at_;
   /// Requests that were sent at asked_at_ and are still pending.

@@ -34,8 +34,8 @@ struct Session {
   /// One decoder per direction and lane. Only the dialer sends on the bulk lane.
   net::FrameDecoder control{net::Expected::kHello}, bulk{net::Expected::kBulk},
       answers{net::Expected::kHelloAnswer};
-  /// When the last frame of each lane arrives. Keeps frames in order, unless the network reorders
-  /// them.
+  /// The arrival time of the last frame on each lane. Later frames do not arrive before this time,
+  /// unless the network reorders frames.
   Micros last_control = 0, last_bulk = 0, last_answer = 0;
   /// For each end, the time at which the last frame that it sent will arrive, not counting
   /// duplicates.
@@ -72,10 +72,10 @@ class Network {
   void closed_at_dialer(SessionId id);
   /// Returns true if the member has an open connection to the process.
   bool has_connection_from(const Process& listener, raft::MemberId member) const;
-  /// Ends all connections of this run of the process. Frames that it had sent are either lost or
-  /// arrive before the other end notices: the kernel outlives the process and still sends them,
-  /// unless it resets the connection because of unread data. Connections of clients are always
-  /// reset.
+  /// Ends all connections of this run of the process. Frames that were already sent either arrive
+  /// before the other end sees the close, or are lost. This models the kernel, which still sends a
+  /// dead process's data unless unread input makes it reset the connection. Connections of clients
+  /// are always reset.
   void process_died(const Process& process);
   /// Closes the connections of members for which `unwanted` returns true.
   void close_sessions_to(const Process& listener,

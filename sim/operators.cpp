@@ -153,8 +153,8 @@ void Operators::admitted(Process& joiner, const net::JoinReply& reply) {
   joiner.start();
 }
 
-/// Retries a refused join later, with a new token and the newest release, and not as a permanent
-/// learner.
+/// Retries a refused join later. The retry uses a new token and the newest release, and does not
+/// ask to be a permanent learner.
 void Operators::join_refused(Process& joiner) {
   simulation_.log(joiner, "is refused");
   refused_.insert(joiner.index());

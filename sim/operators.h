@@ -33,10 +33,10 @@ class Operators {
   bool was_promoted(raft::MemberId member) const { return promoted_.contains(member); }
   /// Starts the process from its disk, or resumes joining if it was not admitted yet.
   void restart(Process& process);
-  /// Call this when the member's disk is lost, with everything that the member acknowledged.
+  /// Call this when the member has lost its disk, and so everything that it acknowledged.
   void mark_lost(raft::MemberId member) { lost_.insert(member); }
   bool is_lost(raft::MemberId member) const { return lost_.contains(member); }
-  /// Call this if the member's faults never end, so that it counts as lost.
+  /// Call this if the member's faults will never end. It then counts as lost.
   void mark_unavailable(raft::MemberId member) { unavailable_.insert(member); }
   /// Chooses the release that a stopped process runs next.
   void choose_release(Process& process);

@@ -123,9 +123,9 @@ void Oracle::changed(std::uint32_t process, ProcessState& state, const View& vie
   }
 }
 
-/// A server uses the newest configuration in its log, committed or not (thesis 4.1). The oracle
-/// only sees the log on the disk. The server's own log is the same if both logs end with the same
-/// entry. A leader's log only grows, so it begins with the log on the disk.
+/// Checks that a node uses the newest configuration in its log, committed or not (thesis 4.1). The
+/// oracle sees only the log on disk, so it checks a node only if its whole log is saved, or if it
+/// leads and its configuration is saved. A leader's log always extends its log on disk.
 void Oracle::check_configuration(std::uint32_t process, const ProcessState& state,
                                  const View& view) {
   const DurableState& durable = *durable_states_[process];
@@ -175,8 +175,8 @@ void Oracle::elected(std::uint32_t process, ProcessState& state, const View& vie
   }
   require(votes >= configuration.quorum_size(), self, " leads in term ", view.term, " with ", votes,
           " durable votes of ", configuration.voter_count(), " voters");
-  // Consider only entries committed in earlier terms. If later terms have already committed
-  // entries, this leader may lack them.
+  // Consider only entries committed in earlier terms, because this leader may lack entries that a
+  // leader of a later term has already committed.
   const Index below = reference.last_before(view.term);
   require(view.last > below, self, " leads in term ", view.term, " with a log up to ", view.last,
           " although ", below, " is committed");

@@ -84,8 +84,8 @@ class Oracle {
   std::uint64_t installing(std::uint32_t process, raft::SnapshotId snapshot_id,
                            const SnapshotContent& content);
 
-  /// Call this with `begins` set when the installation of a received snapshot begins, and without
-  /// it when the installation ends.
+  /// Call this with `begins` true when the process starts to install a received snapshot, and with
+  /// `begins` false when the installation ends.
   void set_replacing_log(std::uint32_t process, bool begins) {
     states_[process].replacing_log = begins;
   }
@@ -176,8 +176,8 @@ class Oracle {
   std::vector<const DurableState*> durable_states_;  // by process
   std::vector<const DurableState*> lost_;            // acknowledgements of lost members still count
   std::vector<ProcessState> states_;                 // by process
-  /// By process: the configurations in the log on its disk, oldest first. Some configurations that
-  /// were replaced before the applied index are missing.
+  /// By process: the configurations in the log on its disk, oldest first. Configurations that an
+  /// applied one has superseded may be left out.
   std::vector<std::vector<raft::ConfigurationAt>> on_disk_;
   std::map<raft::Term, Leader> leaders_;
   TermTime term_time_;

@@ -39,8 +39,8 @@ void Oracle::saving(std::uint32_t process, const raft::Save& save) {
           " on entries that its disk has applied");
   if (first <= durable.last_index()) {
     ++truncations;
-    // A node may truncate a committed entry if the node's leader has an older term than the leader
-    // that committed the entry, because this node's copy did not count toward the majority.
+    // Truncating a committed entry is legal if the new entries have a term below the one in which
+    // it was committed. In that case this node's copy was not part of the committing majority.
     const bool committed =
         first <= reference.last() && durable.chain_at(first) == reference.chain(first);
     require(!committed || save.entries.front().term < reference.committed_in(first),
@@ -80,9 +80,9 @@ std::uint64_t Oracle::saving_entry(std::uint32_t process, std::uint64_t previous
   return chain;
 }
 
-/// A leader may propose a configuration only after it has committed an entry of its own term and
-/// the previous configuration (thesis 4.1 and its correction). So both entries must be committed
-/// already.
+/// Checks that two entries are committed before a leader proposes a configuration: the previous
+/// configuration, and an entry of the leader's own term (thesis 4.1, and the later correction to
+/// that section).
 void Oracle::check_new_configuration(const DurableState& durable, const raft::Entry& entry) const {
   if (entry.index <= reference.last()) return;
   require(reference.has_term(entry.term), durable.member(), " holds a configuration at ",

@@ -41,7 +41,7 @@ Cuts ring(const std::vector<std::uint32_t>& nodes) {
   for (std::size_t a = 0; a < count; ++a) {
     for (std::size_t apart = 1; apart <= half / 2; ++apart) link(a, (a + apart) % count);
   }
-  // If each node needs an odd number of links, one of them goes to the opposite side of the ring.
+  // If each node needs an odd number of links, its last link goes to the node opposite it.
   if (half % 2 == 1) {
     for (std::size_t a = 0; a < half; ++a) link(a, a + half);
     if (count % 2 == 1) link(count - 1, half - 1);

@@ -178,8 +178,8 @@ struct Knobs {
   std::optional<bool> extreme_ids;
   /// What a node's monotonic clock shows when the node starts, unless Fault::kClocks is on.
   Micros clock_origin = 1'000'000;
-  /// Timeout for connecting to a peer. If unset, the timeout depends on the election timeout, as in
-  /// the server. The backoff is at most half of the timeout for connecting.
+  /// Timeout for connecting to a peer. The backoff between attempts is at most half as long. If
+  /// unset, it is derived from the election timeout, as in the server.
   std::optional<Micros> dial_timeout;
   /// If true, nodes that were crashed by a fault are restarted after a while.
   bool restarts_crashed = true;

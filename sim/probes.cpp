@@ -53,8 +53,8 @@ void Probes::add(Process& process, std::string what, ticket::Query query, bool s
 }
 
 void Probes::run() {
-  // Allows for two attempts, because the first one may be lost when its leader dies. The maximum in
-  // 300 runs was 2.2 s.
+  // Allow time for two attempts, because the first one may be lost if the leader dies. The longest
+  // wait in 300 runs was 2.2 s.
   const Micros bound = kSpaceReportAge + 2 * simulation_.knobs.request_timeout;
   const bool done = simulation_.run_until([this] { return all_done(); }, bound);
   simulation_.statistics.probes += probes_.size();

@@ -14,7 +14,7 @@ namespace ticketd::sim {
 namespace {
 
 constexpr Micros kHour = 3'600'000'000;
-/// `ticketd recover` is checked in one of this many starts.
+/// Only one start in this many checks `ticketd recover`.
 constexpr std::uint32_t kLivesPerRecoveryCheck = 8;
 
 /// Draws the value of the monotonic clock at a start: small, arbitrary, or shortly before an
@@ -79,7 +79,7 @@ void Process::replace_disk() {
   }
   durable_ = std::make_unique<DurableState>();
   durable_->identity.node = node_id_;
-  // The journal's id, which a real node also stores in its database, is random.
+  // The journal gets a random id, as on a real node.
   durable_->make_journal({simulation_.node_random.next(), simulation_.knobs.half_bytes});
   simulation_.oracle.add_disk(index_, *durable_);
   removed_ = false;
@@ -336,8 +336,8 @@ Micros Process::moment_after(Micros span) const {
 void Process::set_alarm(raft::Time when) {
   wanted_ = when;
   const Micros now = simulation_.events.now();
-  // Every heartbeat postpones most alarms. If the event that is already scheduled is early enough,
-  // keep it, and let alarm() schedule the next one.
+  // Most calls only postpone the alarm, as after each heartbeat. If the scheduled event is not too
+  // late, keep it. When it fires early, alarm() schedules another one.
   const bool early_enough = armed_ && (*armed_ <= now || clock_.at(*armed_ - 1) < when);
   if (!early_enough) arm(clock_.moment_of(when, now));
 }

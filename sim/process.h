@@ -45,8 +45,8 @@ class Clock {
   void jump(Micros ahead) { origin_ += ahead; }
 
  private:
-  /// The result never decreases when `span` grows, because |ppm| is far below a million. Spans are
-  /// limited to a few days.
+  /// Adjusts `span` by `ppm` parts per million. The result is monotonic in `span`, because |ppm| is
+  /// far below a million. Requires a span of at most a few days.
   static std::uint64_t scaled(Micros span, std::int64_t ppm) {
     return span + static_cast<std::uint64_t>(static_cast<std::int64_t>(span) * ppm / 1'000'000);
   }
@@ -119,7 +119,7 @@ class Process : public replica::Loop {
 
   bool paused() const;
   void pause(Micros span);
-  /// When its last pause or clock jump ended.
+  /// Returns when the process's last pause or clock jump ended.
   Micros resumed_at() const { return resumed_at_; }
   void jump_clock(Micros ahead);
   /// Returns the moment at which the node's clock will have advanced by `span`.
@@ -185,7 +185,7 @@ class Process : public replica::Loop {
   std::vector<std::function<void()>> running_;
   std::function<void()> turn_handler_;
   std::function<void()> alarm_handler_;
-  /// When the alarm event is due. If that is before wanted_, alarm() schedules it again.
+  /// When the scheduled alarm event is due. If it fires before wanted_, alarm() reschedules it.
   std::optional<Micros> armed_;
   raft::Time wanted_;
 

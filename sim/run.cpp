@@ -25,8 +25,8 @@ char reproduction[1024];
 /// The current run, or nullptr.
 const Simulation* running = nullptr;
 
-/// An event that takes more processor time than this counts as endless. Even a scan of all disks
-/// takes only a fraction of it.
+/// An event that takes more processor time than this is considered stuck. Even a scan of all disks
+/// takes far less.
 constexpr time_t kStuckSeconds = 60;
 std::uint64_t events_before = 0;
 

@@ -29,7 +29,7 @@ namespace ticketd::sim {
 class Simulation;
 
 /// There are no random faults: only the commands disturb the cluster. The oracle and the audit
-/// check it as in any other run.
+/// check a scenario as in any other run.
 ///
 /// The transcript shows roles, votes, truncated entries, snapshots, compactions, configurations,
 /// answers to clients, and the messages that are watched. The disk is simulated, so the header of a
@@ -73,9 +73,9 @@ class Scenario : public Observer {
     raft::Term term;
     raft::Index compacted;
     raft::Index configuration;
-    /// Term of its last pre-vote. Repeated attempts are printed once.
+    /// Term of the process's last pre-vote, so that repeated attempts are printed once.
     raft::Term pre_vote_term;
-    /// False until its first event after a start.
+    /// False from a start until the process's first event.
     bool known = false;
   };
   /// A client's request.

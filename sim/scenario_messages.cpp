@@ -293,7 +293,7 @@ struct End {
   std::string words;
 };
 
-/// Runs the action in a child process, and treats exceptions like output to standard error.
+/// Runs the action in a child process. Captures its standard error and any exception message.
 End run_in_child(const std::function<void()>& action) {
   int ends[2];
   require(pipe(ends) == 0, "pipe() failed");

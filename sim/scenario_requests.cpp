@@ -14,8 +14,8 @@ namespace {
 
 /// How much longer than its timeout a request may take.
 constexpr Micros kTolerance = 2'000'000;
-/// Labels of the requests that are sent by commands that wait for the answer. `begin` gets its
-/// labels from the script.
+/// Fixed labels for the requests of commands that wait for their answer. For `begin`, the script
+/// supplies the label.
 constexpr const char* kTake = "take";
 constexpr const char* kAdvance = "advance";
 constexpr const char* kRead = "read";
@@ -83,8 +83,8 @@ void Scenario::ask(Arguments& arguments, const std::string& kind, const std::str
   send_change(process, label, arguments.takes("direct"), std::move(request));
 }
 
-/// If the node leads, its replica answers the request. If it then loses leadership, the request is
-/// not forwarded to the next leader.
+/// A leader passes the request straight to its own replica, so that the request is not forwarded to
+/// the next leader if this one is deposed.
 void Scenario::send_change(Process& process, const std::string& label, bool direct,
                            ticket::Request request) {
   requests_[label] = {process.index(), process.life(),

@@ -1,4 +1,4 @@
-// Parses scenario files: commands, each block followed by its transcript.
+// Parses scenario files, which consist of blocks of commands and their transcripts.
 //
 //   # 16 An entry of an earlier term is committed by counting
 //   # What went wrong elsewhere, and what must happen.
@@ -44,7 +44,7 @@ struct Script {
   std::vector<Block> blocks;
 };
 
-/// Throws a ScriptError.
+/// Throws a ScriptError if the text is malformed.
 Script parse_script(std::string_view text);
 /// The inverse of parse_script().
 std::string text_of(const Script& script);

@@ -20,8 +20,8 @@ constexpr std::uint64_t kCheckEvery = 256;
 constexpr std::uint64_t kScanEvery = 65'536;
 /// If more events than this happen without any progress in time, the simulation is stuck in a loop.
 constexpr std::uint64_t kMaxEventsPerMoment = 200'000;
-/// If a run has not reached Statistics::kMinOperations when its time is up, it may continue for
-/// this many times the time limit.
+/// A run that has not reached Statistics::kMinOperations when its time is up gets extra time: its
+/// time limit multiplied by this factor.
 constexpr Micros kExtraTimeFactor = 4;
 /// Maximum time for which faults go on after the clients have reached their target.
 constexpr Micros kExtraFaultTime = 5'000'000;
@@ -148,7 +148,7 @@ void Simulation::check_leader(const Process& process) const {
   require(node.leader_heard_at() + (timeout + kSlack) >= process.local_now(), "process ",
           process.index(), " leads without contact to a majority for ",
           process.local_now().value - node.leader_heard_at().value, " us");
-  // The additional sixteenth of the timeout tolerates the slowest clock.
+  // The extra timeout / 16 allows for the slowest clock.
   const Micros written_since = std::max(process.disk().writing_since(), process.resumed_at());
   require(!process.disk().writing() || now - written_since <= timeout + timeout / 16 + kSlack,
           "process ", process.index(), " leads although its disk has been writing for ",

@@ -59,7 +59,7 @@ class Simulation {
   /// other members. For example, they cannot if the process has moved, and all members that it
   /// knows have moved too. In that case an operator has to help.
   bool is_reachable(const Process& process);
-  /// Adds a hit of this fault to the statistics, together with the state that the process is in.
+  /// Counts one occurrence of this fault in the statistics, along with the process's state.
   void record_fault(Fault fault, const Process& process);
   /// Ends all faults, except in a troubled minority.
   void heal();

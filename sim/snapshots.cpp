@@ -45,8 +45,8 @@ std::optional<raft::SnapshotChunk> SimulatedSnapshots::read(SnapshotFile& file,
   return chunk;
 }
 
-/// Reads a chunk for a member. Even a slow member must always find the next chunk, although newer
-/// snapshots may have been made.
+/// Reads a chunk for a member. Checks that a snapshot stays available while a member is reading it,
+/// even if the member is slow and newer snapshots have been made.
 void SimulatedSnapshots::fetch(const raft::FetchChunk& request, Answer answer) {
   if (damages_file(4'000)) {
     durable_.files.clear();

@@ -77,9 +77,9 @@ struct Statistics {
   std::uint64_t time_to_leader = 0;
   /// Removed nodes that still run at the end, because they cannot reach any member.
   std::uint64_t unaware_of_removal = 0;
-  /// How often a fault hit nodes in each role, how many were saving entries or installing a
-  /// snapshot at that moment, and how many were down. Message and connection faults count for the
-  /// sender. Permanent conditions, such as short logs, and damaged snapshot files are not counted.
+  /// How often a fault hit a node: by role, while down, while saving entries, and while installing
+  /// a snapshot. Message and connection faults are attributed to the sender. Damaged snapshot files
+  /// are not counted, nor are permanent conditions such as short logs.
   struct FaultHits {
     std::array<std::uint64_t, 4> by_role{};
     std::uint64_t down = 0, saving = 0, installing = 0;

@@ -73,8 +73,8 @@ void SimulatedTransport::set_peers(std::vector<net::Peer> peers) {
       later([this, peer = gone.peer.id] { events_->on_unreachable(peer); });
     }
   }
-  // A member that is no longer a peer must dial again, and learns from the reply that it was
-  // removed.
+  // Disconnect members that are no longer peers. When they dial again, the reply tells them that
+  // they were removed.
   simulation_.network.close_sessions_to(
       process_, [this](raft::MemberId member) { return find(member) == nullptr; });
 }

@@ -60,8 +60,8 @@ class SimulatedTransport : public net::Transport {
     /// In state kGreeting: when the attempt times out. In state kWaiting: when to dial again.
     Micros until = 0;
     Micros backoff = 0;
-    /// Set when the last connection has closed: the time at which the peer counts as dead unless it
-    /// has reconnected.
+    /// The time at which the peer will count as dead unless it reconnects. Set when its last
+    /// connection closes.
     std::optional<Micros> lost_at;
     /// In state kReady: when the network cut the link, if it is cut.
     std::optional<Micros> stalled_since;

@@ -31,8 +31,8 @@ class TreeAudit {
   std::size_t sessions() const { return sessions_.size(); }
   /// Returns the sessions that have expired or were closed since the last call.
   std::vector<std::uint64_t> take_expired() { return std::exchange(expired_, {}); }
-  /// Number of writes that had no effect because they were repeated, or because their connection
-  /// had lost the session.
+  /// Number of writes that had no effect because they were duplicates, or because their connection
+  /// no longer owned the session.
   std::uint64_t ignored() const { return ignored_; }
 
  private:

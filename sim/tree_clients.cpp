@@ -42,7 +42,7 @@ class TreeClients::Connection final : public tree::Client {
   void report_contact() {
     if (tree()->may_hear(*this)) all_.heard(*this);
   }
-  /// Returns the tree of its node, or nullptr if that process has ended.
+  /// Returns the tree on the connected node, or nullptr if that node's process has ended.
   tree::Tree* tree() const {
     return process.up() && process.life() == life ? &process.tree() : nullptr;
   }
@@ -275,7 +275,7 @@ void TreeClients::write(const std::shared_ptr<Connection>& connection) {
   }
 }
 
-/// Reads a node and watches it. The result must stay correct until the watch fires.
+/// Reads a znode and watches it. Later reads must show no change until the watch fires.
 void TreeClients::read_and_watch(const std::shared_ptr<Connection>& connection) {
   const std::string drawn = draw_path();
   run_on_node(connection, [connection, drawn](Connection& here, tree::Tree& tree) {

@@ -1,5 +1,5 @@
-// Simulated clients of the tree service, like ZooKeeper's. Each has a session, which it moves from
-// node to node. They write, read and watch nodes, and check the answers.
+// Simulated ZooKeeper-style clients of the tree service. Each has a session, which it moves between
+// cluster members. They write, read and watch znodes, and check the answers.
 #pragma once
 
 #include <cstdint>

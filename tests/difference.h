@@ -8,8 +8,8 @@
 
 namespace ticketd {
 
-/// In words what `found` lacks and has too much of beside `wanted`, or that the order differs;
-/// empty when they are equal. Both are ranges of strings.
+/// Compares two ranges of strings. Returns a description of the names that are missing from
+/// `found`, unexpected or out of order, or an empty string if the ranges are equal.
 template <class Found, class Wanted>
 std::string difference(const Found& found, const Wanted& wanted) {
   const std::vector<std::string> have(std::begin(found), std::end(found));

@@ -40,7 +40,7 @@ class Member : public RpcClient {
   }
 
   std::string snapshot;
-  /// Replies to the first requests for the snapshot, before it is sent.
+  /// The replies that the member gives before it starts to send the snapshot.
   std::vector<net::Reply> first;
   std::size_t piece_bytes = 1'000;
   bool kept = false;

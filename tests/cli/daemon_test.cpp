@@ -23,8 +23,8 @@ struct Outcome {
   std::string standard_error;
 };
 
-/// Calls run_in_background() in a child process, because it changes signal handlers and descriptors
-/// permanently. `meanwhile` is called with the id of that process.
+/// Calls run_in_background() in a child process, because that function permanently changes signal
+/// handlers and descriptors. `meanwhile` is called with the child's pid.
 Outcome started(const TemporaryDirectory& directory, const DaemonBody& body,
                 const std::function<void(pid_t)>& meanwhile = {}) {
   const std::string errors = directory / "stderr";
@@ -47,7 +47,7 @@ Outcome started(const TemporaryDirectory& directory, const DaemonBody& body,
   return {WIFEXITED(status) ? WEXITSTATUS(status) : -1, read_file(errors)};
 }
 
-/// A pipe to wait until another process has reached some point.
+/// A pipe that lets one process wait until another has reached some point.
 class Meeting {
  public:
   Meeting() { REQUIRE(::pipe(ends_.data()) == 0); }

@@ -32,7 +32,7 @@ std::string as_written(const OptionRow& row) {
          (row.value != nullptr ? std::string(" ") + row.value : "") + "`";
 }
 
-/// Returns the text below that heading, up to the next one.
+/// Returns the text between `heading` and the next heading.
 std::string section(const std::string& heading) {
   const std::size_t begin = page().find("\n" + heading + "\n");
   if (begin == std::string::npos) return "";

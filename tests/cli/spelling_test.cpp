@@ -49,7 +49,7 @@ TEST_CASE("the value of an option may look like an option or a command") {
 TEST_CASE("an empty argument is neither a command nor a sequence name") {
   CHECK_FALSE(parse_arguments({""}).ok());
   CHECK_FALSE(parse_arguments({"remove", ""}).ok());
-  // An unset variable in a script must not select the unnamed sequence.
+  // An empty KEY, as from an unset shell variable, must not select the unnamed sequence.
   for (const std::string command : {"next", "get"}) {
     const Result<Invocation> empty = parse_arguments({command, ""});
     REQUIRE_FALSE(empty.ok());

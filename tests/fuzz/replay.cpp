@@ -3,7 +3,7 @@
 //
 //   replay DIRECTORY...
 //
-// Runs each file completely, and truncated at every byte. Fails if there are no files.
+// Runs the target on each file and on every prefix of it. Fails if there are no files.
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>

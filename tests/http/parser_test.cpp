@@ -194,7 +194,7 @@ TEST_CASE("random bytes give the same result, however they are split") {
       bytes += words[choice % words.size()];
     }
     const auto strip = [](std::vector<std::string> lines) {
-      // The split may decide which of two errors is found first.
+      // Which of two errors is found first may depend on how the input is split.
       for (std::string& line : lines) {
         if (line.starts_with("4") || line.starts_with("5")) line.resize(1);
       }

@@ -154,7 +154,7 @@ TEST_CASE_FIXTURE(ServerFixture, "the client receives the error for a malformed 
            {"POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 65537\r\n\r\n", "413 Content Too Large"},
            {"POST / HTTP/1.1\r\nHost: h\r\nA: " + std::string(17'000, 'a'),
             "431 Request Header Fields Too Large"}}) {
-    // More data follows, which must not turn the response into a connection reset.
+    // The unread data after the request must not cause a reset that loses the response.
     const std::string answer = exchange(c.bytes + std::string(200'000, 'x'));
     CHECK(answer.starts_with("HTTP/1.1 " + c.line + "\r\n"));
     CHECK(answer.find("\r\nConnection: close\r\n") != std::string::npos);
@@ -202,7 +202,7 @@ TEST_CASE_FIXTURE(ServerFixture,
     if (!missing) {
       probe.bind({address, 0}, missing);
     }
-    // Some machines resolve the name to an address that they do not have.
+    // Skip addresses that the name resolves to but that this machine does not have.
     if (!missing) {
       Client client(loop, server->port(), true, address);
       client.send(kPost);

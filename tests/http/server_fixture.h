@@ -37,7 +37,7 @@ inline std::string last_request(const std::string& method_and_target,
 inline const std::string kPost = "POST / HTTP/1.1\r\nHost: h\r\n\r\n";
 inline const std::string kPostAndClose = "POST / HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n";
 
-/// A monitor whose checks are set by the test. The test also completes the status pages.
+/// A monitor with check results that the test sets. The test also answers status page requests.
 struct FakeMonitor final : Monitor {
   std::vector<Check> checks() override { return check_results; }
   std::string metrics() override { return "a_total 1\n"; }

@@ -71,7 +71,7 @@ void leave_answers_unread(ServerFixture& fixture, Client& client) {
 
 TEST_CASE_FIXTURE(ServerFixture,
                   "a client that leaves responses unread gets no extra time for its next request") {
-  // The limits are too high to stop the server from reading, or to close the connection as stalled.
+  // Use limits so high that the server keeps reading and never considers the connection stalled.
   start({.limits = {.pipeline = 1 << 20,
                     .output_bytes = 1 << 30,
                     .request_time = 200ms,
@@ -216,8 +216,8 @@ TEST_CASE("the output buffer stays small if a client reads steadily but never ca
     taken += one.client.read_some(asio::buffer(buffer), error);
   }
   CHECK(caught_up == 0);
-  // The buffer may grow to twice the limit, because sent bytes are dropped in portions. The
-  // responses to the requests from one read are added to that.
+  // The buffer may grow to twice the limit, because sent bytes are removed from it in batches. On
+  // top of that come the responses to all requests of a single read.
   CHECK(most > kOutput / 2);
   CHECK(most < 4 * kOutput);
 }
@@ -317,8 +317,8 @@ int serve_out_of_descriptors() {
   std::ostringstream log;
   spdlog::set_default_logger(std::make_shared<spdlog::logger>(
       "test", std::make_shared<spdlog::sinks::ostream_sink_st>(log)));
-  // UBSan needs a pipe when it sees a type for the first time, so log something before the limit
-  // applies.
+  // UBSan opens a pipe when it first sees a type, so log something while there are still free file
+  // descriptors.
   spdlog::warn("{}", asio::error_code().message());
   log.str("");
   const int spare = open("/dev/null", O_RDONLY);

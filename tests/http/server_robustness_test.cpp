@@ -138,7 +138,7 @@ TEST_CASE_FIXTURE(Robustness, "responses to HEAD have no body, even for errors")
   }
   client->send(last_request("GET /seq/a"));
   REQUIRE(client->wait_for_end());
-  // Eight heads, then the body of the last response.
+  // Expect eight header blocks in a row. Only the last response has a body.
   std::string all = client->received;
   for (int i = 0; i < 8; ++i) {
     REQUIRE(all.starts_with("HTTP/1.1 "));

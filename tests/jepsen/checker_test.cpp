@@ -268,7 +268,7 @@ TEST_CASE("all attempts with the same key are one request, which began with the 
   CHECK_VALID(Histories().unknown(0, 1, "k").took(1, 2, 1).took(10, 11, 0, 0, "k"));
   CHECK_VIOLATED(Histories().unknown(3, 1, "k").took(1, 2, 1).took(10, 11, 0, 0, "k"),
                  "returned before");
-  // The request ended with its first answer. Later attempts only repeat this answer.
+  // A keyed request counts as finished at its first answer. Retries only repeat that answer.
   CHECK_VALID(Histories().took(0, 1, 0, 0, "k").took(2, 3, 1).took(4, 5, 0, 0, "k"));
   CHECK_VIOLATED(Histories().took(2, 3, 0).took(0, 1, 1, 1, "k").took(4, 5, 1, 1, "k"),
                  "returned before");

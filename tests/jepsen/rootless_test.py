@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """Virtual hosts also work without root, if the user may open /dev/net/tun.
 
-Usage: rootless_test.py TEST_PROGRAM. As root it runs the network's tests as another user, who sees
-a device of his own in private mounts. Others have run them already, as themselves.
+Usage: rootless_test.py TEST_PROGRAM. If run as root, runs the network tests as `nobody`, with a
+private /dev/net/tun. Skipped for other users, whose normal test run already covers this case.
 """
 
 import os

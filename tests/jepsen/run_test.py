@@ -57,7 +57,7 @@ class RunTest(unittest.TestCase):
         self.assertEqual([], facts["failures"])
         self.assertEqual(faults, [fault["fault"] for fault in facts["faults"]])
         self.assertIn("--seed", facts["command"])
-        # The page can be written again.
+        # `report` can regenerate the HTML page from the history.
         subprocess.run([PROGRAM, "report", directory / "history.edn", "--out",
                         directory / "again.html"], capture_output=True, timeout=60, check=True)
         self.assertEqual(page, (directory / "again.html").read_text(encoding="utf-8"))
@@ -110,7 +110,7 @@ class Run(RunTest):
 
 
 class InTurn(RunTest):
-    """Runs in parallel with the other tests, because it takes as long as all of them."""
+    """A separate class, so that this long test can run in parallel with all the others."""
 
     def test_the_option_in_turn_injects_every_fault_even_if_the_time_is_up(self):
         faults = ["cut-clients", "delete-data", "leave", "rolling-restart", "stalled-log",

@@ -203,8 +203,8 @@ TEST_CASE("a test can make the n-th disk operation fail with a given error") {
   for (const Case& each :
        {Case{shim::kSync, EIO}, Case{shim::kWrite, EIO}, Case{shim::kGrow, ENOSPC}}) {
     Fixture fixture("synced");
-    // One more call must pass for kSync, because the program also syncs the directory, and for
-    // kGrow, because it also creates the file.
+    // Let one extra call succeed for kSync and kGrow, because the program also syncs the directory
+    // (kSync) and creates the file (kGrow).
     const std::uint64_t passes = each.operations == shim::kWrite ? 7 : 8;
     fixture.shim().fail(each.operations, each.error, passes);
     fixture.start();

@@ -37,7 +37,7 @@ class TreeHistory {
     return step;
   }
 
-  /// Writes to the node /a, which change 1 created. The data is the zxid of the write.
+  /// Writes to the node /a, which was created at zxid 1. The data is the zxid of the write.
   Step& set(std::uint32_t process, std::int64_t from_ms, std::int64_t to_ms, std::int64_t zxid,
             std::int64_t version) {
     Step& step = answer(process, Function::kSet, "/a", from_ms, to_ms, zxid);
@@ -256,7 +256,7 @@ TEST_CASE("the tree checker lets an unanswered write take effect until its clien
 
 // --- Presence and sessions -----------------------------------------------------------------------
 
-/// Process 0 creates an ephemeral node with change 1, and gets an answer at change 5.
+/// Process 0 creates an ephemeral node at zxid 1, and later gets an answer at zxid 5.
 TreeHistory with_ephemeral() {
   TreeHistory history;
   history.connect(0, 7, 0);

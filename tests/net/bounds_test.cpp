@@ -51,8 +51,8 @@ TEST_CASE("the queue for a peer that never reads is limited, and the peer is dis
 }
 
 TEST_CASE("a slow peer stays connected as long as it reads") {
-  // Use a longer timeout. This process also reads for the peer, so the peer must not count as
-  // silent when the process pauses.
+  // Use a longer timeout. The peer runs in this process too, so a pause of the process would
+  // otherwise make the peer look silent.
   TcpOptions options = small_queue();
   options.election_timeout = 2 * kElectionTimeout;
   Pair pair(4096, options);

@@ -364,8 +364,8 @@ TEST_CASE("a change is not reported as failed if an earlier attempt may have suc
     code = refusal;
     CHECK(*Client(kTimeout).call_leader(both, take(1, "k")) == Reply(error(Code::kUnknown)));
   }
-  // These answers come from the state machine, which remembers the idempotency key. So they are
-  // valid for all attempts.
+  // These answers come from the state machine, which remembers the idempotency key, so they also
+  // settle the outcome of earlier attempts.
   for (const Code answer : {Code::kOverflow, Code::kBehind, Code::kKeyReused}) {
     code = answer;
     CHECK(*Client(kTimeout).call_leader(both, take(1, "k")) == Reply(error(answer)));

@@ -149,7 +149,7 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(TokenClients, "on the local machine a token may be sent in plain text") {
   NodeThread node({});
   Security client = with_token(kToken);
-  // A client that names an authority insists on TLS, to verify the node.
+  // A client that is given a certificate authority requires TLS, so that it can verify the node.
   CHECK(contains(node.ask(client), "no TLS with the node"));
   client.context = *tls::Context::for_callers("");
   CHECK(node.ask(client) == "done");

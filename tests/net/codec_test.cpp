@@ -200,8 +200,8 @@ TEST_CASE("a configuration is decoded only once") {
     for (const raft::Entry& entry : append ? append->entries : raft::Entries()) {
       if (entry.type != raft::EntryType::kConfiguration) continue;
       ++configurations;
-      // The addresses are equal, because both calls return the configuration that was decoded
-      // earlier.
+      // Both calls must return the same object, because the configuration was decoded only once,
+      // when the frame was read.
       CHECK(&entry.payload.configuration().members() == &entry.payload.configuration().members());
     }
   }
@@ -275,8 +275,8 @@ TEST_CASE("other messages with impossible values are refused") {
 }
 
 TEST_CASE("a node accepts only terms and indexes that it can still increment") {
-  // Nodes can send larger numbers than they accept. So a node that has accepted the largest
-  // possible number can still increment it.
+  // The limit for sending is higher than the limit for receiving, so a node can still increment the
+  // largest number that it accepts.
   const auto taken = [](std::uint64_t number) {
     return fault(decode(FrameType::kHeartbeatResponse,
                         payload_of(raft::Message(raft::HeartbeatResponse{raft::Term(number), 9}))));

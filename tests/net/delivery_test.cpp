@@ -177,7 +177,7 @@ TEST_CASE("a peer counts as disconnected when no connection in either direction 
   a.connect_to(*b);
   REQUIRE(run_until(loop, [&] { return a.ready(); }));
 
-  Hello hello = a.hello();  // the test sends this handshake in the name of b
+  Hello hello = a.hello();  // the test sends this handshake on behalf of b
   hello.from = id;
   hello.to = a.id();
   const auto dial = [&](Lane lane) {
@@ -218,7 +218,7 @@ TEST_CASE("a peer counts as disconnected only if a new connection to it also fai
   std::optional<BareSocket> connection = listener->welcome(loop, welcome);
   const std::chrono::milliseconds soon(kElectionTimeout / 1'000 / 2);
   REQUIRE(run_until(loop, [&] { return a.ready(); }));
-  // if the connection broke right after its start, the node would wait longer before it dials again
+  // Keep the connection up for a while. After a short-lived one, the node redials more slowly.
   run_for(loop, 3 * soon);
   connection->close();
   connection = listener->welcome(loop, welcome);
@@ -249,7 +249,7 @@ TEST_CASE("a peer that connects to this node is dialed immediately, despite the 
   BareListener nobody(loop);
   TestNode b(loop, 2);
   TestNode a(loop, 1, long_backoff);
-  // Nothing answers at that address, so the attempt fails when its connection breaks.
+  // This listener accepts connections and closes them without a reply, so each attempt fails.
   a.transport().set_peers({{b.id(), address_of(nobody.port())}});
   for (int failures = 0; failures < 8; ++failures) {
     std::optional<BareSocket> accepted;

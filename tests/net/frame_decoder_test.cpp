@@ -22,8 +22,8 @@ std::string fault_after(Expected expected, std::string_view bytes) {
   return next ? "" : next.error().message;
 }
 
-/// A header with the given type and length, whose header check is correct. The checksum belongs to
-/// an empty payload.
+/// Returns a frame header with this type and length, a valid header check, and the checksum of an
+/// empty payload.
 std::string header(std::uint8_t type, std::uint32_t length) {
   std::string bytes = encoded(ClientHello{});
   bytes[kTypeOffset] = static_cast<char>(type);

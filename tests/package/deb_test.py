@@ -31,7 +31,7 @@ class Package(unittest.TestCase):
         cls.package = make(cls.directory / "first")
 
     def complaints(self, package: Path) -> str:
-        """Returns what lintian prints. Its leftover files go to the test's directory."""
+        """Returns what lintian prints. Its temporary files go to the test's directory."""
         done = subprocess.run(["lintian", "--allow-root", "--fail-on", "none", package], check=True,
                               env={**os.environ, "TMPDIR": str(self.directory)},
                               capture_output=True, text=True)

@@ -39,7 +39,7 @@ def refusal() -> str:
 
 def process_tests():
     """Returns the modules `isolation` and `readme_test`. Importing the latter moves this process to
-    a private network, so the Debian system must be created before."""
+    a private network, so the Debian system must be created first."""
     # pylint: disable=import-error,import-outside-toplevel
     import isolation
     import readme_test
@@ -171,8 +171,8 @@ class Package(unittest.TestCase):
             self.assertEqual(0, container.wait(20), container.stderr.read())
 
     def install_clone(self) -> None:
-        """Installs the clone. The user still exists, because a purge keeps the owner of the
-        data."""
+        """Installs the clone. The package's user still exists, because a purge keeps the account
+        that owns the data."""
         subprocess.run(["cmake", "--install", self.clone / "build/release", "--prefix", "/usr",
                         "--strip"], check=True, stdout=subprocess.DEVNULL,
                        env={**os.environ, "DESTDIR": str(self.debian.root)})

@@ -268,8 +268,8 @@ class WithoutFile(ProcessTest):
         isolation.add_address(cls.ADDRESS)
 
     def advance(self, node, host):
-        """Returns True if a client that connects to `host` may advance a sequence. It can always
-        take numbers."""
+        """Returns True if a client that connects to `host` may advance a sequence. Also checks that
+        the client can take a number."""
         url = f"http://{host}:{node.http_port}/seq/a"
         self.assertEqual(200, curl("-d", "", url).status)
         response = curl("-X", "PUT", "-d", 2**40, url)

@@ -132,8 +132,8 @@ class Unreachable(ProcessTest):
 
 
 class CopiedDirectory(ProcessTest):
-    """Members exit if their data is an old copy or in use by another process, because it may lack
-    votes and entries that they have acknowledged."""
+    """A member exits if its data directory is an old copy or is also used by another process,
+    because the data may lack votes and entries that the member has acknowledged."""
 
     def setUp(self):
         self.cluster = self.new_cluster(3)

@@ -12,7 +12,7 @@ from peer_client import Pump
 from slow_link import SlowLink
 
 MAP_MB = 64
-# Limit for all files besides the map: the journal, snapshots, and pages held by a checkpoint.
+# Limit for disk use beyond the LMDB map: the journal, snapshots, and pages held by a checkpoint.
 BESIDES_MAP_MB = 40
 
 
@@ -22,7 +22,7 @@ def names(count, length=200):
 
 
 def anonymous_bytes(node):
-    """Memory of the process that no file backs."""
+    """Returns the size of the node's anonymous memory, which excludes mapped files."""
     status = Path(f"/proc/{node.process.pid}/status").read_text("ascii")
     line = next(line for line in status.splitlines() if line.startswith("RssAnon:"))
     return int(line.split()[1]) * 1024
@@ -65,7 +65,7 @@ class CatchUp(ProcessTest):
 
     def test_a_slow_snapshot_transfer_does_not_disturb_a_busy_leader(self):
         cluster = self.new_cluster(2, "--db_size", MAP_MB)
-        # Its peers connect to 127.0.0.2, where the slow link listens.
+        # The other nodes reach node 3 at 127.0.0.2, where the slow link listens.
         slow = cluster.add(3, advertise="127.0.0.2")
         listen, target = ("127.0.0.2", slow.raft_port), ("127.0.0.1", slow.raft_port)
         state = names(scaled(20_000, at_least=5_000))

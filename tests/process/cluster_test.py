@@ -78,7 +78,7 @@ class OneCommand(ProcessTest):
         self.run_nodes(cluster)
         self.wait_open(cluster)
         self.assertEqual(1, ticket(cluster[1]))
-        # The first node on the list would bootstrap a cluster if all disks were empty.
+        # Node 1 is a special case: as the first on the list, it bootstraps if all disks are empty.
         for number, node_id in enumerate((1, 3), start=2):
             before = cluster.members()[node_id]["incarnation"]
             self.lose_disk(cluster[node_id])
@@ -237,7 +237,7 @@ class OneCommand(ProcessTest):
         self.run_nodes(cluster, options=["--open-access"])
         self.wait_open(cluster)
         self.assertEqual(0, cluster[1].stop())
-        # An existing cluster also runs without the option.
+        # Once the cluster exists, its nodes also start without --open-access.
         self.run_nodes(cluster)
         cluster[1].wait_line("has full access: protect it with --cluster-key")
         self.wait_open(cluster)
@@ -294,8 +294,8 @@ class HealthCheckOfTheImage(ProcessTest):
         self.assertEqual("ticketd", program)
 
     def test_the_health_check_passes_if_the_node_answers(self):
-        """The check knows only TICKETD_PATH. The node is waiting for another one, and got all its
-        other options from the command line."""
+        """The health check gets only TICKETD_PATH, while the node has all its other options on the
+        command line. The node is still waiting for a peer."""
         check, cluster = self.check, self.new_cluster()
         node, other, directory = cluster.add(1), cluster.add(2), cluster.directory
         environment = {"TICKETD_PATH": str(node.directory)}

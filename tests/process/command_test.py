@@ -249,7 +249,7 @@ class Daemons(ProcessTest):
     def test_a_command_with_daemonize_returns_the_exit_code_of_a_daemon_that_fails(self):
         first = self.cluster.add(1).start()
         node = self.cluster.add(2)
-        # A port in use, nothing to rejoin, an id in use.
+        # Three failures: the port is in use, there is no data to restart from, and the id is taken.
         port, node.http_port = node.http_port, first.http_port
         self.assert_exit(1, self.daemonize(node, "start", "--id", 2), str(first.http_port))
         node.http_port = port

@@ -228,7 +228,8 @@ class CopyTree(ProcessTest):
         self.source.create(f"{self.top}/leases/short", makepath=True)
         options = ["--container", f"{self.top}/locks", "--ttl", f"{self.top}/leases/*=1h"]
         self.assertEqual(5, self.copy(*options)["created"])
-        # Clients cannot see the type of a node, but each copy restarts its time to live.
+        # Clients cannot see that a node has a TTL. Check instead that each copy rewrites the node,
+        # which restarts the TTL.
         renewed, kept = f"{self.top}/leases/short", f"{self.top}/leases"
         before = [self.target.exists(path).mzxid for path in (renewed, kept)]
         self.assertEqual(5, self.copy(*options)["unchanged"])

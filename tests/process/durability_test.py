@@ -205,7 +205,7 @@ class Levels(DurabilityTest):
         node.stop()
         self.assert_exit(0, self.recover(node, "--forward", 1000, "--yes"))
         node.rejoin()
-        # The log does not mention "lost", so its numbers below 1000 may have been issued.
+        # The sequence "lost" is not in the log, but may have issued any number below 1000.
         self.assertEqual([1000, 1001, 1001], [take("lost"), take("lost"), take("known")])
         new = node.url + "seq/new"
         self.assertEqual("-1", curl(new).text)
@@ -242,7 +242,8 @@ class Levels(DurabilityTest):
         wait_until(lambda: levels() == ["medium", "high"], "the levels in the status")
 
 
-# Paths of the sequences: the unnamed one, and others named after when they are created or deleted.
+# Paths of the sequences: the unnamed one, and four whose names say when they are created or
+# deleted.
 TICKETS, OLD, BETWEEN, GONE, NEW = "/", "/seq/old", "/seq/between", "/seq/gone", "/seq/new"
 EVERY = (TICKETS, OLD, BETWEEN, GONE, NEW)
 FORWARD = 1000  # more than is lost
@@ -291,22 +292,23 @@ class LostNumbers(DurabilityTest):
         return node.directory.with_suffix(".copy")
 
     def copy(self, node):
-        """Copies the data directory. A power cut may leave this state until the next checkpoint is
-        complete."""
+        """Copies the data directory. Until the next checkpoint completes, a power cut could roll
+        the node back to this copy."""
         shutil.rmtree(self.copy_of(node), ignore_errors=True)
         self.freeze(node)
         shutil.copytree(node.directory, self.copy_of(node))
         node.resume()
 
     def may_be_left(self, node):
-        """Returns True if a power cut could now leave the state of the copy, because no checkpoint
-        followed."""
+        """Returns True if there was no checkpoint since the copy, so that a power cut could still
+        roll the node back to it."""
         return filecmp.cmp(node.directory / "data.mdb", self.copy_of(node) / "data.mdb",
                            shallow=False)
 
     def issue_and_copy(self, leader, followers):
-        """Issues numbers that are in no copy. Returns True if a power cut could lose them now, with
-        all nodes paused. Returns False if a checkpoint has saved them."""
+        """Copies the data directories, then issues numbers that no copy contains, and pauses all
+        nodes. Returns True if a power cut could still lose these numbers, or False if a checkpoint
+        has saved them."""
         self.ask(leader, "DELETE", BETWEEN, GONE, NEW)  # from an earlier attempt
         for path in (BETWEEN, GONE, NEW):
             self.issued.pop(path, None)
@@ -350,9 +352,8 @@ class LostNumbers(DurabilityTest):
         return (int(term), int(index)), last
 
     def test_numbers_that_all_disks_have_lost_are_not_issued_again(self):
-        # No election may happen here, because votes are flushed immediately. Small journals are
-        # quick to copy.
-        # other builds have long timeouts anyway
+        # Avoid elections, because a vote is flushed immediately. Builds without TIMING already have
+        # long election timeouts. The journals are small, so that they are quick to copy.
         patient = ("--election-timeout", 3000) if TIMING else ()
         cluster = self.begin(3, "--durability", "low", "--allow-delete", "--redirect", "proxy",
                              "--db-size", 16, *patient)

@@ -178,8 +178,8 @@ class Failover(ProcessTest):
             self.assertGreater(other.done, 0)
 
     def change_tree(self, nodes):
-        """Returns a function that creates and deletes a ZooKeeper node. Both fail if they are done
-        twice."""
+        """Returns a function that creates and deletes a ZooKeeper node. Either step fails if the
+        cluster applies it twice."""
         client = KazooClient(",".join(f"{node.host}:{node.zookeeper_port}" for node in nodes))
         client.start(timeout=20)
         self.addCleanup(client.close)

@@ -128,7 +128,7 @@ class Connection:
 
     def closed_by_server(self):
         """Waits until the server closes the connection. Returns False if data arrives instead, or
-        nothing."""
+        on timeout."""
         try:
             return not self._buffer and self._socket.recv(1) == b""
         except ConnectionResetError:

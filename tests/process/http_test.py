@@ -268,7 +268,7 @@ class Descriptors(ProcessTest):
         if not TIMING:
             self.skipTest("sanitizers need file descriptors of their own")
         cluster = self.new_cluster()
-        # Root could raise the limit with this capability.
+        # Drop CAP_SYS_RESOURCE, with which root could raise the limit.
         unprivileged = ["setpriv", "--bounding-set=-sys_resource", "--"] if os.getuid() == 0 else []
         node = cluster.add(1, under=[*unprivileged, "prlimit", "--nofile=64:64"]).start()
         first = Connection(node.http_endpoint)
@@ -280,7 +280,7 @@ class Descriptors(ProcessTest):
         began_s, cpu_s = time.monotonic(), node.cpu_s()
         tickets = 0
         while time.monotonic() - began_s < 1:
-            # An open connection is still served, at a rate that takes hardly any processor time.
+            # An open connection is still served. Send slowly, to use hardly any processor time.
             self.assertEqual(200, first.post().status)
             tickets += 1
             wait_for_nothing(first, 0.05)
@@ -338,7 +338,7 @@ class WithoutLeader(ProcessTest):
         self.assertIn("outcome unknown", response.text)
         for follower in followers:
             follower.resume()
-        # The request may have taken ticket 2. In that case it is not issued again.
+        # The request may have taken ticket 2, which must then not be issued again.
         self.assertIn(ticket(leader), (2, 3))
 
     def test_a_forwarded_request_without_a_response_returns_504(self):

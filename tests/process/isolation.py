@@ -52,7 +52,7 @@ class Ports:
             try:
                 for host in ("127.0.0.1", "127.0.0.2"):
                     with socket.socket() as probe:
-                        # Like the nodes: closed connections do not block a port.
+                        # Set SO_REUSEADDR as nodes do, so that TIME_WAIT does not block a port.
                         probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
                         probe.bind((host, port))
                 return port

@@ -24,7 +24,7 @@ try:
 except ImportError:
     NO_KAZOO = absent("python3-kazoo")
 
-# The node logs one line for each of these signals, so it writes without load.
+# The node logs a line each time it gets this signal, so tests can produce output without load.
 LINE_MAKER = signal.SIGUSR1
 LINE = r"ignoring signal 10"
 

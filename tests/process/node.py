@@ -67,7 +67,7 @@ class Log:
 def spawn(arguments, under=(), env=None, program=TICKETD, **options):
     """Starts ticketd in its own process group, through the command `under` if given. The kernel
     kills it when this process dies."""
-    # The kernel kills the child when the thread that forked it ends, so use the one that ends last.
+    # The kernel kills the child when the thread that forked it ends, so fork from the main thread.
     assert threading.current_thread() is threading.main_thread()
     environment = {**os.environ, **(env or {})}
     for sanitizer in ("ASAN", "LSAN", "TSAN", "UBSAN"):
@@ -117,16 +117,16 @@ class Node:
     def __init__(self, node_id, directory, options=(), host="127.0.0.1", advertise=None, under=(),
                  redis=False, zookeeper=False):
         self.id, self.directory, self.host = node_id, Path(directory), host
-        # Host that it advertises, if not the one that it listens on.
+        # The host that the node advertises, if it differs from the host that it listens on.
         self.advertise = advertise
         self.options = list(options)
-        # TLS options for the peer port. Its client commands also need them.
+        # TLS options for the peer port. Client commands for this node also need them.
         self.security = []
         # Whether it serves the Redis protocol.
         self.redis = redis
         # Whether it serves ZooKeeper's protocol.
         self.zookeeper = zookeeper
-        # Command that starts it, for example with a resource limit.
+        # Command prefix for starting the node, for example to set a resource limit.
         self.under = list(under)
         # Binary for the next start, for example of an earlier release.
         self.program = TICKETD
@@ -148,7 +148,7 @@ class Node:
 
     @property
     def listens_at(self):
-        """The peer address where it listens, which may not be the one that it advertises."""
+        """The peer address where the node listens, which may differ from the advertised one."""
         return host_and_port("127.0.0.1" if self.host == "0.0.0.0" else self.host, self.raft_port)
 
     @property
@@ -281,7 +281,7 @@ class Node:
         return json.loads(answer.out) if answer.code == 0 else None
 
     def data_bytes(self):
-        """Returns the disk space that its directory takes."""
+        """Returns the disk space that the node's directory takes."""
         total = 0
         for path in self.directory.rglob("*"):
             try:
@@ -291,7 +291,7 @@ class Node:
         return total
 
     def cpu_s(self):
-        """Returns the processor time that its process has used."""
+        """Returns the processor time that the node's process has used."""
         stat = Path(f"/proc/{self.process.pid}/stat").read_text("ascii")
         fields = stat.rpartition(")")[2].split()
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")

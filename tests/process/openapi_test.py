@@ -11,7 +11,7 @@ from harness import Cluster, ProcessTest, close_cleanly, main
 from http_client import curl
 
 METHODS = ("get", "head", "post", "put", "delete", "patch", "options")
-# Values that a schema does not define by itself. "-" omits the parameter.
+# Test values for parameters whose schema does not suggest any. "-" omits the parameter.
 VALUES = {"key": ["a", "b%20c", "%C3%A4%2F", "n" * 255], "prefix": ["-", "", "b"],
           "after": ["-", "", "a"], "Idempotency-Key": ["-", "k", '"k"', "~" * 64],
           "verbose": ["-", "", "1"]}

@@ -6,7 +6,7 @@ import time
 
 # Factor for load and rounds: 1 in a release build, less with sanitizers, which slow nodes down.
 SCALE = float(os.environ.get("TICKETD_TEST_SCALE", "1"))
-# Whether tests assert durations. Only release builds can keep them.
+# Whether tests check time limits. Only release builds are fast enough to meet them.
 TIMING = os.environ.get("TICKETD_TEST_TIMING", "1") == "1"
 # Factor for timeouts: slow builds get more time.
 SLOWDOWN = 1 if TIMING else 4

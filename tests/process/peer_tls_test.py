@@ -88,7 +88,7 @@ class ClusterKey(PeerTls):
         files = {node_id: key.with_name(f"{node_id}.conf") for node_id in (1, 2, 3)}
         for file in files.values():
             file.write_text("", "ascii")
-        # Followers forward requests to the leader over the connections that are switched.
+        # In proxy mode, client requests also use the peer connections that switch to TLS.
         cluster = self.new_nodes(3, lambda node_id: ("--config", files[node_id]),
                                  "--redirect", "proxy")
         term = cluster.leader().status()["term"]
@@ -111,8 +111,8 @@ class ClusterKey(PeerTls):
         link = directory / "current"
 
         def install(*lines):
-            """Replaces the file as Kubernetes does, by pointing a symbolic link above it to a new
-            directory."""
+            """Replaces the key file as Kubernetes does: its parent directory is a symbolic link,
+            which is switched to a new directory."""
             version = directory / str(time.monotonic_ns())
             version.mkdir()
             (version / "cluster.key").write_text("".join(lines), "ascii")
@@ -223,8 +223,8 @@ class Certificates(PeerTls):
 
     @contextlib.contextmanager
     def logged(self, cluster, pattern):
-        """The `with` block changes files. After it, waits until all nodes have logged `pattern`."""
-        # Lines count from before the change, because nodes also notice it without a signal.
+        """After a `with` block that changes files, waits until all nodes have logged `pattern`."""
+        # Note the log positions first, because nodes may notice the change without a signal.
         since = {node: len(node.log.lines) for node in cluster.running}
         yield
 

@@ -8,8 +8,8 @@ from pace import SLOWDOWN
 
 
 def redis_cli(node, *arguments, follow=False, host=None, timeout_s=20):
-    """Runs redis-cli. Returns the reply as it prints it, with its type. `follow` makes it follow
-    redirects."""
+    """Runs redis-cli and returns its output, which shows the reply and its type. With `follow`,
+    redis-cli follows redirects."""
     done = subprocess.run(
         ["redis-cli", "--no-raw", "-h", host or node.host, "-p", str(node.redis_port),
          *(["-c"] if follow else []), *map(str, arguments)],

@@ -430,7 +430,7 @@ class WithoutMajority(ProcessTest):
         self.assertEqual('""', redis_cli(leader, "RAFT.LEADER") or '""')
         for follower in followers:
             follower.resume()
-        # The request may have taken ticket 2. In that case it is not issued again.
+        # The request may have taken ticket 2, which must then not be issued again.
         taken = wait_until(lambda: self.take(cluster), "a ticket")
         self.assertIn(taken, (2, 3))
 

@@ -137,7 +137,7 @@ class EveryRequest(ProcessTest):
                     proof = f"{user}:{self.users.secrets[user]}"
                     client.ask(numbers["Auth"], i32(0) + buf("digest") + buf(proof))
                     self.assertEqual("ok", ERRORS[client.reply()[2]])
-                # without a body, so requests that are allowed are malformed
+                # The request has no body. If it is authorized, it fails with a different error.
                 client.ask(numbers[name])
                 return ERRORS[client.reply()[2]] != "NoAuth"
 

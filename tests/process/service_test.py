@@ -53,7 +53,7 @@ class Service(ProcessTest):
         return node
 
     def command(self, *arguments: object, **options) -> Answer:
-        """Runs a command as root. It names the node only if --yes skips the confirmation."""
+        """Runs a command as root. Adds --config only to commands that have --yes."""
         if "--yes" in arguments:
             arguments += ("--config", self.configuration)
         return ticketd(*arguments, program=self.program, cwd="/", **options)

@@ -48,7 +48,7 @@ class OneNode(ProcessTest):
         for xid in asked:
             answered, _, code, rest = client.reply()
             self.assertEqual((xid, 0, data), (answered, code, rest.buf()))
-        # The client would send its next ping only after this time.
+        # The replies must not wait for the client's next ping, due after a third of the timeout.
         if TIMING:
             self.assertLess(time.monotonic() - began, client.timeout / 1000 / 3)
 
@@ -130,7 +130,7 @@ class Sessions(ProcessTest):
         for _ in range(100):
             client = Client(self.address, connect=False)
             client.send(greeting)
-            # Reset the connection when it is closed. Otherwise the node would answer first.
+            # Make close() send a reset. After a normal close, the node would still answer.
             client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
             client.close()
         self.begin("web")  # the node handles this session after the others

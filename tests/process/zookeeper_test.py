@@ -178,7 +178,7 @@ class ThreeNodes(ProcessTest):
             self.assertLess(time.monotonic() - begin, 5 * heartbeat_s)
 
     def test_a_follower_that_was_paused_does_not_answer_for_old_sessions(self):
-        """A reply would tell the client that its session is alive, but it may have expired."""
+        """A reply would imply that the session is alive, although it may have expired."""
         get_data, timeout_s = 4, 4
         node = self.cluster.followers()[0]
 
@@ -187,7 +187,7 @@ class ThreeNodes(ProcessTest):
                 return zookeeper_wire.Client((node.host, node.zookeeper_port),
                                              timeout=1000 * timeout_s)
             except zookeeper_wire.Closed:
-                return None  # the node has no contact to a leader yet
+                return None  # the node has no contact with a leader yet
 
         for _ in range(3):
             client = wait_until(connected, "a session", 10)

@@ -72,8 +72,8 @@ class Stage {
   void confirm();
   bool is_saving() const { return outstanding_.has_value(); }
 
-  /// Removes the messages of type T from `sent`, and returns them, oldest first. Takes only the
-  /// messages to one node if `to` is set.
+  /// Removes the messages of type T from `sent`, and returns them, oldest first. If `to` is set,
+  /// takes only the messages to that node.
   template <class T>
   std::vector<T> take(std::optional<std::uint64_t> to = std::nullopt) {
     std::vector<T> taken;

@@ -100,7 +100,7 @@ TEST_CASE("granting a pre-vote does not delay the voter's own election") {
   CHECK(stage.node().next_deadline() == due);
   CHECK(stage.node().current_term() == Term(0));
   CHECK(!stage.node().leader());
-  // The voter keeps its vote, and can grant pre-votes to other nodes too.
+  // A pre-vote does not use up the vote, so the node can grant one to another node too.
   stage.receive(2, pre_vote(1, 0, 0));
   CHECK(stage.take_one<VoteResponse>(2).granted);
 }

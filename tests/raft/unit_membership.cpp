@@ -104,7 +104,7 @@ TEST_CASE("a voter, or a learner about to be promoted, cannot become a permanent
   learner.id.node = NodeId(4);
   learner.join_token = 78;
   CHECK(stage.node().add_learner(stage.now(), learner, true).refusal() == Refusal::kVotes);
-  // The node repeats its request with the same token, without knowing that it will be promoted.
+  // The node repeats its request with the same token. That must not cancel its promotion.
   learner.join_token = 77;
   CHECK(stage.node().add_learner(stage.now(), learner, false)->id == joining);
   CHECK(stage.node().configuration().configuration.find(joining)->promote);

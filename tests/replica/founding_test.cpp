@@ -217,7 +217,7 @@ TEST_CASE("a joining node takes the id that the cluster has for its address, or 
   CHECK(applicant(open, "b:1", 1).replace);
   CHECK(applicant(open, "c:1", 2).node == raft::NodeId(3));
   CHECK_FALSE(applicant(open, "c:1", 2).replace);
-  // The id for this node's position on the list belongs to another member.
+  // Another member already has the id that this node's position on the list would give it.
   CHECK(applicant(open, "d:1", 0).node == raft::NodeId(3));
   CHECK_FALSE(applicant(open, "d:1", 0).replace);
 }

@@ -39,7 +39,7 @@ TEST_CASE("a handshake is refused for a wrong cluster, recipient, sender or addr
   CHECK_FALSE(check_hello(hello(id(2, 4), id(1, 1))));
   CHECK(check_hello(hello(id(2, 4), id(1, 1), 8))->reason == Reason::kWrongCluster);
   CHECK(check_hello(hello(id(2, 4), id(1, 3)))->reason == Reason::kWrongMember);
-  // The caller is missing from a configuration that is newer than the entry that added it.
+  // The caller was removed: it is missing from a configuration that is newer than its addition.
   CHECK(check_hello(hello(id(3, 5), id(1, 1)))->reason == Reason::kRemoved);
   CHECK(check_hello(hello(id(2, 3), id(1, 1)))->configuration_index == raft::Index(9));
   for (const char* bad : {"", "host", "host:1\r\nX: y"}) {

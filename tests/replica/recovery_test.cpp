@@ -19,8 +19,8 @@ using ticket::Kind;
 
 constexpr std::uint64_t kMax = std::numeric_limits<std::uint64_t>::max();
 
-/// One of three members. It has the operations that the test commits. The other members may have
-/// issued more numbers.
+/// The surviving member of a cluster of three. Its log has the operations that the test commits.
+/// The two lost members may have issued more numbers.
 class Survivor {
  public:
   explicit Survivor(std::vector<ticket::Operation> operations) {
@@ -90,7 +90,7 @@ class Survivor {
 
 TEST_CASE("recovery starts an unknown sequence after the numbers that may have been lost") {
   Survivor node({{Kind::kTake, "known", {5}, ""}, {Kind::kTake, "", {7}, ""}});
-  // Another node issued the numbers 0 to 41 of "lost", but this one has no trace of them.
+  // Another node issued 0 to 41 from the sequence "lost", which this node has never seen.
   const RecoveryPlan plan = node.recover(1'000);
   CHECK(plan.beginning == 1'000);
   CHECK(plan.sequences == std::vector<ticket::Found>{{"", 7}, {"known", 4}});
@@ -128,7 +128,7 @@ TEST_CASE("recovery refuses a node only if the node's removal is known to be com
 TEST_CASE("a second recovery raises the start value of unknown sequences again") {
   Survivor node({{Kind::kTake, "known", {5}, ""}});
   node.recover(1'000);
-  // Sequences that are lost this time may have started at 1,000, like this one.
+  // New sequences now start at 1,000, so the second recovery must skip ahead from there.
   CHECK(node.next("between") == 1'000);
   CHECK(node.recover(500).beginning == 1'500);
   CHECK(node.next("lost") == 1'500);

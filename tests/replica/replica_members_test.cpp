@@ -102,8 +102,8 @@ TEST_CASE("a removed node stops, and the cluster continues") {
 
 TEST_CASE("a member can be removed safely, whatever the length of the list of configurations") {
   // A removal may reallocate the list of configurations while the same turn still has references
-  // into it. Each round adds three configurations. With three initial lengths, this covers every
-  // power of two.
+  // into it. Each round adds three configurations. With three initial lengths, some removal hits
+  // every power of two, where the list grows.
   for (std::uint64_t others = 2; others <= 4; ++others) {
     Cluster cluster;
     cluster.bootstrap(1);

@@ -114,7 +114,7 @@ TEST_CASE("a removal is refused if the configuration changes while it waits") {
   std::optional<net::Reply> removed;
   replica.membership().remove_server(raft::NodeId(3), "", newest,
                                      [&](net::Reply reply) { removed = reply; });
-  // The removal waits until member 2 is heard from, while the other two commit a change.
+  // The removal waits to hear from member 2. Meanwhile, members 1 and 3 commit another change.
   cluster.network.cut(raft::NodeId(2));
   REQUIRE(std::holds_alternative<net::JoinReply>(cluster.ask(1, join_of(4, "nobody:1"))));
   cluster.network.heal();

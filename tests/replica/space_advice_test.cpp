@@ -45,7 +45,7 @@ TEST_CASE("a smaller --db-size is recommended only if the data fits into it") {
   const std::string full = space_warning(report(1000, 800, 5, true));
   CHECK(contains(full, "Free some of the disk"));
   CHECK_FALSE(contains(full, "restart"));
-  // The result would be below the minimum of --db-size.
+  // No restart is suggested if the size that fits is below the minimum for --db-size.
   CHECK_FALSE(contains(space_warning(report(1000, 0, 12, true)), "restart"));
 }
 

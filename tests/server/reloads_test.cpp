@@ -33,7 +33,7 @@ Reloads::Load notifying(Reloads::Load load) {
   };
 }
 
-/// Waits until a load on the thread of a Reloads makes the condition true.
+/// Waits until the condition holds. Checks it after each load on the reload thread.
 template <class Condition>
 bool eventually(Condition condition) {
   std::unique_lock lock(mutex);

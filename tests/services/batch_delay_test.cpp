@@ -28,8 +28,8 @@ TEST_CASE("the batch delay ends when all answered clients have sent another requ
   CHECK_FALSE(batch_delay.wait(after(150)));
   batch_delay.proposed();
   CHECK_FALSE(batch_delay.until());
-  // There is no wait for clients whose requests are in the proposed entry, because they have no
-  // answers yet.
+  // Do not wait for the clients of the proposed entry: they cannot send more requests until they
+  // have been answered.
   batch_delay.came(after(200), 1);
   CHECK_FALSE(batch_delay.wait(after(200)));
 }
@@ -77,8 +77,8 @@ TEST_CASE("the batch delay ends when requests stop arriving, or when it reaches 
 TEST_CASE(
     "entries are delayed less often while the delay is useless, and always once it pays off") {
   BatchDelay batch_delay;
-  /// Returns the number of entries up to and including the next delayed one. `useless` says whether
-  /// its delay is useless.
+  /// Returns the number of entries up to and including the next delayed one. If `useless` is set,
+  /// no requests arrive during the delay.
   const auto entries_until_wait = [&](bool useless) {
     for (int entries = 1;; ++entries) {
       batch_delay.answered(2);

@@ -71,7 +71,7 @@ class Fixture {
   }
 
   DurableState durable_states[3];
-  raft::Micros elapsed = 0;  // shown by the clocks of all processes
+  raft::Micros elapsed = 0;  // the time on every process's clock
   Oracle oracle{raft::Options(), [this](std::uint32_t) { return elapsed; }};
 };
 
@@ -98,7 +98,7 @@ TEST_CASE_FIXTURE(Fixture, "index and term identify an entry and the whole log b
   CHECK_NOTHROW(oracle.saving_entry(1, chain, entry(2, 2, "a")));
   CHECK_THROWS_AS(oracle.saving_entry(1, chain, entry(2, 2, "b")), Violation);
   CHECK_NOTHROW(oracle.saving_entry(1, chain, entry(2, 3, "b")));
-  // This entry already exists, but after a different log.
+  // The same entry is already known, but with different entries before it.
   CHECK_THROWS_AS(oracle.saving_entry(2, chain + 1, entry(2, 3, "b")), Violation);
   // The oracle also remembers entries of older terms.
   CHECK_THROWS_AS(oracle.saving_entry(2, chain, entry(2, 2, "c")), Violation);

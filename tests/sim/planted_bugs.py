@@ -35,8 +35,8 @@ def misfits():
 
 
 def plant(name, directory):
-    """Copies every file that any bug changes, with the edits of this bug. Does not touch copies
-    that are up to date, so that the next bug needs little compilation."""
+    """Copies all files that some bug edits, and applies only the edits of the named bug. Does not
+    touch copies that are up to date, so that the next bug needs little compilation."""
     chosen = [bug for bug in ALL_BUGS if bug.name == name]
     if not chosen and name != "none":
         names = ", ".join(bug.name for bug in ALL_BUGS)

@@ -38,7 +38,7 @@ def fresh(executable, count, minutes, after, *options):
 
 
 def regression(executable, path):
-    """Runs each line of the file: options, then a comment with what they found."""
+    """Runs each line of the file. A line has options, then a comment on the bug they found."""
     failed = 0
     with open(path, encoding="utf-8") as lines:
         for line in lines:

@@ -1,5 +1,5 @@
 // Kills a process before its k-th durable step, for every k. After a restart, everything that was
-// acknowledged must be there, and each change either completely or not at all.
+// acknowledged must be there, and no change may be partially applied.
 #include <doctest/doctest.h>
 #include <sys/mman.h>
 #include <sys/wait.h>

@@ -105,8 +105,8 @@ TEST_CASE("a restart restores the configurations and terms of the log") {
   }
   TestReplica replica(options);
   CHECK(difference(replica.disk(), log) == "");
-  // These are the empty configuration before the log, the applied one in entry 4, and the one in
-  // entry 5.
+  // The three configurations are the empty one before the log, the applied one in entry 4, and the
+  // one in entry 5.
   CHECK(replica.opened().restored.configurations.size() == 3);
   CHECK(replica.opened().restored.term_starts.size() == 3);
   CHECK(replica.opened().applied.configuration.index == raft::Index(4));
@@ -177,7 +177,7 @@ TEST_CASE("a pending fetch returns the new entries if the end of the log is over
     request.max_bytes = 1 << 20;
     std::optional<raft::Entries> fetched;
     replica.disk().fetch(request, [&](raft::Entries entries) { fetched = std::move(entries); });
-    // The loop has not run since, so `fetched` is still empty.
+    // The event loop has not run yet, so the fetch is still pending.
     log.resize(20);
     for (const raft::Entry& entry : entries_between(21, 40, term)) {
       log.push_back(entry);

@@ -137,7 +137,7 @@ TEST_CASE("durability: at level low or medium, a node must rejoin after a kill a
     TemporaryDirectory directory;
     const DiskOptions options = options_of(directory.path(), level);
     save_and_exit(options);
-    // Simulate a remount, which clears the note in the kernel's memory.
+    // Simulate a remount, which clears the kernel's in-memory mark that the journal is intact.
     File::open(directory.path() + "/journal", File::Mode::kReadWrite)->note_intact(false);
     for (int start = 0; start < 2; ++start) {
       TestReplica replica(options);

@@ -101,8 +101,8 @@ TEST_CASE("journal: replay reads records of any size, even if they fill a half t
   MemoryFile file;
   REQUIRE(create_journal(file, shape).ok());
   Journal journal(file, shape, 1, 1);
-  // The records have sizes from one block to more than the replay reads at a time. The last record
-  // fills the half.
+  // The records range in size from one block to more than the replay reads at a time. The last
+  // record fills this half of the journal.
   std::vector<raft::Save> saves;
   for (const std::size_t bytes : {100U, 250'000U, 9'000U, 300'000U, 20'000U}) {
     saves.push_back(small_save(saves.size() + 1, bytes));
@@ -215,8 +215,8 @@ TEST_CASE_FIXTURE(Fixture,
 }
 
 TEST_CASE_FIXTURE(Fixture, "journal: replay ignores a forged record in the payload of an entry") {
-  // The payload of a torn record contains a complete record at a block boundary, which is hashed
-  // with a different journal id.
+  // The payload of a torn record contains a forged record at a block boundary. The forged record is
+  // complete, but hashed with a different journal id.
   RecordHeader header;
   header.epoch = 1;
   header.sequence = 3;

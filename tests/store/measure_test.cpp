@@ -209,7 +209,7 @@ TEST_CASE("measure: the time and memory to prefetch from two million sequences" 
   constexpr std::uint64_t kSequences = 2'000'000;
   TemporaryDirectory directory;
   DiskOptions options = default_options(directory.path());
-  // Fill the directory in a child process, so that the memory for this is not counted.
+  // Fill the directory in a child process, so that filling does not affect the memory figures.
   const pid_t child = ::fork();
   if (child == 0) {
     fill(options, kSequences);

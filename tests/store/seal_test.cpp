@@ -1,4 +1,4 @@
-// When a start verifies the whole database, and what protects a database that is not verified.
+// Tests when startup verifies the whole database, and what protects an unverified database.
 #include "store/seal.h"
 
 #include <doctest/doctest.h>

@@ -136,7 +136,7 @@ TEST_CASE_FIXTURE(One, "a reconnected client gets exactly the events that it has
   CHECK(events == std::vector<std::string>{"3/changed", "2/deleted", "1/created"});
   REQUIRE(message);
   CHECK(message->xid == xid);
-  // The watches whose events were not sent are now active.
+  // The watches that did not fire immediately are now active.
   const std::int32_t created = client.create("/coming");
   const auto event = client.receive();
   REQUIRE(event);

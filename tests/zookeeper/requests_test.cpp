@@ -157,7 +157,7 @@ TEST_CASE("the flags of a create request set the node's type, and must match the
     const auto change = std::get<tree::Create>(read_one(op, create("/a", c.flags, ttl_ms)));
     CHECK(change.kind == c.kind);
     CHECK(change.sequential == c.sequential);
-    // The other type of create request does not allow the same flags.
+    // TTL flags are refused in kCreate, and all other flags in kCreateTtl.
     const bool fits = !has_ttl;
     CHECK(refusal(fits ? Op::kCreateTtl : Op::kCreate, create("/a", c.flags, 1)) ==
           Code::kBadArguments);

@@ -27,7 +27,7 @@ class FakeZookeeper {
     std::int32_t data_bytes = 0;
     std::vector<std::string> children{};
     Acl acl{{31, "world", "anyone"}};
-    /// True if clients may read only the ACL of this node.
+    /// True if clients may read this node's ACL but nothing else of it.
     bool is_closed = false;
   };
   using Nodes = std::map<std::string, Node>;

@@ -27,7 +27,7 @@ void read(std::uint8_t version, FrameType type, std::string_view payload) {
     return;
   }
   ENSURE(type_of(*frame) == type);
-  // An accepted frame can be encoded again without a change of its content.
+  // Encoding an accepted frame again must not change its content.
   std::string written;
   encode(*frame, written, version);
   const std::string_view bytes(written);

@@ -2,7 +2,7 @@
 //
 // The first byte of an input contains settings. Bit 0 selects the side of the connection. If bit 1
 // is set, versions, header checks and checksums are corrected first, because a fuzzer rarely
-// guesses them. All other bits are the size of the pieces.
+// guesses them. The other bits set how many bytes are fed to the decoder at a time.
 #include <cstddef>
 #include <cstdint>
 #include <optional>

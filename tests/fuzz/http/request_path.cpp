@@ -1,7 +1,7 @@
 // libFuzzer target for HTTP requests. Passes the bytes through the parser, the router and the
 // handling of requests, like a connection does, and checks what must hold for any bytes.
 //
-// The first byte of an input sets the size of the pieces.
+// The first byte of an input sets how many bytes are fed to the parser at a time.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -81,7 +81,7 @@ void check_query(const ticket::Query& query) {
     ENSURE(!name.empty());
     result.found.push_back({name, ~std::uint64_t{0}});
   }
-  // The response must not exceed the earlier estimate.
+  // The response must not be larger than bytes_at_most() predicts.
   const std::size_t bound = bytes_at_most({.what = ticket::Read{query}, .shape = Shape::kLookup});
   ENSURE_LE(found(Shape::kLookup, result).body.size(), bound);
   std::sort(sequences.begin(), sequences.end());
@@ -168,7 +168,7 @@ std::vector<std::string> read_in_pieces(std::string_view bytes, std::size_t size
         result.push_back(describe(*request));
       } else if (const auto* error = std::get_if<RequestError>(&parsed)) {
         describe(refused(*error));
-        // The split may decide which of two errors is found first.
+        // Which of two errors is found first may depend on how the input is split.
         result.push_back("refused");
         return result;
       } else if (std::holds_alternative<NeedMore>(parsed)) {

@@ -1,7 +1,7 @@
 // libFuzzer target for Redis requests. Passes the bytes through the parser and the handling of
 // requests, like a connection does, and checks what must hold for any bytes.
 //
-// The first byte of an input sets the size of the pieces.
+// The first byte of an input sets how many bytes are fed to the parser at a time.
 #include "redis/requests.h"
 
 #include <cstddef>
@@ -143,9 +143,9 @@ std::string describe(Arguments arguments) {
   return all + out + understood(*command, arguments);
 }
 
-/// Returns the results of parsing the bytes in pieces of `size`, or in one piece if it is 0. Takes
-/// at most `repeats` repeats of a request at a time. If `repeats` is 0, parses every request
-/// separately.
+/// Returns the results of parsing the bytes in pieces of `size`, or in one piece if it is 0.
+/// Consumes up to `repeats` identical copies of a request in one step. If `repeats` is 0, parses
+/// every request separately.
 std::vector<std::string> read_in_pieces(std::string_view bytes, std::size_t size,
                                         std::size_t repeats) {
   Parser parser(kLimits);
@@ -188,7 +188,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto whole = read_in_pieces(bytes, 0, 0);
   ENSURE(read_in_pieces(bytes, 1, 0) == whole);
   ENSURE(read_in_pieces(bytes, 2 + data[0], 0) == whole);
-  // Take all repeats at a time, then a few at a time, and both with split input.
+  // Consume identical requests all at once, then two at a time, then also with split input.
   ENSURE(read_in_pieces(bytes, 0, bytes.size()) == whole);
   ENSURE(read_in_pieces(bytes, 0, 2) == whole);
   ENSURE(read_in_pieces(bytes, 2 + data[0], 2) == whole);

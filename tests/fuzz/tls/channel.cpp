@@ -67,7 +67,7 @@ void exchange(ByteReader& in, std::size_t piece) {
   } else {
     ENSURE(pair.dialed.status.ok() && pair.dialed.plain == sent);
   }
-  // After a damaged length, the channel might wait for data from the next input.
+  // Do not reuse a damaged channel: it might still be waiting for the rest of a record.
   if (damaged) pair.dialed.status = Error{"damaged"};
 }
 

@@ -190,8 +190,8 @@ TEST_CASE("a slow client stays connected until it stops reading") {
     std::string answer;
     answer.resize(64'000'000, 'x');
     server.echo->push(answer);
-    // Read for longer than the limit, and too slowly for the kernel to report the socket as
-    // writable.
+    // Keep reading past the time limit, but so slowly that the kernel never reports the server's
+    // socket as writable.
     client.socket().set_option(asio::socket_base::receive_buffer_size(64 * 1024));
     client.socket().non_blocking(true);
     std::string piece(std::size_t{64} * 1024, '\0');

@@ -57,7 +57,7 @@ TEST_CASE_FIXTURE(Clients, "many clients from one address do not block a client 
   for (const char name : {'a', 'b', 'c', 'd'}) come(kHere, name);
   come(kThere, 'T');
   CHECK(came == "abT");
-  // One slot is free, but each address already has at least one, so no client gets it.
+  // One slot is free, but the last slot goes only to an address that holds none.
   come(kThere, 'U');
   CHECK(came == "abT");
   std::swap(taken.front(), taken.back());

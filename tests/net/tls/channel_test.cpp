@@ -285,12 +285,12 @@ TEST_CASE("a certificate for servers is accepted from members, but not from clie
   CHECK(refused.dialed.status.error().message ==
         "its certificate is not for clients: see its (extended) key usage");
   CHECK_FALSE(refused.dialer.status);
-  // Members accept a certificate for servers from each other, because public authorities no longer
-  // sign any other certificates.
+  // A member may present a server certificate when it dials, because public authorities no longer
+  // issue client certificates.
   Pair between_members(member, member, "a.example");
   between_members.carry();
   CHECK(between_members.is_open());
-  // Commands without a cluster key require a certificate for servers.
+  // A command without a cluster key requires the node to present a server certificate.
   Pair impostor(client, *Context::for_callers(authority.file()), "a.example");
   impostor.dialed.channel = Channel::accept(
       nullptr, *Context::for_clients({authority.issue(wanted), "", authority.file()}));

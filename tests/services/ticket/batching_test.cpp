@@ -72,7 +72,7 @@ TEST_CASE("a run of N requests counts as N, and is not split between entries") {
   CHECK(group.batch.operations[0].values == std::vector<std::uint64_t>{7, 7, 7, 1, 2, 2});
   REQUIRE(group.waiters.size() == 3);
   CHECK(group.waiters[2].times == 2);
-  // Only a part of the next run would still fit, so it waits for the next entry.
+  // A run of equal requests is not split. If it does not fit, it waits for the next entry.
   for (int i = 0; i < 5; ++i) run("a", 1, kTimes - 1, i);
   std::size_t requests = 0;
   const Batched whole = queue.next_group(0, kLimits);

@@ -14,8 +14,8 @@
 
 namespace ticketd::ticket::testing {
 
-/// Counts like the real service, but without idempotency keys and limits. The test can replace or
-/// delay its answers.
+/// Issues numbers like the real service, but without idempotency keys and limits. The test can
+/// replace or delay its answers.
 class FakeService : public Service {
  public:
   using LeaderDone = std::function<void(services::Leader)>;

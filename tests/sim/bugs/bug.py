@@ -13,4 +13,4 @@ class Bug(NamedTuple):
     name: str
     what: str
     edits: tuple
-    options: tuple = ()  # for ticketd-sim, to find it
+    options: tuple = ()  # ticketd-sim options that find the bug
