@@ -46,7 +46,10 @@ std::string stale_data(const raft::Node& node, const raft::Envelope& envelope) {
 std::uint64_t Replica::time_us() {
   if (!leads()) return position().time_us;  // only a leader advances the time
   const raft::Time now = core_.now();
-  if (lead_term_ != node_.current_term()) {
+  // The first call of a term may come before the entries of earlier leaders are applied. Then the
+  // clock begins too early, and has to begin again once they are.
+  if (lead_term_ != node_.current_term() ||
+      lead_time_us_ + (now - lead_began_) < position().time_us) {
     lead_term_ = node_.current_term();
     lead_began_ = now;
     lead_time_us_ = position().time_us;
