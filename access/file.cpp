@@ -169,12 +169,12 @@ class File {
       const std::optional<Permission> permission = permission_named(name.text);
       if (!permission) {
         return wrong(name,
-                     "unknown permission: expected take, read, advance, delete, observe, tree or "
-                     "admin, separated by spaces");
+                     "unknown permission: expected take, read, advance, delete, lock, observe, "
+                     "tree or admin, separated by spaces");
       }
       if (name.text.size() == words[i].text.size()) {
         may.add(*permission);
-      } else if (!is_about_sequences(*permission)) {
+      } else if (!takes_names(*permission)) {
         return wrong(patterns,
                      std::string(name.text) + " does not apply to sequences: leave out the names");
       } else if (Status read = read_patterns(patterns, *permission, may); !read) {

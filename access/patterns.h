@@ -1,4 +1,4 @@
-// Sets of sequences, which are specified by names and prefixes.
+// Sets of sequences or locks, which are specified by names and prefixes.
 #pragma once
 
 #include <optional>
@@ -8,7 +8,7 @@
 
 namespace ticketd::access {
 
-/// The subject of a request: one sequence, or all sequences with a prefix.
+/// The subject of a request: one sequence or lock, or all with a prefix.
 struct Subject {
   std::string_view name;
   bool is_beginning = false;

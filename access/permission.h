@@ -14,6 +14,8 @@ enum class Permission : std::uint8_t {
   kRead,
   kAdvance,
   kDelete,
+  /// Applies to locks. A grant may be limited to some locks.
+  kLock,
   // The following permissions apply to the node and its cluster.
   kObserve,
   /// Access to the ZooKeeper tree, whose nodes also have ACLs.
@@ -21,11 +23,10 @@ enum class Permission : std::uint8_t {
   /// Includes all other permissions.
   kAdmin,
 };
-inline constexpr std::size_t kPermissions = 7;
+inline constexpr std::size_t kPermissions = 8;
 
-constexpr bool is_about_sequences(Permission permission) {
-  return permission <= Permission::kDelete;
-}
+/// Returns true if a grant of the permission can be limited to names and prefixes.
+constexpr bool takes_names(Permission permission) { return permission <= Permission::kLock; }
 
 /// Returns the name of the permission in the access file.
 std::string_view name_of(Permission permission);

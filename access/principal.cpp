@@ -32,7 +32,9 @@ std::string in_words(Permission permission, const Subject& subject) {
   const std::string does(name_of(permission));
   const std::string name = percent_encoded(subject.name);
   if (subject.is_beginning) {
-    return does + (name.empty() ? " all sequences" : " all sequences that start with " + name);
+    const std::string all =
+        permission == Permission::kLock ? "list all locks" : does + " all sequences";
+    return name.empty() ? all : all + " that start with " + name;
   }
   return does + " " + (name.empty() ? "the unnamed sequence" : name);
 }

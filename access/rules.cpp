@@ -9,7 +9,7 @@ namespace {
 
 /// The names of the permissions in the access file, in the order of the enum.
 constexpr std::array<std::string_view, kPermissions> kNames = {
-    "take", "read", "advance", "delete", "observe", "tree", "admin"};
+    "take", "read", "advance", "delete", "lock", "observe", "tree", "admin"};
 
 }  // namespace
 
@@ -25,8 +25,7 @@ std::optional<Permission> permission_named(std::string_view name) {
 
 bool Grants::allow(Permission permission, const Subject& subject) const {
   const auto has = [&](Permission each) {
-    return patterns_[static_cast<std::size_t>(each)].cover(is_about_sequences(each) ? subject
-                                                                                    : Subject{});
+    return patterns_[static_cast<std::size_t>(each)].cover(takes_names(each) ? subject : Subject{});
   };
   return has(permission) || has(Permission::kAdmin);
 }

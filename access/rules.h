@@ -16,12 +16,12 @@
 
 namespace ticketd::access {
 
-/// A set of permissions. Permissions for sequences can be limited to names and prefixes.
+/// A set of permissions. Permissions for sequences and locks can be limited to some names.
 class Grants {
  public:
-  /// Adds the permission. A permission that applies to sequences is granted for all sequences.
+  /// Adds the permission. A permission that takes names is granted for all names.
   void add(Permission permission) { of(permission).add_beginning(""); }
-  /// Adds the permission for one sequence. Requires a permission that applies to sequences.
+  /// Adds the permission for one name. Requires a permission that takes names.
   void add_name(Permission permission, std::string name) {
     of(permission).add_name(std::move(name));
   }
@@ -30,7 +30,7 @@ class Grants {
   }
 
   /// Returns true if the set contains the permission for `subject`. The subject is ignored unless
-  /// the permission applies to sequences.
+  /// the permission takes names.
   bool allow(Permission permission, const Subject& subject) const;
   /// Returns true if the set is not empty.
   bool allow_anything() const;

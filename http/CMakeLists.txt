@@ -9,6 +9,7 @@ ticketd_library(http
     connection.cpp
     exchange.cpp
     line_scanner.cpp
+    locks.cpp
     monitor.cpp
     parser.cpp
     parser_head.cpp
@@ -23,4 +24,4 @@ ticketd_library(http
     ticket_requests.cpp
     tickets.cpp
     ${CMAKE_CURRENT_BINARY_DIR}/openapi.cpp
-  LINKS access base metrics serve services ticket Asio::Asio llhttp::llhttp nlohmann_json::nlohmann_json)
+  LINKS access base metrics serve services ticket lock Asio::Asio llhttp::llhttp nlohmann_json::nlohmann_json)

@@ -33,6 +33,8 @@ void Reply::redirect(Status status, std::string_view address) const {
   connection_->end_answer();
 }
 
+bool Reply::client_has_left() const { return connection_->connection_.client_has_left(); }
+
 // --- The request ---------------------------------------------------------------------------------
 
 bool Exchange::may(access::Permission permission, const access::Subject& subject) const {

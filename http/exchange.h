@@ -28,6 +28,9 @@ class Reply {
   /// Redirects the client to the leader at `address` (HOST:PORT), which is empty if the leader has
   /// no HTTP address.
   void redirect(Status status, std::string_view address) const;
+  /// Returns true if the client has closed the connection, or at least its sending side. Does not
+  /// answer the request.
+  bool client_has_left() const;
 
  private:
   Connection* connection_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 namespace ticketd::http {
 
@@ -32,6 +33,34 @@ std::optional<std::uint64_t> number(std::string_view text) {
     return std::nullopt;
   }
   return result;
+}
+
+Result<std::optional<std::string>> single(std::string_view query, std::string_view name) {
+  std::optional<std::string> value;
+  while (const auto parameter = take_parameter(query)) {
+    if (!parameter->is(name)) {
+      continue;
+    }
+    if (value) {
+      return Error{std::string(name) + " is given more than once"};
+    }
+    auto decoded = percent_decoded(parameter->value, Plus::kSpace);
+    if (!decoded) {
+      return Error{std::string(name) + " " + decoded.error().message};
+    }
+    value = std::move(*decoded);
+  }
+  return value;
+}
+
+Result<std::optional<std::uint64_t>> single_number(std::string_view query, std::string_view name,
+                                                   std::uint64_t least, std::uint64_t most) {
+  const auto value = single(query, name);
+  if (!value) return value.error();
+  const std::optional<std::uint64_t> given = *value ? number(**value) : std::nullopt;
+  if (!*value || (given && *given >= least && *given <= most)) return given;
+  return Error{std::string(name) + " must be a whole number from " + std::to_string(least) +
+               " to " + std::to_string(most)};
 }
 
 }  // namespace ticketd::http

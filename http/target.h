@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "base/percent.h"
@@ -24,5 +25,12 @@ std::optional<Parameter> take_parameter(std::string_view& text);
 
 /// Parses an unsigned 64-bit number. Accepts only decimal digits.
 std::optional<std::uint64_t> number(std::string_view text);
+
+/// Returns the decoded value of a parameter, or nullopt if it is missing. Fails if it occurs more
+/// than once.
+Result<std::optional<std::string>> single(std::string_view query, std::string_view name);
+/// Like single(), for a whole number from `least` to `most`.
+Result<std::optional<std::uint64_t>> single_number(std::string_view query, std::string_view name,
+                                                   std::uint64_t least, std::uint64_t most);
 
 }  // namespace ticketd::http

@@ -21,44 +21,6 @@ constexpr std::size_t kEscapedBytes = 6;
 /// and the number.
 constexpr std::size_t kFoundBytes = 48;
 
-/// Returns the decoded value of a parameter, or nullopt if it is missing. Fails if it occurs more
-/// than once.
-Result<std::optional<std::string>> single(std::string_view query, std::string_view name) {
-  std::optional<std::string> value;
-  while (const auto parameter = take_parameter(query)) {
-    if (!parameter->is(name)) {
-      continue;
-    }
-    if (value) {
-      return Error{std::string(name) + " is given more than once"};
-    }
-    auto decoded = percent_decoded(parameter->value, Plus::kSpace);
-    if (!decoded) {
-      return Error{std::string(name) + " " + decoded.error().message};
-    }
-    value = std::move(*decoded);
-  }
-  return value;
-}
-
-/// Like single(), for a whole number from 1 to `most`. Returns `otherwise` if the parameter is
-/// missing.
-Result<std::uint64_t> single_number(std::string_view query, std::string_view name,
-                                    std::uint64_t most, std::uint64_t otherwise) {
-  const auto value = single(query, name);
-  if (!value) {
-    return value.error();
-  }
-  if (!*value) {
-    return otherwise;
-  }
-  const std::optional<std::uint64_t> given = number(**value);
-  if (!given || *given < 1 || *given > most) {
-    return Error{std::string(name) + " must be a whole number from 1 to " + std::to_string(most)};
-  }
-  return *given;
-}
-
 Result<std::string> key_of(std::string_view text, Plus plus) {
   auto key = percent_decoded(text, plus);
   if (!key) {
@@ -140,16 +102,16 @@ Result<std::uint64_t> number_in(std::string_view body) {
 std::variant<ParsedRequest, Response> take_numbers(const Request& request, std::string_view key) {
   auto sequence = sequence_of(key);
   if (!sequence) return bad_request(sequence.error());
-  const auto count = single_number(request.query(), "count", ticket::kMaxCount, 0);
+  const auto count = single_number(request.query(), "count", 1, ticket::kMaxCount);
   if (!count) return bad_request(count.error());
   auto once = idempotency_key_of(request);
   if (!once) return bad_request(once.error());
   const Shape shape = request.prefers_json ? Shape::kTicketJson
-                      : *count > 0         ? Shape::kRange
+                      : count->has_value() ? Shape::kRange
                                            : Shape::kNumber;
   return ParsedRequest{.what = ticket::Request{.kind = ticket::Kind::kTake,
                                        .sequence = std::move(*sequence),
-                                       .value = std::max<std::uint64_t>(*count, 1),
+                                       .value = count->value_or(1),
                                        .key = std::move(*once)},
                .shape = shape};
 }
@@ -266,9 +228,11 @@ std::variant<ticket::Listing, Response> read_listing(std::string_view query) {
   if (!prefix) return bad_request(prefix.error());
   auto after = name_part(query, "after");
   if (!after) return bad_request(after.error());
-  const auto limit = single_number(query, "limit", ticket::kMaxListed, ticket::Listing().limit);
+  const auto limit = single_number(query, "limit", 1, ticket::kMaxListed);
   if (!limit) return bad_request(limit.error());
-  return ticket::Listing{.prefix = std::move(*prefix), .after = std::move(*after), .limit = *limit};
+  return ticket::Listing{.prefix = std::move(*prefix),
+                         .after = std::move(*after),
+                         .limit = limit->value_or(ticket::Listing().limit)};
 }
 
 std::variant<ParsedRequest, Response> list_sequences(const Request& request, std::string_view /*key*/) {

@@ -313,6 +313,17 @@ void fields(A& wire, M& m) {
   }
 }
 
+template <class A, Like<HeldLock> M>
+void fields(A& wire, M& m) {
+  constexpr std::size_t kTextBytesMax = 255;
+  wire.text("name", m.name, kTextBytesMax);
+  wire.text("owner", m.owner, kTextBytesMax);
+  wire.text("text", m.text, kTextBytesMax);
+  wire("number", m.number);
+  wire("since_ms", m.since_ms);
+  wire("waiting", m.waiting);
+}
+
 template <class A, Like<StatusReply> M>
 void fields(A& wire, M& m) {
   wire.fixed("cluster_id", m.cluster_id);
@@ -348,6 +359,11 @@ void fields(A& wire, M& m) {
     wire("tree_data_bytes", m.tree_data_bytes);
     wire.prose("closed", m.closed);
     wire("last_minute", m.last_minute);
+  }
+  if (wire.since(4)) {
+    wire("locks_held", m.locks_held);
+    wire("lock_waiters", m.lock_waiters);
+    wire.list("locks", m.locks, kLocksShownMax);
   }
 }
 

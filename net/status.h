@@ -1,6 +1,7 @@
 // Status messages between members, and for the command line.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -90,6 +91,19 @@ struct MemberView {
   bool operator==(const MemberView&) const = default;
 };
 
+/// A lock that has a holder. See lock::View.
+struct HeldLock {
+  std::string name;
+  std::string owner;
+  std::string text;
+  std::uint64_t number = 0;
+  std::uint64_t since_ms = 0;
+  std::uint64_t waiting = 0;
+
+  bool operator==(const HeldLock&) const = default;
+};
+inline constexpr std::size_t kLocksShownMax = 20;
+
 struct StatusReply {
   std::uint64_t cluster_id = 0;
   raft::MemberId self;
@@ -130,6 +144,11 @@ struct StatusReply {
   std::string closed{};
   /// Traffic of the whole cluster. Covers 0 seconds if the node's release does not report it.
   metrics::Traffic last_minute{};
+  /// Number of held locks, and of owners in their queues. Zeros if the node's release has no locks.
+  std::uint64_t locks_held = 0;
+  std::uint64_t lock_waiters = 0;
+  /// The first held locks by name, at most kLocksShownMax.
+  std::vector<HeldLock> locks{};
 
   bool operator==(const StatusReply&) const = default;
 };

@@ -11,7 +11,7 @@ namespace ticketd::raft {
 ///   3  ticket commands; configurations with a peer, an HTTP and a Redis address (first release)
 ///   4  commands of other services; configurations with any front end, and with learners that stay
 ///      learners
-///   5  more ephemeral nodes for each session of the tree
+///   5  more ephemeral nodes for each session of the tree; commands of the lock service
 using LogFormat = std::uint32_t;
 
 inline constexpr LogFormat kOldestLogFormat = 3;

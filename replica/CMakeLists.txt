@@ -4,4 +4,4 @@ ticketd_library(replica
           leader_calls.cpp local_member.cpp member_book.cpp membership.cpp old_members.cpp
           peers.cpp recovery.cpp replica.cpp replica_host.cpp report.cpp restoration.cpp
           services.cpp space_advice.cpp ticket_calls.cpp tickets.cpp waits.cpp
-  LINKS net store ticket tree services raft metrics base spdlog::spdlog)
+  LINKS net store ticket tree lock services raft metrics base spdlog::spdlog)

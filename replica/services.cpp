@@ -11,6 +11,12 @@ void Services::describe(net::StatusReply& status) const {
   status.tree_nodes = totals.nodes;
   status.tree_sessions = totals.sessions;
   status.tree_data_bytes = totals.data_bytes;
+  status.locks_held = locks.table().held();
+  status.lock_waiters = locks.table().waiting();
+  for (const lock::View& view : locks.table().list({"", "", net::kLocksShownMax}).locks) {
+    status.locks.push_back(
+        {view.name, view.owner, view.text, view.number, view.since_ms, view.waiting});
+  }
 }
 
 void Services::describe(net::MemberStatus& status) const {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "net/status.h"
+#include "services/lock/locks.h"
 #include "services/service.h"
 #include "services/state_machine.h"
 #include "services/ticket/issuer.h"
@@ -15,13 +16,14 @@ namespace ticketd::replica {
 struct ServiceOptions {
   ticket::IssuerOptions tickets{};
   tree::Options tree{};
+  lock::Options locks{};
 };
 
 /// The services on one member. To add a service, add a field and list it in `all`. No other code
 /// depends on the list of services.
 struct Services {
   explicit Services(const ServiceOptions& options = {})
-      : tickets(options.tickets), tree(options.tree) {}
+      : tickets(options.tickets), tree(options.tree), locks(options.locks) {}
   Services(const Services&) = delete;
   Services& operator=(const Services&) = delete;
 
@@ -35,7 +37,8 @@ struct Services {
 
   ticket::Issuer tickets;
   tree::Tree tree;
-  std::vector<services::Service*> all{&tickets, &tree};
+  lock::Locks locks;
+  std::vector<services::Service*> all{&tickets, &tree, &locks};
 };
 
 /// The state machines of all services, for disks. Thread-safe.

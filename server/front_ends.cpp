@@ -7,6 +7,7 @@
 #include <chrono>
 #include <utility>
 
+#include "http/locks.h"
 #include "http/tickets.h"
 #include "net/serve/limits.h"
 #include "server/join/advertised.h"
@@ -143,7 +144,9 @@ void FrontEnds::turn_away() {
 void FrontEnds::start(replica::LocalMember& member, replica::Services& services) {
   replica::Replica& replica = member.replica();
   slow_requests_.set_entry([&replica] { return replica.answering(); });
-  http_->start(http::ticket_routes(member.tickets(), http_->options()));
+  std::vector<http::Route> routes = http::ticket_routes(member.tickets(), http_->options());
+  for (http::Route& route : http::lock_routes(services.locks)) routes.push_back(std::move(route));
+  http_->start(std::move(routes));
   if (redis_) redis_->start(member.tickets(), redis_operations_.emplace(replica));
   if (zookeeper_) zookeeper_->start(services.tree, [&replica] { return zookeeper_role(replica); });
 }

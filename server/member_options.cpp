@@ -45,6 +45,7 @@ replica::ServiceOptions service_options_of(const NodeOptions& options) {
     return static_cast<std::uint64_t>(
         std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
   };
+  services.locks.wall_clock_ms = services.tree.wall_clock_ms;
   return services;
 }
 

@@ -77,12 +77,13 @@ class Proposer {
     return std::nullopt;
   }
   /// Returns the reason to refuse this many more requests, or nullopt if there is room for them.
-  std::optional<Refusal> full(std::size_t requests) const {
+  /// Requests that do not make the state grow are accepted even if space is low.
+  std::optional<Refusal> full(std::size_t requests, bool grows = true) const {
     using Why = Refusal::Why;
     if (requests > queue_.room()) {
       return Refusal{Why::kBusy, "too many pending requests; try again"};
     }
-    if (std::string lack = host_->lack_of_space(); !lack.empty()) {
+    if (std::string lack = grows ? host_->lack_of_space() : ""; !lack.empty()) {
       return Refusal{Why::kNoSpace, std::move(lack)};
     }
     return std::nullopt;
@@ -112,20 +113,39 @@ class Proposer {
         [done = std::move(done)](const LeaderReply& reply) { done(to_answer(reply)); });
   }
 
+  /// Encodes the leader's answer for the member that has sent the request.
+  static LeaderReply to_reply(const Answer& answer) {
+    if (const auto* outcome = std::get_if<Outcome>(&answer)) {
+      return kOutcome + Traits::encode(*outcome);
+    }
+    const auto* refusal = std::get_if<Refusal>(&answer);
+    if (refusal == nullptr) return NoReply::kUnknown;
+    // The other member will retry at the next leader.
+    if (refusal->why == Refusal::Why::kNoLeader) return NoReply::kNotDone;
+    return (refusal->why == Refusal::Why::kBusy ? kBusy : kNoSpace) + refusal->message;
+  }
+  /// Reverses to_reply().
+  static Answer to_answer(const LeaderReply& reply) {
+    if (const auto* none = std::get_if<NoReply>(&reply)) {
+      if (*none == NoReply::kUnknown) return Traits::unknown("the leader did not answer in time");
+      return Traits::refused({Refusal::Why::kNoLeader, "no leader accepted the request in time"});
+    }
+    const std::string_view bytes = std::get<std::string>(reply);
+    const char first = bytes.empty() ? kOutcome : bytes.front();
+    const std::string_view rest = bytes.substr(bytes.empty() ? 0 : 1);
+    if (first == kBusy) return Traits::refused({Refusal::Why::kBusy, std::string(rest)});
+    if (first == kNoSpace) return Traits::refused({Refusal::Why::kNoSpace, std::string(rest)});
+    const auto outcome = Traits::decode_outcome(rest);
+    return outcome ? Traits::done({&*outcome, 1})
+                   : Traits::unknown("cannot decode the leader's reply");
+  }
+
   // --- From services::Service --------------------------------------------------------------------
   bool serve(std::string_view bytes, raft::Micros timeout, std::function<void(LeaderReply)> reply) {
     auto request = Traits::decode_request(bytes);
     if (!request) return false;
-    ask(*std::move(request), timeout, [reply = std::move(reply)](const Answer& answer) {
-      if (const auto* outcome = std::get_if<Outcome>(&answer)) {
-        return reply(kOutcome + Traits::encode(*outcome));
-      }
-      const auto* refusal = std::get_if<Refusal>(&answer);
-      if (refusal == nullptr) return reply(NoReply::kUnknown);
-      // The other member will retry at the next leader.
-      if (refusal->why == Refusal::Why::kNoLeader) return reply(NoReply::kNotDone);
-      reply((refusal->why == Refusal::Why::kBusy ? kBusy : kNoSpace) + refusal->message);
-    });
+    ask(*std::move(request), timeout,
+        [reply = std::move(reply)](const Answer& answer) { reply(to_reply(answer)); });
     return true;
   }
   /// Proposes entries for the queued requests, unless it is better to wait for more requests.
@@ -190,20 +210,6 @@ class Proposer {
   // First byte of the replies that serve() sends to another member.
   static constexpr char kOutcome = 0, kBusy = 1, kNoSpace = 2;
 
-  static Answer to_answer(const LeaderReply& reply) {
-    if (const auto* none = std::get_if<NoReply>(&reply)) {
-      if (*none == NoReply::kUnknown) return Traits::unknown("the leader did not answer in time");
-      return Traits::refused({Refusal::Why::kNoLeader, "no leader accepted the request in time"});
-    }
-    const std::string_view bytes = std::get<std::string>(reply);
-    const char first = bytes.empty() ? kOutcome : bytes.front();
-    const std::string_view rest = bytes.substr(bytes.empty() ? 0 : 1);
-    if (first == kBusy) return Traits::refused({Refusal::Why::kBusy, std::string(rest)});
-    if (first == kNoSpace) return Traits::refused({Refusal::Why::kNoSpace, std::string(rest)});
-    const auto outcome = Traits::decode_outcome(rest);
-    return outcome ? Traits::done({&*outcome, 1})
-                   : Traits::unknown("cannot decode the leader's reply");
-  }
   void ask(Request request, raft::Micros timeout, Done done) {
     auto refusal = closed();
     if (!refusal) refusal = full(1);

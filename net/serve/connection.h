@@ -94,6 +94,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   bool serving() const { return closing_ < Closing::kLingering; }
   /// Returns true if the connection will be closed, so that the next response should be its last.
   bool parting() const { return closing_ >= Closing::kParting; }
+  /// Returns true if the client has closed the connection, or at least its sending side.
+  bool client_has_left() const { return !serving() || socket_.has_hung_up(); }
   const Limits& limits() const { return limits_; }
   /// Returns the reason if the client is being refused. In that case the protocol may answer one
   /// request, without calling a service.

@@ -65,6 +65,8 @@ class SecureSocket final : private Socket::User {
   /// The returned bytes are in `buffer` or in Encryption::buffer().
   Read read(std::span<char> buffer);
   bool ended() const;
+  /// Returns true if the client has closed its side, even if some of its data is still unread.
+  bool has_hung_up() const { return socket_.reads_on(); }
   /// Returns the number of accepted bytes (see Socket). The next call must begin with the bytes
   /// that were not accepted, because they may be encrypted already.
   std::optional<std::size_t> write(std::string_view bytes);

@@ -23,11 +23,12 @@ Rules rules_without_file(bool is_open, bool by_list) {
   // that could use up all of its numbers. Callers on this machine are no exception, because a local
   // proxy may forward requests from anybody.
   if (by_list)
-    return Rules::without_file(
-        {Permission::kTake, Permission::kRead, Permission::kObserve, Permission::kTree});
-  return Rules::without_file({Permission::kTake, Permission::kRead, Permission::kAdvance,
-                              Permission::kDelete, Permission::kObserve, Permission::kTree},
-                             {Permission::kAdmin});
+    return Rules::without_file({Permission::kTake, Permission::kRead, Permission::kLock,
+                                Permission::kObserve, Permission::kTree});
+  return Rules::without_file(
+      {Permission::kTake, Permission::kRead, Permission::kAdvance, Permission::kDelete,
+       Permission::kLock, Permission::kObserve, Permission::kTree},
+      {Permission::kAdmin});
 }
 
 }  // namespace

@@ -24,4 +24,4 @@ ticketd_test(http
     ticket_requests_test.cpp
   LINKS http ticket nlohmann_json::nlohmann_json rapidcheck::rapidcheck)
 target_compile_definitions(
-  test_http PRIVATE TICKETD_HTTP_PAGE="${PROJECT_SOURCE_DIR}/docs/http-api.md")
+  test_http PRIVATE TICKETD_DOCS="${PROJECT_SOURCE_DIR}/docs")

@@ -18,8 +18,8 @@
 namespace ticketd::http {
 namespace {
 
-std::string page() {
-  std::ifstream file(TICKETD_HTTP_PAGE);
+std::string page(const std::string& name = "http-api.md") {
+  std::ifstream file(TICKETD_DOCS "/" + name);
   REQUIRE(file.good());
   std::ostringstream text;
   text << file.rdbuf();
@@ -102,6 +102,23 @@ TEST_CASE("docs/http-api.md lists every limit with its value") {
   CHECK(limit(text, "an idempotency key") == bytes(ticket::kMaxKeyBytes));
 }
 
+TEST_CASE("docs/locks.md lists every limit with its value") {
+  const std::string text = page("locks.md");
+  const lock::Options options;
+  const auto has = [&text](const std::string& name, std::uint64_t value) {
+    return std::stoull(limit(text, name)) == value;
+  };
+  CHECK(has("a name, an owner, a text", lock::kTextBytesMax));
+  CHECK(has("`ttl_ms`", lock::kTtlMsMax));
+  CHECK(has("`wait_ms`", lock::kWaitMsMax));
+  CHECK(has("locks on a page", lock::kPageMax));
+  CHECK(has("owners in the queue of one lock", lock::kQueueMax));
+  CHECK(has("held locks", options.locks_max));
+  CHECK(has("owners in all queues", options.locks_max));
+  CHECK(has("free locks that remember releases", options.locks_max));
+  CHECK(has("waiting requests on one node", options.waits_max));
+}
+
 /// Returns the part of the page before its first section.
 std::string overview(const std::string& text) { return text.substr(0, text.find("\n## ")); }
 
@@ -126,8 +143,8 @@ TEST_CASE("the overview in docs/http-api.md lists exactly the program's routes")
   CHECK(difference(named, routes) == "");
 }
 
-TEST_CASE("docs/http-api.md has every parameter and header of the OpenAPI document") {
-  const std::string text = page();
+TEST_CASE("the docs have every parameter and header of the OpenAPI document") {
+  const std::string text = page() + page("locks.md");
   const auto json = nlohmann::json::parse(openapi_json());
   for (const auto& parameter : json["components"]["parameters"]) {
     CAPTURE(parameter["name"]);

@@ -100,10 +100,21 @@ TEST_CASE("the OpenAPI document describes exactly the program's routes") {
   CHECK(difference(described, routes) == "");
 }
 
+void check_lock_operation(const Route& route, const Json& operation) {
+  std::set<std::string> expected{"200", "400", "401", "403", "503"};
+  if (route.method != Method::kGet) expected.insert({"409", "415", "504"});
+  if (route.method == Method::kPost) expected.insert("507");
+  if (route.method == Method::kGet && route.path != "/lock") expected.insert("404");
+  std::set<std::string> described;
+  for (const auto& [status, response] : operation["responses"].items()) described.insert(status);
+  CHECK(difference(described, expected) == "");
+}
+
 void check_operation(const Route& route, Method method, std::set<std::string>& names) {
   const Json& operation = document()["paths"][std::string(route.path)][lower(method_name(method))];
   CAPTURE(operation["operationId"]);
   CHECK(names.insert(operation["operationId"]).second);
+  if (route.path.starts_with("/lock")) return check_lock_operation(route, operation);
   const Json& responses = operation["responses"];
   const TicketRoute* tickets = ticket_route(route);
   const bool asks = tickets != nullptr;
@@ -148,6 +159,10 @@ TEST_CASE("the parameters in the OpenAPI document have the program's limits") {
   CHECK(parameter(list, "query", "limit")["schema"]["default"] == ticket::Listing().limit);
   CHECK(parameter(list, "query", "after")["schema"]["maxLength"] == ticket::kMaxNameBytes);
   CHECK(parameter(list, "query", "count").is_null());
+  const Json& take_lock = document()["paths"]["/lock/{key}"]["post"];
+  CHECK(parameter(take_lock, "query", "ttl_ms")["schema"]["maximum"] == lock::kTtlMsMax);
+  CHECK(parameter(take_lock, "query", "wait_ms")["schema"]["maximum"] == lock::kWaitMsMax);
+  CHECK(parameter(take_lock, "query", "owner")["schema"]["maxLength"] == lock::kTextBytesMax);
 }
 
 }  // namespace

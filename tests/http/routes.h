@@ -6,8 +6,10 @@
 #include <string_view>
 #include <vector>
 
+#include "http/locks.h"
 #include "http/monitor.h"
 #include "http/tickets.h"
+#include "services/lock/locks.h"
 #include "tests/http/server_fixture.h"
 
 namespace ticketd::http {
@@ -15,9 +17,11 @@ namespace ticketd::http {
 inline const std::vector<Route>& all_routes() {
   static FakeService service;
   static FakeMonitor monitor;
+  static lock::Locks locks({});
   static const std::vector<Route> routes = [] {
     std::vector<Route> all = ticket_routes(service, {});
     for (Route& route : monitor_routes(monitor)) all.push_back(std::move(route));
+    for (Route& route : lock_routes(locks)) all.push_back(std::move(route));
     return all;
   }();
   return routes;

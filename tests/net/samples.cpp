@@ -75,6 +75,9 @@ StatusReply status_reply() {
   m.tree_data_bytes = 190;
   m.closed = "1 of 2";
   m.last_minute = {60, 2, 1200, 3, 4500};
+  m.locks_held = 21;
+  m.lock_waiters = 3;
+  m.locks = {{"backup", "host-1", "10.0.0.1:80", 1'700'000'000'000'001, 1'700'000'000'000, 2}};
   return m;
 }
 

@@ -14,9 +14,10 @@ METHODS = ("get", "head", "post", "put", "delete", "patch", "options")
 # Test values for parameters whose schema does not suggest any. "-" omits the parameter.
 VALUES = {"key": ["a", "b%20c", "%C3%A4%2F", "n" * 255], "prefix": ["-", "", "b"],
           "after": ["-", "", "a"], "Idempotency-Key": ["-", "k", '"k"', "~" * 64],
-          "verbose": ["-", "", "1"]}
+          "verbose": ["-", "", "1"], "owner": ["ann", "o" * 255], "text": ["-", "", "t" * 255]}
 REFUSED = {"key": ["%FF", "%2", "n" * 256], "prefix": ["p" * 256], "after": ["%80"],
-           "Idempotency-Key": ["k" * 65, "a b"], "verbose": []}
+           "Idempotency-Key": ["k" * 65, "a b"], "verbose": [], "owner": ["-", "", "o" * 256],
+           "text": ["t" * 256, "%FF"]}
 
 
 def values(parameter, schema):
@@ -165,7 +166,8 @@ class OpenApi(ProcessTest):
                         self.assert_described(operation, method, url, response)
                         statuses.setdefault((method, path), set()).add(response.status)
         for (method, path), seen in statuses.items():
-            if method != "delete":
+            # A renewal needs the number of the lock, which lock_test.py has.
+            if method != "delete" and (method, path) != ("put", "/lock/{key}"):
                 self.assertIn(200, seen, (method, path))
 
     def test_values_out_of_range_are_refused_as_the_api_description_says(self):

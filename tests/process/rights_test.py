@@ -22,6 +22,8 @@ ROUTES = {
     "PUT /seq/{key}": "advance", "DELETE /seq/{key}": "delete",
     "GET /seq/": "read", "HEAD /seq/": "read", "POST /seq/": "read",
     "GET /seq": "read", "HEAD /seq": "read",
+    "POST /lock/{key}": "lock", "PUT /lock/{key}": "lock", "DELETE /lock/{key}": "lock",
+    "GET /lock/{key}": "lock", "HEAD /lock/{key}": "lock", "GET /lock": "lock", "HEAD /lock": "lock",
     "GET /openapi.json": None, "HEAD /openapi.json": None,
     "GET /metrics": "observe", "HEAD /metrics": "observe",
     "GET /status": "observe", "HEAD /status": "observe",
@@ -87,7 +89,7 @@ class EveryRequest(ProcessTest):
 
         def ask(route, user):
             method, path = route.replace("{key}", "a").split()
-            query = "?key=a" if path == "/seq/" else ""
+            query = {"/seq/": "?key=a", "/lock/a": "?owner=ann&number=1"}.get(path, "")
             body = b"7" if method == "PUT" else b""
             status = connection.request(method, path + query, self.users.bearer(user), body).status
             self.assertIn(status, (200, 403 if user else 401, 404, 409), (route, user))

@@ -6,7 +6,7 @@ import signal
 from node import ticketd
 from pace import wait_until
 
-PERMISSIONS = ("take", "read", "advance", "delete", "observe", "tree", "admin")
+PERMISSIONS = ("take", "read", "advance", "delete", "lock", "observe", "tree", "admin")
 
 
 def fingerprints(node):

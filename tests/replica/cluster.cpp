@@ -28,6 +28,7 @@ void Cluster::make(Node& node) {
   ServiceOptions service_options;
   service_options.tickets = {key_limits, allow_delete};
   service_options.tree = tree;
+  service_options.locks = locks;
   ReplicaCallbacks callbacks;
   callbacks.voting = [&node] { node.voting = true; };
   callbacks.learning = [&node] { node.learning = true; };

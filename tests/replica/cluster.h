@@ -56,6 +56,7 @@ class Cluster {
   ticket::KeyLimits key_limits{.age_us = 3'600'000'000, .keys = 1'000};
   bool allow_delete = false;
   tree::Options tree{};
+  lock::Options locks{};
   /// Peer addresses of the founders. If empty, the cluster is open from the start.
   std::vector<std::string> founders;
   /// The value of ReplicaOptions::list for nodes that are started from now on.

@@ -1,0 +1,297 @@
+#include "http/locks.h"
+
+#include <array>
+#include <cstdint>
+#include <ctime>
+#include <limits>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "base/escaped.h"
+#include "http/answers.h"
+#include "http/exchange.h"
+#include "http/target.h"
+#include "services/lock/locks.h"
+
+namespace ticketd::http {
+
+namespace {
+
+using Json = nlohmann::ordered_json;
+using lock::Outcome;
+using lock::Verdict;
+using lock::View;
+
+constexpr std::uint64_t kTtlMsDefault = 30'000;
+constexpr std::uint64_t kListedDefault = 100;
+constexpr std::uint64_t kFencingNumberMax = std::numeric_limits<std::int64_t>::max();
+/// Upper bound for one lock in a response. JSON may escape each byte of three texts as \u0000.
+constexpr std::size_t kViewBytes = 3 * 6 * lock::kTextBytesMax + 256;
+
+// --- Requests ------------------------------------------------------------------------------------
+
+/// Parses the parameters of a request, from its query and its form. Keeps the first error, so that
+/// a handler can read all parameters and then call refuse() once.
+class Parameters {
+ public:
+  explicit Parameters(const Exchange& exchange)
+      : exchange_(exchange),
+        all_(std::string(exchange.request().query()).append("&").append(exchange.request().body)) {}
+
+  std::string name() {
+    auto name = percent_decoded(exchange_.key(), Plus::kPlus);
+    if (!name) return fail("the name of the lock " + name.error().message);
+    if (auto checked = lock::check_name(*name); !checked) return fail(checked.error().message);
+    return *std::move(name);
+  }
+  std::string text(std::string_view parameter) {
+    auto value = single(all_, parameter);
+    if (!value) return fail(value.error().message);
+    if (!*value || (*value)->size() <= lock::kTextBytesMax) return value->value_or("");
+    return fail(std::string(parameter) + " has " + std::to_string((*value)->size()) +
+                " bytes: the limit is " + std::to_string(lock::kTextBytesMax));
+  }
+  std::string owner() {
+    std::string owner = text("owner");
+    if (!owner.empty()) return owner;
+    return fail("owner is missing: add owner=ID, with an ID that no other client uses");
+  }
+  /// Returns nullopt if the parameter is missing.
+  std::optional<std::uint64_t> number(std::string_view parameter, std::uint64_t least,
+                                      std::uint64_t most) {
+    const auto value = single_number(all_, parameter, least, most);
+    if (!value) fail(value.error().message);
+    return value ? *value : std::nullopt;
+  }
+  std::uint64_t ttl_ms() { return number("ttl_ms", 1, lock::kTtlMsMax).value_or(kTtlMsDefault); }
+  std::uint64_t wait_ms() { return number("wait_ms", 0, lock::kWaitMsMax).value_or(0); }
+
+  std::string fail(std::string message) {
+    if (!error_) error_ = Error{std::move(message)};
+    return {};
+  }
+  /// If the request is invalid or the client lacks the permission, answers it and returns true.
+  bool refuse(const access::Subject& subject) const {
+    const Request& request = exchange_.request();
+    std::optional<Response> refusal;
+    if (!request.form && !request.body.empty()) {
+      refusal = {.status = Status::kUnsupportedMediaType,
+                 .body = line("Send the parameters in the query, or as a form with the "
+                              "Content-Type application/x-www-form-urlencoded.")};
+    } else {
+      refusal =
+          error_ ? bad_request(*error_) : exchange_.refuse(access::Permission::kLock, subject);
+    }
+    if (refusal) exchange_.answer(*refusal);
+    return refusal.has_value();
+  }
+
+ private:
+  const Exchange& exchange_;
+  const std::string all_;
+  std::optional<Error> error_;
+};
+
+// --- Responses -----------------------------------------------------------------------------------
+
+/// Returns the time in the format of RFC 3339, such as 2026-01-31T03:00:00.250Z.
+std::string timestamp(std::uint64_t unix_ms) {
+  const auto seconds = static_cast<std::time_t>(unix_ms / 1'000);
+  std::tm utc{};
+  gmtime_r(&seconds, &utc);
+  std::array<char, 48> text{};
+  const std::size_t size = std::strftime(text.data(), text.size(), "%FT%T.", &utc);
+  return std::string(text.data(), size) + std::to_string(1'000 + unix_ms % 1'000).substr(1) + "Z";
+}
+
+Json json_of(const View& view, std::uint64_t now_us) {
+  if (!view.is_held()) return {{"name", view.name}, {"held", false}};
+  return {{"name", view.name},
+          {"held", true},
+          {"number", std::to_string(view.number)},
+          {"owner", view.owner},
+          {"text", view.text},
+          {"since", timestamp(view.since_ms)},
+          {"expires_in_ms", view.expires_us == 0 ? Json() : Json(view.remaining_ms(now_us))},
+          {"waiting", view.waiting}};
+}
+
+/// Returns one line for people, without a line end.
+std::string text_of(const View& view, std::uint64_t now_us) {
+  if (!view.is_held()) return escaped(view.name) + " is free";
+  std::string text = escaped(view.name) + " is held by " + escaped(view.owner) + " with number " +
+                     std::to_string(view.number) + " since " + timestamp(view.since_ms);
+  if (view.expires_us != 0) {
+    text += ", expires in " + std::to_string(view.remaining_ms(now_us)) + " ms";
+  }
+  if (view.waiting != 0) text += ", " + std::to_string(view.waiting) + " waiting";
+  return view.text.empty() ? text : text + ": " + escaped(view.text);
+}
+
+Response json_response(Status status, const Json& json) {
+  return {.status = status,
+          .body = json.dump(-1, ' ', false, Json::error_handler_t::replace),
+          .type = ContentType::kJson};
+}
+
+/// Describes the lock in the outcome. In plain text, `preface` comes first.
+Response described(Status status, const Outcome& outcome, bool as_json, std::string preface = {}) {
+  const View& view = outcome.locks.at(0);
+  if (as_json) return json_response(status, json_of(view, outcome.time_us));
+  return {.status = status, .body = line(preface.append(text_of(view, outcome.time_us)))};
+}
+
+/// The response to a Take or a Renew. In plain text, a holder gets just its number.
+Response held(const Outcome& outcome, bool as_json, std::string refused) {
+  if (outcome.verdict == Verdict::kQueueFull) {
+    return nothing_done(
+        "the queue of this lock is full (limit: " + std::to_string(lock::kQueueMax) + ")");
+  }
+  if (outcome.verdict != Verdict::kDone) {
+    return described(Status::kConflict, outcome, as_json, std::move(refused));
+  }
+  if (as_json) return described(Status::kOk, outcome, true);
+  return {.body = std::to_string(outcome.locks.at(0).number)};
+}
+
+Response taken(const Outcome& outcome, bool as_json) {
+  return held(outcome, as_json, "Not taken: ");
+}
+
+Response renewed(const Outcome& outcome, bool as_json) {
+  return held(outcome, as_json, "Not renewed, so stop using the lock: ");
+}
+
+Response released(const Outcome& outcome, bool as_json) {
+  if (outcome.verdict == Verdict::kDone) return described(Status::kOk, outcome, as_json, "Done: ");
+  return described(Status::kConflict, outcome, as_json,
+                   "Not released, because owner and number must both match: ");
+}
+
+Response shown(const Outcome& outcome, bool as_json) {
+  return described(outcome.locks.at(0).is_held() ? Status::kOk : Status::kNotFound, outcome,
+                   as_json);
+}
+
+Response listed(const Outcome& page, bool as_json) {
+  if (as_json) {
+    Json locks = Json::array();
+    for (const View& view : page.locks) locks.push_back(json_of(view, page.time_us));
+    const Json next = page.more ? Json(page.locks.back().name) : Json();
+    return json_response(Status::kOk, {{"locks", std::move(locks)}, {"next", next}});
+  }
+  Response response;
+  for (const View& view : page.locks) response.body += line(text_of(view, page.time_us));
+  if (page.more) {
+    response.body += line("To see more, add after=" + percent_encoded(page.locks.back().name));
+  }
+  return response;
+}
+
+Response not_done(const services::Refusal& refusal) {
+  if (refusal.why != services::Refusal::Why::kNoSpace) return nothing_done(refusal.message);
+  return {.status = Status::kInsufficientStorage, .body = line(refusal.message)};
+}
+
+/// Responds to one request when the service has answered.
+struct Responder {
+  using Format = Response(const Outcome& outcome, bool as_json);
+
+  Responder(const Exchange& exchange, Format* how, std::size_t locks = 1)
+      : reply(exchange.later(metrics::Operation::kNone, locks * kViewBytes)),
+        format(how),
+        as_json(exchange.request().prefers_json) {}
+
+  void operator()(const lock::Answer& answer) const {
+    if (const auto* outcome = std::get_if<Outcome>(&answer)) {
+      return reply.send(format(*outcome, as_json));
+    }
+    if (const auto* refusal = std::get_if<services::Refusal>(&answer)) {
+      return reply.send(not_done(*refusal));
+    }
+    reply.send(
+        {.status = Status::kGatewayTimeout,
+         .body = line("outcome unknown: " + std::get<services::Unknown>(answer).message +
+                      ". The request may still take effect. Repeat it with the same owner.")});
+  }
+  lock::HasLeft has_left() const {
+    return [of = reply] { return of.client_has_left(); };
+  }
+
+  Reply reply;
+  Format* format;
+  bool as_json;
+};
+
+// --- Handlers ------------------------------------------------------------------------------------
+
+void take_lock(const Exchange& exchange, lock::Locks& locks) {
+  Parameters given(exchange);
+  lock::Take take{given.name(), given.owner(), given.ttl_ms(), given.wait_ms(), given.text("text")};
+  if (given.refuse({take.name})) return;
+  const Responder responder(exchange, taken);
+  locks.take(std::move(take), responder.has_left(), responder);
+}
+
+void renew_lock(const Exchange& exchange, lock::Locks& locks) {
+  Parameters given(exchange);
+  lock::Renew renew{given.name(), given.owner(),
+                    given.number("number", 1, kFencingNumberMax).value_or(0), given.ttl_ms()};
+  if (renew.number == 0) given.fail("number is missing: add the number that came with the lock");
+  if (given.refuse({renew.name})) return;
+  locks.ask(std::move(renew), Responder(exchange, renewed));
+}
+
+/// Without a number, the owner only leaves the queue.
+void release_lock(const Exchange& exchange, lock::Locks& locks) {
+  Parameters given(exchange);
+  const std::string name = given.name();
+  const std::string owner = given.owner();
+  const auto number = given.number("number", 1, kFencingNumberMax);
+  if (given.refuse({name})) return;
+  locks.ask(number ? lock::Request(lock::Release{name, owner, *number}) : lock::Leave{name, owner},
+            Responder(exchange, released));
+}
+
+void show_lock(const Exchange& exchange, lock::Locks& locks) {
+  Parameters given(exchange);
+  const std::string name = given.name();
+  const auto number = given.number("number", 0, kFencingNumberMax);
+  const std::uint64_t wait_ms = given.wait_ms();
+  if (wait_ms != 0 && !number) {
+    given.fail("wait_ms needs number: the holder's number that you know, or 0 for a free lock");
+  }
+  if (given.refuse({name})) return;
+  const Responder responder(exchange, shown);
+  if (wait_ms == 0) return locks.ask(lock::Show{name}, responder);
+  locks.watch(name, *number, wait_ms, responder.has_left(), responder);
+}
+
+void list_locks(const Exchange& exchange, lock::Locks& locks) {
+  Parameters given(exchange);
+  const lock::List list{given.text("prefix"), given.text("after"),
+                        given.number("limit", 1, lock::kPageMax).value_or(kListedDefault)};
+  if (given.refuse({list.prefix, true})) return;
+  locks.ask(list, Responder(exchange, listed, list.limit));
+}
+
+}  // namespace
+
+std::vector<Route> lock_routes(lock::Locks& locks) {
+  const auto route = [&locks](std::string_view path, Method method, auto handler) {
+    return Route{
+        .path = path,
+        .method = method,
+        .answer = [&locks, handler](const Exchange& exchange) { handler(exchange, locks); },
+        .takes_body = method != Method::kGet};
+  };
+  return {route("/lock/{key}", Method::kPost, take_lock),
+          route("/lock/{key}", Method::kPut, renew_lock),
+          route("/lock/{key}", Method::kDelete, release_lock),
+          route("/lock/{key}", Method::kGet, show_lock), route("/lock", Method::kGet, list_locks)};
+}
+
+}  // namespace ticketd::http

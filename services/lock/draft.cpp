@@ -1,0 +1,80 @@
+#include "services/lock/draft.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "base/check.h"
+
+namespace ticketd::lock {
+
+bool Draft::has_room_for(std::string_view name) const {
+  return used_.size() < kStepsMax || used_.contains(name);
+}
+
+Draft::Used& Draft::use(std::string_view name) {
+  if (const auto known = used_.find(name); known != used_.end()) return known->second;
+  ENSURE(has_room_for(name));
+  const auto newer = std::ranges::find(refused_.locks, name, &View::name);
+  const bool has_newer = newer != refused_.locks.end();
+  View view = has_newer ? *newer : table_.view(name);
+  Step step{view.name, view.number, view.expires_us};
+  Used used{std::move(view), has_newer ? refused_.time_us : now_us_, std::move(step)};
+  return used_.emplace(name, std::move(used)).first->second;
+}
+
+const std::string* Draft::owner(std::string_view name) {
+  const Used& used = use(name);
+  if (used.step.action == Step::Action::kPut) return &used.step.owner;
+  return used.step.action == Step::Action::kKeep && used.view.is_held() ? &used.view.owner
+                                                                        : nullptr;
+}
+
+std::uint64_t Draft::number(std::string_view name) {
+  const std::string* holder = owner(name);
+  const View& before = use(name).view;
+  return holder != nullptr && *holder == before.owner ? before.number : 0;
+}
+
+std::optional<std::uint64_t> Draft::remaining_ms(std::string_view name) {
+  const Used& used = use(name);
+  if (used.step.action != Step::Action::kKeep) {
+    return used.step.ttl_ms == 0 ? std::nullopt : std::optional(used.step.ttl_ms);
+  }
+  if (used.view.expires_us == 0) return std::nullopt;
+  if (used.read_us) return used.view.remaining_ms(*used.read_us);
+  has_guessed_ = true;
+  return 1;
+}
+
+void Draft::put(std::string_view name, std::string owner, std::uint64_t ttl_ms) {
+  Step& step = use(name).step;
+  step.action = Step::Action::kPut;
+  step.owner = std::move(owner);
+  step.ttl_ms = ttl_ms;
+}
+
+void Draft::remove(std::string_view name) {
+  Used& used = use(name);
+  used.step.action = used.view.is_held() ? Step::Action::kRemove : Step::Action::kKeep;
+  used.step.ttl_ms = 0;
+}
+
+Commit Draft::commit() const {
+  Commit commit;
+  for (const auto& [name, used] : used_) {
+    commit.steps.push_back(used.step);
+    if (has_guessed_) commit.steps.back().action = Step::Action::kKeep;
+  }
+  return commit;
+}
+
+bool is_change(const Request& request) {
+  if (const auto* commit = std::get_if<Commit>(&request)) {
+    return std::ranges::any_of(commit->steps,
+                               [](const Step& step) { return step.action != Step::Action::kKeep; });
+  }
+  return !std::holds_alternative<Show>(request) && !std::holds_alternative<List>(request);
+}
+
+}  // namespace ticketd::lock

@@ -1,0 +1,71 @@
+// Reads and changes several locks as one transaction.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "services/lock/request.h"
+#include "services/lock/table.h"
+
+namespace ticketd::lock {
+
+/// One attempt of a transaction, such as a Redis script. Records which locks the attempt has read,
+/// and what it has changed. Nothing takes effect until the resulting Commit is applied, and the
+/// Commit is refused if one of those locks has changed since. Created by Locks::transact().
+///
+/// Every function that takes a name requires that check_name() accepts it, and that has_room_for()
+/// returns true.
+class Draft {
+ public:
+  /// `refused` is the outcome of the previous attempt, which has newer locks than `table` may have.
+  /// `now_us` is the replicated time, which only the leader knows.
+  Draft(const Table& table, const Outcome& refused, std::optional<std::uint64_t> now_us)
+      : table_(table), refused_(refused), now_us_(now_us) {}
+
+  /// Returns false if the transaction would use more than kStepsMax locks.
+  bool has_room_for(std::string_view name) const;
+  /// Returns the holder's owner, or null if the lock is free. Valid until the lock is changed.
+  const std::string* owner(std::string_view name);
+  /// Returns the holder's number. Returns 0 if the lock is free, or if this attempt has given it a
+  /// new holder, whose number is assigned by the Commit.
+  std::uint64_t number(std::string_view name);
+  /// Returns the time until the lock expires, or nullopt if it is free or never expires.
+  std::optional<std::uint64_t> remaining_ms(std::string_view name);
+
+  /// Makes `owner` the holder for `ttl_ms` from now, or without expiry if that is 0. A new holder
+  /// gets a new number. Requires values within the limits in request.h.
+  void put(std::string_view name, std::string owner, std::uint64_t ttl_ms);
+  /// Releases the lock, whoever holds it.
+  void remove(std::string_view name);
+
+  /// Returns true if the attempt has used a time that this member can only estimate. The attempt
+  /// must then be repeated with the leader's time.
+  bool has_guessed() const { return has_guessed_; }
+  /// If has_guessed() returns true, the Commit changes nothing.
+  Commit commit() const;
+
+ private:
+  struct Used {
+    /// The lock before this attempt, and the replicated time at which it was read.
+    View view;
+    std::optional<std::uint64_t> read_us;
+    Step step;
+  };
+
+  Used& use(std::string_view name);
+
+  const Table& table_;
+  const Outcome& refused_;
+  const std::optional<std::uint64_t> now_us_;
+  std::map<std::string, Used, std::less<>> used_;
+  bool has_guessed_ = false;
+};
+
+/// Returns true if the request can change a lock, so that it needs a log entry.
+bool is_change(const Request& request);
+
+}  // namespace ticketd::lock

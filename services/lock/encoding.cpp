@@ -1,0 +1,293 @@
+#include "services/lock/encoding.h"
+
+#include <algorithm>
+#include <concepts>
+#include <limits>
+#include <type_traits>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/utf8.h"
+#include "services/request_queue.h"
+
+namespace ticketd::lock {
+
+namespace {
+
+/// The second byte of a log entry.
+constexpr std::uint8_t kVersion = 1;
+/// Upper bound for numbers and times, so that adding a time to live cannot overflow.
+constexpr std::uint64_t kNumberMax = std::numeric_limits<std::int64_t>::max();
+
+// Each type lists its fields once, in a function that both a Writer and a Reader call.
+
+template <class T, class Type>
+concept Is = std::same_as<std::remove_const_t<T>, Type>;
+
+void fields(auto& io, Is<std::string> auto& name) { io.name(name); }
+
+void fields(auto& io, Is<Take> auto& take) {
+  io.name(take.name);
+  io.owner(take.owner);
+  io.number(take.ttl_ms, 1, kTtlMsMax);
+  io.number(take.wait_ms, 0, kWaitMsMax);
+  io.text(take.text);
+}
+
+void fields(auto& io, Is<Renew> auto& renew) {
+  io.name(renew.name);
+  io.owner(renew.owner);
+  io.number(renew.number);
+  io.number(renew.ttl_ms, 1, kTtlMsMax);
+}
+
+void fields(auto& io, Is<Release> auto& release) {
+  io.name(release.name);
+  io.owner(release.owner);
+  io.number(release.number);
+}
+
+template <class T>
+requires Is<T, Leave> || Is<T, Abandon>
+void fields(auto& io, T& request) {
+  io.name(request.name);
+  io.owner(request.owner);
+  io.number(request.take_index);
+}
+
+void fields(auto& io, Is<Step> auto& step) {
+  io.name(step.name);
+  io.number(step.number);
+  io.number(step.expires_us);
+  io.choice(step.action, Step::Action::kRemove);
+  if (step.action != Step::Action::kPut) return;
+  io.owner(step.owner);
+  io.number(step.ttl_ms, 0, kTtlMsMax);
+}
+
+void fields(auto& io, Is<Commit> auto& commit) { io.list(commit.steps, kStepsMax); }
+void fields(auto& io, Is<Show> auto& show) { io.name(show.name); }
+
+void fields(auto& io, Is<List> auto& list) {
+  io.text(list.prefix);
+  io.text(list.after);
+  io.number(list.limit, 1, kPageMax);
+}
+
+void fields(auto& io, Is<Sweep> auto& sweep) {
+  io.list(sweep.names, kPageMax);
+  io.number(sweep.released_us);
+}
+
+void fields(auto& /*io*/, Is<Resume> auto& /*resume*/) {}
+void fields(auto& io, Is<Revoke> auto& revoke) { io.list(revoke.names, kPageMax); }
+
+void fields(auto& io, Is<Request> auto& request) {
+  io.kind(request);
+  std::visit([&io](auto& typed) { fields(io, typed); }, request);
+}
+
+void fields(auto& io, Is<Batch> auto& batch) {
+  io.number(batch.time_us);
+  io.number(batch.wall_clock_ms, 0, kNumberMax / 1'000);
+  io.list(batch.requests, services::RequestQueue<Request, Answer>::kMaxGroup);
+}
+
+void fields(auto& io, Is<View> auto& view) {
+  io.name(view.name);
+  io.number(view.number);
+  if (!view.is_held()) return;
+  io.owner(view.owner);
+  io.text(view.text);
+  io.number(view.since_ms);
+  io.number(view.expires_us);
+  io.number(view.waiting);
+}
+
+void fields(auto& io, Is<Outcome> auto& outcome) {
+  io.choice(outcome.verdict, Verdict::kQueueFull);
+  io.list(outcome.locks, kPageMax);
+  io.choice(outcome.more, true);
+  io.number(outcome.index);
+  io.number(outcome.time_us);
+}
+
+void fields(auto& io, Is<Holder> auto& holder) {
+  io.owner(holder.owner);
+  io.text(holder.text);
+  io.number(holder.number, 1);
+  io.number(holder.since_ms);
+  io.number(holder.expires_us);
+  io.number(holder.only_take);
+  io.choice(holder.is_revoked, true);
+}
+
+void fields(auto& io, Is<Waiter> auto& waiter) {
+  io.owner(waiter.owner);
+  io.text(waiter.text);
+  io.number(waiter.ttl_ms, 1, kTtlMsMax);
+  io.number(waiter.until_us);
+  io.number(waiter.take_index);
+  io.choice(waiter.has_repeated, true);
+}
+
+void fields(auto& io, Is<Released> auto& released) {
+  io.number(released.number);
+  io.hash(released.owner_hash);
+}
+
+void fields(auto& io, Is<Lock> auto& lock) {
+  if (io.present(lock.holder)) {
+    fields(io, *lock.holder);
+    io.list(lock.queue, kQueueMax);
+  }
+  io.list(lock.releases, kReleasesKept);
+  io.number(lock.released_us);
+}
+
+struct Writer {
+  void name(const std::string& name) { out.string(name); }
+  void owner(const std::string& owner) { out.string(owner); }
+  void text(const std::string& text) { out.string(text); }
+  void number(std::uint64_t number, std::uint64_t /*least*/ = 0, std::uint64_t /*most*/ = 0) {
+    out.varint(number);
+  }
+  void hash(std::uint64_t hash) { out.u64(hash); }
+  template <class Choice>
+  void choice(Choice choice, Choice /*last*/) {
+    out.u8(static_cast<std::uint8_t>(choice));
+  }
+  void kind(const Request& request) { out.u8(static_cast<std::uint8_t>(request.index())); }
+  bool present(const std::optional<Holder>& holder) {
+    choice(holder.has_value(), true);
+    return holder.has_value();
+  }
+  template <class T>
+  void list(const std::vector<T>& all, std::size_t /*most*/) {
+    out.varint(all.size());
+    for (const T& each : all) fields(*this, each);
+  }
+
+  ByteWriter out;
+};
+
+struct Reader {
+  void name(std::string& name) {
+    text(name);
+    if (name.empty()) in.fail();
+  }
+  void owner(std::string& owner) {
+    owner = in.string(kTextBytesMax);
+    if (owner.empty()) in.fail();
+  }
+  void text(std::string& text) {
+    text = in.string(kTextBytesMax);
+    if (!is_utf8(text)) in.fail();
+  }
+  void number(std::uint64_t& number, std::uint64_t least = 0, std::uint64_t most = kNumberMax) {
+    number = in.varint();
+    if (number < least || number > most) in.fail();
+  }
+  void hash(std::uint64_t& hash) { hash = in.u64(); }
+  template <class Choice>
+  void choice(Choice& choice, Choice last) {
+    const std::uint8_t code = in.u8();
+    if (code > static_cast<std::uint8_t>(last)) return in.fail();
+    choice = static_cast<Choice>(code);
+  }
+  void kind(Request& request) {
+    const auto emplace =
+        [&request]<std::size_t... Kinds>(std::size_t code, std::index_sequence<Kinds...>) {
+      return ((code == Kinds && (request.emplace<Kinds>(), true)) || ...);
+    };
+    if (!emplace(in.u8(), std::make_index_sequence<std::variant_size_v<Request>>())) in.fail();
+  }
+  bool present(std::optional<Holder>& holder) {
+    bool is_present = false;
+    choice(is_present, true);
+    if (is_present) holder.emplace();
+    return is_present;
+  }
+  template <class T>
+  void list(std::vector<T>& all, std::size_t most) {
+    std::uint64_t size = 0;
+    number(size, 0, most);
+    while (in.ok() && all.size() < size) fields(*this, all.emplace_back());
+  }
+
+  ByteReader in;
+};
+
+template <class T>
+std::string encoded(const T& value, Writer writer = {}) {
+  fields(writer, value);
+  return writer.out.take();
+}
+
+template <class T>
+std::optional<T> decoded(std::string_view bytes) {
+  Reader reader{ByteReader(bytes)};
+  T value;
+  fields(reader, value);
+  return reader.in.at_end() ? std::optional(std::move(value)) : std::nullopt;
+}
+
+bool is_read(const Request& request) {
+  return std::holds_alternative<Show>(request) || std::holds_alternative<List>(request);
+}
+
+}  // namespace
+
+Status check_name(std::string_view name) {
+  if (name.empty() || name.size() > kTextBytesMax) {
+    return Error{"the name of a lock must be 1 to " + std::to_string(kTextBytesMax) +
+                 " bytes long, not " + std::to_string(name.size())};
+  }
+  if (!is_utf8(name)) return Error{"the name of a lock must be UTF-8"};
+  return {};
+}
+
+std::string encode(const Batch& batch) {
+  Writer writer;
+  writer.out.u8(kServiceNumber);
+  writer.out.u8(kVersion);
+  return encoded(batch, std::move(writer));
+}
+
+std::string encode(const Request& request) { return encoded(request); }
+std::string encode(const Outcome& outcome) { return encoded(outcome); }
+std::string encode(const Lock& lock) { return encoded(lock); }
+
+std::string encode_number(std::uint64_t number) {
+  ByteWriter out;
+  out.varint(number);
+  return out.take();
+}
+
+Result<Batch> decode_batch(std::string_view entry) {
+  if (entry.size() > 1 && static_cast<std::uint8_t>(entry[1]) > kVersion) {
+    return Error{"a lock command that a newer ticketd has written: upgrade this node"};
+  }
+  auto batch =
+      entry.size() > 1 && entry[1] == kVersion ? decoded<Batch>(entry.substr(2)) : std::nullopt;
+  if (!batch || std::ranges::any_of(batch->requests, is_read)) {
+    return Error{"a malformed lock command"};
+  }
+  return *std::move(batch);
+}
+
+std::optional<Request> decode_request(std::string_view bytes) { return decoded<Request>(bytes); }
+std::optional<Outcome> decode_outcome(std::string_view bytes) { return decoded<Outcome>(bytes); }
+
+std::optional<Lock> decode_lock(std::string_view bytes) {
+  auto lock = decoded<Lock>(bytes);
+  return lock && (lock->holder || !lock->releases.empty()) ? std::move(lock) : std::nullopt;
+}
+
+std::optional<std::uint64_t> decode_number(std::string_view bytes) {
+  ByteReader in(bytes);
+  const std::uint64_t number = in.varint();
+  return in.at_end() && number <= kNumberMax ? std::optional(number) : std::nullopt;
+}
+
+}  // namespace ticketd::lock

@@ -1,0 +1,258 @@
+// The part of every member: sends requests to the leader, and answers long polls from its own
+// table.
+#include "services/lock/locks.h"
+
+#include <algorithm>
+#include <variant>
+#include <vector>
+
+#include "base/metrics/page.h"
+
+namespace ticketd::lock {
+
+using services::Refusal;
+using services::Unknown;
+
+namespace {
+
+constexpr const char* kShuttingDown = "this node is shutting down; try another one";
+
+/// Returns the answer to a wait that this member cannot continue. An owner keeps its place in the
+/// queue, and may still get the lock.
+Answer interrupted(const Wait& wait, std::string why) {
+  if (wait.owner.empty()) return Refusal{Refusal::Why::kBusy, std::move(why)};
+  return Unknown{std::move(why)};
+}
+
+}  // namespace
+
+// --- Requests ------------------------------------------------------------------------------------
+
+void Locks::ask(const Request& request, Done done) {
+  send(encode(request), is_change(request) ? Retry::kChange : Retry::kRead,
+       host_->now() + host_->timeout(), std::move(done));
+}
+
+/// Retries here instead of in Host::ask_leader(), which cannot tell the service's refusals from its
+/// outcomes. A refusal of a retry says nothing about the earlier attempt.
+void Locks::send(std::string request, Retry retry, raft::Time deadline, Done done) {
+  if (std::string old = machine_.obstacle(host_->log_format()); !old.empty()) {
+    return done(Refusal{Refusal::Why::kBusy, std::move(old)});
+  }
+  auto answered = [this, is_open = is_open_, request, retry, deadline,
+                   done = std::move(done)](const services::LeaderReply& reply) {
+    Answer answer = Proposer::to_answer(reply);
+    const auto* refusal = std::get_if<Refusal>(&answer);
+    if (refusal != nullptr && retry == Retry::kChangeMayBeDone) {
+      return done(Unknown{refusal->message});
+    }
+    const auto* unknown = std::get_if<Unknown>(&answer);
+    if (unknown == nullptr || retry == Retry::kNever) return done(std::move(answer));
+    const bool reads = retry == Retry::kRead;
+    if (*is_open && host_->now() < deadline) {
+      return send(request, reads ? Retry::kRead : Retry::kChangeMayBeDone, deadline, done);
+    }
+    done(reads ? Refusal{Refusal::Why::kNoLeader, unknown->message} : answer);
+  };
+  const raft::Time now = host_->now();
+  host_->ask_leader(machine_, std::move(request), deadline > now ? deadline - now : 0, false,
+                    std::move(answered));
+}
+
+void Locks::transact(std::function<bool(Draft&)> attempt, Done done) {
+  this->attempt(std::move(attempt), {}, host_->now() + host_->timeout(), std::move(done));
+}
+
+/// The table may lag behind the leader. That is safe, because the leader checks every lock that the
+/// attempt has read. If one differs, the refusal brings the current locks for the next attempt.
+void Locks::attempt(std::function<bool(Draft&)> run, const Outcome& refused, raft::Time deadline,
+                    Done done) {
+  const bool knows_time = host_->leads() && is_loaded_;
+  Draft draft(table_, refused, knows_time ? std::optional(host_->time_us()) : std::nullopt);
+  const bool succeeded = run(draft);
+  Commit commit = draft.commit();
+  if (commit.steps.empty()) return done(Outcome{});
+  // A failed attempt is checked too, because it may have failed only for an outdated lock.
+  for (Step& step : commit.steps) step.action = succeeded ? step.action : Step::Action::kKeep;
+  const Request request = std::move(commit);
+  auto answered = [this, is_open = is_open_, run = std::move(run), deadline,
+                   has_guessed = draft.has_guessed(), done = std::move(done)](Answer answer) {
+    const auto* outcome = std::get_if<Outcome>(&answer);
+    if (outcome == nullptr || (outcome->verdict == Verdict::kDone && !has_guessed)) {
+      return done(std::move(answer));
+    }
+    if (*is_open && host_->now() < deadline) return attempt(run, *outcome, deadline, done);
+    done(Refusal{Refusal::Why::kBusy, "other clients kept changing these locks; try again"});
+  };
+  send(encode(request), is_change(request) ? Retry::kNever : Retry::kRead, deadline,
+       std::move(answered));
+}
+
+// --- Long polls ----------------------------------------------------------------------------------
+
+void Locks::take(Take take, HasLeft has_left, Done done) {
+  if (take.wait_ms == 0) return ask(std::move(take), std::move(done));
+  Wait wait{take.name,           take.owner,     0, 0, host_->now() + take.wait_ms * 1'000,
+            std::move(has_left), std::move(done)};
+  begin_wait(std::move(take), std::move(wait), [](const Wait& /*wait*/, const Outcome& outcome) {
+    return outcome.verdict == Verdict::kQueued;
+  });
+}
+
+void Locks::watch(std::string name, std::uint64_t number, std::uint64_t wait_ms, HasLeft has_left,
+                  Done done) {
+  Wait wait{name,           "", number, 0, host_->now() + wait_ms * 1'000, std::move(has_left),
+            std::move(done)};
+  begin_wait(Show{std::move(name)}, std::move(wait), [](const Wait& watch, const Outcome& outcome) {
+    return outcome.locks.at(0).number == watch.number;
+  });
+}
+
+void Locks::begin_wait(const Request& request, Wait wait,
+                       bool (*must_wait)(const Wait&, const Outcome&)) {
+  if (polls_ >= options_.waits_max) {
+    return wait.done(Refusal{Refusal::Why::kBusy, "too many requests are waiting for locks"});
+  }
+  ++polls_;
+  wait.done = [this, is_open = is_open_, done = std::move(wait.done)](Answer answer) {
+    if (*is_open) --polls_;
+    done(std::move(answer));
+  };
+  ask(request,
+      [this, is_open = is_open_, wait = std::move(wait), must_wait](Answer answer) mutable {
+        const auto* outcome = std::get_if<Outcome>(&answer);
+        if (outcome == nullptr || !must_wait(wait, *outcome)) return wait.done(std::move(answer));
+        if (!*is_open || host_->life() != services::Life::kServing) {
+          return wait.done(interrupted(wait, kShuttingDown));
+        }
+        wait.index = outcome->index;
+        const std::string name = wait.name;
+        waits_.add(host_->now(), std::move(wait));
+        answer_fulfilled(name);
+        host_->wake();
+      });
+}
+
+void Locks::answer_fulfilled(const std::string& name) {
+  if (!is_loaded_ || waits_.empty()) return;
+  const services::Position& position = host_->state().position();
+  for (Wait& wait : waits_.take_fulfilled(name, table_, position.index.value)) {
+    if (wait.has_left()) {
+      end_wait(std::move(wait));
+    } else {
+      wait.done(Outcome{
+          Verdict::kDone, {table_.view(name)}, false, position.index.value, position.time_us});
+    }
+  }
+}
+
+/// Ends a wait whose time is over, or whose client has disconnected. Only the log can tell whether
+/// the owner got the lock at the last moment.
+void Locks::end_wait(Wait wait) {
+  if (wait.has_left()) {
+    if (!wait.owner.empty()) ask(Abandon{wait.name, wait.owner, wait.index}, [](const Answer&) {});
+    return wait.done(interrupted(wait, "the client closed its side of the connection"));
+  }
+  if (wait.owner.empty()) return ask(Show{wait.name}, std::move(wait.done));
+  ask(Leave{wait.name, wait.owner, wait.index}, [done = std::move(wait.done)](Answer answer) {
+    if (auto* outcome = std::get_if<Outcome>(&answer)) {
+      const bool holds = outcome->verdict == Verdict::kRefused;
+      outcome->verdict = holds ? Verdict::kDone : Verdict::kRefused;
+    } else if (const auto* refusal = std::get_if<Refusal>(&answer)) {
+      return done(Unknown{refusal->message});  // the owner is still in the queue
+    }
+    done(std::move(answer));
+  });
+}
+
+// --- The table -----------------------------------------------------------------------------------
+
+void Locks::start(services::Host& host) {
+  host_ = &host;
+  proposer_.start(host);
+  replaced(raft::Index(0));
+}
+
+void Locks::replaced(raft::Index index) {
+  proposer_.replaced(index);
+  table_ = {};
+  ++loads_;
+  // Without the record of the last number, no lock was ever taken.
+  is_loaded_ = !host_->state().find(kNumberKey);
+  if (!is_loaded_) load("");
+}
+
+/// Entries may be applied between two pages. applied() then updates the table as usual, so that it
+/// is complete after the last page.
+void Locks::load(std::string after) {
+  const services::Range range{std::string(kLockPrefix), std::move(after), options_.records_at_once};
+  host_->cache(range, [this, range, load_id = loads_] {
+    if (load_id != loads_) return;
+    const std::vector<services::Record> records = host_->state().list(range);
+    for (const auto& [key, value] : records) {
+      table_.update(summary_of(key.substr(kLockPrefix.size()), decode_lock(value).value()));
+    }
+    if (records.size() == range.limit) return load(records.back().key);
+    is_loaded_ = true;
+    for (const std::string& name : waits_.names()) answer_fulfilled(name);
+    host_->wake();
+  });
+}
+
+void Locks::applied(services::LogPosition place, const services::Command* command) {
+  if (command == nullptr) return proposer_.applied(place, {});
+  // machine() decoded the command, so it is a BatchCommand.
+  const Effects& effects = static_cast<const BatchCommand*>(command)->effects();
+  applied_ += effects.outcomes.size();
+  granted_ += effects.granted;
+  expired_ += effects.expired;
+  for (const Summary& summary : effects.changed) table_.update(summary);
+  // Long polls on the other members are waiting for this entry. This also wakes the leader, which
+  // then schedules the next Sweep.
+  if (host_->leads() && !effects.changed.empty()) host_->announce(place.index);
+  proposer_.applied(place, effects.outcomes);
+  for (const Summary& summary : effects.changed) answer_fulfilled(summary.view.name);
+}
+
+void Locks::tell_metrics(metrics::Page& page) const {
+  using metrics::Kind;
+  page.only("ticketd_locks_held", Kind::kGauge, "Locks that have a holder.", table_.held());
+  page.only("ticketd_lock_waiters", Kind::kGauge, "Owners in the queues of all locks.",
+            table_.waiting());
+  page.only("ticketd_locks_granted_total", Kind::kCounter, "Times that a lock got a new holder.",
+            granted_);
+  page.only("ticketd_locks_expired_total", Kind::kCounter,
+            "Times that a lock expired before its holder released it.", expired_);
+}
+
+// --- Time and shutdown ---------------------------------------------------------------------------
+
+std::optional<raft::Time> Locks::next_deadline() const {
+  const auto read = reads_.empty() ? std::nullopt : std::optional(reads_.front().deadline);
+  std::optional<raft::Time> next;
+  for (const auto& each : {proposer_.next_deadline(), waits_.next_deadline(), sweep_at_, read}) {
+    if (each && (!next || *each < *next)) next = each;
+  }
+  return next;
+}
+
+void Locks::tick(raft::Time now) {
+  proposer_.tick(now);
+  while (!reads_.empty() && reads_.front().deadline <= now) {
+    finish_reads(first_read_ + 1, "the leader could not confirm the read in time");
+  }
+  for (Wait& wait : waits_.take_due(now)) end_wait(std::move(wait));
+}
+
+void Locks::stop() {
+  for (const Wait& wait : waits_.take_all()) wait.done(interrupted(wait, kShuttingDown));
+}
+
+void Locks::close() {
+  *is_open_ = false;
+  stop();
+  finish_reads(first_read_ + reads_.size(), kShuttingDown);
+  proposer_.close();
+}
+
+}  // namespace ticketd::lock

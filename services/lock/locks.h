@@ -1,0 +1,166 @@
+// The lock service.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "services/lock/draft.h"
+#include "services/lock/request.h"
+#include "services/lock/state_machine.h"
+#include "services/lock/table.h"
+#include "services/lock/waits.h"
+#include "services/proposer.h"
+#include "services/service.h"
+
+namespace ticketd::lock {
+
+struct Options {
+  /// Returns the number of milliseconds since 1970.
+  std::function<std::uint64_t()> wall_clock_ms = [] { return std::uint64_t{0}; };
+  /// Maximum number of held locks. Also the maximum number of owners in all queues together, and of
+  /// free locks that remember their releases.
+  std::size_t locks_max = 100'000;
+  /// Maximum number of long polls on this member.
+  std::size_t waits_max = 32'768;
+  /// Number of records to load from the disk at a time.
+  std::size_t records_at_once = 1'000;
+};
+
+/// Locks that expire, with fair queues and fencing numbers. Clients may ask any member, and need no
+/// session: the owner and the number in a request identify the holder. `done` is called exactly
+/// once, possibly before the function returns.
+///
+///   locks.take({"backup", "host-1", 30'000}, has_left, [](Answer answer) { ... });
+///
+/// All requests must be within the limits in request.h. Owned by replica::Services. Use only on the
+/// event loop's thread. locks.cpp implements the member that serves the client, and
+/// locks_leader.cpp the leader.
+class Locks final : public services::Service {
+ public:
+  explicit Locks(Options options) : options_(std::move(options)) {}
+  ~Locks() override { *is_open_ = false; }
+  Locks(const Locks&) = delete;
+  Locks& operator=(const Locks&) = delete;
+
+  // --- For clients -------------------------------------------------------------------------------
+  /// Takes the lock, and waits in its queue for up to Take::wait_ms. The verdict is kRefused if the
+  /// lock was not taken in that time.
+  void take(Take take, HasLeft has_left, Done done);
+  /// Carries out a Renew, Release, Leave, Show or List. Reads are linearizable.
+  void ask(const Request& request, Done done);
+  /// Like Show, but waits for up to `wait_ms` while the lock's View::number equals `number`.
+  void watch(std::string name, std::uint64_t number, std::uint64_t wait_ms, HasLeft has_left,
+             Done done);
+  /// Calls `attempt`, and commits its changes if the locks that it has read are still the same.
+  /// Otherwise calls it again. If the answer is an Outcome, the last attempt has taken effect
+  /// atomically. An attempt that returns false ends the transaction without changes.
+  void transact(std::function<bool(Draft&)> attempt, Done done);
+  /// The locks as this member has applied them, which may lag behind the leader.
+  const Table& table() const { return table_; }
+
+  // --- services::Service -------------------------------------------------------------------------
+  const services::StateMachine& machine() const override { return machine_; }
+  void start(services::Host& host) override;
+  void propose() override;
+  void hold_back() override;
+  void begin_reads() override;
+  void applied(services::LogPosition place, const services::Command* command) override;
+  void replaced(raft::Index index) override;
+  void not_leading() override;
+  std::optional<raft::Time> next_deadline() const override;
+  void tick(raft::Time now) override;
+  void stop() override;
+  bool is_idle() const override { return proposer_.is_idle(); }
+  void close() override;
+  bool serve(std::string_view request, raft::Micros timeout,
+             std::function<void(services::LeaderReply)> reply) override;
+  services::RequestCounts request_counts() const override {
+    return {applied_, proposer_.waiting()};
+  }
+  void tell_metrics(metrics::Page& page) const override;
+  void check_invariants() const override { proposer_.check_invariants(); }
+
+ private:
+  struct Traits {
+    using Request = lock::Request;
+    using Outcome = lock::Outcome;
+    using Answer = lock::Answer;
+    static Answer done(std::span<const Outcome> run) { return run.front(); }
+    static Answer refused(services::Refusal refusal) { return refusal; }
+    static Answer unknown(std::string message) { return services::Unknown{std::move(message)}; }
+    static std::string encode(const Outcome& outcome) { return lock::encode(outcome); }
+    static std::optional<Outcome> decode_outcome(std::string_view bytes) {
+      return lock::decode_outcome(bytes);
+    }
+  };
+  using Proposer = services::Proposer<Traits>;
+  /// A read that waits until this member has confirmed that it still leads.
+  struct Read {
+    Request request;
+    raft::Time deadline;
+    Done done;
+  };
+  /// What to do if a request's outcome is unknown.
+  enum class Retry { kNever, kRead, kChange, kChangeMayBeDone };
+
+  // locks.cpp
+  void send(std::string request, Retry retry, raft::Time deadline, Done done);
+  void attempt(std::function<bool(Draft&)> run, const Outcome& refused, raft::Time deadline,
+               Done done);
+  /// Sends `request`. If `must_wait` returns true for its outcome, `wait` continues from there.
+  void begin_wait(const Request& request, Wait wait,
+                  bool (*must_wait)(const Wait&, const Outcome&));
+  void answer_fulfilled(const std::string& name);
+  void end_wait(Wait wait);
+  void load(std::string after);
+
+  // locks_leader.cpp
+  std::optional<services::Refusal> refuse(const Request& request, std::size_t bytes) const;
+  void sweep();
+  Outcome read(const Request& request);
+  /// Removes the reads with ids below `end`. Answers them, or refuses them if `refusal` is set.
+  void finish_reads(std::uint64_t end, const char* refusal);
+
+  const Options options_;
+  const StateMachine machine_{};
+  services::Host* host_ = nullptr;
+  /// Becomes false at close(). Replies of the leader may arrive later.
+  const std::shared_ptr<bool> is_open_ = std::make_shared<bool>(true);
+
+  Table table_;
+  /// False while table_ is being loaded from the records.
+  bool is_loaded_ = false;
+  /// Number of loads that have begun. A snapshot makes the previous load obsolete.
+  std::uint64_t loads_ = 0;
+  Waits waits_;
+  /// Number of long polls, including the ones whose first request is still at the leader.
+  std::size_t polls_ = 0;
+  /// Counters for the metrics, since this member started.
+  std::uint64_t applied_ = 0;
+  std::uint64_t granted_ = 0;
+  std::uint64_t expired_ = 0;
+
+  // At the leader.
+  Proposer proposer_;
+  /// Size of the requests in proposer_.
+  std::size_t pending_bytes_ = 0;
+  /// Reads get consecutive ids in order of arrival. The front of reads_ has the id first_read_. A
+  /// confirmation has been requested for all ids below first_unconfirmed_.
+  std::deque<Read> reads_;
+  std::uint64_t first_read_ = 0;
+  std::uint64_t first_unconfirmed_ = 0;
+  bool is_sweeping_ = false;
+  std::optional<raft::Time> sweep_at_;
+  /// After a Sweep has failed, the next one waits until this time.
+  raft::Time no_sweep_before_;
+};
+
+}  // namespace ticketd::lock

@@ -1,0 +1,175 @@
+// The leader's part: writes the requests of all members into the log, answers reads, and expires
+// locks.
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "services/lock/locks.h"
+
+namespace ticketd::lock {
+
+using services::Refusal;
+
+namespace {
+
+/// Maximum size of all unanswered changes, and therefore of a log entry.
+constexpr std::size_t kPendingBytesMax = 4 << 20;
+/// Maximum number of reads that wait for a confirmation.
+constexpr std::size_t kReadsMax = 16'384;
+/// Delay after a Sweep that has failed.
+constexpr raft::Micros kSweepAgain = 100'000;
+
+bool is_internal(const Request& request) {
+  return std::holds_alternative<Sweep>(request) || std::holds_alternative<Resume>(request) ||
+         std::holds_alternative<Revoke>(request);
+}
+
+/// Returns the number of free locks that the request would take.
+std::size_t new_locks(const Request& request, const Table& table) {
+  if (const auto* take = std::get_if<Take>(&request)) return table.find(take->name) ? 0 : 1;
+  const auto* commit = std::get_if<Commit>(&request);
+  if (commit == nullptr) return 0;
+  return static_cast<std::size_t>(std::ranges::count_if(commit->steps, [](const Step& step) {
+    return step.action == Step::Action::kPut && step.number == 0;
+  }));
+}
+
+}  // namespace
+
+bool Locks::serve(std::string_view request, raft::Micros timeout,
+                  std::function<void(services::LeaderReply)> reply) {
+  std::optional<Request> decoded = decode_request(request);
+  if (!decoded || is_internal(*decoded)) return false;
+  if (auto refusal = refuse(*decoded, request.size())) {
+    reply(Proposer::to_reply(*std::move(refusal)));
+    return true;
+  }
+  const bool changes = is_change(*decoded);
+  const std::size_t bytes = changes ? request.size() : 0;
+  pending_bytes_ += bytes;
+  Done done = [this, bytes, reply = std::move(reply)](const Answer& answer) {
+    pending_bytes_ -= bytes;
+    reply(Proposer::to_reply(answer));
+  };
+  if (changes) {
+    proposer_.add(*std::move(decoded), {std::move(done), host_->now() + timeout});
+  } else {
+    // All reads get the same timeout, so that the first one in reads_ expires first.
+    reads_.push_back({*std::move(decoded), host_->now() + host_->timeout(), std::move(done)});
+    host_->wake();
+  }
+  return true;
+}
+
+/// Renewals and releases are accepted even if space is low, or if too many locks are held.
+std::optional<Refusal> Locks::refuse(const Request& request, std::size_t bytes) const {
+  const auto busy = [](std::string why) { return Refusal{Refusal::Why::kBusy, std::move(why)}; };
+  if (auto closed = proposer_.closed()) return closed;
+  if (!is_change(request)) {
+    if (reads_.size() >= kReadsMax) return busy("too many pending reads; try again");
+    return std::nullopt;
+  }
+  if (pending_bytes_ + bytes > kPendingBytesMax)
+    return busy("too many pending requests; try again");
+  const std::size_t added = new_locks(request, table_);
+  const auto* take = std::get_if<Take>(&request);
+  const bool waits = take != nullptr && take->wait_ms != 0 && added == 0;
+  // Each pending request may add a lock or a waiter, too.
+  const std::size_t pending = proposer_.waiting();
+  if (added != 0 && table_.held() + pending + added > options_.locks_max) {
+    return busy("too many locks are held (limit: " + std::to_string(options_.locks_max) + ")");
+  }
+  if (waits && table_.waiting() + pending >= options_.locks_max) {
+    return busy("too many owners wait for locks (limit: " + std::to_string(options_.locks_max) +
+                ")");
+  }
+  return proposer_.full(1, added != 0 || waits);
+}
+
+// --- Changes -------------------------------------------------------------------------------------
+
+void Locks::propose() {
+  sweep();
+  if (proposer_.waiting() == 0) return proposer_.hold_back();
+  proposer_.propose([this](Proposer::Group group, std::uint64_t time_us) {
+    Batch batch{time_us, options_.wall_clock_ms(), std::move(group.requests)};
+    std::string bytes = encode(batch);
+    return Proposer::Entry{std::move(bytes), std::make_unique<BatchCommand>(std::move(batch)),
+                           std::move(group.waiters)};
+  });
+}
+
+/// Queues a Sweep if one is due. Otherwise sets the time for the next one.
+void Locks::sweep() {
+  sweep_at_.reset();
+  const auto due_us = table_.next_sweep_us(options_.locks_max);
+  if (!due_us || is_sweeping_) return;
+  const raft::Time now = host_->now();
+  const std::uint64_t now_us = host_->time_us();
+  const raft::Time due = std::max(now + (std::max(*due_us, now_us) - now_us), no_sweep_before_);
+  if (due > now || proposer_.closed() || proposer_.full(1, false)) {
+    sweep_at_ = due > now ? due : now + kSweepAgain;
+    return;
+  }
+  is_sweeping_ = true;
+  const auto done = [this](const Answer& answer) {
+    is_sweeping_ = false;
+    if (!std::holds_alternative<Outcome>(answer)) no_sweep_before_ = host_->now() + kSweepAgain;
+    host_->wake();
+  };
+  proposer_.add(table_.sweep(now_us, options_.locks_max), {done, now + host_->timeout()});
+}
+
+void Locks::hold_back() {
+  sweep_at_.reset();
+  proposer_.hold_back();
+}
+
+void Locks::not_leading() {
+  proposer_.not_leading();
+  finish_reads(first_read_ + reads_.size(), "leadership was lost; try again");
+}
+
+// --- Reads ---------------------------------------------------------------------------------------
+
+void Locks::begin_reads() {
+  const std::uint64_t end = first_read_ + reads_.size();
+  if (reads_.empty() || end <= first_unconfirmed_ || !is_loaded_) return;
+  first_unconfirmed_ = end;
+  const Status begun = host_->confirm_read([this, end](bool confirmed) {
+    finish_reads(end, confirmed && is_loaded_ ? nullptr : "leadership was lost; try again");
+  });
+  if (!begun) finish_reads(end, begun.error().message.c_str());
+}
+
+void Locks::finish_reads(std::uint64_t end, const char* refusal) {
+  while (first_read_ < end) {
+    const Read next = std::move(reads_.front());
+    reads_.pop_front();
+    ++first_read_;
+    next.done(refusal == nullptr ? Answer(read(next.request))
+                                 : Refusal{Refusal::Why::kNoLeader, refusal});
+  }
+}
+
+/// A lock counts as held until an entry has expired it. This member's clock must not decide that,
+/// because a new leader could still accept a renewal.
+Outcome Locks::read(const Request& request) {
+  Outcome outcome;
+  if (const auto* list = std::get_if<List>(&request)) {
+    outcome = table_.list(*list);
+  } else if (const auto* show = std::get_if<Show>(&request)) {
+    outcome.locks.push_back(table_.view(show->name));
+  } else {
+    for (const Step& step : std::get<Commit>(request).steps) {
+      const View& view = outcome.locks.emplace_back(table_.view(step.name));
+      const bool is_same = view.number == step.number && view.expires_us == step.expires_us;
+      if (!is_same) outcome.verdict = Verdict::kRefused;
+    }
+  }
+  outcome.index = host_->state().position().index.value;
+  outcome.time_us = host_->time_us();
+  return outcome;
+}
+
+}  // namespace ticketd::lock

@@ -1,0 +1,76 @@
+// The replicated state of the lock service. encoding.cpp has the formats.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "services/lock/request.h"
+
+namespace ticketd::lock {
+
+/// The key of a lock's record is this prefix and the name.
+inline constexpr std::string_view kLockPrefix = "l";
+/// The key of the record with the last number that any lock has issued.
+inline constexpr std::string_view kNumberKey = "n";
+/// Number of releases that a lock remembers.
+inline constexpr std::size_t kReleasesKept = 16;
+
+struct Holder {
+  std::string owner;
+  std::string text;
+  std::uint64_t number = 0;
+  std::uint64_t since_ms = 0;
+  /// 0 if the lock never expires.
+  std::uint64_t expires_us = 0;
+  /// The log index of the Take that waited for the lock, as long as it is the owner's only request.
+  /// Otherwise 0. See Abandon.
+  std::uint64_t only_take = 0;
+  /// True if the holder got the lock before a recovery. A lost member may have given the lock to
+  /// another owner since, so this number must not be confirmed again.
+  bool is_revoked = false;
+};
+
+struct Waiter {
+  std::string owner;
+  std::string text;
+  std::uint64_t ttl_ms = 0;
+  /// The waiter is dropped at this replicated time, even if its member never sends a Leave.
+  std::uint64_t until_us = 0;
+  /// The log index of the owner's latest Take.
+  std::uint64_t take_index = 0;
+  bool has_repeated = false;
+};
+
+/// A past release. If the owner repeats it, it gets the same answer.
+struct Released {
+  std::uint64_t number = 0;
+  std::uint64_t owner_hash = 0;
+
+  bool operator==(const Released&) const = default;
+};
+
+/// The record of a lock. Exists while the lock has a holder or remembers a release.
+struct Lock {
+  std::optional<Holder> holder;
+  /// Empty if there is no holder.
+  std::vector<Waiter> queue;
+  /// The oldest release is first.
+  std::vector<Released> releases;
+  /// Replicated time of the last release.
+  std::uint64_t released_us = 0;
+};
+
+inline std::string key_of(std::string_view name) { return std::string(kLockPrefix).append(name); }
+
+inline View view_of(std::string name, const Lock& lock) {
+  if (!lock.holder) return {std::move(name)};
+  const Holder& holder = *lock.holder;
+  return {std::move(name), holder.number,     holder.owner,     holder.text,
+          holder.since_ms, holder.expires_us, lock.queue.size()};
+}
+
+}  // namespace ticketd::lock

@@ -1,0 +1,173 @@
+// The requests of the lock service, and their outcomes. docs/locks.md describes them for users.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "services/answer.h"
+
+namespace ticketd::lock {
+
+/// Maximum length of a name, an owner and a text. Names and texts are UTF-8, and owners are any
+/// bytes. Only a text may be empty.
+inline constexpr std::size_t kTextBytesMax = 255;
+/// Maximum time to live: 30 days.
+inline constexpr std::uint64_t kTtlMsMax = 2'592'000'000;
+/// Maximum time for which one request waits: an hour.
+inline constexpr std::uint64_t kWaitMsMax = 3'600'000;
+/// Maximum number of owners in the queue of one lock.
+inline constexpr std::size_t kQueueMax = 1'000;
+/// Maximum number of locks in a List, a Sweep or a Revoke.
+inline constexpr std::size_t kPageMax = 1'000;
+/// Maximum number of locks in a Commit.
+inline constexpr std::size_t kStepsMax = 100;
+
+// --- Requests of clients -------------------------------------------------------------------------
+
+/// Takes the lock if it is free. Otherwise joins the queue, unless `wait_ms` is 0. If the owner
+/// holds the lock already, the request acts as a renewal. If the owner is in the queue already, it
+/// keeps its place.
+struct Take {
+  std::string name;
+  std::string owner;
+  std::uint64_t ttl_ms = 0;
+  std::uint64_t wait_ms = 0;
+  std::string text{};
+};
+
+/// Keeps the lock for at least `ttl_ms` from now. Never shortens its time, because the request may
+/// be a delayed one.
+struct Renew {
+  std::string name;
+  std::string owner;
+  std::uint64_t number = 0;
+  std::uint64_t ttl_ms = 0;
+};
+
+struct Release {
+  std::string name;
+  std::string owner;
+  std::uint64_t number = 0;
+};
+
+/// Removes the owner from the queue. Refused if the owner has become the holder.
+struct Leave {
+  std::string name;
+  std::string owner;
+  /// The log index of a Take. If the owner has sent a later Take, it stays in the queue. 0 removes
+  /// the owner in any case.
+  std::uint64_t take_index = 0;
+};
+
+/// Undoes the Take at `take_index`, whose client disconnected without an answer: removes the owner
+/// from the queue, or releases the lock. Has no effect if the owner has sent any other request,
+/// because it may then know that it holds the lock.
+struct Abandon {
+  std::string name;
+  std::string owner;
+  std::uint64_t take_index = 0;
+};
+
+/// The part of a Commit that concerns one lock.
+struct Step {
+  enum class Action : std::uint8_t { kKeep, kPut, kRemove };
+  std::string name;
+  /// The View::number and View::expires_us that the lock must still have.
+  std::uint64_t number = 0;
+  std::uint64_t expires_us = 0;
+  Action action = Action::kKeep;
+  /// For kPut. If `ttl_ms` is 0, the lock never expires.
+  std::string owner{};
+  std::uint64_t ttl_ms = 0;
+};
+
+/// Carries out all steps, or none if one of the locks has changed. Made by a Draft.
+struct Commit {
+  std::vector<Step> steps;
+};
+
+struct Show {
+  std::string name;
+};
+
+/// Lists the held locks whose names start with `prefix` and sort after `after`.
+struct List {
+  std::string prefix;
+  std::string after;
+  std::uint64_t limit = kPageMax;
+};
+
+// --- Requests that only the cluster itself makes -------------------------------------------------
+
+/// Expires those of the locks whose time is over. Also deletes the records of free locks that were
+/// last released at or before `released_us`.
+struct Sweep {
+  std::vector<std::string> names;
+  std::uint64_t released_us = 0;
+};
+
+/// Written by a recovery or a restore. Skips the numbers that lost members may have issued.
+struct Resume {};
+
+/// Follows a Resume. Empties the queues of these locks, and bars their holders from renewing.
+struct Revoke {
+  std::vector<std::string> names;
+};
+
+/// The position of a type in this list is its code in the log, so add new types at the end.
+using Request =
+    std::variant<Take, Renew, Release, Leave, Abandon, Commit, Show, List, Sweep, Resume, Revoke>;
+
+// --- Outcomes ------------------------------------------------------------------------------------
+
+/// A lock as clients see it. If it is free, all fields except the name are 0 or empty.
+struct View {
+  std::string name;
+  /// The holder's fencing number.
+  std::uint64_t number = 0;
+  std::string owner{};
+  std::string text{};
+  /// The leader's wall clock when the holder got the lock, in milliseconds since 1970.
+  std::uint64_t since_ms = 0;
+  /// Replicated time at which the lock expires. 0 if it never does.
+  std::uint64_t expires_us = 0;
+  /// Number of owners in the queue.
+  std::uint64_t waiting = 0;
+
+  bool is_held() const { return number != 0; }
+  /// Returns the time that is left at the replicated time `now_us`. Requires a lock that expires.
+  std::uint64_t remaining_ms(std::uint64_t now_us) const {
+    return expires_us > now_us ? (expires_us - now_us) / 1'000 : 0;
+  }
+  bool operator==(const View&) const = default;
+};
+
+enum class Verdict : std::uint8_t {
+  kDone,
+  /// The lock is not in the state that the request needs. Nothing was changed.
+  kRefused,
+  /// The owner is in the queue. Locks::take() waits, so its callers never see this verdict.
+  kQueued,
+  /// The queue has kQueueMax owners already.
+  kQueueFull,
+};
+
+struct Outcome {
+  Verdict verdict = Verdict::kDone;
+  /// The locks that the request names, as it left them. For a List, one page.
+  std::vector<View> locks{};
+  /// True if more locks follow this page.
+  bool more = false;
+  /// The log index and the replicated time at which the outcome was true.
+  std::uint64_t index = 0;
+  std::uint64_t time_us = 0;
+};
+
+using Answer = services::Answer<Outcome>;
+using Done = std::function<void(Answer)>;
+
+}  // namespace ticketd::lock

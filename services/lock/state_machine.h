@@ -1,0 +1,70 @@
+// The effect of the lock service's log entries.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "services/lock/encoding.h"
+#include "services/state_machine.h"
+
+namespace ticketd::lock {
+
+/// The parts of a lock's record that a member keeps in memory.
+struct Summary {
+  View view;
+  /// See Holder::only_take.
+  std::uint64_t only_take = 0;
+  /// True if the lock has a record. A free lock keeps its record while it remembers a release.
+  bool has_record = false;
+  std::uint64_t released_us = 0;
+};
+
+Summary summary_of(std::string name, const Lock& lock);
+
+/// What applying a Batch has done.
+struct Effects {
+  /// One for each request.
+  std::vector<Outcome> outcomes;
+  /// The locks whose records have changed.
+  std::vector<Summary> changed;
+  /// Number of new holders.
+  std::uint64_t granted = 0;
+  /// Number of holders whose time ran out.
+  std::uint64_t expired = 0;
+};
+
+/// The requests that share a log entry. They are applied in order, all at the entry's time. A lock
+/// whose time is over expires before the first request that names it, so the log alone decides
+/// whether a late renewal counts.
+class BatchCommand final : public services::Command {
+ public:
+  explicit BatchCommand(Batch batch) : batch_(std::move(batch)) {}
+
+  std::uint64_t time_us() const override { return batch_.time_us; }
+  void missing(const services::StateStore& state, std::vector<std::string>& keys) const override;
+  void apply(services::StateStore& state) override;
+  /// Empty until the command is applied.
+  const Effects& effects() const { return effects_; }
+
+ private:
+  const Batch batch_;
+  Effects effects_;
+};
+
+class StateMachine final : public services::StateMachine {
+ public:
+  std::uint8_t number() const override { return kServiceNumber; }
+  raft::LogFormat first_log_format() const override { return 5; }
+  Result<std::unique_ptr<services::Command>> decode(std::string_view entry) const override;
+  bool accepts(std::string_view key, std::string_view value) const override;
+  std::string_view recovery_prefix() const override { return kLockPrefix; }
+  /// Returns a Resume, then Revoke requests for all locks.
+  std::vector<std::string> recovery(const std::vector<services::Record>& records,
+                                    const services::Resumed& at) const override;
+};
+
+}  // namespace ticketd::lock

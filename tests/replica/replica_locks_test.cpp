@@ -1,0 +1,297 @@
+// The lock service in a cluster.
+#include <doctest/doctest.h>
+
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "tests/replica/cluster.h"
+
+namespace ticketd::replica::testing {
+namespace {
+
+using lock::Outcome;
+using lock::Take;
+using lock::Verdict;
+using services::Refusal;
+
+constexpr std::uint64_t kMinuteMs = 60'000;
+
+/// A request and its answer.
+struct Asked {
+  lock::Done done() {
+    return [this](lock::Answer given) {
+      REQUIRE_FALSE(answer);
+      answer = std::move(given);
+    };
+  }
+  lock::HasLeft has_left() {
+    return [this] { return is_gone; };
+  }
+
+  std::optional<lock::Answer> answer;
+  bool is_gone = false;
+};
+
+struct Locking : Cluster {
+  explicit Locking(lock::Options options = {}) {
+    locks = std::move(options);
+    bootstrap(1);
+    REQUIRE(join(2));
+    REQUIRE(join(3));
+    REQUIRE(upgrade());
+    world.run_for(200'000);
+  }
+  lock::Locks& service(std::uint64_t id) { return at(id).services->locks; }
+  std::uint64_t follower() { return await_leader() == 1 ? 2 : 1; }
+
+  Asked& begin(std::uint64_t id, const lock::Request& request) {
+    Asked& asked = all.emplace_back();
+    if (const auto* take = std::get_if<Take>(&request)) {
+      service(id).take(*take, asked.has_left(), asked.done());
+    } else {
+      service(id).ask(request, asked.done());
+    }
+    return asked;
+  }
+  /// Returns once the leader has the owner in the queue.
+  Asked& enqueue(std::uint64_t id, const std::string& owner, std::uint64_t wait_ms = kMinuteMs) {
+    Asked& asked = begin(id, Take{"a", owner, kMinuteMs, wait_ms});
+    world.run_for(20'000);
+    REQUIRE_FALSE(asked.answer);
+    return asked;
+  }
+  const lock::Answer& answer(Asked& asked) {
+    REQUIRE(world.run_until([&] { return asked.answer.has_value(); }));
+    return *asked.answer;
+  }
+  Outcome outcome(Asked& asked) {
+    REQUIRE(std::holds_alternative<Outcome>(answer(asked)));
+    return std::get<Outcome>(*asked.answer);
+  }
+  Outcome outcome(std::uint64_t id, const lock::Request& request) {
+    return outcome(begin(id, request));
+  }
+  lock::View hold(const std::string& owner, std::uint64_t ttl_ms = kMinuteMs,
+                  const char* name = "a") {
+    const Outcome taken = outcome(await_leader(), Take{name, owner, ttl_ms});
+    REQUIRE(taken.verdict == Verdict::kDone);
+    return taken.locks.at(0);
+  }
+  void release(const lock::View& held) {
+    const lock::Release request{held.name, held.owner, held.number};
+    REQUIRE(outcome(await_leader(), request).verdict == Verdict::kDone);
+  }
+  lock::View show() { return outcome(await_leader(), lock::Show{"a"}).locks.at(0); }
+  std::string refusal(std::uint64_t id, const lock::Request& request) {
+    const auto* refused = std::get_if<Refusal>(&answer(begin(id, request)));
+    return refused == nullptr ? "not refused" : refused->message;
+  }
+
+  std::deque<Asked> all;
+};
+
+TEST_CASE("locks are refused with advice until the log format allows them") {
+  Three cluster;
+  Asked asked;
+  cluster.at(cluster.follower()).services->locks.ask(lock::Show{"a"}, asked.done());
+  CHECK(std::get<Refusal>(asked.answer.value()).message.find("ticketd upgrade") !=
+        std::string::npos);
+}
+
+TEST_CASE("a lock expires on time without any further request") {
+  Locking cluster;
+  const raft::Time sent = cluster.world.now();
+  cluster.hold("ann", 500);
+  const lock::Table& table = cluster.service(cluster.await_leader()).table();
+  REQUIRE(cluster.world.run_until([&] { return table.held() == 0; }));
+  CHECK(cluster.world.now() - sent >= 500'000);
+  CHECK(cluster.world.now() - sent < 510'000);
+}
+
+TEST_CASE("a waiter at a follower gets the lock right after the release") {
+  Locking cluster;
+  const lock::View first = cluster.hold("ann");
+  Asked& waiting = cluster.enqueue(cluster.follower(), "bob");
+  const raft::Time sent = cluster.world.now();
+  cluster.release(first);
+  const Outcome got = cluster.outcome(waiting);
+  CHECK(cluster.world.now() - sent < 10'000);
+  CHECK(got.verdict == Verdict::kDone);
+  CHECK(got.locks.at(0).number == first.number + 1);
+}
+
+TEST_CASE("holders and the order of waiters survive the death of the leader") {
+  Locking cluster;
+  const std::uint64_t leader = cluster.await_leader();
+  const std::uint64_t follower = cluster.follower();
+  const lock::View first = cluster.hold("ann");
+  Asked& interrupted = cluster.enqueue(leader, "bob");
+  Asked& last = cluster.enqueue(follower, "cy");
+  cluster.crash(leader);
+  CHECK(std::holds_alternative<services::Unknown>(interrupted.answer.value()));
+  cluster.await_leader();
+  Asked& repeated = cluster.enqueue(follower, "bob");
+  cluster.release(first);
+  cluster.release(cluster.outcome(repeated).locks.at(0));
+  CHECK(cluster.outcome(last).locks.at(0).owner == "cy");
+}
+
+TEST_CASE("a wait that ends without the lock is refused on time, and leaves the queue") {
+  Locking cluster;
+  cluster.hold("ann");
+  const raft::Time sent = cluster.world.now();
+  CHECK(cluster.outcome(cluster.enqueue(cluster.follower(), "bob", 300)).verdict ==
+        Verdict::kRefused);
+  CHECK(cluster.world.now() - sent >= 300'000);
+  CHECK(cluster.world.now() - sent < 310'000);
+  CHECK(cluster.show().waiting == 0);
+}
+
+TEST_CASE("a waiter that has disconnected does not keep the lock or its place") {
+  Locking cluster;
+  const lock::View first = cluster.hold("ann");
+  Asked& gone = cluster.enqueue(cluster.follower(), "bob");
+  Asked& next = cluster.enqueue(cluster.follower(), "cy");
+  gone.is_gone = true;
+  SUBCASE("the node notices before the release") {
+    cluster.world.run_for(1'100'000);
+    CHECK(cluster.show().waiting == 1);
+  }
+  SUBCASE("the node notices when the waiter gets the lock") {}
+  cluster.release(first);
+  cluster.world.run_for(20'000);
+  CHECK(std::get<Outcome>(next.answer.value()).locks.at(0).owner == "cy");
+  CHECK(gone.answer);
+}
+
+TEST_CASE("a reader that waits for a change is answered by a new holder, but not by a renewal") {
+  Locking cluster;
+  const lock::View first = cluster.hold("ann");
+  Asked changed;
+  Asked unchanged;
+  lock::Locks& follower = cluster.service(cluster.follower());
+  follower.watch("a", first.number, kMinuteMs, changed.has_left(), changed.done());
+  follower.watch("a", first.number, 100, unchanged.has_left(), unchanged.done());
+  cluster.world.run_for(20'000);
+  cluster.hold("ann");
+  CHECK(cluster.outcome(unchanged).locks.at(0).number == first.number);
+  CHECK_FALSE(changed.answer);
+  cluster.release(first);
+  CHECK_FALSE(cluster.outcome(changed).locks.at(0).is_held());
+}
+
+TEST_CASE("a member loads its locks in pages after a restart, and after a snapshot") {
+  Locking cluster({.records_at_once = 2});
+  const std::uint64_t leader = cluster.await_leader();
+  const std::uint64_t follower = cluster.follower();
+  for (const char* name : {"b", "c", "d", "e"}) cluster.hold("ann", kMinuteMs, name);
+  const lock::View first = cluster.hold("ann");
+  SUBCASE("restart") {
+    cluster.world.run_for(100'000);
+    cluster.at(follower).disk->checkpoint(0);
+    cluster.crash(follower);
+    cluster.restart(follower);
+  }
+  SUBCASE("snapshot") {
+    Asked& waiting = cluster.enqueue(follower, "bob");
+    cluster.network.cut(raft::NodeId(follower));
+    cluster.release(first);
+    cluster.hold("ann", kMinuteMs, "b");
+    cluster.at(leader).disk->checkpoint(0);
+    cluster.network.heal();
+    CHECK(cluster.outcome(waiting).locks.at(0).owner == "bob");
+  }
+  const auto all_of = [&](std::uint64_t id) { return cluster.service(id).table().list({}).locks; };
+  CHECK(cluster.world.run_until([&] { return all_of(follower) == all_of(leader); }));
+  CHECK(all_of(follower).size() == 5);
+}
+
+TEST_CASE("locks expire under a leader that was elected before it had applied the last entries") {
+  Locking cluster;
+  const std::uint64_t old = cluster.await_leader();
+  cluster.hold("ann", 1, "early");
+  cluster.world.run_for(30'000'000);
+  for (const std::uint64_t id : {old % 3 + 1, (old + 1) % 3 + 1}) {
+    cluster.at(id).disk->clear_cache();
+    cluster.at(id).disk->prefetch_time = 900'000;
+  }
+  cluster.hold("ann", 1'000);
+  cluster.crash(old);
+  Replica* leader = nullptr;
+  REQUIRE(cluster.world.run_until([&] {
+    for (auto& [id, node] : cluster.nodes) {
+      if (node.replica != nullptr && node.replica->leads()) leader = node.replica;
+    }
+    return leader != nullptr;
+  }));
+  REQUIRE(leader->time_us() < 30'000'000);
+  cluster.world.run_for(4'000'000);
+  CHECK_FALSE(cluster.show().is_held());
+}
+
+TEST_CASE("at the limits, new locks and waiters are refused, but holders can renew and release") {
+  Locking cluster({.locks_max = 2, .waits_max = 1});
+  const std::uint64_t leader = cluster.await_leader();
+  const std::uint64_t follower = cluster.follower();
+  const lock::View first = cluster.hold("ann");
+  SUBCASE("too many locks and waiters") {
+    cluster.hold("ann", kMinuteMs, "b");
+    CHECK(cluster.refusal(follower, Take{"c", "ann", 1}) == "too many locks are held (limit: 2)");
+    cluster.enqueue(follower, "bob");
+    CHECK(cluster.refusal(follower, Take{"a", "cy", 1, 1}).starts_with("too many requests"));
+    cluster.enqueue(leader, "cy");
+    CHECK(cluster.refusal(6 - leader - follower, Take{"a", "dee", 1, 1})
+              .starts_with("too many owners"));
+  }
+  SUBCASE("low space") {
+    cluster.at(leader).disk->space_report().low = true;
+    const lock::Answer refused = cluster.answer(cluster.begin(follower, Take{"c", "ann", 1}));
+    CHECK(std::get<Refusal>(refused).why == Refusal::Why::kNoSpace);
+  }
+  CHECK(cluster.outcome(follower, lock::Renew{"a", "ann", first.number, 1}).verdict ==
+        Verdict::kDone);
+  cluster.release(first);
+}
+
+TEST_CASE("of concurrent transactions on all members, exactly one finds the lock free") {
+  Locking cluster;
+  int winners = 0;
+  int answers = 0;
+  for (std::uint64_t client = 0; client < 9; ++client) {
+    const auto wins = std::make_shared<bool>();
+    const auto attempt = [wins, client](lock::Draft& draft) {
+      *wins = draft.owner("a") == nullptr;
+      if (*wins) draft.put("a", std::to_string(client), kMinuteMs);
+      return true;
+    };
+    cluster.service(client % 3 + 1).transact(attempt, [&, wins](const lock::Answer& answer) {
+      CHECK(std::holds_alternative<Outcome>(answer));
+      winners += *wins ? 1 : 0;
+      ++answers;
+    });
+  }
+  REQUIRE(cluster.world.run_until([&] { return answers == 9; }));
+  CHECK(winners == 1);
+}
+
+TEST_CASE("a leader that is cut off answers no read of a lock") {
+  Locking cluster;
+  const std::uint64_t leader = cluster.await_leader();
+  cluster.hold("ann");
+  cluster.network.cut(raft::NodeId(leader));
+  CHECK(std::holds_alternative<Refusal>(cluster.answer(cluster.begin(leader, lock::Show{"a"}))));
+}
+
+TEST_CASE("a peer cannot send the lock requests that only the cluster itself makes") {
+  Locking cluster;
+  for (const lock::Request& request :
+       {lock::Request(lock::Resume{}), {lock::Revoke{{"a"}}}, {lock::Sweep{{"a"}}}}) {
+    const net::ServiceCall call{lock::kServiceNumber, lock::encode(request), 1'000'000};
+    CHECK(std::holds_alternative<net::ErrorReply>(cluster.ask(cluster.await_leader(), call)));
+  }
+}
+
+}  // namespace
+}  // namespace ticketd::replica::testing

@@ -1,0 +1,3 @@
+ticketd_test(lock
+  SOURCES encoding_test.cpp state_machine_model_test.cpp state_machine_test.cpp table_test.cpp
+  LINKS lock)

@@ -1,0 +1,47 @@
+// The lock service's state machine on records in memory.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "services/lock/state_machine.h"
+#include "services/lock/table.h"
+#include "tests/services/map_records.h"
+
+namespace ticketd::lock {
+
+/// Encodes and decodes every entry, and keeps a Table as a member does.
+struct Applied {
+  Effects apply_entry(const std::string& entry) {
+    const std::unique_ptr<services::Command> command = machine.decode(entry).value();
+    state.apply(state.position().index + 1, raft::Term(1), command.get());
+    const Effects& effects = static_cast<const BatchCommand&>(*command).effects();
+    for (const Summary& summary : effects.changed) table.update(summary);
+    return effects;
+  }
+  Effects apply_all(std::vector<Request> requests) {
+    return apply_entry(encode(Batch{now_us, wall_clock_ms, std::move(requests)}));
+  }
+  Outcome apply(Request request) { return apply_all({std::move(request)}).outcomes.at(0); }
+  Verdict verdict(Request request) { return apply(std::move(request)).verdict; }
+  /// Returns the lock as the request left it.
+  View after(Request request) { return apply(std::move(request)).locks.at(0); }
+  void recover() {
+    const auto locks = state.list({std::string(machine.recovery_prefix()), "", 1'000'000});
+    for (const std::string& entry : machine.recovery(locks, {now_us, wall_clock_ms, 5})) {
+      apply_entry(entry);
+    }
+  }
+
+  const StateMachine machine{};
+  services::MapRecords records;
+  services::StateStore state{records, {}};
+  Table table;
+  std::uint64_t now_us = 1'000;
+  std::uint64_t wall_clock_ms = 7;
+};
+
+}  // namespace ticketd::lock

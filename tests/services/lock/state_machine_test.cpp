@@ -1,0 +1,221 @@
+#include "services/lock/state_machine.h"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+
+#include "services/limits.h"
+#include "tests/services/lock/applied.h"
+
+namespace ticketd::lock {
+namespace {
+
+constexpr std::uint64_t kTtlMs = 10;
+constexpr std::uint64_t kTtlUs = 10'000;
+constexpr std::uint64_t kLong = 1'000;
+
+TEST_CASE("a repeated take gets the same number, and renews the lock") {
+  Applied locks;
+  const View first = locks.after(Take{"a", "ann", kTtlMs, 0, "10.0.0.1"});
+  CHECK(first == View{"a", 7'001, "ann", "10.0.0.1", 7, locks.now_us + kTtlUs, 0});
+  locks.now_us += 5'000;
+  const View again = locks.after(Take{"a", "ann", kTtlMs});
+  CHECK(again.number == first.number);
+  CHECK(again.expires_us == first.expires_us + 5'000);
+  CHECK(locks.verdict(Take{"a", "bob", kTtlMs}) == Verdict::kRefused);
+}
+
+TEST_CASE("a renewal counts until the last microsecond of the time to live, and not later") {
+  Applied locks;
+  const std::uint64_t number = locks.after(Take{"a", "ann", kTtlMs}).number;
+  locks.now_us += kTtlUs - 1;
+  CHECK(locks.verdict(Renew{"a", "ann", number, kTtlMs}) == Verdict::kDone);
+  locks.now_us += kTtlUs;
+  CHECK(locks.verdict(Renew{"a", "ann", number, kTtlMs}) == Verdict::kRefused);
+  CHECK(locks.table.held() == 0);
+}
+
+TEST_CASE("a delayed renewal with a short time to live does not shorten the lock") {
+  Applied locks;
+  const View taken = locks.after(Take{"a", "ann", kLong});
+  CHECK(locks.after(Renew{"a", "ann", taken.number, 1}) == taken);
+  CHECK(locks.after(Take{"a", "ann", 1}) == taken);
+}
+
+TEST_CASE(
+    "delayed requests of an earlier holder do not affect the next one, even if it is the same "
+    "owner") {
+  for (const std::string next : {"ann", "bob"}) {
+    Applied locks;
+    const std::uint64_t old = locks.after(Take{"a", "ann", kTtlMs}).number;
+    locks.now_us += kTtlUs;
+    const View held = locks.after(Take{"a", next, kTtlMs});
+    CHECK(held.number > old);
+    CHECK(locks.verdict(Renew{"a", "ann", old, kLong}) == Verdict::kRefused);
+    CHECK(locks.verdict(Release{"a", "ann", old}) == Verdict::kRefused);
+    CHECK(locks.verdict(Release{"a", "eve", held.number}) == Verdict::kRefused);
+    CHECK(locks.table.view("a") == held);
+  }
+}
+
+TEST_CASE("a repeated release gets the same answer until the lock has forgotten it") {
+  Applied locks;
+  const Release release{"a", "ann", locks.after(Take{"a", "ann", kTtlMs}).number};
+  CHECK(locks.verdict(release) == Verdict::kDone);
+  CHECK(locks.verdict(Release{"a", "eve", release.number}) == Verdict::kRefused);
+  SUBCASE("because of later releases") {
+    for (std::size_t i = 0; i < kReleasesKept; ++i) {
+      const View held = locks.after(Take{"a", "bob", kTtlMs});
+      CHECK(locks.verdict(release) == Verdict::kDone);
+      CHECK(locks.table.view("a") == held);
+      locks.apply(Release{"a", "bob", held.number});
+    }
+  }
+  SUBCASE("because of a sweep") {
+    locks.apply(Sweep{{"a"}, locks.now_us - 1});
+    CHECK(locks.verdict(release) == Verdict::kDone);
+    locks.apply(Sweep{{"a"}, locks.now_us});
+    CHECK_FALSE(locks.records.find("la"));
+  }
+  CHECK(locks.verdict(release) == Verdict::kRefused);
+}
+
+TEST_CASE("waiters get the lock in order, and a repeated take keeps its place") {
+  Applied locks;
+  View held = locks.after(Take{"a", "ann", kTtlMs});
+  for (const char* owner : {"bob", "cy", "dee", "bob"}) {
+    CHECK(locks.verdict(Take{"a", owner, kTtlMs, kLong}) == Verdict::kQueued);
+  }
+  held = locks.after(Release{"a", "ann", held.number});
+  CHECK(held.owner == "bob");
+  CHECK(held.waiting == 2);
+  locks.now_us += kTtlUs;
+  CHECK(locks.after(Take{"a", "dee", kTtlMs}).owner == "cy");
+}
+
+TEST_CASE("a waiter whose time is over does not get the lock") {
+  Applied locks;
+  locks.apply(Take{"a", "ann", kTtlMs});
+  locks.apply(Take{"a", "bob", kTtlMs, kTtlMs});
+  locks.apply(Take{"a", "cy", kTtlMs, kTtlMs + 1});
+  locks.now_us += kTtlUs;
+  CHECK(locks.after(Sweep{{"a"}}).owner == "cy");
+}
+
+TEST_CASE("a full queue refuses new owners, but not the ones that are in it") {
+  Applied locks;
+  std::vector<Request> takes;
+  const std::string text(kTextBytesMax, 't');
+  for (std::size_t i = 0; i <= kQueueMax; ++i) {
+    takes.emplace_back(Take{"a", (std::to_string(i) + text).substr(0, kTextBytesMax), kTtlMsMax,
+                            kWaitMsMax, text});
+  }
+  CHECK(locks.apply_all(takes).outcomes.back().verdict == Verdict::kQueued);
+  CHECK(locks.verdict(Take{"a", "late", kTtlMs, kLong}) == Verdict::kQueueFull);
+  CHECK(locks.verdict(takes.back()) == Verdict::kQueued);
+  CHECK(locks.records.find("la")->size() < services::kMaxValueBytes);
+}
+
+TEST_CASE("the end of a wait does not remove an owner that has sent a later take") {
+  Applied locks;
+  locks.apply(Take{"a", "ann", kTtlMs});
+  const std::uint64_t first = locks.apply(Take{"a", "bob", kTtlMs, kLong}).index;
+  const std::uint64_t second = locks.apply(Take{"a", "bob", kTtlMs, kLong}).index;
+  CHECK(locks.after(Leave{"a", "bob", first}).waiting == 1);
+  CHECK(locks.after(Abandon{"a", "bob", second}).waiting == 1);
+  CHECK(locks.after(Leave{"a", "bob", second}).waiting == 0);
+}
+
+TEST_CASE("an abandoned take releases the lock only if its owner cannot know that it holds it") {
+  Applied locks;
+  const std::uint64_t number = locks.after(Take{"a", "ann", kTtlMs}).number;
+  const Abandon abandon{"a", "bob", locks.apply(Take{"a", "bob", kTtlMs, kLong}).index};
+  const Release release{"a", "ann", number};
+  const std::vector<std::vector<Request>> knowing{{Take{"a", "bob", kTtlMs, kLong}, release},
+                                                  {release, Take{"a", "bob", kTtlMs}},
+                                                  {release, Renew{"a", "bob", number + 1, kTtlMs}},
+                                                  {release, Leave{"a", "bob"}}};
+  for (std::size_t i = 0; i < knowing.size(); ++i) {
+    SUBCASE(std::to_string(i).c_str()) {
+      locks.apply_all(knowing[i]);
+      CHECK(locks.after(abandon).owner == "bob");
+    }
+  }
+  SUBCASE("no other request") {
+    CHECK(locks.after(release).owner == "bob");
+    CHECK(locks.after(Abandon{"a", "bob", abandon.take_index - 1}).owner == "bob");
+    CHECK_FALSE(locks.after(abandon).is_held());
+  }
+}
+
+TEST_CASE("a commit changes nothing if one of its locks has a different holder or expiry") {
+  Applied locks;
+  const View held = locks.after(Take{"a", "ann", kTtlMs});
+  const Commit commit{
+      {{"b", 0, 0, Step::Action::kPut, "bob", 0}, {"a", held.number, held.expires_us}}};
+  Verdict expected = Verdict::kRefused;
+  SUBCASE("renewed") { locks.apply(Renew{"a", "ann", held.number, kLong}); }
+  SUBCASE("expired") { locks.now_us += kTtlUs; }
+  SUBCASE("taken again") {
+    locks.apply_all({Release{"a", "ann", held.number}, Take{"a", "ann", kTtlMs}});
+  }
+  SUBCASE("unchanged") { expected = Verdict::kDone; }
+  CHECK(locks.verdict(commit) == expected);
+  CHECK(locks.table.view("b").is_held() == (expected == Verdict::kDone));
+}
+
+TEST_CASE("after a recovery, numbers exceed those of lost members, and old holders cannot renew") {
+  Applied locks;
+  const View held = locks.after(Take{"a", "ann", kTtlMs});
+  locks.apply(Take{"a", "bob", kTtlMs, kLong});
+  const std::uint64_t lost = held.number + 50'000;
+  SUBCASE("with a correct clock") { locks.wall_clock_ms += 51; }
+  SUBCASE("with a clock that is behind") { locks.wall_clock_ms = 1; }
+  locks.recover();
+  CHECK(locks.table.view("a").waiting == 0);
+  CHECK(locks.verdict(Renew{"a", "ann", held.number, kTtlMs}) == Verdict::kRefused);
+  CHECK(locks.verdict(Take{"a", "bob", kTtlMs}) == Verdict::kRefused);
+  CHECK(locks.after(Take{"a", "ann", kTtlMs}).number > lost);
+  CHECK(locks.after(Take{"b", "bob", kTtlMs}).number > lost);
+}
+
+TEST_CASE("a backup that is restored twice issues larger numbers the second time") {
+  for (const bool has_locks : {false, true}) {
+    std::uint64_t last = 0;
+    for (const std::uint64_t clock_ms : {1'000U, 1'001U}) {
+      Applied locks;
+      if (has_locks) locks.apply(Take{"a", "ann", kTtlMs});
+      locks.wall_clock_ms = clock_ms;
+      locks.recover();
+      const std::uint64_t number = locks.after(Take{"b", "bob", kTtlMs}).number;
+      CHECK(number > std::exchange(last, number));
+    }
+  }
+}
+
+TEST_CASE("a recovery revokes more locks than fit into one request") {
+  Applied locks;
+  std::vector<Request> takes;
+  for (std::size_t i = 0; i <= kPageMax; ++i)
+    takes.emplace_back(Take{std::to_string(i), "ann", kTtlMs});
+  const Effects taken = locks.apply_all(takes);
+  locks.recover();
+  std::vector<Request> renewals;
+  for (const Outcome& outcome : taken.outcomes) {
+    renewals.emplace_back(Renew{outcome.locks[0].name, "ann", outcome.locks[0].number, kTtlMs});
+  }
+  CHECK(std::ranges::count(locks.apply_all(renewals).outcomes, Verdict::kRefused,
+                           &Outcome::verdict) == kPageMax + 1);
+}
+
+TEST_CASE("a command names all records that it reads") {
+  Applied locks;
+  locks.records.uncached = {"n", "la", "lb", "lc", "ld"};
+  std::vector<std::string> keys;
+  BatchCommand({0, 0, {Take{"a", "ann", 1}, Commit{{{"b"}}}, Sweep{{"c", "cached"}}}})
+      .missing(locks.state, keys);
+  CHECK(keys == std::vector<std::string>{"n", "la", "lb", "lc"});
+}
+
+}  // namespace
+}  // namespace ticketd::lock
