@@ -49,7 +49,7 @@ Response of_foreign_page() {
 }
 
 Response not_found(std::string_view path) {
-  if (path.starts_with("/seq/")) {
+  if (path.starts_with("/seq/") || (path.starts_with("/lock/") && path != "/lock/")) {
     return {.status = Status::kNotFound,
             .body = line("A key must be a single path segment: encode slashes as %2F.")};
   }

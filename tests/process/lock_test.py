@@ -1,0 +1,192 @@
+#!/usr/bin/python3
+"""Locks over HTTP, at the leader and at followers."""
+
+import json
+from urllib.parse import quote, urlencode
+
+import isolation
+from harness import Cluster, ProcessTest, close_cleanly, main
+from http_client import Connection, curl, request_bytes
+from node import ticketd
+from pace import wait_until
+from users import Users
+
+# A restore connects to the addresses of the old members, where no other process may listen.
+isolation.enter_namespaces(network=True)
+
+JSON = ("-H", "Accept: application/json")
+LONG_MS = 600_000
+
+
+class LockTest(ProcessTest):
+    """Each test uses a lock that is named after it."""
+
+    def setUp(self):
+        self.name = self.id().rpartition(".")[2]
+
+    def ask(self, method, node, *options, **parameters):
+        query = urlencode(parameters)
+        return curl("-X", method, *options, f"{node.url}lock/{quote(self.name, '')}?{query}")
+
+    def take(self, node, owner, ttl_ms=LONG_MS, **parameters):
+        """Returns the number. Retries while there is no leader."""
+        def attempt():
+            response = self.ask("POST", node, owner=owner, ttl_ms=ttl_ms, **parameters)
+            self.assertIn(response.status, (200, 503, 504), response)
+            return response.status == 200 and int(response.text)
+        return wait_until(attempt, f"the lock for {owner}")
+
+    def show(self, node):
+        def attempt():
+            response = self.ask("GET", node, *JSON)
+            return response.status != 503 and json.loads(response.text)
+        return wait_until(attempt, "the state of the lock")
+
+    def send(self, node, method, **parameters):
+        """Returns a connection on which the response will arrive."""
+        connection = self.enterContext(Connection(node.http_endpoint))
+        connection.send(request_bytes(method, f"/lock/{self.name}?{urlencode(parameters)}"))
+        return connection
+
+    def enqueue(self, node, owner):
+        waiting = self.show(node)["waiting"]
+        connection = self.send(node, "POST", owner=owner, ttl_ms=LONG_MS, wait_ms=LONG_MS)
+        wait_until(lambda: self.show(node)["waiting"] > waiting, f"{owner} in the queue")
+        return connection
+
+    def assert_answer(self, status, pattern, response):
+        self.assertEqual(status, response.status, response)
+        self.assertRegex(response.text, pattern)
+
+
+class SharedCluster(LockTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = Cluster()
+        cls.addClassCleanup(close_cleanly, cls.cluster)
+        cls.cluster.begin(3)
+        cls.nodes = list(cls.cluster.nodes.values())
+
+    def test_a_lock_is_taken_renewed_and_released_at_different_nodes(self):
+        one, two, three = self.nodes
+        taken = curl("-d", "owner=ann", "-d", "text=10.0.0.7:80", f"{one.url}lock/{self.name}")
+        self.assert_answer(200, r"^\d{16}$", taken)
+        number = int(taken.text)
+        self.assertEqual(number, self.take(two, "ann"))
+        self.assert_answer(409, f"^Not taken: .* held by ann with number {number} .*: 10.0.0.7:80$",
+                           self.ask("POST", two, owner="bob"))
+        self.assert_answer(200, f"^{number}$", self.ask("PUT", three, owner="ann", number=number))
+        for wrong in ({"owner": "bob", "number": number}, {"owner": "ann", "number": number - 1}):
+            self.assert_answer(409, "^Not renewed", self.ask("PUT", three, **wrong))
+            self.assert_answer(409, "^Not released", self.ask("DELETE", three, **wrong))
+        self.assert_answer(409, "^Not released", self.ask("DELETE", three, owner="ann"))
+        for node in self.nodes:
+            self.assert_answer(200, "is free", self.ask("DELETE", node, owner="ann", number=number))
+        self.assert_answer(404, "is free", self.ask("GET", one))
+        self.assertGreater(self.take(one, "ann"), number)
+
+    def test_a_waiter_gets_a_lock_that_expires(self):
+        number = self.take(self.nodes[0], "ann", ttl_ms=300)
+        self.assertGreater(self.take(self.nodes[1], "bob", wait_ms=LONG_MS), number)
+        self.assert_answer(409, "held by bob", self.ask("PUT", self.nodes[2], owner="ann",
+                                                        number=number))
+        self.assert_answer(409, "held by bob", self.ask("POST", self.nodes[2], owner="cy",
+                                                        wait_ms=50))
+
+    def test_waiters_at_all_nodes_are_served_in_order_unless_they_disconnect(self):
+        owner, number = "ann", self.take(self.nodes[0], "ann")
+        self.enqueue(self.nodes[1], "gone").close()
+        wait_until(lambda: self.show(self.nodes[0])["waiting"] == 0, "an empty queue")
+        waiting = [(f"at-{node.id}", self.enqueue(node, f"at-{node.id}")) for node in self.nodes]
+        for next_owner, connection in waiting:
+            self.assert_answer(200, next_owner, self.ask("DELETE", self.nodes[0], owner=owner,
+                                                         number=number))
+            owner, number = next_owner, int(connection.response().text)
+
+    def test_a_reader_waits_for_the_next_holder(self):
+        reader = self.send(self.nodes[1], "GET", number=0, wait_ms=LONG_MS)
+        self.assert_answer(404, "is free", self.ask("GET", self.nodes[1], number=0, wait_ms=20))
+        self.take(self.nodes[0], "ann", text="10.0.0.7:80")
+        self.assert_answer(200, ": 10.0.0.7:80$", reader.response())
+
+    def test_names_and_texts_with_control_characters_stay_on_their_line(self):
+        prefix = self.name
+        for suffix in ("/1\n", "/2\x1b[0m", "/3ä"):
+            self.name = prefix + suffix
+            self.take(self.nodes[0], "a\r\nb", text='"\0')
+        url = f"{self.nodes[1].url}lock?prefix={prefix}"
+        self.assertEqual(3, len(curl(url).text.splitlines()))
+        page = json.loads(curl(*JSON, url + "&limit=2").text)
+        self.assertEqual([("a\r\nb", '"\0')] * 2, [(x["owner"], x["text"]) for x in page["locks"]])
+        page = json.loads(curl(*JSON, f"{url}&after={quote(page['next'])}").text)
+        self.assertEqual(([self.name], None), ([x["name"] for x in page["locks"]], page["next"]))
+
+    def test_a_mistake_in_a_request_is_named_and_changes_nothing(self):
+        node = self.nodes[0]
+        self.assert_answer(400, "add owner=ID", self.ask("POST", node))
+        self.assert_answer(400, "ttl_ms must be", self.ask("POST", node, owner="a", ttl_ms="30s"))
+        self.assert_answer(400, "more than once", self.ask("POST", node, "-d", "owner=b", owner="a"))
+        self.assert_answer(400, "number is missing", self.ask("PUT", node, owner="a"))
+        self.assert_answer(400, "wait_ms needs number", self.ask("GET", node, wait_ms=1))
+        self.assert_answer(415, "form", self.ask("POST", node, "--json", '{"owner":"a"}'))
+        self.assert_answer(404, "%2F", curl("-d", "owner=a", node.url + "lock/a/b"))
+        self.assertFalse(self.show(node)["held"])
+
+
+class OwnCluster(LockTest):
+    def test_holder_and_queue_survive_a_killed_leader_and_a_restart_of_all_nodes(self):
+        cluster = self.new_cluster(3)
+        leader, follower = cluster.leader(), cluster.followers()[0]
+        number = self.take(leader, "ann")
+        first, second = self.enqueue(follower, "bob"), self.enqueue(follower, "cy")
+        leader.kill()
+        wait_until(lambda: self.ask("DELETE", follower, owner="ann", number=number).status == 200,
+                   "the release")
+        self.assertEqual(number + 1, int(first.response().text))
+        for node in cluster.running:
+            node.stop()
+        self.assert_answer(504, "Repeat it with the same owner", second.response())
+        for node in cluster.nodes.values():
+            node.rejoin(wait=False)
+        cluster.leader()
+        shown = self.show(leader)
+        self.assertEqual(("bob", str(number + 1), 1),
+                         (shown["owner"], shown["number"], shown["waiting"]))
+
+    def test_numbers_grow_after_each_restore_of_one_backup(self):
+        cluster = self.new_cluster(1)
+        node = cluster[1]
+        number = old = self.take(node, "ann")
+        backup = cluster.directory / "backup"
+        self.assert_exit(0, node.ticketd("backup", backup))
+        for _ in range(2):
+            self.name, name = "later", self.name
+            later = self.take(node, "bob")
+            self.assertGreater(later, number)
+            self.name = name
+            node.stop()
+            node = cluster.add(node.id + 1)
+            self.assert_exit(0, ticketd(*node.command_line("restore", backup, "--id", node.id,
+                                                           "--forward", 0, "--yes")))
+            node.rejoin()
+            self.show(node)
+            self.assert_answer(409, "^Not renewed", self.ask("PUT", node, owner="ann", number=old))
+            number = self.take(node, "ann")
+            self.assertGreater(number, later)
+
+    def test_a_permission_covers_only_its_locks(self):
+        cluster = self.new_cluster()
+        users = Users(cluster.directory / "access", jobs="lock:job-*")
+        node = cluster.add(1, "--access", users.file).start()
+        with Connection(node.http_endpoint) as connection:
+            def ask(method, target):
+                return connection.request(method, target, users.bearer("jobs"))
+            self.assertEqual(200, ask("POST", "/lock/job-1?owner=a").status)
+            self.assertEqual(200, ask("GET", "/lock?prefix=job-").status)
+            self.assert_answer(403, "may not lock deploy", ask("POST", "/lock/deploy?owner=a"))
+            self.assert_answer(403, "may not list all locks: add prefix=job-", ask("GET", "/lock"))
+            self.assertEqual(403, ask("POST", "/seq/job-1").status)
+
+
+if __name__ == "__main__":
+    main()
