@@ -67,6 +67,8 @@ function(ticketd_test folder)
   set(name test_${folder})
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE ticketd_options test_main doctest::doctest ${arg_LINKS})
+  # Optimizing the code of the tests themselves would take far longer than running it.
+  target_compile_options(${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Og>)
   add_test(NAME ${folder} COMMAND ${name})
   ticketd_test_properties(${folder} "${folder};${arg_LABELS}" "${arg_TIMEOUT}" "${name}")
 endfunction()
