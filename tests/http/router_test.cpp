@@ -82,8 +82,10 @@ TEST_CASE("the target * lists the methods of all routes, each once") {
 
 TEST_CASE("the key is the text after the last slash, and is not decoded") {
   for (const Route& route : all_routes()) {
-    const bool has_key = route.path == "/seq/{key}";
-    CHECK(key_segment(route, has_key ? "/seq/a%2F+" : route.path) == (has_key ? "a%2F+" : ""));
+    const bool has_key = route.path.ends_with("{key}");
+    const std::string fixed(route.path.substr(0, route.path.find('{')));
+    const std::string key = has_key ? "a%2F+" : "";
+    CHECK(key_segment(route, fixed + key) == key);
   }
 }
 
