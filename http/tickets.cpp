@@ -96,6 +96,14 @@ class Handler {
     const Answerer done{
         exchange.later(waits ? metrics::Operation::kNone : route_.counted, bytes_at_most(asked)),
         asked.shape, redirect_status(exchange.request().method, mode_)};
+    auto* change = std::get_if<ticket::Request>(&asked.what);
+    if (change != nullptr && done.shape == Shape::kNumber && !redirects) {
+      // The most frequent request. A callback that holds only the Reply needs no allocation.
+      const auto answered = [reply = done.reply](const ticket::Answer& answer) {
+        Answerer{reply, Shape::kNumber, Status::kTemporaryRedirect}(answer);
+      };
+      return service_.ask(std::move(*change), elsewhere, answered);
+    }
     std::visit([&](auto& what) { service_.ask(std::move(what), elsewhere, done); }, asked.what);
   }
 

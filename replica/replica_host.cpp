@@ -104,6 +104,8 @@ std::string Replica::lack_of_space() {
   if (space.low || space.full) {
     return ticketd::replica::lack_of_space(options_.raft.self.node, space.disk_short);
   }
+  // This runs for every request, so read the clock only if a voter's last report has low space.
+  if (!peers_.book().voter_low_on_space(core_.members(), raft::Time(0), 0)) return {};
   constexpr raft::Micros kFresh = 10'000'000;
   const auto voter = peers_.book().voter_low_on_space(core_.members(), core_.now(), kFresh);
   if (!voter) return {};

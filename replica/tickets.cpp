@@ -25,7 +25,7 @@ void Tickets::answer(const net::ChangeCall& call, net::Responder respond) {
   }
   if (call.call_id && !forwarded_->begin(*call.call_id, respond)) return;
   const raft::Micros timeout = std::min<raft::Micros>(call.timeout_us, replica_.timeout());
-  issuer_.change({call.kind, call.sequence, call.value, call.key, 1}, timeout,
+  issuer_.change(replica_.now(), {call.kind, call.sequence, call.value, call.key, 1}, timeout,
                  [forwarded = forwarded_, id = call.call_id,
                   respond = std::move(respond)](const ticket::Answer& answer) {
                    if (id) forwarded->finish(*id, answer);
@@ -69,12 +69,12 @@ bool lacks_leader(const Answer& answer) {
 template <class Answer, class GoOn>
 void Tickets::find_leader(ticket::Elsewhere elsewhere, std::function<void(Answer)> done,
                           GoOn go_on) {
+  const bool is_known = leads() && finding_leader_ == 0;
+  if (is_known && elsewhere == ticket::Elsewhere::kForward) return go_on(std::move(done));
   // Latest time at which a second search for the leader can begin and still end before the request
   // times out.
   const raft::Time latest = replica_.now() + replica_.timeout();
-  if (leads() && finding_leader_ == 0) {
-    return go_on(naming_leader(elsewhere, latest, std::move(done)));
-  }
+  if (is_known) return go_on(naming_leader(elsewhere, latest, std::move(done)));
   ++finding_leader_;
   replica_.find_leader([this, alive = alive_, elsewhere, latest, done = std::move(done),
                         go_on = std::move(go_on)](const services::Leader& leader) mutable {
@@ -113,16 +113,17 @@ void Tickets::change(ticket::Request request, ticket::Elsewhere elsewhere,
                      ticket::AnswerDone done) {
   const raft::Micros timeout = replica_.timeout();
   if (!replica_.leads()) return change_at_leader(std::move(request), timeout, std::move(done));
+  const raft::Time began = replica_.now();
   if (elsewhere == ticket::Elsewhere::kRefuse) {
-    return issuer_.change(std::move(request), timeout, std::move(done));
+    return issuer_.change(began, std::move(request), timeout, std::move(done));
   }
-  auto answered = [this, alive = alive_, deadline = replica_.now() + timeout, request,
-                   done = std::move(done)](ticket::Answer answer) {
-    const raft::Time now = *alive ? replica_.now() : deadline;
-    if (!lacks_leader(answer) || now >= deadline) return done(std::move(answer));
+  auto answered = [this, alive = alive_, deadline = began + timeout, request,
+                   done = std::move(done)](ticket::Answer&& answer) {
+    const raft::Time now = lacks_leader(answer) && *alive ? replica_.now() : deadline;
+    if (now >= deadline) return done(std::move(answer));
     change_at_leader(request, deadline - now, done);
   };
-  issuer_.change(std::move(request), timeout, std::move(answered));
+  issuer_.change(began, std::move(request), timeout, std::move(answered));
 }
 
 void Tickets::change_at_leader(ticket::Request request, raft::Micros timeout,

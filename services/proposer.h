@@ -89,8 +89,8 @@ class Proposer {
     return std::nullopt;
   }
   /// Requires that closed() and full() return nullopt.
-  void add(Request request, Waiter waiter) {
-    batch_delay_.came(host_->now(), waiter.times);
+  void add(raft::Time now, Request&& request, Waiter&& waiter) {
+    batch_delay_.came(now, waiter.times);
     queue_.add(std::move(request), std::move(waiter));
     host_->wake();
   }
@@ -214,7 +214,8 @@ class Proposer {
     auto refusal = closed();
     if (!refusal) refusal = full(1);
     if (refusal) return done(Traits::refused(*std::move(refusal)));
-    add(std::move(request), {std::move(done), host_->now() + timeout});
+    const raft::Time now = host_->now();
+    add(now, std::move(request), {std::move(done), now + timeout});
   }
   void refuse_waiting(std::string_view message) {
     for (const Waiter& waiter : queue_.take_all()) {

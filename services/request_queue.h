@@ -45,7 +45,7 @@ class RequestQueue {
   bool empty() const { return requests_ == 0; }
 
   /// Requires room().
-  void add(Request request, Waiter waiter) {
+  void add(Request&& request, Waiter&& waiter) {
     const std::size_t times = waiter.times;
     push({std::move(request), std::move(waiter), times});
   }

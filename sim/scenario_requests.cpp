@@ -94,7 +94,7 @@ void Scenario::send_change(Process& process, const std::string& label, bool dire
     const auto done = [this, label](ticket::Answer answer) { note(label, std::move(answer)); };
     replica::Replica& replica = process.replica();
     if (direct || replica.leads()) {
-      return process.issuer().change(std::move(request), replica.timeout(), done);
+      return process.issuer().change(replica.now(), std::move(request), replica.timeout(), done);
     }
     process.tickets().ask(std::move(request), ticket::Elsewhere::kForward, done);
   });

@@ -51,11 +51,12 @@ bool Locks::serve(std::string_view request, raft::Micros timeout,
     pending_bytes_ -= bytes;
     reply(Proposer::to_reply(answer));
   };
+  const raft::Time now = host_->now();
   if (changes) {
-    proposer_.add(*std::move(decoded), {std::move(done), host_->now() + timeout});
+    proposer_.add(now, *std::move(decoded), {std::move(done), now + timeout});
   } else {
     // All reads get the same timeout, so that the first one in reads_ expires first.
-    reads_.push_back({*std::move(decoded), host_->now() + host_->timeout(), std::move(done)});
+    reads_.push_back({*std::move(decoded), now + host_->timeout(), std::move(done)});
     host_->wake();
   }
   return true;
@@ -117,7 +118,7 @@ void Locks::sweep() {
     if (!std::holds_alternative<Outcome>(answer)) no_sweep_before_ = host_->now() + kSweepAgain;
     host_->wake();
   };
-  proposer_.add(table_.sweep(now_us, options_.locks_max), {done, now + host_->timeout()});
+  proposer_.add(now, table_.sweep(now_us, options_.locks_max), {done, now + host_->timeout()});
 }
 
 void Locks::hold_back() {

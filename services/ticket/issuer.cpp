@@ -19,10 +19,10 @@ void Issuer::start(services::Host& host) {
 
 // --- From the request to the log -----------------------------------------------------------------
 
-void Issuer::change(Request request, raft::Micros timeout, AnswerDone done) {
+void Issuer::change(raft::Time now, Request&& request, raft::Micros timeout, AnswerDone done) {
   if (auto refusal = refusal_of({&request, 1})) return done(std::move(*refusal));
   const std::uint32_t times = request.times;
-  proposer_.add(std::move(request), {std::move(done), host_->now() + timeout, times});
+  proposer_.add(now, std::move(request), {std::move(done), now + timeout, times});
 }
 
 void Issuer::change_together(std::vector<Request> requests, raft::Micros timeout, GroupDone done) {

@@ -42,7 +42,7 @@ class Issuer final : public services::Service {
   explicit Issuer(const IssuerOptions& options) : options_(options) {}
 
   // --- Requests, at the leader -------------------------------------------------------------------
-  void change(Request request, raft::Micros timeout, AnswerDone done);
+  void change(raft::Time now, Request&& request, raft::Micros timeout, AnswerDone done);
   /// Carries out the requests in order, in one entry, without requests of other clients in between.
   void change_together(std::vector<Request> requests, raft::Micros timeout, GroupDone done);
   /// Available on every member (see Queries).

@@ -116,7 +116,7 @@ BUGS = (
     Bug("removal-always-allowed", "sequences can be deleted without --allow-delete", (
         Edit("services/ticket/issuer.cpp",
              "    if (request.kind == Kind::kRemove && !options_.allow_delete) {\n",
-             "    if (request.kind == Kind::kRemove && queue_.room() == 0) {\n"),)),
+             "    if (request.kind == Kind::kRemove && request.times == 0) {\n"),)),
     Bug("keys-full-too-early", "the last allowed idempotency key is refused", (
         Edit("services/ticket/state_machine.cpp", "  if (counters_.keys() >= limits.keys) {\n",
              "  if (counters_.keys() + 1 >= limits.keys) {\n"),)),
