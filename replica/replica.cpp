@@ -17,6 +17,15 @@ constexpr raft::Micros kAskedAfterwards = 100'000;
 /// Delay before the next tick of a service whose deadline is still in the past after tick().
 constexpr raft::Micros kTickAgain = 1'000;
 
+/// Logs that a snapshot is being sent. `first` is its first chunk.
+void log_sending(raft::MemberId to, const raft::SnapshotChunk& first) {
+  const LogEvent event("snapshot_sending", {{"peer", to.node.value},
+                                            {"index", first.snapshot_id.index.value},
+                                            {"bytes", first.total_bytes}});
+  spdlog::info("member {} is far behind: sending it a snapshot, up to index {}", to.node.value,
+               first.snapshot_id.index.value);
+}
+
 }  // namespace
 
 Replica::Replica(ReplicaOptions options, Services& services, const store::Opened& opened,
@@ -52,8 +61,17 @@ Replica::Replica(ReplicaOptions options, Services& services, const store::Opened
 
 Replica::~Replica() { *core_.open = false; }
 
+/// Returns a callback for the disk. It makes an Event from `known` and the disk's result, and
+/// passes the Event to on_disk().
+template <class Event, class... Known>
+auto Replica::report_as(Known... known) {
+  return core_.when_open([this, known...](auto&&... result) {
+    on_disk(Event{known..., std::forward<decltype(result)>(result)...});
+  });
+}
+
 void Replica::start() {
-  core_.disk.on_compacted(core_.when_open([this](raft::Index index) { node_.compacted(index); }));
+  core_.disk.on_compacted(report_as<LogCompacted>());
   core_.loop.on_alarm(core_.when_open([this] { on_alarm(); }));
   core_.loop.on_turn(core_.when_open([this] { turn(); }));
   peers_.introduce();
@@ -110,71 +128,68 @@ void Replica::carry_out(raft::Ready& ready) {
   reads_.serve(position().index);
   fetch(ready);
   if (ready.stage) {
-    const raft::SnapshotId snapshot_id = ready.stage->snapshot_id;
-    const std::uint64_t file_id = ready.stage->file_id;
-    core_.disk.stage(std::move(*ready.stage),
-                     core_.when_open([this, snapshot_id, file_id](std::uint64_t held) {
-                       node_.staged(now(), snapshot_id, file_id, held);
-                       wake();
-                     }));
+    auto staged = report_as<ChunkStaged>(ready.stage->snapshot_id, ready.stage->file_id);
+    core_.disk.stage(std::move(*ready.stage), std::move(staged));
   }
-  if (ready.install) install(*ready.install);
+  if (ready.install) {
+    applier_.begin_install();
+    core_.disk.install(*ready.install, report_as<SnapshotInstalled>(*ready.install));
+  }
 }
 
 void Replica::save(raft::Save save) {
   ENSURE(!saving_);
   saving_ = true;
-  const raft::SaveId id = save.id;
-  core_.disk.save(std::move(save), core_.when_open([this, id, last = node_.last_index()] {
-    saving_ = false;
-    entry_clock_.saved(last, now());
-    node_.saved(now(), id);
-    wake();
-  }));
+  auto saved = report_as<Saved>(save.id, node_.last_index());
+  core_.disk.save(std::move(save), std::move(saved));
 }
 
 void Replica::fetch(const raft::Ready& ready) {
   for (const raft::FetchEntries& request : ready.fetch_entries) {
-    const auto read = fetches_.insert(now());
-    core_.disk.fetch(request, core_.when_open([this, request, read](raft::Entries entries) {
-      fetches_.erase(read);
-      node_.fetched(now(), request, std::move(entries));
-      wake();
-    }));
+    core_.disk.fetch(request, report_as<EntriesFetched>(request, *fetches_.insert(now())));
   }
   for (const raft::FetchChunk& request : ready.fetch_chunks) {
+    const raft::Time began = now();
     // A request without a snapshot id is not timed, because the disk may first have to create a
     // snapshot, which can take long.
-    const auto read = request.snapshot_id ? fetches_.insert(now()) : fetches_.end();
-    core_.disk.fetch(
-        request, core_.when_open([this, request, read](std::optional<raft::SnapshotChunk> chunk) {
-          if (request.snapshot_id) fetches_.erase(read);
-          if (chunk && !request.snapshot_id) log_sending(request.follower, *chunk);
-          node_.fetched(now(), request, std::move(chunk));
-          wake();
-        }));
+    if (request.snapshot_id) fetches_.insert(began);
+    core_.disk.fetch(request, report_as<ChunkFetched>(request, began));
   }
 }
 
-/// Logs that a snapshot is being sent. `first` is its first chunk.
-void Replica::log_sending(raft::MemberId to, const raft::SnapshotChunk& first) const {
-  const LogEvent event("snapshot_sending", {{"peer", to.node.value},
-                                            {"index", first.snapshot_id.index.value},
-                                            {"bytes", first.total_bytes}});
-  spdlog::info("member {} is far behind: sending it a snapshot, up to index {}", to.node.value,
-               first.snapshot_id.index.value);
+// --- Events from the disk and the applier --------------------------------------------------------
+
+void Replica::on_disk(DiskEvent event) {
+  std::visit([this](auto& typed) { handle(std::move(typed)); }, event);
+  wake();
 }
 
-void Replica::install(raft::SnapshotId snapshot_id) {
-  applier_.begin_install();
-  core_.disk.install(snapshot_id,
-                     core_.when_open([this, snapshot_id](const Result<store::AppliedState>& state) {
-                       installed(snapshot_id, state);
-                       wake();
-                     }));
+void Replica::handle(const Saved& saved) {
+  saving_ = false;
+  entry_clock_.saved(saved.last_index, now());
+  node_.saved(now(), saved.id);
 }
 
-void Replica::installed(raft::SnapshotId snapshot_id, const Result<store::AppliedState>& state) {
+void Replica::handle(EntriesFetched fetched) {
+  fetches_.erase(fetches_.find(fetched.began));
+  node_.fetched(now(), fetched.request, std::move(fetched.entries));
+}
+
+void Replica::handle(ChunkFetched fetched) {
+  if (fetched.request.snapshot_id) {
+    fetches_.erase(fetches_.find(fetched.began));
+  } else if (fetched.chunk) {
+    log_sending(fetched.request.follower, *fetched.chunk);
+  }
+  node_.fetched(now(), fetched.request, std::move(fetched.chunk));
+}
+
+void Replica::handle(const ChunkStaged& staged) {
+  node_.staged(now(), staged.snapshot_id, staged.file_id, staged.held_bytes);
+}
+
+void Replica::handle(const SnapshotInstalled& installed) {
+  const auto& [snapshot_id, state] = installed;
   if (!state) {
     spdlog::warn("cannot install the snapshot at index {}: {}; requesting it again",
                  snapshot_id.index.value, state.error().message);

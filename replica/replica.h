@@ -17,6 +17,7 @@
 #include "raft/node.h"
 #include "replica/applier.h"
 #include "replica/core.h"
+#include "replica/disk_event.h"
 #include "replica/entry_clock.h"
 #include "replica/leader_calls.h"
 #include "replica/loop.h"
@@ -143,9 +144,17 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   void carry_out(raft::Ready& ready);
   void save(raft::Save save);
   void fetch(const raft::Ready& ready);
-  void log_sending(raft::MemberId to, const raft::SnapshotChunk& first) const;
-  void install(raft::SnapshotId snapshot_id);
-  void installed(raft::SnapshotId snapshot_id, const Result<store::AppliedState>& state);
+
+  // Events from the disk
+  template <class Event, class... Known>
+  auto report_as(Known... known);
+  void on_disk(DiskEvent event);
+  void handle(const Saved& saved);
+  void handle(EntriesFetched fetched);
+  void handle(ChunkFetched fetched);
+  void handle(const ChunkStaged& staged);
+  void handle(const SnapshotInstalled& installed);
+  void handle(const LogCompacted& compacted) { node_.compacted(compacted.index); }
 
   // Reactions to what a turn has changed
   void follow_changes();
