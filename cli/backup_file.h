@@ -20,8 +20,8 @@ namespace ticketd::cli {
 /// one is complete.
 class BackupOutput {
  public:
-  /// "-" means standard output. A file has the suffix ".part" until it is complete. Fails if it
-  /// cannot be written, or if another process is writing a backup to it.
+  /// "-" means standard output. A file has the suffix ".part" until it is complete. Fails if the
+  /// file cannot be written, or if another process is writing a backup to the same path.
   static Result<BackupOutput> open(const std::string& path);
 
   BackupOutput(BackupOutput&& other) noexcept;

@@ -16,8 +16,8 @@
 namespace ticketd::cli {
 namespace {
 
-/// Returns the status of the member that `node` reports as the leader. Returns nullopt if there is
-/// no such member, or if that member does not answer or does not lead this cluster.
+/// Asks for the status of the leader that `node` names. Returns nullopt if `node` names no leader,
+/// or if the named member does not answer or does not lead this cluster.
 std::optional<net::StatusReply> leader_status(RpcClient& rpc, const net::StatusReply& node) {
   if (node.role == raft::Role::kLeader) return node;
   const auto leader =
@@ -32,8 +32,8 @@ std::optional<net::StatusReply> leader_status(RpcClient& rpc, const net::StatusR
   return *std::move(reply);
 }
 
-/// A member, and the addresses to ask whether a change to it took effect. `contacts` includes all
-/// members, because the user may have given only the address of the member being removed.
+/// A member that a command is about to change. `contacts` lists all members, so that the command
+/// can check the result even if the user gave only the address of the member being removed.
 struct FoundMember {
   raft::Member member;
   /// The node's incarnations, newest first. While a node is being replaced, its previous

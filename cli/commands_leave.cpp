@@ -112,8 +112,8 @@ Result<Leaver> find_leaver(const LeaveCommand& command, RpcClient& rpc) {
   return Error{"the data directory '" + path + "' is in use; try again"};
 }
 
-/// Makes the running process exit with 0 instead of 3 when its node is removed. The process exits
-/// in any case, so a failed call does not matter.
+/// Tells the running node to expect its removal, so that its process exits with code 0 instead of
+/// 3. The process exits in any case, so a failed call does not matter.
 void announce_leaving(const Leaver& leaver, RpcClient& rpc) {
   if (leaver.running_at.empty()) return;
   const auto marked = expect<net::DoneReply>(rpc.call(leaver.running_at, net::LeaveCall{}, 2));

@@ -1,4 +1,4 @@
-// recover: creates a new cluster from the data that one node of the old cluster has.
+// recover: creates a new cluster from the data of a single surviving node.
 #include <chrono>
 #include <cstdint>
 #include <string>

@@ -20,9 +20,9 @@ namespace ticketd::cli {
 namespace {
 
 /// Runs the node in this process. The pid file is published before the node reports that it is
-/// serving, and removed after the node has stopped. If that file cannot be written, the node does
-/// not run, because a service manager would consider the node stopped. `log_file` is the file to
-/// which this process has redirected standard error, or empty.
+/// serving, and removed after the node has stopped. If the pid file cannot be written, the node
+/// does not run, because a service manager would believe that the node is stopped. `log_file` names
+/// the file that receives standard error, and is empty if standard error was not redirected.
 int run_here(const RunCommand& command, const ReadAgain& read_again,
              std::optional<PidFile> pid_file, const std::string& log_file,
              const std::function<void()>& tell) {

@@ -121,8 +121,8 @@ void repeat_log(int log, off_t from) {
   }
 }
 
-/// Waits until the child reports that it serves, and then returns true. Returns false if the child
-/// ends before that.
+/// Waits for the child to report that it is serving requests. Returns true if the report arrives,
+/// and false if the child exits first.
 bool heard_serving(int pipe) {
   char byte = 0;
   ssize_t count = 0;

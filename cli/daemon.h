@@ -20,11 +20,11 @@ int open_log(const std::string& path);
 /// session, keeps the working directory, uses /dev/null as standard input and output, and appends
 /// standard error to the file `log_path`. It exits with the result of `body`.
 ///
-/// In the parent, returns 0 once the child serves. If the child ends before that, copies its log to
-/// standard error and returns its exit code, or 1 if a signal has killed it. While the parent
-/// waits, it forwards SIGINT and SIGTERM to the child. It forwards SIGHUP as SIGTERM, because a
-/// daemon does not end on SIGHUP. Fails if the log cannot be opened or the process cannot be
-/// created.
+/// In the parent, this function returns 0 once the child is serving requests. If the child exits
+/// first, the function copies the child's log to standard error and returns the child's exit code
+/// (1 if a signal killed the child). While waiting, the parent forwards SIGINT and SIGTERM to the
+/// child. SIGHUP is forwarded as SIGTERM, because a daemon does not exit on SIGHUP. Fails if the
+/// log cannot be opened or the process cannot be created.
 Result<int> run_in_background(const std::string& log_path, const DaemonBody& body);
 
 }  // namespace ticketd::cli

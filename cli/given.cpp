@@ -27,9 +27,9 @@ Error value_missing(const OptionRow& row) {
   return Error{spelled(row) + " needs a value: " + row.value};
 }
 
-/// Reads the arguments one by one. CLI11 is not used, because it would misread `--path= start`,
-/// which is what a script with an empty variable produces: it would use "start" as the path, and
-/// find no command.
+/// Reads the arguments one by one. CLI11 is not used because it misreads `--path= start`, which a
+/// script produces if a variable is empty. CLI11 would take "start" as the path and then find no
+/// command.
 class Reader {
  public:
   explicit Reader(const std::vector<std::string>& arguments) : arguments_(arguments) {}

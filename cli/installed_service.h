@@ -16,9 +16,9 @@ std::string service_configuration();
 /// Returns true if the working directory contains a data directory with the default name.
 bool has_default_directory();
 
-/// If this process runs as root, checks that the user who will run the node can read `files` and
-/// use the data directory. The installed service runs as its own user, and any other node as the
-/// owner of its directory. Errors contain a command that fixes the problem.
+/// Checks that the user who will run the node can read `files` and use the data directory. Does
+/// nothing unless this process runs as root. The installed service has its own user. Any other node
+/// runs as the owner of its directory. Errors contain a command that fixes the problem.
 Status check_as_node_user(const Directory& directory, const std::vector<std::string>& files);
 
 }  // namespace ticketd::cli

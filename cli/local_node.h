@@ -28,7 +28,7 @@ Result<store::Identity> read_identity(const std::string& path);
 /// The identity and the addresses that are stored in the directory of a stopped node.
 struct StoredNode {
   std::optional<store::Identity> identity;
-  /// Peer addresses of the other members, beginning with the newest configuration.
+  /// Peer addresses of the other members. Members of the newest configuration come first.
   Addresses others;
   /// The node's own address. Empty if it was never a member.
   std::string own;

@@ -8,8 +8,8 @@
 
 namespace ticketd::cli {
 
-/// Returns one line for each sequence, up to a limit. Sequences that the move exhausts are listed
-/// last.
+/// Returns one line for each sequence, up to a limit. Sequences that would have no numbers left
+/// after the move are listed last.
 std::string movements(const replica::RecoveryPlan& plan);
 
 /// Fails if a number from --floor is below the last known number of its sequence. Such a floor is

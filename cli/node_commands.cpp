@@ -12,8 +12,8 @@
 namespace ticketd::cli {
 namespace {
 
-/// Returns true if a suggested command must contain the option. This includes --path and --config
-/// if they come from the environment, because sudo clears the environment.
+/// Returns true if a suggested command must repeat the option. --path and --config must be repeated
+/// even if they come from the environment, because sudo clears the environment.
 bool must_be_typed(const Given& given, Option option) {
   if (!given.has(option)) return false;
   const Origin::Source source = given.origin(option).source;

@@ -9,8 +9,8 @@ namespace ticketd::cli {
 
 struct Given;
 
-/// Builds the commands that messages suggest, for the node that the command line selects. They
-/// repeat the user's options or, if the installed service runs that node, go through the service.
+/// Builds the shell commands that messages suggest for the selected node. A suggestion repeats the
+/// user's options. If the installed service runs the node, the suggestion uses the service instead.
 class NodeCommands {
  public:
   NodeCommands() = default;
@@ -26,8 +26,8 @@ class NodeCommands {
   std::string stop_first() const;
   /// Advice on starting a node that has no data yet. If not empty, the text begins with a space.
   std::string beginning() const;
-  /// Instructions for starting a new cluster with this node, and for letting the nodes with the ids
-  /// `others` join it at `address`. Commands are on indented lines.
+  /// Returns instructions for starting a new cluster with this node at `address`, and for adding
+  /// the nodes whose ids are in `others`. Commands are on indented lines.
   std::string new_cluster(const std::string& address,
                           const std::vector<std::uint64_t>& others) const;
   /// Tells how to start the node from now on, after it has joined.

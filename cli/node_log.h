@@ -19,8 +19,8 @@ namespace ticketd::cli {
 /// immediately, because it is usually the last message of a failing process.
 class NodeLog {
  public:
-  /// `file` is the log file to which this process has redirected standard error. Empty if it has
-  /// not.
+  /// `file` names the log file that receives standard error. It is empty if standard error was not
+  /// redirected.
   NodeLog(std::string file, LogOptions::Format format);
   ~NodeLog();
   NodeLog(const NodeLog&) = delete;
@@ -28,8 +28,8 @@ class NodeLog {
 
   /// Waits briefly until all lines are written.
   void flush() { writer_.flush(); }
-  /// Opens the log file again, after logrotate has renamed it. If there is no log file, only logs
-  /// that fact.
+  /// Reopens the log file after logrotate has renamed it. Without a log file, this function only
+  /// logs that there is nothing to reopen.
   void reopen();
 
  private:

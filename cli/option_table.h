@@ -25,7 +25,7 @@ namespace ticketd::cli {
 enum class Scope : std::uint8_t {
   /// Only on the command line, because it applies to a single run of a command.
   kCommandLine,
-  /// Also in the environment, but not in the configuration file, which describes a node.
+  /// On the command line or in the environment. The configuration file is only for node options.
   kEnvironment,
   /// Also in the environment and the configuration file, because it describes a node. A change
   /// takes effect when the node is restarted.
@@ -62,8 +62,8 @@ using Field =
 struct Accepted {
   /// The field for the value. Null if the command parses the text itself.
   Field (*field)(Fields&) = nullptr;
-  /// Limits of a number or time, in the unit that the user types, or in nanoseconds if the option
-  /// accepts fractions of a second.
+  /// Lower and upper limit of a number or a time, in the unit that the user types. If the option
+  /// accepts fractions of a second, the limits are in nanoseconds.
   std::uint64_t least = 0;
   std::uint64_t most = std::numeric_limits<std::uint64_t>::max();
   /// The field's value is the typed number times `unit`. For example, `unit` is 1000 if the user

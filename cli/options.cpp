@@ -236,8 +236,8 @@ Command command_of(Values& values) {
   UNREACHABLE("unknown command");
 }
 
-/// Returns the files that the node reads. Includes the configuration file only if it belongs to the
-/// installed service. Any other file may be a draft, which the node will not read.
+/// Returns the files that the node reads. The configuration file is included only if it belongs to
+/// the installed service. Any other configuration file may be a draft that the node never reads.
 std::vector<std::string> files_of(const Given& given) {
   std::vector<std::string> files;
   for (const OptionRow& row : kOptions) {

@@ -55,7 +55,7 @@ struct RunCommand {
 struct Directory {
   std::string path;
   std::uint64_t map_bytes = 0;
-  /// FILE:LINE or the variable that names the path. Empty if it was typed or is the default.
+  /// Where the path was set: FILE:LINE or a variable. Empty for the command line or the default.
   std::string origin{};
   NodeCommands commands{};
 
@@ -252,8 +252,8 @@ struct Invocation {
   /// Credentials of client commands for the peer port.
   server::SecurityOptions security{};
   TokenOptions token{};
-  /// Configuration file of the installed service, in which the user may find a cluster key. Empty
-  /// if the options already name a key or a configuration file.
+  /// The installed service's configuration file, which may name a cluster key that the user needs.
+  /// Empty if the options already name a key or a configuration file.
   std::string keyed_file{};
 };
 

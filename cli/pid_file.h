@@ -7,12 +7,12 @@
 
 namespace ticketd::cli {
 
-/// Owns the pid file from publish() until this object is destroyed. The file is locked during that
-/// time. The pid file of a crashed node is not locked, so it is recognized as outdated even if
-/// another process has the same id now.
+/// Owns the pid file and keeps it locked, from publish() until this object is destroyed. A crashed
+/// node leaves an unlocked pid file behind. So a stale file is recognized even if another process
+/// has reused the process id.
 ///
-/// Until publish(), the file is called PATH.starting. It is locked from the start, so that only one
-/// of several processes that start at the same time succeeds. A child process inherits the lock.
+/// Until publish(), the file is called PATH.starting. The file is locked from the beginning, so if
+/// several processes start at the same time, only one succeeds. A child process inherits the lock.
 /// The file belongs to the process that calls write().
 class PidFile {
  public:
@@ -25,7 +25,7 @@ class PidFile {
   /// Removes the file, unless another file has replaced it, or a child process has published it.
   ~PidFile();
 
-  /// Writes the id of this process. A full disk makes this call fail, rather than publish().
+  /// Writes the id of this process. If the disk is full, the error occurs here, not in publish().
   Status write();
   /// Renames the file to its final name. Readers never see a partial file.
   Status publish();

@@ -12,8 +12,8 @@ namespace ticketd::cli {
 /// Clears the current line of a terminal.
 inline constexpr const char* kClearLine = "\r\x1b[K";
 
-/// Shows progress in a line that is rewritten in place. Writes only to a terminal, and nothing if
-/// the work ends quickly.
+/// Shows progress in a line that is rewritten in place. Shows nothing if the output is not a
+/// terminal, or if the work ends quickly.
 class Progress {
  public:
   Progress();

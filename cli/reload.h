@@ -14,7 +14,7 @@ namespace ticketd::cli {
 struct Change {
   Setting before;
   Setting now;
-  /// True if it takes effect immediately, false if it needs a restart.
+  /// True if the change takes effect immediately, false if it needs a restart.
   bool at_once;
 };
 

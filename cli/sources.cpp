@@ -62,9 +62,9 @@ std::vector<std::string> add_environment(Given& given,
   return ignored;
 }
 
-/// Returns true if the command applies to the installed service, because no option selects a node.
-/// Returns false with --yes: without a confirmation prompt, nobody would notice a wrong node, so
-/// scripts must name the node.
+/// Returns true if no option selects a node, so that the command applies to the installed service.
+/// Returns false with --yes. Scripts must name the node explicitly, because without a confirmation
+/// prompt nobody would notice that the wrong node was chosen.
 bool means_service(const Given& given, const Surroundings& surroundings) {
   constexpr Option kTelling[] = {"config", "path", "peer", "raft_port", "cluster", "verify", "yes"};
   const bool checks = given.command == CommandName::kRejoin && given.flag("check_config");

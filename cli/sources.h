@@ -11,14 +11,14 @@
 
 namespace ticketd::cli {
 
-/// Environment variable that contains the token. There is no option for the token itself, because
-/// other users can read the arguments of a process, and often its configuration file.
+/// Environment variable that contains the token. No option takes the token itself, because other
+/// users can read the arguments of a process, and can often read configuration files too.
 inline constexpr std::string_view kTokenVariable = "TICKETD_TOKEN";
 
 /// Adds the options that `given` lacks, first from the environment, then from the configuration
-/// file. That is the file named by --config or TICKETD_CONFIG, or the installed service's file if
-/// the command is for the service's node. All values of an option come from the same source.
-/// Returns the environment variables that were ignored, with the reason for each.
+/// file. --config or TICKETD_CONFIG names the file. A command for the installed service uses the
+/// service's file by default. All values of an option come from the same source. Returns the
+/// environment variables that were ignored, with the reason for each.
 Result<std::vector<std::string>> add_sources(Given& given, const Surroundings& surroundings);
 
 /// Returns all options that describe a node, in the order of the table.

@@ -19,8 +19,8 @@ std::string in_quotes(std::string_view text);
 /// Parses a decimal number from `least` to `most`, without a sign or spaces.
 Result<std::uint64_t> parse_number(std::string_view text, std::uint64_t least, std::uint64_t most);
 
-/// Returns true for wildcard addresses such as "0.0.0.0" and "::". A node can listen on them, but
-/// not be reached there.
+/// Returns true for wildcard addresses such as "0.0.0.0" and "::". A node can listen on such an
+/// address, but other machines cannot connect to it.
 bool is_any_address(std::string_view host);
 
 /// Splits a list at its commas, and removes the spaces around each part. Returns at least one part.
@@ -35,8 +35,8 @@ Result<Address> parse_advertised(std::string_view text);
 /// Parses an origin as browsers send it: http://HOST or https://HOST, with an optional :PORT.
 Result<std::string> parse_site(std::string_view text);
 
-/// Parses whole seconds, or a number with the suffix "s", "m", "h" or "d". The range is from
-/// `least`, which is 0 or 1 second, to ten years.
+/// Parses a number of seconds, or a number with the suffix "s", "m", "h" or "d". The duration must
+/// be between `least` and ten years. `least` must be 0 or 1 second.
 Result<std::chrono::seconds> parse_duration(std::string_view text, std::chrono::seconds least);
 
 /// Parses seconds with up to nine decimal places, such as "0.25", between `least` and `most`.

@@ -16,9 +16,9 @@ constexpr std::size_t kCachedAhead = 4'096;
 /// An entry that needs more rounds than this is applied with blocking reads, because the cache is
 /// probably too small to hold its records.
 constexpr int kRoundsMax = 6;
-/// Budget for decoding queued entries ahead of time, to find the records that they need. Each
-/// applied entry adds kDecodedPerEntry. Without a limit, a long queue would be decoded again each
-/// time its first entry waits.
+/// Queued entries are decoded ahead of time to find the records that they need. A budget limits
+/// this work, and grows by kDecodedPerEntry with each applied entry. Without the budget, a long
+/// queue would be decoded again each time its first entry has to wait for the disk.
 constexpr std::size_t kDecodedPerEntry = 24, kDecodedMax = 6 * kCachedAhead;
 /// If the queued entries exceed this size, they are applied with blocking reads, which slows
 /// clients down.

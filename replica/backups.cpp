@@ -38,7 +38,7 @@ net::Reply Backups::make() {
     return net::ErrorReply{
         Code::kRefused, "cannot make a snapshot: " + std::exchange(failure_, {}), {}};
   }
-  // Check this even while a snapshot is being made, because it may be stalled by the lack of space.
+  // Check for space even if a snapshot is in progress, because a full disk may have stalled it.
   if (disk_.space().full) {
     return net::ErrorReply{Code::kRefused,
                            "this member's disk or database is full: make room there, or choose "
@@ -81,8 +81,8 @@ void Backups::read(const net::BackupCall& call, net::Responder respond) {
       return respond(net::ErrorReply{
           Code::kRefused, "this member no longer has that snapshot; start over", {}});
     }
-    // The client only uses the first reply to identify the file, and then requests all data again,
-    // even if the first reply contained the complete file.
+    // The client uses the first reply only to learn the file's id, and then requests all data
+    // again. So keep the file even if the first reply contains all of the data.
     const bool last = named && piece->offset + piece->data.size() == piece->total_bytes;
     last ? end_use(piece->file_id) : note_use(piece->file_id);
     respond(net::BackupReply{*std::move(piece), replica_.report().own_status().peak_rate.most()});

@@ -28,9 +28,9 @@ class ClusterTraffic {
   bool is_due(raft::Time now) const { return !second_ || second_of(now) > *second_; }
   /// Returns the time at which the current second ends.
   raft::Time next_due() const { return raft::Time(second_ ? (*second_ + 1) * 1'000'000 : 0); }
-  /// `tickets` is the number of tickets in all entries that were applied here. `answers` contains
-  /// the newest totals that each member has reported. A member's totals start at 0 when it starts.
-  /// Requires is_due().
+  /// `tickets` is the number of tickets in all entries that this member has applied. `answers`
+  /// holds the latest totals that each member has reported. A member's totals are reset to 0 when
+  /// the member restarts. Requires is_due().
   void count(raft::Time now, View view, std::uint64_t tickets,
              std::map<raft::MemberId, metrics::Answers> answers);
 

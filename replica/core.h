@@ -35,10 +35,10 @@ struct ReplicaOptions {
   /// The leader activates a new log format once all members have supported it for this long. If
   /// unset, only an operator can activate it.
   std::optional<raft::Micros> upgrade_after = 3'600'000'000;
-  /// Members that a joining node asks if it has no configuration yet and no leader connects to it.
+  /// A joining node contacts these members if it has no configuration and no leader connects to it.
   std::vector<net::Peer> contacts{};
-  /// Peer addresses of the old cluster's members, if this cluster was recovered or restored from
-  /// its data (old_members.h).
+  /// Peer addresses of the old cluster's members. Set if this cluster was recovered or restored
+  /// from the data of an old cluster (old_members.h).
   std::vector<std::string> old_addresses{};
   /// Peer addresses on the --cluster list. Empty if the option is not set.
   std::vector<std::string> list{};

@@ -1,4 +1,4 @@
-// Measures the latency of log entries, at this node and to its followers.
+// Measures the latency of log entries on this node, and the round-trip times to followers.
 #pragma once
 
 #include <deque>
@@ -40,8 +40,8 @@ class EntryClock {
   std::deque<Entry> entries_;
 };
 
-/// Measures round trips at the leader, one append at a time for each follower. So the clock is read
-/// only once per round trip, however many appends are in flight.
+/// Measures round trips at the leader. Only one append per follower is timed at a time, so the cost
+/// of reading the clock does not grow with the number of appends in flight.
 class RoundTrips {
  public:
   /// Returns true if sent() must be called for this message.

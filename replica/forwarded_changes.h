@@ -23,8 +23,8 @@ namespace ticketd::replica {
 ///   respond(to_reply(answer));
 ///
 /// Each asker (a member that forwards changes) has a ring buffer, indexed by call number. A call is
-/// new if its slot holds a lower number, and then takes over the slot. If the slot holds a higher
-/// number, the call is refused, because it may have been carried out and forgotten.
+/// new if its slot holds a lower number. The new call then takes over the slot. If the slot holds a
+/// higher number, the call is refused, because the call may have been carried out and forgotten.
 class ForwardedChanges {
  public:
   /// Number of calls to remember for each asker. Exceeds the maximum number of pending calls on one

@@ -12,7 +12,7 @@ using State = net::Probed::State;
 
 Verdict wait_for(std::string reason) { return {Act::kWait, std::move(reason)}; }
 
-/// The list, with the result of probing each of its addresses.
+/// The --cluster list, with the result of probing each address.
 class View {
  public:
   View(const Listed& node, const std::vector<ProbeResult>& results)
@@ -66,7 +66,7 @@ class View {
     return std::nullopt;
   }
 
-  /// Returns the first node that was started with a different list and is not in an open cluster.
+  /// Returns the position of the first node that has a different list and no open cluster.
   std::optional<std::size_t> one_of_another_list() const {
     for (std::size_t i = 0; i < size(); ++i) {
       const bool open = answer(i) && answer(i)->state == State::kOpen;
@@ -108,8 +108,8 @@ Verdict join_one_of(const View& view, const std::vector<std::size_t>& members, s
   return verdict;
 }
 
-/// Returns two addresses whose nodes are in different clusters, both of which may have issued
-/// numbers. Only the operator can decide which one to keep.
+/// Returns the addresses of two nodes that are in different clusters. Both clusters may have issued
+/// numbers, so only the operator can decide which cluster to keep.
 std::optional<std::string> in_two_clusters(const View& view,
                                            const std::vector<std::size_t>& members) {
   for (const std::size_t i : members) {
@@ -119,8 +119,8 @@ std::optional<std::string> in_two_clusters(const View& view,
   return std::nullopt;
 }
 
-/// Waits because several nodes share this node's address, such as that of a load balancer. If they
-/// went ahead, each would bootstrap its own cluster or replace another member.
+/// Waits because several nodes share this node's address, for instance behind a load balancer.
+/// Otherwise each of these nodes would bootstrap its own cluster or replace another member.
 Verdict wait_for_own_address(const View& view, std::size_t place) {
   return wait_for("a --cluster list that names each node: " + view.address(place) +
                   " leads to more than one node (" + view.shared(place) +
@@ -154,11 +154,11 @@ Verdict decide_empty(const Listed& node, const View& view, std::size_t place) {
   return {Act::kFound, {}, place};
 }
 
-/// Decides for a node whose disk proves that its cluster was never opened. If the other nodes do
-/// not join this cluster, this node must join theirs.
+/// Decides what a node must do if its disk proves that its cluster was never opened. If the other
+/// nodes do not join this node's cluster, this node must join their cluster.
 Verdict decide_bootstrapping(const Listed& node, const View& view) {
-  // A node's id follows from its position on the list. If the position has changed, for instance
-  // because DNS was wrong before, the id belongs to another node.
+  // A node's id is derived from its position on the list. If the position has changed, for instance
+  // after a DNS error was fixed, this node's stored id now belongs to another node.
   if (view.own_place() != node.self.member.node.value - 1) return {Act::kForget};
   if (const auto silent = view.silent_one()) return wait_for(view.silent(*silent));
   bool all_here = true, another_counts = false;
@@ -217,8 +217,8 @@ Verdict decide_by_list(const Listed& node, const std::vector<ProbeResult>& resul
 State state_of(const raft::Configuration& newest, raft::MemberId self, bool joined_early) {
   if (!newest.empty() && newest.is_open()) return State::kOpen;
   if (newest.is_full()) return State::kFull;
-  // If the node's log does not include its own admission yet, the node cannot tell whether the
-  // cluster was already full. To be safe, assume that it was.
+  // Until the node's own admission is in its log, the node cannot tell whether the cluster was
+  // already full. To be safe, assume that the cluster was full.
   return newest.find(self) != nullptr || joined_early ? State::kClosed : State::kFull;
 }
 

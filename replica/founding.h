@@ -68,9 +68,9 @@ std::optional<std::size_t> place_on_list(const Listed& node,
 /// Returns what the node must do now. Requires the same `results` as place_on_list().
 Verdict decide_by_list(const Listed& node, const std::vector<ProbeResult>& results);
 
-/// Returns what a member's disk proves about its cluster. `newest` is the newest configuration in
-/// its log. `joined_early` is true if the member bootstrapped the cluster, or joined before it was
-/// full.
+/// Returns the state of a member's cluster, as far as the member's disk proves it. `newest` is the
+/// newest configuration in the member's log. `joined_early` is true if the member bootstrapped the
+/// cluster, or joined before the cluster was full.
 net::Probed::State state_of(const raft::Configuration& newest, raft::MemberId self,
                             bool joined_early);
 

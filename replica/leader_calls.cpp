@@ -64,8 +64,8 @@ void LeaderCalls::find(std::function<void(services::Leader)> done) {
   core_.host.wake();
 }
 
-/// Returns the time from which an election timeout is counted. Never decreases. If the leader was
-/// lost since the last turn, the timeout is counted from now.
+/// Returns the time since which an election has been expected. The result never decreases. If a
+/// leader was still known after the last turn, returns the current time.
 raft::Time LeaderCalls::election_expected_since() const {
   return is_led_ ? core_.now() : election_expected_since_;
 }
@@ -212,9 +212,9 @@ void LeaderCalls::send(const std::shared_ptr<Asked>& asked, raft::MemberId leade
   core_.transport.call(leader, asked->call, left, ended);
 }
 
-/// Gives the call an id if `leader` supports ids. A call that may already have been carried out
-/// keeps its id. Returns false if resending such a call is unsafe, because the connection uses an
-/// older protocol version in which the leader cannot recognize duplicates.
+/// Gives the call an id, if `leader` supports ids. If an earlier attempt may have been carried out,
+/// the call keeps its old id. Returns false if the call must not be sent again, because the leader
+/// speaks an older protocol version and would not recognize the duplicate.
 bool LeaderCalls::identify(Asked& asked, const std::optional<raft::Member>& leader) {
   auto* change = std::get_if<net::ChangeCall>(&asked.call);
   if (change == nullptr || asked.idempotent) return true;

@@ -91,7 +91,7 @@ class LeaderCalls {
   /// Calls to repeat at next_attempt_.
   std::vector<std::shared_ptr<Asked>> unheard_;
   raft::Time next_attempt_;
-  /// Number in the last net::CallId.
+  /// The call number that was most recently assigned to a net::CallId.
   std::uint64_t last_call_ = 0;
   /// True if a leader was known after the last turn.
   bool is_led_ = false;

@@ -34,8 +34,8 @@ bool MemberBook::reported(raft::MemberId member, const net::MemberStatus& status
   if (committed_.find(member) == nullptr && !advertised_.contains(member)) return false;
   reports_[member] = {status, now, true};
   refusals_.erase(member);
-  // The member knows every configuration up to its applied index, so the addresses that it reports
-  // are at least as new as the ones in those configurations.
+  // The member knows every configuration up to its applied index. So none of those configurations
+  // has newer addresses than this report.
   return are_addresses(status.addresses) &&
          note_advertised(member, status.addresses, status.applied_index);
 }
@@ -161,8 +161,8 @@ std::optional<net::Refused> refuse_hello(const net::Hello& hello, std::uint64_t 
       committed.configuration.find(hello.from) != nullptr) {
     return std::nullopt;
   }
-  // An incarnation is the index of the configuration that admitted the member, and is never reused.
-  // If the member is missing from a committed configuration with that index or a higher one, it was
+  // A member's incarnation is the index of the configuration that admitted the member, and is never
+  // reused. So if a committed configuration at or after that index lacks the member, the member was
   // removed.
   if (!committed.configuration.empty() && committed.index.value >= hello.from.incarnation.value) {
     return refuse(Reason::kRemoved, "the cluster has removed that member");

@@ -21,27 +21,27 @@ class MemberBook {
   explicit MemberBook(raft::MemberId self, raft::Addresses own_addresses)
       : self_(self), own_addresses_(std::move(own_addresses)) {}
 
-  /// Records addresses from a handshake. They override the addresses in the configuration until the
-  /// leader updates it. They also let a lagging or joining node reach members that are not in its
-  /// log yet. `known` is the index of the newest committed configuration that the member knew.
-  /// Returns false if nothing changed.
+  /// Records the addresses from a handshake. These override the addresses in the configuration
+  /// until the leader updates the configuration. They also let a lagging or joining node reach
+  /// members that are not in its log yet. `known` is the index of the newest committed
+  /// configuration that `member` knew. Returns false if nothing changed.
   bool note_advertised(raft::MemberId member, const raft::Addresses& addresses,
                        raft::Index known = raft::Index(0));
   /// Records the status that a member reported. Returns true if the member's addresses have
   /// changed.
   bool reported(raft::MemberId member, const net::MemberStatus& status, raft::Time now);
   /// Records that a member refused this node's handshake. Returns true if the refusal is worth
-  /// logging: it is the member's first, or its reason has changed, or the member has reported its
-  /// status since the previous refusal.
+  /// logging. A repeated refusal is not worth logging, unless the reason has changed or the member
+  /// has reported its status in between.
   bool refusal_is_news(raft::MemberId member, net::Refused::Reason reason);
-  /// Call this when `configuration` is committed. Forgets removed members. Also forgets advertised
-  /// addresses, unless the member already knew `configuration` when it advertised them. Otherwise,
-  /// after a partition, stale addresses could override newer ones that the cluster has committed in
-  /// the meantime.
+  /// Call this when `configuration` is committed. Forgets removed members. Also forgets the
+  /// addresses that a member advertised before it knew `configuration`. Those addresses may be
+  /// stale, for instance after a partition, and must not override newer addresses that the cluster
+  /// has committed in the meantime.
   void committed(const raft::ConfigurationAt& configuration);
-  /// Records addresses that one member reported for others. `committed` is the index of its newest
-  /// committed configuration. Until forget_told(), these addresses override this node's
-  /// configuration, but not the addresses from note_advertised(). Returns false if nothing changed.
+  /// Records the addresses of `peers`, as reported by another member. `committed` is the index of
+  /// that member's newest committed configuration. Until forget_told(), these addresses override
+  /// the configuration, but note_advertised() takes precedence. Returns false if nothing changed.
   bool told_of(raft::Index committed, const std::vector<net::Peer>& peers);
   /// Drops the addresses recorded by told_of(). Returns false if there were none.
   bool forget_told();
@@ -87,8 +87,8 @@ class MemberBook {
     raft::Index known;
   };
   std::map<raft::MemberId, Advertised> advertised_;
-  /// Addresses recorded by told_of(), from members that had committed the configuration at
-  /// told_at_.
+  /// Addresses recorded by told_of(). `told_at_` is the index of the newest configuration that the
+  /// reporting members had committed.
   std::map<raft::MemberId, std::string> told_;
   raft::Index told_at_;
   std::map<raft::MemberId, Report> reports_;

@@ -15,10 +15,10 @@ using Code = net::ErrorReply::Code;
 
 namespace {
 
-/// A permanent learner has caught up if it lacks no more entries than this. The limit is the same
-/// for promotions.
+/// A permanent learner has caught up if it is at most this many entries behind. Promotions use the
+/// same limit.
 constexpr std::uint64_t kUnderWayMax = 64;
-/// After this node has been asked to leave, its removal is expected for this long.
+/// A node that was asked to leave expects its removal for this long.
 constexpr raft::Micros kLeaveTimeout = 120'000'000;
 
 /// Returns what is wrong with the request, or an empty string.
@@ -57,8 +57,8 @@ std::string fault_of(const net::JoinCall& call, const raft::Configuration& confi
 }  // namespace
 
 /// Waits until the entry at `index` has been applied, then calls `is_so` to check whether the
-/// change was made. If so, responds with the message `done`. If not, a different entry was
-/// committed at that index, and the response is an error that names the change (`what`).
+/// change took effect. On success, responds with the message `done`. Otherwise a different entry
+/// was committed at that index, and the response is an error that mentions `what`.
 void Membership::await_change(raft::Index index, std::function<bool()> is_so, std::string done,
                               const std::string& what, const net::Responder& respond) {
   const std::string lost = "leadership was lost before " + what + " was confirmed";
@@ -146,8 +146,8 @@ void Membership::begin_removal(const raft::Member& member, raft::Index expected,
   if (member.voter && configuration.voter_count() == 1) {
     return respond(leader_.refusal(raft::Refusal::kLastVoter, member.id.node));
   }
-  // First wait until a majority of the new configuration has been heard from again. A member that
-  // has just died still looks alive, so the removal could otherwise leave no live majority.
+  // Wait for a fresh message from a majority of the new configuration. A member that has just died
+  // still looks alive, so without this wait the removal could leave no live majority.
   const raft::Configuration next = configuration.without(member.id);
   waits_.add(
       [this, respond, next, id = member.id, expected, asked = core_.now()] {

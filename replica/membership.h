@@ -90,7 +90,7 @@ class Membership {
   bool voting_ = false;
   bool learning_ = false;
   raft::Time leaving_until_;
-  /// The newest log format that every member can read, and since when this node has known that.
+  /// The newest log format that all members can read, and the time when this node learned of it.
   raft::LogFormat common_format_ = raft::kOldestLogFormat;
   raft::Time common_since_;
 };

@@ -27,8 +27,8 @@ std::uint64_t successor_of(std::uint64_t before);
 bool yields_to(std::uint64_t own, std::uint64_t other);
 
 /// Returns the peer addresses of the old cluster's members if this disk was recovered or restored.
-/// (Also returns addresses for early members of a cluster that was bootstrapped with a --cluster
-/// list.)
+/// The result may also be non-empty without a recovery, if the node was one of the first members of
+/// a cluster that was bootstrapped with a --cluster list.
 std::vector<std::string> old_addresses(const store::Identity& identity);
 
 /// Members of the old cluster that have recently contacted this node, or answered it.
@@ -38,8 +38,8 @@ class OldMembers {
   OldMembers(std::uint64_t cluster_id, raft::Micros timeout)
       : cluster_id_(cluster_id), timeout_(timeout) {}
 
-  /// Call this when a member of a different cluster answers at `address`, or connects and
-  /// advertises it. Returns true if it is an old member.
+  /// Call this after any contact with a member of a different cluster. `address` is that member's
+  /// peer address. Returns true if the member belongs to the old cluster.
   bool heard(std::uint64_t cluster_id, raft::NodeId node, const std::string& address,
              raft::Time now);
   /// Returns a message that says which nodes to stop, and why. Returns an empty string if no old

@@ -16,16 +16,16 @@ namespace {
 /// After this many election timeouts without a leader, this node suspects that there is a leader
 /// that cannot reach it, and asks the other members.
 constexpr std::uint64_t kElectionsAlone = 2;
-/// An old member counts as running for this long, plus an election timeout, after its last contact.
-/// This is longer than the interval at which a running old member reconnects.
+/// An old member is assumed to be running until it has been silent for this long plus an election
+/// timeout. A running old member reconnects more often than that.
 constexpr raft::Micros kOldMemberCounts = 5'000'000;
 /// Time for which a recovered node delays requests while it searches for old members, because a
 /// service manager may be starting them at the same time. Longer than the first round of probes
 /// (Prober).
 constexpr raft::Micros kSearchForOldMembers = 4'000'000;
 
-/// A member of a different cluster has connected and expects this node to be a member of that
-/// cluster. Returns why this node must give up its own cluster, or an empty string if it need not.
+/// Called when a member of a different cluster connects and claims this node as a member. Returns
+/// why this node must give up its own cluster, or an empty string if the node can stay.
 std::string why_other_cluster_counts(const net::Hello& hello, raft::MemberId self,
                                      const raft::Configuration& own) {
   if (hello.to.node != self.node) return {};
@@ -36,9 +36,9 @@ std::string why_other_cluster_counts(const net::Hello& hello, raft::MemberId sel
   const bool listed = std::find(list.begin(), list.end(), hello.addresses.peer) != list.end();
   const std::string counts = "cluster " + std::to_string(hello.cluster_id) + " lists node " +
                              std::to_string(self.node.value) + " at this address as a member";
-  // A cluster that was never opened has issued no numbers. The caller's cluster may have issued
-  // some, and this node may have lost its disk. But if this node joined other nodes, and the caller
-  // is on their --cluster list, decide_by_list() resolves the conflict.
+  // Give up a cluster that was never opened. Such a cluster has issued no numbers, whereas the
+  // caller's cluster may have. The exception is a node that joined other nodes whose --cluster list
+  // contains the caller. In that case decide_by_list() resolves the conflict.
   if (state_of(own, self, false) == net::Probed::State::kClosed && (founder || !listed)) {
     return counts +
            ", and this node's own cluster was never opened: start all nodes with a --cluster list "
@@ -128,8 +128,8 @@ void Peers::refused(raft::MemberId peer, const net::Refused& refused) {
   }
 }
 
-/// Warns once for each durability level of that member, because the cluster is only as durable as
-/// its least durable majority.
+/// Warns if the member's durability level differs from this node's, because the cluster is only as
+/// durable as its least durable majority. Warns once per member and level.
 void Peers::warn_of_another_level(raft::MemberId member, const net::MemberStatus& status) const {
   if (status.durability == core_.options.durability) return;
   const net::MemberStatus* before = book_.status(member);
@@ -163,9 +163,9 @@ void Peers::mend_addresses() {
   }
 }
 
-/// A member that was down while others joined or moved may not know the leader's address, and the
-/// leader may not know the member's new address. So such a member asks the others that it can
-/// reach.
+/// Asks all reachable members for the current addresses. If this member was down while others
+/// joined or moved, it may not know the leader's address, and the leader may not know this member's
+/// new address.
 void Peers::ask_for_members() {
   const raft::Micros timeout = kElectionsAlone * core_.options.raft.election_timeout_max;
   if (core_.now() < core_.node.leader_heard_at() + timeout) {
@@ -185,7 +185,7 @@ void Peers::ask_for_members() {
   }
 }
 
-/// Checks whether another member's status says that it cannot connect to this node. That would
+/// Checks whether the sender of `status` has failed to connect to this node. Such a failure would
 /// explain why this node hears from no leader.
 void Peers::learn_about_self(const net::StatusReply& status) {
   if (status.cluster_id != core_.options.cluster_id) return;
@@ -206,9 +206,9 @@ void Peers::learn_about_self(const net::StatusReply& status) {
   if (news) spdlog::warn("{}", unreachable_);
 }
 
-/// Records the members' addresses from another member's status report, unless this node's
-/// configuration is newer. A report with the same configuration is still useful, because a member
-/// that moved may have given its new address only to the sender of the report.
+/// Records the members' addresses from another member's status report, unless this node has a newer
+/// configuration. Even a report with the same configuration is useful: the sender may be the only
+/// node that knows the new address of a member that has moved.
 void Peers::receive(const net::StatusReply& status) {
   const raft::Index newest = core_.node.configuration().index;
   if (status.cluster_id != core_.options.cluster_id || status.configuration_index < newest) return;

@@ -42,9 +42,9 @@ class Peers {
 
   // --- Reports from other nodes ------------------------------------------------------------------
   void told_of(const std::vector<net::Peer>& peers);
-  /// Call this when a member of another cluster answers at that address. Returns true if it is an
-  /// old member (see old_members.h). In that case, this node issues no numbers until the old member
-  /// has been silent for a while.
+  /// Call this when a member of another cluster answers at `address`. Returns true if that member
+  /// belongs to the old cluster (see old_members.h). In that case, this node issues no numbers
+  /// until the old member has been silent for a while.
   bool told_of_other_cluster(std::uint64_t cluster_id, raft::NodeId node,
                              const std::string& address);
   /// Returns the old cluster's peer addresses, except those that members of this cluster use now.
@@ -68,8 +68,8 @@ class Peers {
   /// and does not call `done`.
   bool call_leader(net::Call call, raft::Micros timeout,
                    std::function<void(net::CallResult)> done) const;
-  /// The reason why leaders cannot connect to this node, as reported by other members. Otherwise
-  /// empty.
+  /// Returns why leaders cannot connect to this node, as reported by other members. Empty if no
+  /// problem was reported.
   const std::string& why_unreachable() const { return unreachable_; }
 
   // --- Each member -------------------------------------------------------------------------------

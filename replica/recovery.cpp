@@ -75,8 +75,8 @@ raft::Term last_term(const raft::Restored& restored) {
 }
 
 /// Returns the newest configuration that contains the node, or nullptr if the cluster has removed
-/// it. Ignores a removal that may be uncommitted, because perhaps no other node has received it,
-/// and this may be the only node left.
+/// the node. A removal that may be uncommitted is ignored: the removal may never have reached
+/// another node, and this node may be the only one left.
 const raft::Configuration* newest_with(raft::MemberId self, const raft::Restored& restored) {
   const raft::Index known = std::max(restored.hard_state.commit_index, restored.applied_index);
   for (auto at = restored.configurations.rbegin(); at != restored.configurations.rend(); ++at) {
@@ -103,8 +103,8 @@ raft::Entries entries_of(const RecoveryPlan& plan, const raft::Configuration& al
       batch.operations.clear();
     }
   }
-  // Raise the beginning last. Otherwise a sequence that is only in `floors` could not be advanced
-  // to a floor below plan.beginning.
+  // Raise `beginning` after advancing the sequences. Otherwise a sequence that appears only in
+  // `floors` could not be advanced to a floor below plan.beginning.
   batch.operations.push_back({ticket::Kind::kRaiseBeginning, "", {plan.beginning}, {}});
   append(raft::EntryType::kCommand, ticket::encode(batch));
   const services::Resumed now{plan.stamp_us, wall_clock_ms(), plan.members.log_format()};

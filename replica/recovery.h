@@ -37,13 +37,13 @@ struct RecoveryPlan {
   /// Every sequence with its last number, as if all entries of the log were committed. The number
   /// is unset if only `floors` contains the sequence.
   std::vector<ticket::Found> sequences;
-  /// Last numbers that the operator has set for some sequences. Such a sequence continues after its
-  /// floor instead of moving forward by `forward`. No floor may be lower than the sequence's last
-  /// number in `sequences`.
+  /// Floors: last numbers that the operator has specified for some sequences. A sequence with a
+  /// floor continues right after the floor, and does not move by `forward`. A floor must not be
+  /// lower than the sequence's last number in `sequences`.
   std::map<std::string, std::uint64_t> floors;
-  /// First number of named sequences that this node does not know. Lost sequences may have started
-  /// at the `beginning` of an earlier recovery, so the new value is the earlier value plus
-  /// `forward`.
+  /// The number at which new named sequences start after this recovery. It equals the previous
+  /// starting number plus `forward`, because a sequence that existed only on the lost nodes may
+  /// have started at the previous number.
   std::uint64_t beginning = 0;
   /// Records that the services need for their first commands (services::StateMachine::recovery()).
   std::vector<services::Record> records;
@@ -61,9 +61,9 @@ struct RecoveryPlan {
 /// plan.last_index and have term `term`. `self` becomes the only member and gets a new incarnation.
 store::Founding new_cluster(const RecoveryPlan& plan, raft::Member self, raft::Term term);
 
-/// Returns what recover() would do with a node that has this data. Applies all entries of the log
-/// to `records`, even those that may be uncommitted. Fails if the directory belongs to no node, or
-/// if earlier recoveries left too little room for `forward`.
+/// Returns the plan for recovering a node that has this data. Applies all entries of the log to
+/// `records`, even those that may be uncommitted. Fails if the directory belongs to no node, or if
+/// earlier recoveries have left too few unused numbers to move by `forward`.
 Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Records& records,
                                    std::uint64_t forward);
 /// Like the function above, but reads the node's data from the disk. Does not change the disk.

@@ -12,9 +12,9 @@ namespace ticketd::replica {
 
 namespace {
 
-/// Before it shuts down, a former leader still answers other members for this long.
+/// A leader that shuts down keeps answering other members for this long after starting a handover.
 constexpr raft::Micros kAskedAfterwards = 100'000;
-/// Delay before the next tick of a service whose deadline is still in the past after tick().
+/// If a service's deadline is still in the past after tick(), its next tick comes after this delay.
 constexpr raft::Micros kTickAgain = 1'000;
 
 /// Logs that a snapshot is being sent. `first` is its first chunk.

@@ -1,8 +1,8 @@
 // One running member of the cluster.
 //
 // The life of a log entry: a service proposes it, the disk saves it, and the transport sends it to
-// the other members. Once a majority has saved it, it is committed. Then every member applies it,
-// and the service on the leader answers its clients.
+// the other members. The entry is committed once a majority has saved it. Then every member applies
+// the entry, and the service on the leader answers its clients.
 #pragma once
 
 #include <cstdint>
@@ -45,9 +45,9 @@ struct ReplicaCounters {
 /// One running member of the cluster. Connects the Raft core (raft::Node) to a disk, a transport,
 /// and the services that share its log (tickets, tree).
 ///
-/// Work is done in turns of the event loop. In each turn, the services propose entries, the Node
-/// returns its pending work, and the disk, the transport and the Applier start on it. Their
-/// completions schedule the next turn.
+/// Work is done in turns of the event loop. In each turn, the services propose entries, and the
+/// Node hands its pending work to the disk, the transport and the Applier. Whenever one of these
+/// finishes a job, another turn is scheduled.
 ///
 /// Peers keeps track of the other members, Membership changes the cluster, LeaderCalls sends
 /// requests to the leader, and Report gathers the status.
@@ -130,8 +130,8 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   raft::SnapshotId newest_snapshot() const { return core_.disk.newest_snapshot(); }
   const ReplicaCounters& counters() const { return counters_; }
   const RoundTrips& round_trips() const { return round_trips_; }
-  /// Timestamps of the entry whose requests are being answered. Null if no entry's requests are
-  /// being answered, or if another node proposed the entry.
+  /// While the requests in an entry are being answered, returns the entry's timestamps. Returns
+  /// null at all other times, or if another node proposed the entry.
   const metrics::EntryTimes* answering() const { return answering_ ? &*answering_ : nullptr; }
   /// Aborts if an invariant is broken, for instance the limit of a queue. Slow, so only tests call
   /// it.
@@ -205,8 +205,8 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   bool reads_hang_ = false;
   services::Life life_ = services::Life::kServing;
 
-  /// Term, local time and replicated time at which this member began to lead. time_us() counts from
-  /// there.
+  /// The term in which this member began to lead, and the local and replicated time at that moment.
+  /// time_us() counts from that moment.
   raft::Term lead_term_;
   raft::Time lead_began_;
   std::uint64_t lead_time_us_ = 0;

@@ -18,10 +18,10 @@ using Code = net::ErrorReply::Code;
 
 namespace {
 
-/// Returns an error message if the leader's message assumes that this node has entries that it
-/// lacks. A node acknowledges only durable entries, so either this node runs on an old copy of its
-/// data, or a second instance of it is running. The cluster may depend on the missing entries, so
-/// do not pass the leader's message to raft::Node.
+/// Returns an error message if the leader believes that this node has entries that the node lacks.
+/// A node acknowledges only durable entries, so either this node runs on an old copy of its data,
+/// or a second instance of the node is running. The cluster may depend on the missing entries, so
+/// the caller must not pass the leader's message to raft::Node.
 std::string stale_data(const raft::Node& node, const raft::Envelope& envelope) {
   const auto* heartbeat = std::get_if<raft::HeartbeatRequest>(&envelope.message);
   if (heartbeat == nullptr || envelope.to != node.self() || envelope.from == node.self() ||
@@ -46,8 +46,8 @@ std::string stale_data(const raft::Node& node, const raft::Envelope& envelope) {
 std::uint64_t Replica::time_us() {
   if (!leads()) return position().time_us;  // only a leader advances the time
   const raft::Time now = core_.now();
-  // The first call of a term may come before the entries of earlier leaders are applied. Then the
-  // clock begins too early, and has to begin again once they are.
+  // The first call in a term may come before the entries of earlier leaders are applied. Those
+  // entries may have later timestamps, so restart the clock if it is behind the applied state.
   if (lead_term_ != node_.current_term() ||
       lead_time_us_ + (now - lead_began_) < position().time_us) {
     lead_term_ = node_.current_term();
@@ -57,8 +57,8 @@ std::uint64_t Replica::time_us() {
   return lead_time_us_ + (now - lead_began_);
 }
 
-/// Uses the newest configuration, because this node may not know a committed one yet. This is safe:
-/// entries after the one that opens the cluster can only be committed together with it.
+/// Uses the newest configuration, because this node may not know a committed one yet. This is safe,
+/// because a later entry cannot be committed before the entry that opens the cluster.
 std::string Replica::why_closed() const {
   std::string closed = ticketd::replica::why_closed(
       core_.members(), [this](raft::MemberId member) { return peers_.is_present(member); });

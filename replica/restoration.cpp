@@ -21,8 +21,8 @@ void add(const services::Record& record, RecoveryPlan& plan) {
   }
 }
 
-/// Adds the sequences that are in `floors` but not in the backup. Skips a sequence if its floor is
-/// below `beginning`, the number at which it would have started.
+/// Adds the sequences that are in `floors` but not in the backup. Skips floors below `beginning`,
+/// because a sequence that was created after the backup started at `beginning`.
 void add_unknown(std::uint64_t beginning, RecoveryPlan& plan) {
   std::map<std::string, std::uint64_t> unknown = plan.floors;
   for (const ticket::Found& found : plan.sequences) unknown.erase(found.sequence);
@@ -35,7 +35,7 @@ void add_unknown(std::uint64_t beginning, RecoveryPlan& plan) {
 
 std::uint64_t forward_after(std::uint64_t age_s, std::uint64_t busiest_minute) {
   constexpr std::uint64_t kSpare = 1'000;
-  // One of the two additional minutes is for rounding up, the other for clock skew.
+  // Add one minute to round up, and another to allow for clock skew.
   const std::uint64_t minutes = age_s / 60 + 2;
   if (busiest_minute > (kLastNumber - kSpare) / 2 / minutes) return kLastNumber;
   return 2 * busiest_minute * minutes + kSpare;

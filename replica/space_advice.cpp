@@ -16,8 +16,8 @@ std::string megabytes(std::uint64_t bytes) { return std::to_string(bytes >> 20) 
 
 std::string option(std::uint64_t bytes) { return "--db-size " + std::to_string(bytes >> 20); }
 
-/// Returns a --db-size that fits on the disk together with journal and snapshots, and leaves room
-/// for more data than the node has. Returns 0 if there is no such size.
+/// Returns a value for --db-size that is larger than the node's current data, and still fits on the
+/// disk next to the journal and the snapshots. Returns 0 if there is no such value.
 std::uint64_t fitting_map(const store::SpaceReport& space) {
   const std::uint64_t bytes = ((space.used_bytes + space.free_bytes) / 4 * 3) >> 20 << 20;
   const bool has_room = bytes > space.used_bytes && bytes - space.used_bytes > bytes / kGoodPart;

@@ -15,8 +15,8 @@ namespace ticketd::replica {
 /// unknown.
 std::string lack_of_space(raft::NodeId voter, std::optional<bool> disk_short);
 
-/// Returns a warning for the node's own log, with numbers and advice. Empty if --db-size fits on
-/// the disk and the reserve is free.
+/// Returns a warning for the node's own log, with sizes and advice. Returns an empty string if
+/// --db-size fits on the disk and free space is above the reserve.
 std::string space_warning(const store::SpaceReport& space);
 
 /// Avoids repeated warnings in the log.

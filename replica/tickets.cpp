@@ -87,8 +87,8 @@ void Tickets::find_leader(ticket::Elsewhere elsewhere, std::function<void(Answer
   });
 }
 
-/// Wraps `done` for requests that must not be forwarded. If the request is refused because this
-/// member no longer leads, looks up the new leader for the refusal, unless `latest` has passed.
+/// Wraps `done` for a request that must not be forwarded. If this member has lost leadership, the
+/// wrapper finds the new leader and names it in the refusal. No search begins after `latest`.
 template <class Answer>
 std::function<void(Answer)> Tickets::naming_leader(ticket::Elsewhere elsewhere, raft::Time latest,
                                                    std::function<void(Answer)> done) {

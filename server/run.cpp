@@ -72,8 +72,8 @@ class NodeProcess {
               std::function<void()> serving)
       : options_(options), begin_(begin), signals_(signals), serving_(std::move(serving)) {}
   ~NodeProcess() {
-    // The node has stopped, so ignore stop signals. The exception is a node that starts over: until
-    // its next run(), a stop signal ends the process immediately.
+    // The node has stopped, so ignore stop signals. But if the node is about to start over, a stop
+    // signal must end the process immediately, until the next run() installs a new handler.
     signals_.on_stop(begins_again() ? std::function<void()>() : [] {});
     signals_.on_new_options([](const NodeOptions&) {});
     signals_.on_hang_up([] {});
@@ -162,8 +162,8 @@ class NodeProcess {
   std::vector<std::string> old_places_;
   bool turning_away_ = false;
   bool stopping_ = false;
-  /// True if the node abandons its cluster, because the cluster never opened, or opened without
-  /// this node as a voter.
+  /// True if the node abandons its cluster. This happens if the cluster never opened, or if it
+  /// opened while this node was not a voter.
   bool forgets_ = false;
   /// True if the node was asked to stop.
   bool leaves_ = false;
@@ -262,7 +262,7 @@ net::Probed NodeProcess::probed() const {
 }
 
 /// Reports that the node has started, although it has no cluster yet. Otherwise a script that
-/// starts the nodes one by one would wait for the first one forever.
+/// starts the nodes one at a time would wait forever for the first node.
 void NodeProcess::wait_for_others() {
   if (serving_) serving_();
   tell_service_manager();
@@ -272,8 +272,8 @@ void NodeProcess::forget_cluster() {
   spdlog::warn(
       "leaving a cluster that was never opened, or that opened without this node; starting over");
   forgets_ = true;
-  // Close the replica first. Otherwise it could acknowledge entries that open the cluster, just
-  // before its disk is deleted.
+  // Close the replica first. Otherwise the replica could acknowledge the entry that opens the
+  // cluster, and that entry would then be deleted with the disk.
   member_->replica().close();
   stop(kExitOk);
 }

@@ -29,8 +29,8 @@ struct NodeOptions {
   std::string host = "127.0.0.1";
   /// The host to advertise to peers and clients. If empty, `host` is advertised.
   std::string advertise;
-  /// Advertised addresses for single protocols, which override `advertise`. Port 0 stands for the
-  /// port on which the node listens.
+  /// Each of these addresses overrides `advertise` for one protocol. Port 0 stands for the port on
+  /// which the node listens.
   std::optional<Address> advertise_peer;
   std::optional<Address> advertise_http;
   std::optional<Address> advertise_redis;
@@ -116,9 +116,9 @@ class Signals;
 /// Runs a node until a signal stops it, it is removed from the cluster, or an error occurs. Returns
 /// the exit code.
 ///
-/// Calls `serving` once. With kJoin, calls it when the node has become a voter, or a learner that
-/// has caught up. With kByList, calls it as soon as the node has to wait for other nodes on the
-/// list, because those may be started later. Otherwise calls it when the node serves clients.
+/// `serving` is called once, normally when the node begins to serve clients. With kJoin, the call
+/// comes when the node is a voter or a learner that has caught up. With kByList, the call comes as
+/// soon as the node has to wait for other nodes, because those nodes may be started later.
 int run_node(const NodeOptions& options, const Begin& begin, Signals& signals,
              std::function<void()> serving);
 

@@ -33,17 +33,17 @@ class Signals {
 
   /// Requires hold_signals().
   explicit Signals(Handlers handlers);
-  /// Signals that arrive later stay pending.
+  /// Signals that arrive after this object is destroyed stay pending.
   ~Signals();
   Signals(const Signals&) = delete;
   Signals& operator=(const Signals&) = delete;
 
-  /// Sets the function to call when the node must stop. It runs on the thread of this object. Until
-  /// a function is set, a stop signal ends the process, which is safe because the node has no state
-  /// yet that is not on the disk.
+  /// Sets the function to call when the node must stop. The function runs on this object's thread.
+  /// Until a function is set, a stop signal ends the process at once. This is safe, because all of
+  /// the node's state is still on the disk at that point.
   void on_stop(std::function<void()> stop);
-  /// Sets the function to call with new options after SIGHUP. It runs on the thread of this object.
-  /// If new options have arrived already, it is called with them immediately.
+  /// Sets the function that receives new options after SIGHUP. The function runs on this object's
+  /// thread. If new options have already arrived, the function is called immediately.
   void on_new_options(std::function<void(const NodeOptions&)> install);
   /// Sets the function to call on each SIGHUP, after any new options were applied. It runs on the
   /// thread of this object.

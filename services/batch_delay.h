@@ -9,14 +9,14 @@
 
 namespace ticketd::services {
 
-/// Only one save is under way at a time. So clients that send one request after another tend to
-/// split into two groups: while the entry of one group is being saved, the other group's requests
-/// are queued, and they are written before the first group can send its next requests. Each entry
-/// then contains only half of the requests, at the same cost.
+/// Only one save runs at a time, so clients that wait for each answer tend to split into two
+/// groups. While one group's entry is being saved, the other group's requests are queued. The next
+/// entry is written before the first group can send new requests. So each entry holds only half of
+/// the requests, but costs as much as a full one.
 ///
 /// To avoid this, the next entry waits briefly for the clients that were just answered, as long as
-/// requests keep arriving. After a useless wait, the next few entries are proposed without waiting.
-/// Each further useless wait doubles the number of such entries.
+/// requests keep arriving. If a wait gains nothing, the next few entries are proposed without
+/// waiting. The number of entries that skip the wait doubles after each useless wait.
 class BatchDelay {
  public:
   /// Stop waiting if no request arrives for this long.

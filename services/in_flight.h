@@ -18,8 +18,8 @@
 namespace ticketd::services {
 
 /// Keeps the requests of each proposed entry until the entry is applied, even if this member stops
-/// leading. A later leader may still commit the entry, and then its requests get a definite answer.
-/// Owned by a Proposer. The comment of that class describes `Traits`.
+/// leading. A later leader may still commit the entry, and then the requests get a definite answer.
+/// Owned by a Proposer. See Proposer for a description of `Traits`.
 template <class Traits>
 class InFlight {
  public:
@@ -27,8 +27,8 @@ class InFlight {
   using Answer = typename Traits::Answer;
   using Waiter = services::Waiter<Answer>;
   using Waiters = std::vector<Waiter>;
-  /// Maximum number of requests in all proposals, counting a Waiter as Waiter::times requests. A
-  /// request that has timed out still counts until its whole proposal has been answered.
+  /// Maximum number of requests in all proposals. A Waiter counts as Waiter::times requests. A
+  /// request that has timed out counts until all other requests in its entry are answered.
   static constexpr std::size_t kMaxHeld = std::size_t{4} * 65'536;
   std::size_t room() const { return kMaxHeld - held_; }
 

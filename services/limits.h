@@ -10,8 +10,8 @@ namespace ticketd::services {
 inline constexpr std::size_t kMaxKeyBytes = 511;
 /// Maximum length of a value: 1 MiB of client data plus the fields that a service adds.
 inline constexpr std::size_t kMaxValueBytes = (1 << 20) + (4 << 10);
-/// Maximum size of a call between services on two members, and of its reply. Large enough for one
-/// record.
+/// Maximum size of a call or a reply that a service sends to another member. One record of the
+/// maximum size fits into a call.
 inline constexpr std::size_t kMaxCallBytes = kMaxKeyBytes + kMaxValueBytes + (16 << 10);
 
 }  // namespace ticketd::services

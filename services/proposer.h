@@ -25,8 +25,8 @@ namespace ticketd::services {
 /// when their entry is applied. When an entry can be written, all queued requests go into it
 /// together (group commit).
 ///
-/// Each service owns a Proposer, and its overrides of services::Service call the Proposer's
-/// functions of the same name. The service describes its requests with `Traits`:
+/// Each service owns a Proposer. The service implements services::Service by calling the Proposer's
+/// functions of the same names, and describes its requests with `Traits`:
 ///
 ///   struct Traits {
 ///     using Request = ...;
@@ -120,7 +120,7 @@ class Proposer {
     }
     const auto* refusal = std::get_if<Refusal>(&answer);
     if (refusal == nullptr) return NoReply::kUnknown;
-    // The other member will retry at the next leader.
+    // The member that sent the request will retry it with the next leader.
     if (refusal->why == Refusal::Why::kNoLeader) return NoReply::kNotDone;
     return (refusal->why == Refusal::Why::kBusy ? kBusy : kNoSpace) + refusal->message;
   }
@@ -222,8 +222,8 @@ class Proposer {
       waiter.done(Traits::refused({Refusal::Why::kNoLeader, std::string(message)}));
     }
   }
-  /// While the entry is being replicated, loads the records that it needs, so that it can be
-  /// applied without waiting for the disk.
+  /// Loads the records that an entry needs while the entry is being replicated. The entry can then
+  /// be applied without waiting for the disk.
   void cache_records(const Command& command) {
     if (caching_) return;
     std::vector<std::string> keys;

@@ -119,8 +119,8 @@ class RequestQueue {
   struct Waiting {
     Request request;
     Waiter waiter;
-    /// Number of requests from this one to the end of its atomic group. The requests of a group
-    /// must share an entry.
+    /// Number of requests that remain in this request's atomic group, including this request. The
+    /// whole group must go into one entry.
     std::size_t together = 1;
   };
 

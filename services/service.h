@@ -40,9 +40,9 @@ enum class NoReply {
 };
 using LeaderReply = std::variant<std::string, NoReply>;
 
-/// The member that runs a service, as the service sees it. Implemented by replica::Replica. Use
-/// only on the event loop's thread. Each callback is called exactly once, even if the member ends.
-/// The only exception is the callback of cache().
+/// The interface through which a service uses its member. Implemented by replica::Replica. Use only
+/// on the event loop's thread. Each callback is called exactly once, even if the member shuts down
+/// first. The only exception is the callback of cache().
 class Host {
  public:
   virtual ~Host() = default;
@@ -73,9 +73,9 @@ class Host {
   virtual std::uint64_t time_us() = 0;
   // Call propose() from Service::propose(), and confirm_read() from Service::begin_reads().
 
-  /// Appends the command to the log, and returns the position at which it will be committed unless
-  /// leadership changes. Fails if the command cannot be written, for instance because some member
-  /// does not have the service yet (StateMachine::obstacle).
+  /// Appends the command to the log and returns its position. The command will be committed there
+  /// unless leadership changes. Fails if the command cannot be written, for instance because some
+  /// member runs a release without this service (StateMachine::obstacle).
   virtual Result<LogPosition> propose(std::string command) = 0;
   /// Notifies the other members as soon as the entry at `index` is committed. Without this call,
   /// they are notified with the next entry or heartbeat. Call this if clients of other members are
@@ -150,8 +150,8 @@ class Service {
   /// Returns the time at which to call tick(), or nullopt if no call is needed.
   virtual std::optional<raft::Time> next_deadline() const { return std::nullopt; }
   virtual void tick(raft::Time /*now*/) {}
-  /// Called when the member begins to stop. The member ends once is_idle() returns true, or after a
-  /// timeout.
+  /// Called when the member begins to shut down. The shutdown completes once is_idle() returns
+  /// true, or after a timeout.
   virtual void stop() {}
   virtual bool is_idle() const { return true; }
   /// Answers all pending requests.

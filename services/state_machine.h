@@ -63,7 +63,7 @@ class StateMachine {
   /// format or a later one. Must never change after a release.
   virtual raft::LogFormat first_log_format() const = 0;
   /// Returns why the service cannot write entries in `log_format`, or an empty string if it can.
-  /// Older formats allow members that lack the service and would stop at its first entry.
+  /// With an older format, a member may lack this service and would fail on the service's entries.
   std::string obstacle(raft::LogFormat log_format) const;
   /// Decodes an entry that this or an earlier release wrote. The error says what to do.
   virtual Result<std::unique_ptr<Command>> decode(std::string_view entry) const = 0;
@@ -71,8 +71,8 @@ class StateMachine {
   // --- For records of a snapshot or a database that may be damaged -------------------------------
   /// Returns true if this service may have written the record.
   virtual bool accepts(std::string_view key, std::string_view value) const = 0;
-  /// Fails if `census` does not match `position`. Word the error message so that the caller can put
-  /// "it" in front to form a sentence.
+  /// Fails if `census` does not match `position`. The error message must begin with a verb, because
+  /// the caller prepends the word "it".
   virtual Status matches(const Census& census, const Position& position) const;
   /// Returns the part of the digest that comes from Position::counters.
   virtual std::uint64_t counters_hash(const Position& position) const;

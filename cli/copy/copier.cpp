@@ -16,7 +16,7 @@ Acl sorted(Acl acl) {
   return acl;
 }
 
-/// Returns true if the server hid a password digest, as it does unless we may change the ACL.
+/// Returns true if a password digest is masked. Servers mask digests unless we may change the ACL.
 bool is_masked(const Acl& acl) {
   return std::any_of(acl.begin(), acl.end(), [](const AclEntry& entry) {
     return entry.scheme == "digest" && entry.id.ends_with(":x");
@@ -151,8 +151,8 @@ Result<std::string> Copier::objection_to(const Node& node) {
 /// Returns true if the target accepts requests of that size. To find out, tries to read a node with
 /// a very long name.
 Result<bool> Copier::takes(std::size_t request_bytes) {
-  // First try one byte more than the default limit. Most servers refuse that, which settles the
-  // question for all larger requests.
+  // First try a request that exceeds the default limit by one byte. Most servers refuse that
+  // request, and then larger sizes need not be tested.
   for (const std::size_t bytes : {kRequestBytesMax + 1, request_bytes}) {
     if (request_bytes <= taken_bytes_ || bytes <= taken_bytes_ || bytes >= refused_bytes_) continue;
     const std::string name(bytes - bytes_of(get_stat("/")), 'x');
@@ -213,8 +213,8 @@ Status Copier::copy_nodes(std::span<Node> all) {
     const bool same_data = old && old->data == data->data;
     const bool same_acl = sorted(node.from.acl) == sorted(node.to->acl);
     if (same_data && same_acl) ++report_.unchanged;
-    // If a node has a time to live, write its data even if unchanged, to restart the timer. A
-    // client may be keeping the source's node alive with such writes.
+    // If a node has a time to live, write its data even if the data is unchanged. The write
+    // restarts the timer, and a client may be keeping the source node alive in the same way.
     const bool renews = same_data && kind.ttl_ms > 0 && !options_.dry_run;
     if (!same_data || renews)
       add(Write::What::kData, node, client::set_data(node.path, data->data));

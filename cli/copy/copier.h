@@ -69,8 +69,8 @@ class Copier {
 
   // Defined in passes.cpp.
   Status follow();
-  /// Saves record_ if nodes were deleted since the last save. Call this periodically. The longer a
-  /// save takes, the more of the following calls are skipped.
+  /// Saves record_ if nodes were deleted since the last save. Call this periodically. The minimum
+  /// interval between saves grows with the time that a save takes.
   Status save_deletions();
   Status copy_all();
   /// Creates the missing ancestors of the top node.
@@ -107,7 +107,7 @@ class Copier {
   Session from_;
   Session to_;
   std::optional<Record> record_;
-  /// True if the record's file still contains nodes that were deleted since it was saved.
+  /// True if nodes were deleted since record_ was last saved to its file.
   bool record_is_old_ = false;
   Clock::time_point next_save_;
   Report report_;
@@ -123,8 +123,8 @@ class Copier {
   std::vector<std::string> extras_;
   /// Number of nodes below the top node that this pass has found at the source.
   std::uint64_t found_ = 0;
-  /// Size of the longest request that the target is known to accept, and of the shortest one that
-  /// it refuses.
+  /// Size of the largest request that the target is known to accept, and size of the smallest
+  /// request that the target is known to refuse.
   std::size_t taken_bytes_ = kRequestBytesMax;
   std::size_t refused_bytes_ = std::numeric_limits<std::size_t>::max();
   /// Used in a dry run: maps each ACL that was tested to true if the target refuses it.

@@ -22,8 +22,8 @@ using client::kOk;
 using client::Request;
 using client::Stat;
 
-/// Servers never return this code. Session reports it for a request on which the server closes the
-/// connection every time.
+/// Servers never return this code. Session uses it for a request that makes the server close the
+/// connection on every attempt.
 inline constexpr std::int32_t kConnectionLoss = -4;
 /// Returns a description of the code for the operator.
 std::string explained(std::int32_t code);
@@ -41,7 +41,7 @@ struct Answer {
 };
 
 /// Returns how many children were ever created, which is the number in the next sequential name.
-/// Servers report only the low 31 bits of this count, and ZooKeeper's own counter has no more.
+/// Servers report only the low 31 bits of this count. ZooKeeper's own counter has only 31 bits.
 inline std::uint32_t creations(const Stat& stat) {
   return (static_cast<std::uint32_t>(stat.children_version) +
           static_cast<std::uint32_t>(stat.children)) /
@@ -84,8 +84,8 @@ Request advance(const std::string& path, std::uint32_t number);
 /// Advances the counter by `times` on any server. To do so, the request creates and deletes `times`
 /// children.
 Request use_up(const std::string& path, std::uint32_t times);
-/// Tests whether the server accepts the ACL: creates a node with it in a transaction that always
-/// fails, so that nothing changes.
+/// Tests whether the server accepts the ACL. The request creates a node with this ACL inside a
+/// transaction that always fails, so nothing changes.
 Request try_acl(const Acl& acl);
 /// Watches the node and all its descendants until the connection ends.
 Request watch_all(const std::string& path);

@@ -14,8 +14,8 @@ namespace {
 /// that may be busy.
 constexpr std::size_t kAtOnce = 5'000;
 constexpr std::chrono::milliseconds kNap{100};
-/// If the source has no persistent watches, the delay between two passes is kPauses times the
-/// duration of the last pass, but at least kBetweenPasses.
+/// If the source does not support persistent watches, the copy pauses between passes. The pause is
+/// kPauses times as long as the last pass, and at least kBetweenPasses.
 constexpr std::chrono::seconds kBetweenPasses{1};
 constexpr int kPauses = 3;
 /// The minimum delay between two saves of the record, as a multiple of the last save's duration.
@@ -122,8 +122,8 @@ Status Copier::advance_counters() {
       // children, and servers delete such containers.
       if (stat->children == 0 && kind_of(behind[i].path, options_.kinds).container) continue;
       if (!advances_) {
-        // Only ticketd supports this request. So the target is a ticketd if the request succeeds,
-        // or fails only because of a missing permission.
+        // Only ticketd supports this request. Both success and a permission error show that the
+        // target understands the request.
         const Result<Answer> tried = to_.ask(copy::advance("/", 0));
         if (!tried) return tried.error();
         advances_ = tried->code == kOk || tried->code == kNoAuth;
@@ -170,7 +170,7 @@ Status Copier::use_up_names(const Behind& behind, std::uint32_t known) {
 
 // --- Deletions -----------------------------------------------------------------------------------
 
-/// Asks the source again, and returns the `paths` that it still does not have.
+/// Checks `paths` at the source again, and returns those that are still missing there.
 Result<std::vector<std::string>> Copier::gone_at_source(const std::vector<std::string>& paths) {
   std::vector<Request> requests;
   requests.reserve(paths.size());
@@ -254,9 +254,9 @@ Status Copier::follow() {
   return copy_all();
 }
 
-/// Saves the record after deletions, so that it is current even if this process is killed. With an
-/// outdated record, the next run with `--delete copied` could delete a node that somebody else has
-/// created at the target in place of a deleted copy.
+/// Saves the record after deletions, so that the file is current even if this process is killed.
+/// Somebody may later create a new node at the path of a deleted copy. If the record still listed
+/// that path, the next run with `--delete copied` would delete the new node.
 Status Copier::save_deletions() {
   const auto began = Clock::now();
   if (!record_is_old_ || began < next_save_) return {};

@@ -20,8 +20,8 @@ constexpr std::chrono::seconds kLasting{30};
 /// Maximum number of pending requests, and of bytes to send.
 constexpr std::size_t kUnderWay = 5'000;
 constexpr std::size_t kUnsentBytes = 1 << 20;
-/// After a broken connection, divide the number of pending requests by this factor, to isolate the
-/// request that makes the server disconnect.
+/// After a connection breaks, the limit on pending requests is divided by this factor. Sending
+/// fewer requests at a time isolates the request that makes the server disconnect.
 constexpr std::size_t kFewer = 8;
 /// Give up on a request that has broken this many connections.
 constexpr int kBreaksMax = 3;

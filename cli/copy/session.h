@@ -39,10 +39,10 @@ class Session {
     std::chrono::milliseconds silence{5'000};
     /// Time limit for finding a working server, once the first connection has succeeded.
     std::chrono::milliseconds timeout{60'000};
-    /// Once this is true, the search for a working server takes at most `silence`. May be null.
+    /// Once this flag is set, `silence` replaces `timeout` as the time limit. May be null.
     const std::atomic<bool>* stop = nullptr;
-    /// Called once per outage, when none of the servers is available any more. May be empty, in
-    /// which case outages are not reported.
+    /// Called once per outage, when no server is available. If this function is empty, outages are
+    /// not reported.
     std::function<void(const std::string& why)> on_trouble;
   };
 

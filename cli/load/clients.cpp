@@ -277,9 +277,9 @@ void Generator::take_reply(Client& client, const Reply& reply, Nanos at) {
   }
 }
 
-/// Handles the reply to one of the requests in opening_. A node that accepts or refuses them,
-/// instead of redirecting them, counts as the leader. With the Redis protocol every node answers
-/// AUTH, so the leader is only identified by the first regular request.
+/// Handles the reply to one of the requests in opening_. A node that does not redirect these
+/// requests counts as the leader, even if it refuses them. The Redis protocol is an exception:
+/// every node answers AUTH, so only the first regular request identifies the leader.
 void Generator::take_opening_reply(Client& client, const Reply& reply, Nanos at) {
   --client.opening;
   if (reply.outcome == Outcome::kDone || reply.outcome == Outcome::kRefused) {

@@ -20,9 +20,9 @@ namespace ticketd::load {
 /// Called once a second, on the thread of generate().
 using Watch = std::function<void(const Progress&)>;
 
-/// Runs the whole load. Fails if a name cannot be resolved, there are too few descriptors, no node
-/// ever answered, or the tickets of a connection did not increase. The report contains all other
-/// errors.
+/// Runs the benchmark. Fails if a host name cannot be resolved, if there are too few file
+/// descriptors, if no node ever answers, or if the ticket numbers on a connection do not increase.
+/// All other errors are counted in the report.
 Result<Report> generate(const Options& options, const Watch& watch);
 
 /// Sends requests to a cluster or any other server at a given rate, and measures the answers.
@@ -41,7 +41,7 @@ class Generator {
   Generator(const Generator&) = delete;
   Generator& operator=(const Generator&) = delete;
 
-  /// Runs the whole load. Call this once.
+  /// Runs the benchmark. Call this once.
   Result<Report> run();
 
  private:
@@ -123,7 +123,7 @@ class Generator {
   /// True if nodes_.current() has answered. While this is false, only one client searches for a
   /// node.
   bool found_ = false;
-  /// Number of clients without a connection, and how many of them never had one.
+  /// Number of clients that are not connected, and number of clients that have never connected.
   std::size_t closed_ = 0;
   std::size_t never_open_ = 0;
   /// Number of requests sent in the measurement.

@@ -39,7 +39,7 @@ struct Options {
   std::uint64_t requests = 0;
   /// Time limit for each reply. The search for the first node may take twice as long.
   Nanos timeout = 5 * kSecond;
-  /// Polled periodically. If it becomes true, the run ends and reports. May be null.
+  /// If this flag becomes true, the run ends early and returns its report. May be null.
   const std::atomic<bool>* stop = nullptr;
 };
 

@@ -14,7 +14,7 @@
 namespace ticketd::load {
 namespace {
 
-/// Returns a key's sequence name, with `digit` in place of each digit of the key's index.
+/// Returns a template for the sequence names, in which every digit of the index is `digit`.
 std::string name_with(const Work& work, char digit) {
   return work.keys == 1 ? work.sequence : work.sequence + "-" + std::string(kKeyDigits, digit);
 }
@@ -107,8 +107,8 @@ void RequestWriter::append_to(std::string& out) {
 std::string leader_probe(const Work& work, std::string_view host) {
   constexpr std::int32_t kSessionTimeoutMs = 30'000;
   if (work.protocol == Protocol::kZookeeper) return client::greeting({}, 0, kSessionTimeoutMs);
-  // Followers forward requests for /seq, so those do not reveal the leader. A PUT to / is
-  // redirected instead. It changes nothing, because the last number is never less than 0.
+  // Followers forward requests for /seq, so such requests do not reveal the leader. But followers
+  // redirect a PUT to /. This PUT changes nothing, because it advances the sequence to 0.
   const bool needed =
       work.protocol == Protocol::kHttp && work.takes_tickets() && !work.sequence.empty();
   if (!needed) return "";

@@ -32,9 +32,9 @@ class RequestWriter {
   std::size_t digits_at_ = 0;
 };
 
-/// Returns a harmless request that followers redirect, which reveals the leader. Returns an empty
-/// string if followers already redirect the requests of `work`, or if the server may not be a
-/// ticketd.
+/// Returns a harmless request that followers redirect to the leader. Returns an empty string if no
+/// such probe is needed, because followers already redirect the requests of `work`. Also returns an
+/// empty string if the server might not be a ticketd.
 std::string leader_probe(const Work& work, std::string_view host);
 
 /// Returns the requests that a new connection must send first, one after the other.

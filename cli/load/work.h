@@ -8,9 +8,9 @@ namespace ticketd::load {
 
 enum class Protocol : std::uint8_t { kHttp, kRedis, kZookeeper };
 
-/// Describes one request, or several that differ only in the sequence. If `command` and `target`
-/// are empty, the requests take tickets. Otherwise the given request is sent, and the only check of
-/// its answer is whether it contains `expect`.
+/// Describes the request to send. Successive requests differ at most in the sequence name. If
+/// `command` and `target` are empty, the requests take tickets. Otherwise the given command or
+/// target is sent, and the answer is only checked for the text `expect`.
 struct Work {
   Protocol protocol = Protocol::kHttp;
   /// Secret for authentication. May be empty.

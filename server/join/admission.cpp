@@ -80,9 +80,9 @@ struct Standing {
   bool learner = false;
 };
 
-/// Asks the cluster whether the node is still a member. If the cluster has no leader, or if its
-/// members now form a different cluster, as they do after `ticketd recover`, the result is based on
-/// what the node itself knows.
+/// Asks the cluster whether the node is still a member. The cluster may have no leader, or may have
+/// been replaced by `ticketd recover`. In both cases there is no answer, and the node is assumed to
+/// be a member.
 Standing standing_of(const store::Identity& before, const store::Identity& asking,
                      const PeerSecurity& security) {
   Standing standing{false, asking.learner};
@@ -119,7 +119,7 @@ std::variant<net::JoinReply, Admission> wait_for_decision(const std::vector<std:
   }
 }
 
-/// Asks to join as `asking`. If the node is admitted, passes its new identity to `store`.
+/// Asks to join with the identity `asking`. On admission, passes the new identity to `store`.
 Result<Admission> ask(store::Identity asking, const raft::Addresses& addresses,
                       const RunAside& aside, const PeerSecurity& security,
                       const std::function<Status(const store::Identity&)>& store) {
@@ -204,9 +204,9 @@ Status settle_identity(store::LmdbDisk& disk, const std::string& path, const Beg
 }
 
 bool needs_admission(const store::Opened& opened) {
-  // A node that was admitted but has no log entries asks again. It does not know the members yet,
-  // and they may have an outdated address for it. Asking again with the same token is harmless: the
-  // cluster only updates the address.
+  // A node that was admitted but has no log entries asks again. Such a node does not know the
+  // members yet, and the members may have an outdated address for the node. Asking again with the
+  // same token is harmless: the cluster only updates the address.
   return opened.identity->incarnation.value == 0 || opened.restored.last_index.value == 0;
 }
 

@@ -53,9 +53,9 @@ Result<Admission> ask_for_admission(store::LmdbDisk& disk, const raft::Addresses
                                     const PeerSecurity& security);
 
 /// Like ask_for_admission(), but for a node that may have lost acknowledged data. The node rejoins
-/// as a new incarnation, which replaces its current one. Afterwards the disk is reset, and must be
-/// opened again. A node that was removed in the meantime does not ask to rejoin, because rejoining
-/// would undo the removal, or take the id from the node that has it now.
+/// as a new incarnation, which replaces the old one. This resets the disk, so the caller must open
+/// the disk again. A node that was removed in the meantime does not ask to rejoin. Rejoining would
+/// undo the removal, or displace another node that now has the same id.
 Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Addresses& addresses,
                                       const RunAside& aside, const PeerSecurity& security);
 

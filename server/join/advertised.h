@@ -15,8 +15,8 @@
 namespace ticketd::server {
 
 /// Returns the advertised address of one protocol. `own` is the option that overrides --advertise
-/// for this protocol. `port` is the port on which the node listens, and is also the advertised port
-/// unless `own` specifies one.
+/// for this protocol. `port` is the port on which the node listens. That port is advertised unless
+/// `own` specifies a different port.
 std::string advertised(const NodeOptions& options, const std::optional<Address>& own,
                        std::uint16_t port);
 
@@ -37,8 +37,8 @@ std::vector<std::string> client_hosts(const NodeOptions& options);
 /// Fails if the node would advertise 0.0.0.0 or ::, which nobody can reach.
 Status check_advertised(const NodeOptions& options);
 
-/// Returns the address of the peer port for commands on this machine. They cannot use the
-/// advertised address, which with port mappings may only be reachable from other machines.
+/// Returns the address at which commands on this machine can reach the peer port. With port
+/// mappings, the advertised address may be reachable only from other machines.
 std::string local_address(const NodeOptions& options, std::uint16_t port);
 
 }  // namespace ticketd::server

@@ -63,9 +63,9 @@ ListEntry::ListEntry(const NodeOptions& options, const PeerSecurity& security,
   node_.may_found = options.found;
 }
 
-/// Two kinds of nodes have an identity but have acknowledged nothing, so they may follow the list:
-/// a node that `ticketd join` started but that is not admitted yet, and a member with neither a
-/// join token nor log entries, which founded its cluster or joined it early (see enter()).
+/// Two kinds of nodes have an identity but have acknowledged nothing, so they may still use the
+/// list. The first kind was started by `ticketd join` and is not admitted yet. The second kind
+/// founded its cluster or joined early, and has no join token and no log entries (see enter()).
 bool ListEntry::is_needed(const store::Opened& opened) {
   return !opened.identity || opened.identity->incarnation.value == 0 ||
          (opened.restored.last_index.value == 0 && opened.identity->join_token == 0);
@@ -111,8 +111,8 @@ bool ListEntry::is_settled(replica::ProbeResult& result) {
     result.shared = "a different node answered there earlier";
   if (!result.shared.empty()) alone_since_.reset();
   if (result.shared.empty() && !alone_since_) alone_since_ = now;
-  // If there is no answer, the node cannot reach its own address, so more probes would not help.
-  // The node may still identify its entry on the list from its options (see place_said()).
+  // No answer means that the node cannot reach its own address, so more probes would not help. The
+  // node's options may still identify its entry on the list (see place_said()).
   return alone_since_ && (!result.answer || now - *alone_since_ >= kWrongAtMost ||
                           listens_at(options_, options_.cluster.front()));
 }

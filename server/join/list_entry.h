@@ -37,8 +37,8 @@ class ListEntry {
   ListEntry(const NodeOptions& options, const PeerSecurity& security, std::uint64_t process,
             RunAside aside, std::function<void(const std::string&)> waits);
 
-  /// Returns true if the node on this disk has never been in a cluster, or only in one that was
-  /// still closed.
+  /// Returns true if the node on this disk has never been a member of an open cluster, and so must
+  /// call enter().
   static bool is_needed(const store::Opened& opened);
   /// Fails if the node could found an unprotected cluster without --open-access. An existing
   /// cluster may be joined even if it is unprotected.
@@ -59,7 +59,7 @@ class ListEntry {
   std::vector<replica::ProbeResult> probe(const std::vector<std::string>& list);
   /// Probes the list until the node can found or join a cluster. Fails if the list is wrong.
   Result<replica::Verdict> next_step();
-  /// For a list with one address: returns true once it is certain that the address leads only to
+  /// Used if the list has only one address. Returns true once the address is known to lead only to
   /// this node. One probe is not enough, because DNS or a load balancer may alternate between
   /// nodes. Sets `result.shared` if a different node has ever answered at the address.
   bool is_settled(replica::ProbeResult& result);
@@ -78,8 +78,8 @@ class ListEntry {
   Clock::time_point said_at_;
   /// When two addresses on the list were first found to lead to the same node.
   std::optional<Clock::time_point> wrong_since_;
-  /// For a list with one address: start of the period in which no probe has found another node at
-  /// that address. See is_settled().
+  /// Used if the list has only one address. No probe has found another node at that address since
+  /// this time. See is_settled().
   std::optional<Clock::time_point> alone_since_;
   bool led_elsewhere_ = false;
   bool looked_ = false;

@@ -13,8 +13,8 @@ namespace {
 
 using State = net::Probed::State;
 
-/// A closed cluster is given up if it has had no leader for this time or for kElectionsMax election
-/// timeouts, whichever is longer.
+/// The node abandons a closed cluster that has had no leader for this long, or for kElectionsMax
+/// election timeouts if that is longer.
 constexpr std::chrono::seconds kLeaderlessMax{5};
 constexpr int kElectionsMax = 4;
 

@@ -38,8 +38,8 @@ Status MemberDisk::open_database(store::DirectoryLock lock) {
     spdlog::info("checking the whole database in {} first: {}", options_.path, why);
   };
   const auto post = [this](std::function<void()> job) { asio::post(loop_, std::move(job)); };
-  // With a durability lower than "high", saves are rarely flushed immediately, so each flush has
-  // much to write and runs on its own thread.
+  // Only the durability "high" flushes on the event loop. The lower levels flush rarely, so each
+  // flush has a lot of data to write and runs on a separate thread.
   store::LmdbDisk::MakeWriter make_writer;
   if (options_.durability == Durability::kHigh) {
     make_writer = [this] { return std::make_unique<LoopWriter>(loop_); };
@@ -90,8 +90,8 @@ Status MemberDisk::be_admitted() {
   return Error{admission->refusal};
 }
 
-/// Rejoins as a new incarnation, because the current one may have lost votes and entries that it
-/// acknowledged. Then opens the disk again.
+/// Rejoins as a new incarnation, because the old incarnation may have lost votes and acknowledged
+/// entries. Then opens the disk again.
 Status MemberDisk::be_readmitted() {
   auto admission = ask_for_readmission(*disk_, addresses_, aside_, security_);
   if (!admission) return admission.error();

@@ -23,8 +23,8 @@ namespace ticketd::server {
 class MemberDisk {
  public:
   struct Callbacks {
-    /// Called when the disk of a node with a --cluster list is open, so that the node can answer
-    /// Probes.
+    /// Called after the disk has been opened, if the node has a --cluster list. From then on, the
+    /// node can answer probes.
     std::function<void()> opened;
     /// Called when the node needs the other nodes on the list, which may start later.
     std::function<void()> needs_others;
@@ -45,8 +45,8 @@ class MemberDisk {
         callbacks_(std::move(callbacks)) {}
 
   /// Opens the disk, and returns once the node is a member or has failed to become one. `local` is
-  /// the address for commands on this machine. `listening` has the advertised addresses, which a
-  /// --cluster list may override.
+  /// the address that commands on this machine use. `listening` contains the addresses to
+  /// advertise, unless a --cluster list overrides them.
   Status open(store::DirectoryLock lock, const std::string& local,
               const raft::Addresses& listening);
   /// Returns true if open() failed because the node was removed from its cluster.

@@ -13,7 +13,7 @@ namespace {
 constexpr std::chrono::seconds kTimeout{2};
 constexpr std::chrono::seconds kInterval{1};
 
-/// Returns the first address that answers, but prefers one that leads to this node.
+/// Returns an address at which this node answered, or else the first address with any answer.
 const net::ProbedAt* best(const std::vector<net::ProbedAt>& answers, std::uint64_t self) {
   const net::ProbedAt* found = nullptr;
   for (const net::ProbedAt& each : answers) {
@@ -30,9 +30,9 @@ replica::ProbeResult probe_one(const std::string& address, const net::Security& 
   if (found == nullptr) return {std::nullopt, answers->back().node.error().message};
   replica::ProbeResult result{*found->node};
   for (const net::ProbedAt& each : *answers) {
-    // A name may resolve to several addresses. Assume that a silent address belongs to another node
-    // that has not started yet, unless it is local or of the other address family. Those may be
-    // addresses of this node, which may listen on only IPv4 or only IPv6.
+    // A name may resolve to several addresses. A silent address is assumed to belong to another
+    // node that has not started yet. The exceptions are local addresses and addresses of the other
+    // IP version, because this node may own such an address without listening on it.
     const bool is_another = each.node
                                 ? each.node->process != found->node->process
                                 : found->node->process == self && !net::is_local(each.address) &&

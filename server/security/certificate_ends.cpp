@@ -13,8 +13,8 @@ namespace {
 
 using std::chrono::days;
 
-/// Warnings are due when a certificate has these numbers of days left. 0 stands for an expired
-/// certificate.
+/// A warning is logged when a certificate's remaining lifetime drops to each of these values. 0
+/// means that the certificate has expired.
 constexpr days kReminders[] = {days(0), days(1), days(3), days(7), days(14)};
 constexpr std::chrono::hours kBetweenReminders{1};
 

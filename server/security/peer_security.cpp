@@ -22,8 +22,8 @@ constexpr const char *kPeerGroup = "peer", *kCallerGroup = "callers";
 /// Maximum size of a key file. Enough for all keys with comments.
 constexpr std::size_t kKeyFileBytesMax = 64 << 10;
 
-/// Returns true if callers without the cluster key are accepted. That requires an access file to
-/// authenticate them, and the certificate of the client ports to authenticate this node to them.
+/// Returns true if the peer port accepts callers that lack the cluster key. Such callers are
+/// checked against the access file, and they verify this node by the certificate for client ports.
 bool takes_callers(const SecurityOptions& options) {
   return !options.access.empty() && options.client_tls != Tls::kOff;
 }

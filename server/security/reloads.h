@@ -22,9 +22,9 @@ namespace ticketd::server {
 /// inotify does not work here: Kubernetes and certbot replace a symbolic link on the path to the
 /// file, and a watch on the file does not report that.
 ///
-/// Files that belong together form a group. They may be replaced one after the other, so a group
-/// that is rejected is loaded again at the next check. The rejection is logged and counted only if
-/// the retry fails too, or immediately if a reload was requested. The previous files stay active.
+/// Related files form a group. An update may replace the files one at a time, so a group that fails
+/// to load is retried at the next check, while the previous files stay active. The failure is
+/// logged and counted only if the retry fails too. A requested reload reports its failure at once.
 class Reloads {
  public:
   /// Reads and validates all files of a group, and activates them. Must change nothing if it fails.
@@ -40,8 +40,8 @@ class Reloads {
   Reloads(const Reloads&) = delete;
   Reloads& operator=(const Reloads&) = delete;
 
-  /// Loads the group now, and again whenever one of `files` changes. Replaces the group with that
-  /// name. After an error, nothing has changed. May block on the disk.
+  /// Loads the group now, and again whenever one of `files` changes. Replaces any existing group
+  /// with the same name. Changes nothing if it fails. May block on the disk.
   Status set(const std::string& group, std::vector<std::string> files, Load load);
   /// Changes the files of a group in a running node. Loads them immediately on the thread of this
   /// object, and retries until they are valid. Until then, the previous files stay active.

@@ -11,11 +11,11 @@
 
 namespace ticketd::server {
 
-/// Returns a warning if the certificate for clients contains none of the hosts to which clients are
-/// redirected. Otherwise returns an empty string.
+/// Returns a warning if the certificate for client ports is not valid for any host that this node
+/// advertises to clients. Otherwise returns an empty string.
 std::string warning_of_hosts(const tls::Context& clients, const SecurityOptions& options);
 
-/// Returns true if the certificate for clients contains every host in `addresses` that clients use.
+/// Returns true if the certificate is valid for the hosts of all client addresses in `addresses`.
 bool is_for_all(const tls::Context& clients, const raft::Addresses& addresses);
 
 /// Checks that a node could start with the files in these options. Errors name the file. Returns

@@ -49,7 +49,7 @@ Status TrustedAuthorities::set_members(const tls::Authorities& members,
     return {};
   }
   // Check the clients' CA file even if the client ports do not use TLS at the moment, because
-  // clients may still hold certificates that it has signed.
+  // clients may still hold certificates from that CA.
   const tls::Authorities named = tls::read_authorities(options.client_certificate.ca);
   for (const tls::Authorities* clients : {&named, &std::as_const(clients_)}) {
     if (Status apart = check_apart(members, *clients, kByClients); !apart) return apart;

@@ -13,10 +13,10 @@ namespace ticketd::status {
 
 namespace {
 
-/// Age at which a backup is reported. The alert rules in contrib/prometheus use the same value.
+/// Warn if the last backup is older than this. The alerts in contrib/prometheus use the same age.
 constexpr std::uint64_t kBackupAgeMaxS = 2UL * 86'400;
-/// A certificate is reported if it expires within this time. The first warning in the log appears
-/// at the same time.
+/// Warn if a certificate expires within this time. The warnings in the log use the same threshold
+/// for their first message.
 constexpr std::uint64_t kCertificateNearS = 14UL * 86'400;
 
 /// A member counts as gone for good after this much silence, which is longer than a reboot takes.

@@ -1,4 +1,4 @@
-// Finds problems that need attention although the cluster works.
+// Finds problems that need attention, but do not stop the cluster from working.
 #pragma once
 
 #include <cstdint>
@@ -12,8 +12,8 @@ namespace ticketd::status {
 /// Returns a sentence about members whose access files differ, or an empty string.
 std::string access_note(const std::vector<MemberRow>& members);
 
-/// Names voters that seem to be gone for good: they are silent, and the --cluster list of the
-/// leader does not name them. Empty if there are none.
+/// Returns a sentence about voters that seem to be gone for good, or an empty string. Such a voter
+/// is silent, and is missing from the leader's --cluster list.
 std::string replaced_note(const std::vector<MemberRow>& members);
 
 /// Returns advice on how to prevent nodes from founding a second cluster after all volumes were

@@ -30,7 +30,7 @@ std::string coordinate(double value) {
   return text.ends_with(".0") ? text.substr(0, text.size() - 2) : text;
 }
 
-/// Returns an SVG path with a separate line for each part without gaps.
+/// Returns an SVG path that connects the values. The line is interrupted at each gap.
 std::string path(const Heights& heights) {
   std::string text;
   std::optional<std::string> before;

@@ -28,8 +28,8 @@ struct Health {
 };
 
 Health health_of(const StatusView& view);
-/// Returns the faults of permanent learners. The cluster works without them, but they are copies
-/// for disaster recovery.
+/// Returns the faults of permanent learners. The cluster works without these learners, but they
+/// hold copies of the data for disaster recovery.
 std::vector<std::string> learner_faults(const net::StatusReply& leader);
 
 }  // namespace ticketd::status

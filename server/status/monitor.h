@@ -60,7 +60,7 @@ class Monitor final : public http::Monitor {
   /// Call this when the node is about to shut down. From then on, reports the node as not ready, so
   /// that it gets no new clients.
   void leave() { leaves_ = true; }
-  /// Number of answers to clients of this node since it started.
+  /// Returns statistics of the answers that this node has sent to clients since it started.
   metrics::Answers answers() const;
 
   // --- http::Monitor -----------------------------------------------------------------------------

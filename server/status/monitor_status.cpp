@@ -35,7 +35,7 @@ metrics::Answers Monitor::answers() const {
   return answers;
 }
 
-/// Collects the status of this node, and the leader's if it answers in time.
+/// Collects the status of this node. Adds the leader's status if the leader answers in time.
 void Monitor::probe_all(const PageDone& done) {
   replica::Replica& replica = *member_.replica;
   auto page = std::make_shared<status::Page>();

@@ -14,7 +14,7 @@ namespace ticketd::status {
 /// progress of the other members.
 struct StatusView {
   net::StatusReply node;
-  /// The leader's status. Equal to `node` if that is the leader. Unset if no leader has answered.
+  /// The leader's status. Equal to `node` if the contacted node leads. Unset if no leader answered.
   std::optional<net::StatusReply> leader;
   /// True if the local configuration has a --cluster list and allows founding a cluster.
   bool may_found = false;
@@ -29,13 +29,13 @@ struct MemberRow {
   std::optional<std::uint64_t> last_heard_us;
   /// The last status that the member has reported.
   std::optional<net::MemberStatus> status;
-  /// Time since the leader last received a message from this member, or since the leader started,
-  /// whichever is less. 0 if not known.
+  /// Time since the leader last received a message from this member. If no message has arrived yet,
+  /// the time since the leader started. 0 if unknown.
   std::uint64_t silent_us = 0;
   /// True if the leader has a --cluster list that does not contain this member.
   bool unlisted = false;
-  /// Why the leader cannot connect to the member. If no leader has answered, why the contacted node
-  /// cannot. Empty if the connection works.
+  /// Why the leader cannot connect to the member, or empty if the connection works. If no leader
+  /// has answered, this field describes the connection from the contacted node instead.
   std::string unreachable;
 };
 
@@ -57,8 +57,8 @@ inline const metrics::Traffic& last_minute(const StatusView& view) {
 /// Unix time of the last backup through any member, or 0 if it is not known.
 std::uint64_t last_backup_s(const net::StatusReply& node);
 
-/// Returns what prevents a newer log format, or which member cannot read the active one. May be
-/// empty.
+/// Returns a message that says why a newer log format cannot be activated, or which member cannot
+/// read the active format. May be empty.
 std::string format_news(const StatusView& view);
 
 /// Formats the status as text, with a table of members.

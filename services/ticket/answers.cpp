@@ -19,8 +19,8 @@ Answer to_answer(const Outcome& outcome) {
     case Result::kOverflow:
       return refused(NotDone::Why::kOverflow, std::string(kUsedUp));
     case Result::kBehind:
-      // If the sequence was lost in a recovery, its last number is not known. Then `first` is the
-      // highest number that it may have issued.
+      // If the sequence was lost in a recovery, its last number is unknown. In that case `first` is
+      // the highest number that the sequence may have issued.
       return refused(
           NotDone::Why::kBehind,
           "the sequence is already at " + std::to_string(outcome.first) + ", and cannot go back");

@@ -66,8 +66,8 @@ struct PendingGroup {
   GroupDone done;
 };
 
-/// Returns true for refusals that happen before anything is logged, and so apply to the whole
-/// group.
+/// Returns true if this kind of refusal applies to the whole group of requests. Such refusals
+/// happen before anything is written to the log.
 bool is_of_all(NotDone::Why why) {
   switch (why) {
     case NotDone::Why::kNoLeader:

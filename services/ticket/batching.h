@@ -37,9 +37,9 @@ struct Batched {
   Waiters waiters;
 };
 
-/// Combines requests for numbers of the same sequence into one operation, except requests with an
-/// idempotency key. So the size of an entry depends on the number of sequences, not on the number
-/// of requests. Preserves the order of the requests for each sequence.
+/// Merges all requests that take numbers from the same sequence into one operation. The size of an
+/// entry then depends on the number of sequences, not of requests. Requests with an idempotency key
+/// are not merged. The requests for each sequence keep their order.
 Batched to_batch(Proposer::Group group, std::uint64_t stamp_us, KeyLimits limits);
 
 using GroupDone = std::function<void(GroupAnswer)>;
@@ -48,7 +48,7 @@ using GroupDone = std::function<void(GroupAnswer)>;
 std::size_t count(std::span<const Request> requests);
 
 /// Returns a waiter for each request, in order. Calls `done` once, when all requests have been
-/// answered. Requires at least one request, and that all requests share a log entry.
+/// answered. `requests` must not be empty, and all requests must go into the same log entry.
 Waiters wait_for_group(std::span<const Request> requests, raft::Time deadline, GroupDone done);
 
 }  // namespace ticketd::ticket

@@ -21,7 +21,7 @@ bool has_keys(const Batch& batch) {
                      [](const Operation& operation) { return !operation.key.empty(); });
 }
 
-/// Checks an operation, except for the number of its values.
+/// Validates an operation. Does not check the upper limit on the number of values.
 bool is_valid(const Operation& operation) {
   const auto& [kind, sequence, values, key] = operation;
   if (sequence.size() > kMaxNameBytes || values.empty()) {
@@ -64,8 +64,8 @@ void write(ByteWriter& out, const Operation& operation) {
   }
 }
 
-/// Reads an operation. Fails if it has more than `requests_left` requests, and otherwise subtracts
-/// their number from `requests_left`.
+/// Reads an operation and subtracts its number of requests from `requests_left`. Fails if the
+/// operation has more than `requests_left` requests.
 Operation read_operation(ByteReader& in, std::size_t& requests_left) {
   Operation operation;
   const std::uint8_t kind = in.u8();

@@ -1,7 +1,7 @@
 // The ticket service on one member of the cluster.
 //
-// Changes are written to the log by a services::Proposer, which combines them with to_batch().
-// Reads write no entry (Queries).
+// A services::Proposer combines changes with to_batch() and writes them to the log. The class
+// Queries answers reads, which need no log entry.
 #pragma once
 
 #include <functional>
@@ -69,8 +69,8 @@ class Issuer final : public services::Service {
   void stop() override { queries_->refuse_awaiting(); }
   bool is_idle() const override { return proposer_.is_idle(); }
   void close() override;
-  /// Handles an import (services/ticket/import.h). Other requests do not arrive here: they have
-  /// their own message types, for compatibility with existing releases.
+  /// Handles an import (services/ticket/import.h). All other ticket requests bypass this function
+  /// and use their own message types, for compatibility with existing releases.
   bool serve(std::string_view request, raft::Micros timeout,
              std::function<void(services::LeaderReply)> reply) override;
   services::RequestCounts request_counts() const override {

@@ -10,8 +10,8 @@ namespace ticketd::ticket {
 
 namespace {
 
-/// Maximum number of records to load from the disk at a time, so that log entries do not wait long
-/// for their own records. Also the maximum number of sequences that a lookup processes in one step.
+/// Maximum number of records that queries load from the disk at a time, so that queries do not
+/// delay log entries for long. A lookup also processes at most this many sequences per step.
 constexpr std::size_t kCachedAtOnce = 1'024;
 
 std::size_t bytes_of(const Query& query) {
@@ -179,8 +179,8 @@ std::function<void()> Queries::answer_when_cached(std::vector<Shared> queries) {
   };
 }
 
-/// Returns the next keys of a lookup, at most `most` of them. Keys whose records are already cached
-/// count toward the limit, because checking them also takes time.
+/// Returns up to `most` further keys of a lookup. The result includes keys whose records are
+/// already cached. These count toward the limit, because checking the cache also takes time.
 std::vector<std::string> Queries::next_keys(Pending& pending, std::size_t most) {
   std::vector<std::string> keys;
   const auto* lookup = std::get_if<Lookup>(&pending.query);

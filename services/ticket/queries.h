@@ -28,9 +28,9 @@ using QueryDone = std::function<void(QueryAnswer)>;
 /// records are not cached, are processed in several steps, after the others.
 ///
 /// A query may also wait until its sequence reaches a given number. Such a query begins with a
-/// normal read. If the number has not been issued yet, this member answers when it applies the
-/// entry that issues the number, even if it does not lead. This is linearizable, because the answer
-/// was true at some time after the query began.
+/// normal read. If the number has not been issued yet, the query waits until this member applies
+/// the entry that issues the number. The member need not still be the leader then. The result is
+/// linearizable, because it was true at some time after the query began.
 class Queries {
  public:
   /// Maximum number of waiting queries, and maximum total size of their names.
@@ -116,8 +116,8 @@ class Queries {
   /// Queries that can be answered once their records are cached.
   List uncached_;
   bool caching_ = false;
-  /// Queries that wait for a number. The counter awaited_ includes these, and also queries that
-  /// will wait for a number once their initial read is done.
+  /// Queries that wait for a number. `awaited_` counts these queries, plus those that are still
+  /// doing their initial read and may wait afterwards.
   Awaiting awaiting_;
   std::size_t awaited_ = 0;
   /// Queries that wait for a number and whose sequence has just changed.

@@ -73,7 +73,7 @@ struct KeyRecord {
 };
 
 std::string sequence_key(std::string_view name);
-/// Returns the sequence's name if the record belongs to one.
+/// Returns the name of the sequence, or nullopt if the key is not the key of a sequence.
 std::optional<std::string_view> sequence_name(std::string_view record_key);
 std::string idempotency_key(std::string_view key);
 std::string ordinal_key(std::uint64_t ordinal);
@@ -81,16 +81,16 @@ std::string ordinal_key(std::uint64_t ordinal);
 std::string encode_last(std::uint64_t last);
 std::string encode_ordinal(std::uint64_t ordinal);
 std::string encode_key_record(const KeyRecord& record);
-/// Returns nullopt for bytes that the function above cannot have written.
+/// The decoders return nullopt if the bytes are not a valid encoding.
 std::optional<std::uint64_t> decode_last(std::string_view value);
 std::optional<std::uint64_t> decode_ordinal(std::string_view value);
 std::optional<KeyRecord> decode_key_record(std::string_view value);
 
-/// Returns true if this service may have written the record.
+/// Returns true if the key and the value form a valid record of the ticket service.
 bool is_record(std::string_view record_key, std::string_view value);
 
-/// Returns the part of the digest that comes from Counters::beginning. This is 0 if the counter is
-/// 0, and otherwise the hash of a reserved key that no record uses.
+/// Returns the part of the digest that comes from Counters::beginning. Returns 0 if that counter is
+/// 0. Otherwise hashes the counter under a reserved key that no record uses.
 std::uint64_t beginning_hash(std::uint64_t beginning);
 
 }  // namespace ticketd::ticket

@@ -183,8 +183,8 @@ Outcome Execution::advance(const Operation& operation) {
   if (before && *before > target) {
     return {.result = Outcome::Result::kBehind, .first = *before};
   }
-  // A named sequence without a record may have been lost in a recovery, after issuing any number
-  // below `beginning`.
+  // A named sequence that has no record may have been lost in a recovery. Such a sequence may have
+  // issued any number below `beginning`.
   const std::uint64_t beginning = operation.sequence.empty() ? 0 : counters_.beginning;
   if (!before && beginning > 0 && target < beginning - 1) {
     return {.result = Outcome::Result::kBehind, .first = beginning - 1};

@@ -25,8 +25,8 @@ struct Counters {
   /// no key is remembered.
   std::uint64_t oldest_key = 0;
   std::uint64_t next_key = 0;  // >= oldest_key
-  /// First number of a new named sequence. 0, unless a recovery raised it because lost sequences
-  /// may have issued lower numbers.
+  /// The number at which a new named sequence starts. Initially 0. A recovery raises this value
+  /// above all numbers that lost sequences may have issued.
   std::uint64_t beginning = 0;
 
   std::uint64_t keys() const { return next_key - oldest_key; }

@@ -58,7 +58,7 @@ bool is_valid(const Identity& who) {
   return who.scheme == "ip" && parse_network(who.id);
 }
 
-/// Returns true for an identity that the client has proven. An address proves nothing.
+/// Returns true if the client authenticated as this identity. An IP address does not count.
 bool is_proven(const Identity& who) { return who.scheme != "ip" && who.scheme != "super"; }
 
 bool fits(const Identity& named, const Identity& client) {

@@ -39,7 +39,7 @@ class Client {
   /// Called after on_written(), once all events of the log entry were delivered. Only then may the
   /// client read what it has written.
   virtual void on_settled() = 0;
-  /// Called after Tree::may_hear() has returned false, once contact with the leader is restored.
+  /// Called when contact with the leader is restored after Tree::may_hear() returned false.
   virtual void on_contact() = 0;
   /// Called when the outcomes of pending requests can no longer be known. The client must close the
   /// connection without answering these requests. This is the last callback.

@@ -87,15 +87,15 @@ struct Refuse {
 
   bool operator==(const Refuse&) const = default;
 };
-/// Raises the number of the next sequential child, as if more children had been created before.
+/// Raises the counter from which a node's sequential children get their numbers.
 struct Advance {
   std::string path;
   std::uint64_t number = 0;
 
   bool operator==(const Advance&) const = default;
 };
-/// Maximum of Advance::number, equal to the maximum of ZooKeeper's counter. Our counter has 64
-/// bits, so clients cannot exhaust it by advancing it.
+/// Maximum of Advance::number, which is also the maximum of ZooKeeper's counter. Our counter has 64
+/// bits, so an Advance can never exhaust it.
 inline constexpr std::uint64_t kAdvanceMax = (std::uint64_t{1} << 31) - 1;
 using Change = std::variant<Create, Delete, SetData, SetAcl, Check, Refuse, Advance>;
 
@@ -130,22 +130,22 @@ struct Write {
 struct Close {
   std::uint64_t session = 0;
   std::uint64_t epoch = 0;
-  /// Has the same meaning as Write::ordinal. 0 if the session has expired and the client did not
-  /// close it.
+  /// Has the same meaning as Write::ordinal. 0 if the Close is not one of the connection's writes,
+  /// for instance because the session has expired.
   std::uint64_t ordinal = 0;
 
   bool operator==(const Close&) const = default;
 };
-/// Deletes a container, or a node with a time to live, unless it is in use or was replaced by a new
-/// node.
+/// Deletes an unused container or an unused node with a time to live. Does nothing if the node is
+/// in use again, or if a new node has replaced it.
 struct Sweep {
   std::string path;
   Zxid created = 0;
 
   bool operator==(const Sweep&) const = default;
 };
-/// Raises every counter far above any number that a lost change or a lost session may have used.
-/// Written after a recovery.
+/// Written after a recovery. Raises every counter far above all numbers that lost changes and lost
+/// sessions may have used.
 struct Skip {
   bool operator==(const Skip&) const = default;
 };

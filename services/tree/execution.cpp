@@ -17,8 +17,8 @@ std::int32_t next_version(std::int32_t version) {
   return next == kAnyVersion ? 0 : next;
 }
 
-/// The first zxid and session id are the time since 1970, shifted left by this many bits. See
-/// found().
+/// The first zxid and the first session id are derived from the Unix time, which is shifted left by
+/// these numbers of bits. See found().
 constexpr int kZxidsOfTime = 20, kSessionsOfTime = 14;
 
 bool differs(std::int32_t asked, std::int32_t version) {
@@ -38,8 +38,8 @@ Stat stat_of(const Node& node) {
   stat.created_ms = node.created_ms;
   stat.modified_ms = node.modified_ms;
   stat.version = node.version;
-  // Each creation and each deletion of a child increments the version. The number of deletions is
-  // creations - children.
+  // Each creation and each deletion of a child increments the version. So the version is creations
+  // + deletions, where deletions = creations - children.
   stat.children_version = low(2 * node.creations - node.children);
   stat.acl_version = node.acl_version;
   stat.owner = node.kind == Node::Kind::kEphemeral ? node.owner : 0;
@@ -60,10 +60,10 @@ Execution::Execution(services::StateStore& state, const Batch& batch)
   totals_.time_ms = std::max(totals_.time_ms, batch.time_ms);
 }
 
-/// Creates the nodes that every tree has, and derives the first zxid and session id from `time`. If
-/// a leader creates the tree, `time` is in seconds (tree_leader.cpp). After a recovery, it is in
-/// milliseconds, because earlier releases always used milliseconds, and the new numbers must be
-/// higher than all lost ones.
+/// Creates the nodes that every tree has, and derives the first zxid and session id from `time`.
+/// Normally `time` is in seconds (tree_leader.cpp). After a recovery, `time` is in milliseconds:
+/// the new ids must exceed all lost ids, and an earlier release may have derived the lost ids from
+/// milliseconds.
 void Execution::found(std::uint64_t time) {
   // This cluster may replace an earlier one whose clients are still running, so the new numbers
   // must be higher than the earlier cluster's.
@@ -188,8 +188,8 @@ Outcome Execution::apply(const Write& operation) {
     outcome.results.push_back(
         std::visit([&](const auto& each) { return carry_out(each, operation, outcome); }, change));
     if (outcome.results.back().code == Code::kOk) continue;
-    // Roll back the whole write. Changes before the failed one still report success, later ones
-    // kNotTried.
+    // Roll back the whole write. The changes before the failed change still report success. The
+    // changes after it report kNotTried.
     draft_.take_back();
     totals_ = before;
     outcome.events.clear();
@@ -286,8 +286,8 @@ Verdict Execution::carry_out(const Advance& change, const Write& write, Outcome&
   std::optional<Node> found = node(change.path);
   if (!found) return {.code = Code::kNoNode};
   if (!permits(found->acl, kCreate, write.client)) return {.code = Code::kNoAuth};
-  // Do not advance a container that has never had a child. A nonzero counter would make it look as
-  // if its last child had been deleted, which would get the container deleted too.
+  // Do not advance the counter of a container that has never had a child. With a nonzero counter,
+  // the container would seem to have lost its last child, and would be deleted.
   const bool waits = found->kind == Node::Kind::kContainer && found->creations == 0;
   if (change.number <= found->creations || waits) return {};
   found->creations = change.number;
@@ -375,7 +375,7 @@ void Execution::add_ephemeral(const std::string& path, Node& node) {
   ++totals_.ephemerals;
 }
 
-/// Moves the session's last node into the free slot, so that the slots stay contiguous.
+/// Moves the session's last ephemeral node into the freed slot, to keep the slots contiguous.
 void Execution::remove_ephemeral(std::string_view removed_path, const Node& removed) {
   Session owner = session(removed.owner).value();
   const std::uint32_t last = --owner.ephemerals;

@@ -45,8 +45,8 @@ class Execution {
   Outcome apply(const Sweep& operation);
   Outcome apply(const Skip& operation);
 
-  /// Records the session's next operation. Returns why it must not be applied, or nullopt if it may
-  /// be.
+  /// Checks that the operation is the next one in its session, and if so, records its ordinal.
+  /// Returns the reason to skip the operation, or nullopt if the operation may be applied.
   std::optional<Outcome::Fate> refuse(std::uint64_t session, std::uint64_t epoch,
                                       std::uint64_t ordinal);
 

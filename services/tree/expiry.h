@@ -12,12 +12,12 @@
 
 namespace ticketd::tree {
 
-/// Tracks when each session was last heard from. A client gives up two thirds of its timeout after
-/// the last answer, which may come a third of the timeout after its last message. It may thus rely
-/// on its session for a whole timeout. To leave a margin, sessions expire after 1.25 timeouts.
+/// Tracks when each session was last heard from. A client may rely on its session for a whole
+/// timeout after its last message: the answer may take a third of the timeout, and the client then
+/// waits another two thirds. To leave a margin, sessions expire after 1.25 timeouts.
 ///
-/// Time during which this process was suspended does not count, because messages of clients may
-/// still be unread.
+/// The timeouts do not run while this process is suspended, because messages from clients may be
+/// waiting unread.
 class Expiry {
  public:
   struct Silent {
@@ -57,12 +57,12 @@ class Expiry {
   void check_at(std::uint64_t session, Lease& lease, raft::Micros at);
 
   raft::Time last_;
-  /// Running time of this process until last_.
+  /// The value of awake() at the time `last_`.
   raft::Micros awake_ = 0;
   std::unordered_map<std::uint64_t, Lease> leases_;
-  /// The sessions to check, by due time in tenths of a second. Messages from clients do not update
-  /// this map. An entry whose time differs from `due` in the session's lease is stale and is
-  /// ignored.
+  /// The sessions to check, indexed by due time in tenths of a second. Messages from clients do not
+  /// update this map. An entry is stale, and is ignored, if its key differs from the `due` field of
+  /// the session's lease.
   std::map<raft::Micros, std::vector<std::uint64_t>> due_;
 };
 

@@ -29,7 +29,7 @@ void Listings::read_on(const std::string& path) {
   host_.cache(range, [this, alive = alive_, path, range] {
     if (!*alive) return;
     const auto found = all_.find(path);
-    // The result is stale if the list was evicted in the meantime, and perhaps requested again.
+    // Ignore the result if the list was evicted meanwhile, even if it was requested again.
     if (found == all_.end() || found->second.cursor != range.after || found->second.complete)
       return;
     Listing& listing = found->second;

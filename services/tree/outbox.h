@@ -33,8 +33,8 @@ class Outbox {
   static constexpr char kCall = 'w';
   /// Maximum size of an operation, so that it fits into a call.
   static constexpr std::size_t kOperationBytesMax = services::kMaxCallBytes - 64;
-  /// Called with the next operations if this member is the leader, to queue them for the log.
-  /// Returns false if they were not accepted, for instance because this member no longer leads.
+  /// Queues operations for the log while this member is the leader. Returns false if the operations
+  /// were not accepted, for instance because this member no longer leads.
   using Take = std::function<bool(std::vector<std::string> operations)>;
 
   /// `host` and `machine` must outlive this object.
@@ -48,8 +48,8 @@ class Outbox {
   std::uint64_t add(std::string operation);
   /// Call this when the operation has been applied, or must not be sent any more.
   void drop(std::uint64_t number) { waiting_.erase(number); }
-  /// Removes the operation if it has not been sent to the current leader. Otherwise returns false,
-  /// because the operation may still be applied.
+  /// Removes the operation and returns true if it has not been sent to the current leader yet. An
+  /// operation that was sent is kept, because it may still be applied.
   bool take_back(std::uint64_t number) { return number > sent_ && waiting_.erase(number) > 0; }
   /// Call this when no client is waiting for the operation any more. The operation is dropped once
   /// a leader has accepted it.

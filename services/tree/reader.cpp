@@ -9,7 +9,7 @@ namespace ticketd::tree {
 
 namespace {
 
-/// If `path` is a quota's "zookeeper_stats" node, returns the path whose usage it shows.
+/// Returns PATH if `path` is /zookeeper/quota/PATH/zookeeper_stats, and nullopt otherwise.
 std::optional<std::string> limited_by(std::string_view path) {
   constexpr std::string_view kQuotas = "/zookeeper/quota", kUsage = "/zookeeper_stats";
   if (!path.starts_with(kQuotas) || !path.ends_with(kUsage)) return std::nullopt;
@@ -163,8 +163,8 @@ void Reader::count_on(const std::shared_ptr<Walk>& walk) {
       if (node.children == 0) continue;
       below.push_back((path == "/" ? "" : path) + "/" + child_name(record, range.prefix));
     }
-    // Keep an unfinished parent at the end of the list, because the parent at the end is processed
-    // next.
+    // The last parent in the list is processed next. If the current parent has more children to
+    // count, insert the new parents before it.
     const auto place = walk->parents.end() - (is_last ? 0 : 1);
     walk->parents.insert(place, below.begin(), below.end());
     count_on(walk);

@@ -64,11 +64,11 @@ struct Node {
   /// Number of children created so far, which is also the next sequential number.
   std::uint64_t creations = 0;
   std::uint64_t children = 0;
-  /// Greater than every sequence number at the end of a name that a client chose explicitly.
-  /// Sequential names from this number on cannot exist yet, so they need no existence check.
+  /// No child that a client named explicitly ends in this number or a higher one. So sequential
+  /// names from this number on cannot exist yet, and need no existence check.
   std::uint64_t free_from = 0;
   Acl acl;
-  /// Unset if the data is null, which differs from empty, or if it has a separate record.
+  /// Unset if the data is null (as opposed to empty), or is stored in a separate record.
   std::optional<std::string> data;
   /// Size of the data in the separate record, or 0 if there is none.
   std::uint32_t data_apart = 0;
@@ -129,12 +129,12 @@ std::string session_key(std::uint64_t session);
 std::string pass_key(std::uint64_t session);
 std::string ephemeral_key(std::uint64_t session, std::uint32_t slot);
 std::string unused_key(std::string_view path);
-/// Returns the node's name if its key contains only the hash.
+/// Returns the node's name if the name is hashed in the key, and an empty string otherwise.
 std::string hashed_name(std::string_view path);
 
 /// Returns the key prefix of a node's children.
 std::string children_prefix(std::string_view path);
-/// Returns the name of the child that a record below `prefix` belongs to.
+/// Returns the name of a child, given its record and the children_prefix() of its parent.
 std::string child_name(const services::Record& record, std::string_view prefix);
 inline constexpr std::string_view kSessionsPrefix = "ts";
 std::uint64_t session_in(std::string_view session_key);
@@ -144,13 +144,13 @@ std::string encode(const Node& node);
 std::string encode(const Session& session);
 std::string encode(const Pass& pass);
 std::string encode(const Totals& totals);
-/// The decoders return nullopt for bytes that the functions above cannot have written.
+/// The decoders return nullopt if the bytes are not a valid encoding.
 std::optional<Node> decode_node(std::string_view value);
 std::optional<Session> decode_session(std::string_view value);
 std::optional<Pass> decode_pass(std::string_view value);
 std::optional<Totals> decode_totals(std::string_view value);
 
-/// Returns true if this service may have written the record.
+/// Returns true if the key and the value form a valid record of the tree.
 bool is_record(std::string_view key, std::string_view value);
 
 }  // namespace ticketd::tree

@@ -144,7 +144,7 @@ void Tree::close_session(Client& client) {
   Session* session = session_of(client);
   ENSURE(session != nullptr);
   const std::uint64_t id = session_by_client_.at(client.number());
-  // If a newer connection has attached to the session, this client may still close it for both.
+  // This client may close the session even if a newer connection has attached to the session.
   const bool is_shared = session->newest > session->epoch;
   const std::uint64_t ordinal = ++session->ordinal;
   const Close close =
@@ -232,8 +232,8 @@ void Tree::stop() {
   part_with_idle();
 }
 
-/// Disconnects the clients that have no pending writes, so that they move to another member. The
-/// rest stay until they are answered, because a repeated write could fail or be applied twice.
+/// Disconnects the clients that have no pending writes, so that they move to another member. Other
+/// clients stay until their writes are answered, because a retried write could fail or apply twice.
 void Tree::part_with_idle() {
   std::vector<Client*> clients;
   for (const auto& [id, session] : sessions_) {
@@ -273,9 +273,9 @@ void Tree::answer(const Operation& operation, const Outcome& outcome) {
     const auto carried = sessions_.find(outcome.session);
     if (carried != sessions_.end() && outcome.fate == Outcome::Fate::kDone &&
         carried->second.epoch < outcome.epoch) {
-      // If the session has moved to another member, the old client here may continue to read, as
-      // with ZooKeeper. If its connection were closed, it would reconnect immediately, and the two
-      // clients would take the session from each other forever.
+      // If the session has moved to another member, the old client may keep reading here, as in
+      // ZooKeeper. If we closed the old client's connection, that client would reconnect at once,
+      // and the two clients would take the session from each other forever.
       carried->second.newest = outcome.epoch;
       if (openings_.contains(token)) {
         cut_off(*carried->second.client, "its session moved to another connection");

@@ -67,9 +67,9 @@ class Tree final : public services::Service {
   void close_session(Client& client);
   /// Call this for every message from the client, to keep its session alive.
   void heard(Client& client);
-  /// Call this before the client is destroyed. Its session continues until it expires. With
-  /// `ends_soon`, the session ends earlier, unless the client attaches to it again within the
-  /// minimum timeout.
+  /// Call this before the client is destroyed. The client's session normally lives on until it
+  /// expires. If `ends_soon` is true, the session ends after the minimum timeout instead, unless a
+  /// connection attaches to the session before then.
   void leave(Client& client, bool ends_soon = false);
 
   /// Calls `done(true)` once this member has applied everything that was committed before the call.
@@ -83,12 +83,12 @@ class Tree final : public services::Service {
   Totals totals() const;
   /// Zxid of the last change that clients may have seen.
   Zxid zxid() const { return zxid_; }
-  /// Returns true if this member and the leader exchanged reports less than a quarter of
-  /// `timeout_ms` ago. Otherwise clients with that timeout cannot rely on their sessions.
+  /// Returns true if this member has exchanged reports with the leader within the last quarter of
+  /// `timeout_ms`. If not, a client with that session timeout cannot rely on its session.
   bool is_in_contact(std::uint32_t timeout_ms) const;
-  /// Returns false if nothing may be sent to the client now. The client would take any message as
-  /// proof that its session is alive, but without contact with the leader this member cannot know
-  /// that. After false, Client::on_contact() or Client::on_lost() will be called.
+  /// Returns false if nothing may be sent to the client now, because this member is out of contact
+  /// with the leader. The client would take any message as proof that its session is alive. If the
+  /// result is false, Client::on_contact() or Client::on_lost() is called later.
   bool may_hear(Client& client);
   bool is_serving() const {
     return is_in_contact(std::min(options_.timeout_min_ms, Options().timeout_min_ms));
@@ -215,19 +215,19 @@ class Tree final : public services::Service {
   std::unordered_map<std::string, Opening> openings_;
   /// The token of each client's pending Open or Attach, by client number.
   std::unordered_map<std::uint64_t, std::string> token_by_client_;
-  /// Outbox numbers of Opens whose clients have left, by token. No client knows the resulting
-  /// session, so it is closed as soon as it is created. If two leaders both logged the Open, it
-  /// creates a second session, which simply expires.
+  /// Pending Open operations whose clients have disconnected. Maps each token to the operation's
+  /// number in the outbox. No client knows the resulting session, so the session is closed at once.
+  /// If two leaders both logged the operation, the second session simply expires.
   std::unordered_map<std::string, std::uint64_t> unclaimed_;
-  /// Sessions that leave() will end soon, ordered by time.
+  /// Close operations that leave() has scheduled, ordered by due time.
   std::deque<std::pair<raft::Time, Close>> ending_;
   /// Clients that have been answered since the last settled(), by number.
   std::map<std::uint64_t, Client*> answered_;
   std::deque<Sync> syncs_;
 
-  /// Time of the last contact with the leader (see is_in_contact()). The leader has been told of
-  /// all client activity on this member up to that time, and this member has applied everything
-  /// that the leader had applied by then.
+  /// Time of the last contact with the leader (see is_in_contact()). The leader knows of all client
+  /// activity on this member before this time. In turn, this member has applied every entry that
+  /// the leader had applied by this time.
   std::optional<raft::Time> contact_at_;
   /// Clients that wait for Client::on_contact(), by number.
   std::map<std::uint64_t, Client*> held_;

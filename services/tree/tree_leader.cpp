@@ -40,8 +40,8 @@ bool grows(const Write& write) {
 /// Returns the entry that creates the tree. The entry has no effect if the tree exists.
 /// Execution::found() derives the first zxid from the entry's wall-clock time. That time is given
 /// in seconds instead of milliseconds, so that zxids stay below 2^53 and JavaScript can represent
-/// them exactly. Members of every release can apply the entry. It has no operations, because the
-/// nodes that they create would get the wrong time.
+/// them exactly. Members of every release can apply the entry. The entry contains no operations,
+/// because any node that it created would get a wrong timestamp.
 std::string first_entry(std::uint64_t time_us, std::uint64_t time_ms) {
   return encode_batch(time_us, time_ms / 1'000, {});
 }
@@ -130,9 +130,9 @@ void Tree::propose() {
   }
 }
 
-/// While the entry is being replicated, loads the records that it needs, so that it can be applied
-/// without waiting for the disk. The check backs off while it finds nothing to load, as happens
-/// when the tree fits into memory.
+/// Loads the records that an entry needs while the entry is being replicated. The entry can then be
+/// applied without waiting for the disk. If nothing needs to be loaded, as when the tree fits into
+/// memory, later entries are checked less and less often.
 void Tree::cache_records(const std::string& entry) {
   if (caching_ || ++unchecked_turns_ < check_interval_) return;
   unchecked_turns_ = 0;
@@ -252,10 +252,10 @@ bool Tree::may_hear(Client& client) {
   return false;
 }
 
-/// Disconnects clients that could not be answered for half of their session timeout, so that they
-/// have time to find another member. Must run right after report(), before the leader's reply can
-/// restore contact. Restoring contact releases delayed answers, and those must not reach a client
-/// whose session may have expired.
+/// Disconnects clients that have been held back for half of their session timeout, so that they
+/// have time to find another member. Call this right after report(), before the leader's reply can
+/// restore contact. Otherwise the delayed answers would be released, and might reach a client whose
+/// session has expired.
 void Tree::cut_off_silenced(raft::Time now) {
   std::vector<Client*> silenced;
   for (const auto& [token, opening] : openings_) {
@@ -324,7 +324,7 @@ void Tree::end_silent_sessions(raft::Time now) {
 }
 
 /// Closes expired sessions. Deleting ephemeral nodes blocks every member, so one batch deletes at
-/// most kEndedAtOnce of them. Sessions that do not fit are left for later, when Expiry returns them
+/// most kEndedAtOnce nodes. The remaining sessions are closed later, when Expiry reports them
 /// again.
 void Tree::end_sessions(const std::vector<Expiry::Silent>& silent) {
   std::vector<std::string> ends;

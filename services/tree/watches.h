@@ -27,8 +27,8 @@ inline constexpr std::uint8_t kAnyWatch = 15;
 
 class Watches {
  public:
-  /// Memory limit for the watches of one client. Enough for about 300,000 watches. All of them are
-  /// deleted in one step when the client leaves, which must take less than an election timeout.
+  /// Memory limit for the watches of one client, enough for about 300,000 watches. They are all
+  /// deleted in one step when the client leaves, and that step must not last an election timeout.
   static constexpr std::size_t kBytesOfClient = 96 << 20;
   /// Approximate memory for a watch without its path.
   static constexpr std::size_t kWatchBytes = 250;
