@@ -86,8 +86,7 @@ class File {
       if (words.empty()) continue;
       if (Status read = read_line(words); !read) return read.error();
     }
-    // Refuse an empty file. If somebody overwrites the file instead of replacing it with a rename,
-    // it is empty for a moment.
+    // Refuse an empty file. A file that is being overwritten in place is empty for a moment.
     if (lines_.empty())
       return Error{name_ + ": the file has no entries, so nobody would have access"};
     return std::move(rules_);

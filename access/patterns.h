@@ -8,7 +8,7 @@
 
 namespace ticketd::access {
 
-/// The subject of a request: one sequence or lock, or all with a prefix.
+/// The subject of a request: the name of one sequence or lock, or a prefix of such names.
 struct Subject {
   std::string_view name;
   bool is_beginning = false;

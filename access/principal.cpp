@@ -8,9 +8,8 @@ namespace ticketd::access {
 
 namespace {
 
-/// Only clients with a loopback address count as local. A client with another address of this
-/// machine may be remote, because a proxy or network bridge on this machine may have forwarded its
-/// connection.
+/// Only loopback addresses count as local. This machine's other addresses do not, because a proxy
+/// or network bridge may use them to forward the connections of remote clients.
 bool is_loopback(std::string_view address) {
   constexpr std::string_view kMapped = "::ffff:";
   if (address.starts_with(kMapped)) address.remove_prefix(kMapped.size());

@@ -48,8 +48,8 @@ class Principal {
   /// Returns nullopt if the client has the permission. Otherwise returns a refusal, and counts it.
   std::optional<Refusal> authorize(Permission permission, const Subject& subject = {});
 
-  /// Like authorize(), but succeeds if the client has at least one permission. Use this for
-  /// information about the nodes, which every client needs.
+  /// Like authorize(), but any permission is enough. Use this for requests about the cluster's
+  /// nodes, because every client needs that information.
   std::optional<Refusal> authorize_as_client();
 
   /// Returns true if the client must authenticate before it may do anything.

@@ -19,9 +19,9 @@ namespace ticketd::access {
 /// A set of permissions. Permissions for sequences and locks can be limited to some names.
 class Grants {
  public:
-  /// Adds the permission. A permission that takes names is granted for all names.
+  /// Adds the permission without limiting it to particular names.
   void add(Permission permission) { of(permission).add_beginning(""); }
-  /// Adds the permission for one name. Requires a permission that takes names.
+  /// Adds the permission for one name. Requires takes_names(permission).
   void add_name(Permission permission, std::string name) {
     of(permission).add_name(std::move(name));
   }
@@ -29,8 +29,8 @@ class Grants {
     of(permission).add_beginning(std::move(beginning));
   }
 
-  /// Returns true if the set contains the permission for `subject`. The subject is ignored unless
-  /// the permission takes names.
+  /// Returns true if the set contains the permission for `subject`. `subject` is ignored if the
+  /// permission cannot be limited to names (see takes_names()).
   bool allow(Permission permission, const Subject& subject) const;
   /// Returns true if the set is not empty.
   bool allow_anything() const;

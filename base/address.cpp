@@ -28,8 +28,8 @@ bool is_ipv4(const std::string& text) {
   return inet_pton(AF_INET, text.c_str(), &parsed) == 1;
 }
 
-/// Returns true for an IPv6 address. It may have a zone, as in fe80::1%eth0, which link-local
-/// addresses need.
+/// Returns true for an IPv6 address, with or without a zone. Link-local addresses need a zone, as
+/// in fe80::1%eth0.
 bool is_ipv6(const std::string& text) {
   const std::string address = text.substr(0, text.find('%'));
   in6_addr parsed;

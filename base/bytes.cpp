@@ -35,14 +35,14 @@ void ByteWriter::string(std::string_view value) {
 
 std::string ByteWriter::take() { return std::exchange(out_, {}); }
 
-/// Reads a varint of more than one byte, and handles the end of the input.
+/// The slow path of varint(), for values of several bytes and for input that has run out.
 std::uint64_t ByteReader::long_varint() {
   std::uint64_t value = 0;
   for (std::size_t i = 0; i < kVarintBytesMax && i < rest_.size(); ++i) {
     const auto byte = static_cast<unsigned char>(rest_[i]);
     const bool last = (byte & 0x80) == 0;
-    // The tenth byte can only contain bit 63. A last byte of zero is redundant, so the encoding is
-    // not the shortest.
+    // The tenth byte can only contain bit 63. Also reject a trailing zero byte, because only the
+    // shortest encoding is valid.
     if ((i + 1 == kVarintBytesMax && byte > 1) || (last && i > 0 && byte == 0)) {
       break;
     }

@@ -6,8 +6,8 @@
 
 namespace ticketd {
 
-/// Returns the /64 network of an IPv6 address, because a client usually controls all of it. Returns
-/// IPv4 addresses unchanged.
+/// Returns the /64 network of an IPv6 address, because one client usually controls a whole /64.
+/// Returns IPv4 addresses unchanged.
 inline asio::ip::address network_of(const asio::ip::address& client) {
   if (!client.is_v6() || client.to_v6().is_v4_mapped()) return client;
   auto bytes = client.to_v6().to_bytes();

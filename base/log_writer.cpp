@@ -20,8 +20,8 @@ std::uint64_t count_lines(std::string_view text) {
   return static_cast<std::uint64_t>(std::count(text.begin(), text.end(), '\n'));
 }
 
-/// Returns as many complete lines as a pipe accepts atomically, so that lines of several processes
-/// are not mixed. Always returns at least one line, however long it is.
+/// Returns the leading lines that fit into one atomic write to a pipe. This keeps the lines of
+/// different processes from being mixed. Always returns at least one line, however long.
 std::string_view first_lines(std::string_view text) {
   if (text.size() <= PIPE_BUF) return text;
   std::size_t end = text.rfind('\n', PIPE_BUF - 1);

@@ -15,8 +15,8 @@ namespace ticketd {
 /// Writes log lines without blocking the caller. A separate thread writes them to the descriptor,
 /// so only that thread waits if a pipe is full, a terminal is stopped or a disk hangs.
 ///
-/// Lines are lost if the queue would exceed kWaitingBytesMax, or if they cannot be written, for
-/// instance because the disk is full. The next line that gets through reports their number.
+/// Lines are lost if the queue is full (kWaitingBytesMax) or a write fails, as on a full disk. Once
+/// writing works again, a note in the log reports how many lines were lost.
 ///
 /// The descriptor's flags are not changed, because it may be shared with other processes.
 class LogWriter {

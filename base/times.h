@@ -10,7 +10,7 @@ namespace ticketd {
 std::uint64_t now_s();
 /// Returns a time like "2026-12-20T07:12:03Z".
 std::string utc(std::uint64_t unix_s);
-/// Formats a duration in the largest unit that gives 2 or more: "90 s", "5 min", "3 h", "2 d".
+/// Formats a duration as "90 s", "5 min", "3 h" or "2 d", in the largest unit that fits twice.
 std::string span(std::uint64_t seconds);
 
 }  // namespace ticketd

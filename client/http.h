@@ -47,7 +47,7 @@ struct Tickets {
   std::uint64_t last = 0;
   bool is_range = false;
 };
-/// Parses such a body. Returns nullopt if it is malformed, or if first > last.
+/// Parses "42" or "40-42". Returns nullopt if the body is malformed, or if first > last.
 std::optional<Tickets> parse_tickets(std::string_view body);
 
 }  // namespace ticketd::client

@@ -12,11 +12,11 @@ class Accept {
   /// Adds the value of one Accept header. There may be several.
   void add(std::string_view value);
 
-  /// Returns true if application/json is listed explicitly, with a weight above 0 and no lower than
-  /// the weight of text/plain. Clients that accept anything therefore get plain text.
+  /// Returns true if the client explicitly accepts application/json, and weights it at least as
+  /// high as text/plain. Clients that accept anything therefore get plain text.
   bool prefers_json() const;
-  /// Returns true if text/html is listed explicitly, with a weight above 0 and no lower than the
-  /// weight of JSON. Browsers send such headers.
+  /// Returns true if the client explicitly accepts text/html, and weights it at least as high as
+  /// JSON. Browsers send such headers.
   bool prefers_html() const;
 
  private:

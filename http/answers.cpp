@@ -6,8 +6,8 @@ namespace ticketd::http {
 
 namespace {
 
-/// Explains how to take a ticket. Sent after a wrong method for "/", because some clients change
-/// the method when they follow a redirect.
+/// Explains how to take a ticket. Sent when a request for "/" uses the wrong method, which can
+/// happen because some clients change the method when they follow a redirect.
 std::string how_to_take_a_ticket(std::string_view server) {
   return "Take tickets with POST, for example:\n"
          "  curl -X POST " +

@@ -23,7 +23,7 @@ std::string origin(std::string_view host, bool secure);
 Response bad_request(const Error& why);
 /// 401 if a different token may help, otherwise 403.
 Response denied(const access::Refusal& refusal);
-/// 403 for requests other than GET and HEAD that come from a web page of a different site (CSRF).
+/// 403 for a cross-site request from a web page (CSRF). GET and HEAD are exempt.
 Response of_foreign_page();
 /// 404.
 Response not_found(std::string_view path);

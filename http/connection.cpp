@@ -36,8 +36,8 @@ Credentials read_credentials(std::string_view authorization) {
   return {pair->substr(0, colon), pair->substr(colon + 1)};
 }
 
-/// Returns true for a CORS preflight, in which a browser asks whether a page from a --web-pages
-/// site may send a request. Preflights contain no credentials.
+/// Returns true for a CORS preflight: a browser's request for permission on behalf of a page whose
+/// origin is in --web-pages. Preflights contain no credentials.
 bool is_preflight(const Request& request, Framing framing) {
   return request.method == Method::kOptions && !framing.site.empty();
 }
@@ -101,8 +101,8 @@ void Connection::answer(const Request& request, const Route& route, Framing fram
   route.answer(exchange);
 }
 
-/// Handles a request while the server refuses this client. Only requests from monitors are answered
-/// normally.
+/// Handles a request from a client that the server is refusing. Only the monitoring routes are
+/// answered normally.
 void Connection::begin_refused(const Request& request, Framing framing) {
   connection_.end_input();
   framing.persistent = false;

@@ -25,12 +25,12 @@ namespace ticketd::http {
 /// event loop's thread.
 class Connection final : public serve::Protocol {
  public:
-  /// The interface to the server, which all of its connections share.
+  /// The interface that a connection uses to call its server.
   class Owner {
    public:
     virtual std::span<const Route> routes() const = 0;
     virtual const Options& options() const = 0;
-    /// Returns the writer, with its time updated.
+    /// Returns the response writer, after updating its time for the Date header.
     virtual const ResponseWriter& writer() = 0;
     virtual metrics::Requests& counted_requests(serve::Transport transport) = 0;
 
@@ -38,8 +38,8 @@ class Connection final : public serve::Protocol {
     ~Owner() = default;
   };
 
-  /// `connection` owns this object. `owner` must outlive this object, or close the connection
-  /// first.
+  /// `connection` owns this object. If `owner` is destroyed before this object, it must close the
+  /// connection first.
   Connection(serve::Connection& connection, Owner& owner);
 
  private:
@@ -58,7 +58,7 @@ class Connection final : public serve::Protocol {
                          connection_.batch_time());
   }
   void last_words(serve::Reason why) override;
-  /// Monitors are answered even if all other clients are refused.
+  /// The monitoring routes work even while the server refuses clients.
   bool answers_refused() const override { return true; }
   void mark_last() override { pipeline_.close_after_last(); }
   void give_back_memory() override {
@@ -79,8 +79,8 @@ class Connection final : public serve::Protocol {
   // --- For handlers ------------------------------------------------------------------------------
   /// Passes the credentials in `request` to the connection's principal, and returns the principal.
   access::Principal& principal_of(const Request& request);
-  /// Records the outcome of a request before its response is written. Returns false if the
-  /// connection has ended, so that no response is needed.
+  /// Records the outcome of a request. Call this before writing the response. Returns false if the
+  /// connection has ended, in which case no response is needed.
   bool begin_answer(std::uint64_t place, metrics::Outcome outcome);
   void write_answer(std::uint64_t place, const Response& response);
   /// May destroy the connection.

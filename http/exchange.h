@@ -59,8 +59,8 @@ class Exchange {
   std::optional<Response> refuse(access::Permission permission,
                                  const access::Subject& subject = {}) const;
 
-  /// Answers the request now. If the response is a refusal, pass the refused operation as
-  /// `refused`, so that the metrics count it.
+  /// Answers the request now. If the response is a refusal, set `refused` to the requested
+  /// operation, so that the metrics count the refusal.
   void answer(const Response& response,
               metrics::Operation refused = metrics::Operation::kNone) const;
   /// Returns a Reply, to answer the request later. `bytes` is an upper bound for the memory that

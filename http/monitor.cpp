@@ -68,7 +68,7 @@ std::vector<Route> monitor_routes(Monitor& monitor) {
     exchange.answer({.body = monitor.metrics(), .type = ContentType::kMetrics});
   });
   Route live = get("/livez", [](Exchange& exchange) {
-    // Passes whenever the node responds, because a hang is the only fault that a restart fixes.
+    // The liveness check passes whenever the node responds, because a restart only fixes a hang.
     exchange.answer({.body = is_verbose(exchange.request().query()) ? "ok event loop\n" : "ok\n"});
   });
   Route ready = get("/readyz", [&monitor](Exchange& exchange) {

@@ -31,9 +31,9 @@ struct MessageLimits {
 /// way, and the load balancer would return an error to its client.
 inline constexpr std::chrono::milliseconds kIdleTime{620'000};
 
-/// How a follower answers a request that the leader must handle. In the three redirect modes, GET
-/// and HEAD always get 307. k301 applies only to POST; in that mode, all other methods get 307 as
-/// well.
+/// How a follower answers a request that the leader must handle.
+/// In the three redirect modes, GET and HEAD always get 307. In mode k301, only POST gets 301, and
+/// every other method gets 307.
 enum class RedirectMode {
   k301,
   k307,

@@ -28,9 +28,9 @@ using Parsed = std::variant<NeedMore, ExpectsContinue, Request, RequestError>;
 /// Parses the requests of one connection, in pieces of any size. Keeps a request's body only if
 /// `wants_body` returns true for it.
 ///
-/// Debian's llhttp 8 is lenient about line ends, spaces in names and other protocols, and later
-/// releases behave differently. So this class first collects the complete head and checks its
-/// lines, and only then passes it to llhttp. It also checks the framing of chunked bodies itself.
+/// Debian's llhttp 8 tolerates bad line ends, spaces in header names, and protocols other than
+/// HTTP. Later releases behave differently. So this class collects and checks the complete head
+/// before passing it to llhttp. This class also checks the framing of chunked bodies itself.
 class Parser {
  public:
   /// Called once the head has been parsed. The request has no body yet.
@@ -132,9 +132,9 @@ class Parser {
   bool refused_ = false;
   RequestError error_;
 
-  // State of a chunked body, in the order of the fields: the start of the unchecked framing, the
-  // number of framing bytes since the last chunk data, the number of bytes missing from the current
-  // chunk, and whether the CR LF that ends a chunk comes next.
+  // State of a chunked body. framing_ points to the first unchecked framing byte, and
+  // framing_bytes_ counts the framing since the last chunk data. chunk_bytes_left_ counts the rest
+  // of the current chunk. empty_line_due_ is set if the CR LF that ends a chunk comes next.
   const char* framing_ = nullptr;
   std::size_t framing_bytes_ = 0;
   std::uint64_t chunk_bytes_left_ = 0;

@@ -16,12 +16,12 @@ enum class Method : std::uint8_t { kGet, kHead, kPost, kPut, kDelete, kOptions, 
 /// A complete and well-formed request. The views are valid until the next call of Parser::next().
 struct Request {
   Method method = Method::kOther;
-  /// True for HTTP/1.0. If the connection stays open, the response must then say so in a Connection
-  /// header.
+  /// True for HTTP/1.0. To keep such a connection open, the response must include the header
+  /// "Connection: keep-alive".
   bool http10 = false;
   /// True if the client may send another request on this connection.
   bool persistent = false;
-  /// Path and query as sent, beginning with '/', or "*". Visible ASCII without '#'.
+  /// Either "*", or the path and query as sent, starting with '/'. Visible ASCII without '#'.
   std::string_view target{};
   /// HOST or HOST:PORT as sent. May be empty. Contains no control characters, spaces or '/'.
   std::string_view host{};
@@ -42,7 +42,7 @@ struct Request {
   bool of_foreign_page = false;
   /// See Provenance::origin().
   std::string_view origin{};
-  /// Empty if the parser did not keep it.
+  /// Empty if the parser discarded the body.
   std::string_view body{};
 
   /// The target without its query.

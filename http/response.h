@@ -28,8 +28,8 @@ struct Response {
   ContentType type = ContentType::kText;
   /// Content-Security-Policy of an HTML page. Must outlive the response.
   std::string_view policy{};
-  /// Values of the headers with the same names. Empty ones are omitted. Must not contain control
-  /// characters.
+  /// Values of the Location and Allow headers. A header with an empty value is omitted. The values
+  /// must not contain control characters.
   std::string location{};
   std::string allow{};
   /// True for a 401 if the request contained an invalid token.

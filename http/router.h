@@ -29,16 +29,16 @@ struct Route {
   /// The permission that every request to this route needs. Permissions for sequences depend on the
   /// request, so `answer` checks them.
   std::optional<access::Permission> needs{};
-  /// If true, requests are answered even while the node refuses all others.
+  /// If true, this route works even while the node refuses other requests.
   bool is_for_monitors = false;
 };
 
 /// Returns the method's name as it appears in a request line. Requires a method other than kOther.
 std::string_view method_name(Method method);
 
-/// Returns the route of a request, which is an element of `routes`. If there is none, returns the
-/// response to send: a 404, a 405, or, for a browser that opens "/", a redirect to the status page.
-/// Every node calls this before it redirects to the leader, so invalid requests fail immediately.
+/// Returns the element of `routes` that matches the request. If none matches, returns the response
+/// to send: a 404, a 405, or, for a browser that opens "/", a redirect to the status page. Every
+/// node calls this before it redirects to the leader, so invalid requests fail immediately.
 std::variant<const Route*, Response> find_route(std::span<const Route> routes,
                                                 const Request& request);
 

@@ -19,8 +19,8 @@ namespace ticketd::http {
 /// Serves HTTP clients on one port. Owns their connections. Use only on the event loop's thread.
 class Server final : public serve::Server, public Connection::Owner {
  public:
-  /// Starts to listen, and to answer monitors (see serve::Server::listen()). `monitor` must stay
-  /// valid until the server is destroyed or close() has called back.
+  /// Starts to listen (see serve::Server::listen()), and serves the monitoring routes. `monitor`
+  /// must stay valid until the server is destroyed or close() has called back.
   static Result<std::unique_ptr<Server>> open(asio::io_context& loop, Options options,
                                               Monitor& monitor);
 

@@ -33,7 +33,7 @@ std::optional<std::string> unquoted(std::string_view text) {
   for (std::size_t i = 0; i < text.size(); ++i) {
     const bool escaped = text[i] == '\\';
     i += escaped ? 1 : 0;
-    // Quotes and backslashes must be escaped. Other characters must not be.
+    // Quotes and backslashes must be escaped, and no other character may be escaped.
     if (escaped != (i < text.size() && (text[i] == '"' || text[i] == '\\'))) {
       return std::nullopt;
     }

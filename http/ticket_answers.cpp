@@ -23,8 +23,8 @@ std::string ticket_json(std::uint64_t first, std::uint64_t count) {
                                      {"count", count}});
 }
 
-/// Returns the last issued numbers like {"a":1,"b":-1}, with -1 for none. With `strings`, like
-/// {"a":"1","b":"-1"}.
+/// Returns the last issued numbers as JSON, such as {"a":1,"b":-1}, where -1 means none. If
+/// `strings` is set, the numbers are quoted: {"a":"1","b":"-1"}.
 std::string lookup_json(const ticket::QueryResult& result, bool strings) {
   nlohmann::json json = nlohmann::json::object();
   for (const ticket::Found& found : result.found) {

@@ -206,8 +206,8 @@ std::variant<ParsedRequest, Response> look_up_sequences(const Request& request, 
 
 namespace {
 
-/// Returns a parameter of a listing request that holds all or part of a sequence name: the prefix
-/// to match, or the name after which the listing continues. The result may be empty.
+/// Parses a listing parameter whose value is a name or part of one: either the prefix to match, or
+/// the name after which the listing continues. The result may be empty.
 Result<std::string> name_part(std::string_view query, std::string_view parameter) {
   auto value = single(query, parameter);
   if (!value) {

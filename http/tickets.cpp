@@ -90,8 +90,8 @@ class Handler {
         mode_ != RedirectMode::kProxy && !exchange.is_of_page() && !service_.leads();
     const auto elsewhere = redirects ? ticket::Elsewhere::kRefuse : ticket::Elsewhere::kForward;
     const auto* read = std::get_if<ticket::Read>(&asked.what);
-    // The metrics omit reads that wait for a number, because their duration says nothing about the
-    // node.
+    // The metrics omit reads that wait for a sequence to reach a number, because the wait says
+    // nothing about the node's speed.
     const bool waits = read != nullptr && read->at_least;
     const Answerer done{
         exchange.later(waits ? metrics::Operation::kNone : route_.counted, bytes_at_most(asked)),

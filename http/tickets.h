@@ -46,7 +46,7 @@ inline constexpr TicketRoute kTicketRoutes[] = {
 std::vector<Route> ticket_routes(ticket::Service& service, const Options& options);
 
 /// Returns the status for redirects to the leader. GET always gets 307, so that clients do not
-/// cache the redirect. Only POST can get 301, which lets a client change the method.
+/// cache the redirect. Only POST can get 301, because clients may change the method after a 301.
 Status redirect_status(Method method, RedirectMode mode);
 
 }  // namespace ticketd::http

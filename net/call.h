@@ -82,8 +82,8 @@ struct JoinCall {
   /// True to join as a permanent learner. If false, a node that is already a permanent learner is
   /// promoted to voter.
   bool learner = false;
-  /// True if the caller believes that it is already a member. If the caller is wrong, the request
-  /// is refused, so such a request never admits a new node.
+  /// True if the caller believes that it is already a member. Such a request never admits a new
+  /// node: it is refused if the caller is not a member.
   bool is_member = false;
 
   bool operator==(const JoinCall&) const = default;
@@ -136,7 +136,7 @@ struct BackupCall {
   std::optional<raft::SnapshotId> snapshot_id;
   std::uint64_t file_id = 0;
   std::uint64_t offset = 0;
-  /// True to report that the caller has stored the complete backup.
+  /// Set by the caller to confirm that it has stored the complete backup.
   bool kept = false;
 
   bool operator==(const BackupCall&) const = default;

@@ -15,7 +15,7 @@ namespace {
 
 /// Pause before asking all members again while there is no leader.
 constexpr std::chrono::milliseconds kPause{50};
-/// Try the next member if one does not answer the handshake within 1/kHandshakePart of the timeout.
+/// Each member gets 1/kHandshakePart of the timeout to answer the handshake.
 constexpr int kHandshakePart = 4;
 /// Repeat idempotent calls on another member after 1/kAnswerPart of the remaining time, because the
 /// first member may be partitioned from the cluster.
@@ -104,8 +104,8 @@ class Search {
     return ErrorReply{ErrorReply::Code::kUnknown, message, "", false};
   }
 
-  /// Returns the reply to report when an earlier attempt may have carried out the call. An error
-  /// that says nothing about that attempt (see is_verdict()) makes a change's outcome unknown.
+  /// Adjusts `reply` for the case that an earlier attempt may have carried out the call. For a
+  /// change, an inconclusive error (see is_verdict()) becomes "outcome unknown".
   static Reply in_view_of_earlier(const Call& call, Reply reply) {
     if (!std::holds_alternative<ChangeCall>(call) || is_verdict(reply)) {
       return reply;
@@ -133,8 +133,8 @@ class Search {
   }
 
   const std::vector<std::string>& addresses_;
-  /// Id of the cluster to which the first node that answered belongs. Nodes of other clusters are
-  /// refused, because the addresses may have been reassigned.
+  /// Cluster id of the first node that answered. Nodes of other clusters are refused, because an
+  /// address may have been reassigned.
   std::optional<std::uint64_t> cluster_id_;
   const bool waits_for_leader_;
   const std::chrono::milliseconds timeout_;
@@ -143,8 +143,8 @@ class Search {
   std::size_t next_ = 0;
   std::optional<std::string> hint_;
   std::string last_;
-  /// Summary of the errors in this round. leaderless_: a member has had no leader for longer than
-  /// an election takes. hopeful_: a member returned some other error that is worth a retry.
+  /// leaderless_ is set if a member in this round has had no leader for longer than an election
+  /// takes. hopeful_ is set if a member returned any other error that is worth a retry.
   bool leaderless_ = false, hopeful_ = false;
   bool gives_up_ = false;
   /// barring_ counts the members in this round whose cluster key differs from this client's.

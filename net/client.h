@@ -23,12 +23,12 @@ class Client {
   /// was reassigned.
   void expect_cluster(std::uint64_t cluster_id) { cluster_id_ = cluster_id; }
 
-  /// Makes call_leader() fail early if the members that answer have had no leader for longer than
-  /// an election takes, or if all of them use a different key.
+  /// Makes call_leader() fail early in two cases: the responding members have had no leader for
+  /// longer than an election takes, or they all use a different cluster key.
   void do_not_wait_for_a_leader() { waits_for_leader_ = false; }
 
-  /// Sends one call to HOST:PORT, which may be a host name or [IPv6]. The error says what failed,
-  /// and whether the request may have been carried out.
+  /// Sends one call to HOST:PORT. HOST may be a name or an IP address, with IPv6 in brackets. The
+  /// error says what failed, and whether the request may have been carried out.
   Result<Reply> call(const std::string& address, const Call& call);
 
   /// Asks the given members in turn, follows kNotLeader to the leader, and retries after kNoLeader

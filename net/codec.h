@@ -13,9 +13,9 @@
 
 namespace ticketd::net {
 
-/// Appends the message to `out`, as a frame in the given protocol version. The process aborts if
-/// decode() would reject the message. As an exception, human-readable text that is too long is
-/// truncated.
+/// Appends the message to `out`, as a frame in the given protocol version. Truncates human-readable
+/// text that is too long. Aborts the process if the message is invalid in any other way, that is,
+/// if decode() would reject it.
 void encode(const Hello& message, std::string& out, std::uint8_t version = kProtocolVersion);
 void encode(const ClientHello& message, std::string& out, std::uint8_t version = kProtocolVersion);
 void encode(const Welcome& message, std::string& out, std::uint8_t version = kProtocolVersion);

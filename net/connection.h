@@ -47,8 +47,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   /// For accepted connections: uses TLS if the peer's first byte starts a TLS handshake. See
   /// tls::Channel::accept() for the contexts; if both are null, TLS is refused. If the handshake
-  /// fails, `refused` is called with the reason. Any message sent after that goes out in plain
-  /// text, behind the TLS alert. Call this before start().
+  /// fails, `refused` is called with the reason. Later messages follow the TLS alert in plain text.
+  /// Call this before start().
   void accept_tls(std::shared_ptr<const tls::Context> members,
                   std::shared_ptr<const tls::Context> callers, tls::Handshakes& handshakes,
                   std::function<void(const std::string& reason)> refused);

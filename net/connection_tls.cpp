@@ -39,8 +39,8 @@ void Connection::hear_first(char byte) {
 
 /// Passes the received bytes to the handshake thread. Reading pauses until take_step().
 void Connection::shake_hands(const std::string& received) {
-  // A weak pointer, so that the handshake thread skips the connection if it is closed before its
-  // turn.
+  // Use a weak pointer, so that the handshake thread can skip connections that were closed while
+  // they were queued.
   const std::weak_ptr<Connection> connection = weak_from_this();
   handshakes_->take(
       std::move(channel_), received,

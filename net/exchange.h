@@ -32,9 +32,9 @@ struct Outcome {
 Outcome ask(const std::string& address, const Call& call, std::optional<std::uint64_t> cluster_id,
             Clock::time_point handshake_by, Clock::time_point deadline, const Security& security);
 
-/// Like the function above, with resolved addresses. Uses the first one that answers the handshake.
-/// The time until `handshake_by` is divided among the addresses, so that an address that does not
-/// respond cannot use up all of it.
+/// Like the function above, but takes resolved addresses, and uses the first one that answers the
+/// handshake. Each address gets a share of the time until `handshake_by`, so that one silent
+/// address cannot keep the others from being tried.
 Outcome ask(const std::string& name, const Endpoints& endpoints, const Call& call,
             std::optional<std::uint64_t> cluster_id, Clock::time_point handshake_by,
             Clock::time_point deadline, const Security& security);

@@ -47,7 +47,7 @@ struct EnumRange<ErrorReply::Code> {
 };
 template <>
 struct EnumRange<ticket::Kind> {
-  // Higher kinds occur only in the log. Clients cannot request them.
+  // Kinds after kRemove occur only in the log. Clients cannot request them.
   static constexpr auto kFirst = ticket::Kind::kTake, kLast = ticket::Kind::kRemove;
 };
 template <>

@@ -44,9 +44,9 @@ class FrameDecoder {
     char* data;
     std::size_t size;
   };
-  /// Returns a buffer with room for at least `bytes` bytes. After reading data into the buffer,
-  /// call commit() with the number of bytes that were read. Valid until the next prepare() or
-  /// feed().
+  /// Returns a buffer with room for at least `bytes` bytes. The buffer is valid until the next
+  /// prepare() or feed(). After reading data into the buffer, call commit() with the number of
+  /// bytes that were read.
   Space prepare(std::size_t bytes);
   void commit(std::size_t bytes);
   /// Calls prepare() and commit().

@@ -61,8 +61,8 @@ struct Refused {
     kWrongCluster = 1,
     /// `Hello::to` is not the member that listens here.
     kWrongMember = 2,
-    /// The dialer was removed: the committed configuration does not contain the dialer, although it
-    /// is newer than the configuration that admitted the dialer.
+    /// The dialer was removed from the cluster: it is missing from a committed configuration that
+    /// is newer than its admission.
     kRemoved = 3,
     kUnknownMember = 4,
     kStarting = 5,
@@ -88,7 +88,7 @@ struct Probed {
   enum class State : std::uint8_t {
     /// The node belongs to no cluster.
     kEmpty = 0,
-    /// The node's disk proves that its cluster has never opened, that is, begun to issue numbers.
+    /// The node's disk proves that the cluster has never opened, so no numbers were issued.
     kClosed = 1,
     /// The node belongs to a cluster, but cannot tell whether that cluster has opened.
     kFull = 2,

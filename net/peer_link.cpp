@@ -111,8 +111,8 @@ void PeerLink::resolve() {
   });
 }
 
-/// Saves the result of a slow lookup for the next attempt. Otherwise a node would be unreachable if
-/// looking up its name always took longer than one attempt may take.
+/// Saves the result of a slow name lookup for the next attempt. Otherwise a peer would stay
+/// unreachable if every lookup outlasted the attempt that started it.
 void PeerLink::resolved_late(Result<Endpoints> found) {
   if (!found || found->empty() || state_ == State::kReady || state_ == State::kClosed) {
     return;
@@ -159,7 +159,7 @@ void PeerLink::connect() {
         }
         if (error) {
           if (self->lost_at_) {
-            // Not even a proxy accepted the connection, so the peer counts as lost right away.
+            // Nothing accepts connections at this address, so declare the peer lost right away.
             self->lost_at_ = Clock::now();
           }
           return self->attempt_failed(error.message());

@@ -147,7 +147,7 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   Clock::duration backoff_;
   /// Set by check_peer(). If the peer has not answered by this time, it counts as lost.
   std::optional<Clock::time_point> lost_at_;
-  /// The last logged failure. It is not logged again until an attempt succeeds.
+  /// The last logged failure, to suppress repeats. Cleared when an attempt succeeds.
   std::string told_;
 
   /// The addresses from the latest lookup, starting with the one that worked most recently. The
@@ -164,9 +164,9 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
 
   /// Protocol version of the current handshake.
   std::uint8_t version_ = kProtocolVersion;
-  /// True if the peer supported the newest version when it was last connected. A failed handshake
-  /// then gets one retry before this link falls back to an older version, because the cause may be
-  /// a proxy that closed the connection.
+  /// True if the peer supported the newest version on the last connection. If so, a failed
+  /// handshake is retried once before falling back to an older version, because a proxy may have
+  /// closed the connection.
   bool speaks_newest_ = false;
 
   /// Frames to send once the link is ready. They use the oldest protocol version, because the

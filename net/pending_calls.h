@@ -83,7 +83,7 @@ class PendingCalls {
   }
 
   std::deque<Waiting> calls_;
-  /// The number that was assigned to calls_.front() or, if the queue is empty, the number for the
+  /// The id of calls_.front(). If the queue is empty, this is the id that add() will assign to the
   /// next call.
   std::uint64_t first_ = 1;
   std::size_t waiting_ = 0;

@@ -27,9 +27,9 @@ void fields(A& wire, M& m) {
   wire("granted", m.granted);
 }
 
-/// Entries are sent without their index, which follows from the position. The term is encoded as
-/// the difference from the previous entry's term. So the encoding cannot express entries with gaps
-/// or decreasing terms.
+/// Entries are sent without their index, which the receiver derives from their order. Each term is
+/// encoded as the difference from the previous entry's term. So the encoding cannot express gaps or
+/// decreasing terms.
 template <class A, Like<raft::AppendRequest> M>
 void entry_fields(A& wire, M& m) {
   std::size_t count = m.entries.size();

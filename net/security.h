@@ -21,12 +21,12 @@ struct Security {
   tls::Mode mode = tls::Mode::kOff;
   /// The cluster key or certificate. Null if there is neither.
   std::shared_ptr<const tls::Context> context{};
-  /// If certificates are used: the host names that members may have. "*.tickets.example" matches
-  /// one additional label. If the list is empty, all names are allowed.
+  /// The host names that members' certificates may contain. In "*.tickets.example", the * matches
+  /// exactly one label. If the list is empty, all names are allowed.
   std::vector<std::string> names{};
-  /// Only for nodes: the context for callers that have neither a key nor a certificate, and
-  /// identify themselves with a token (see Context::for_clients()). Null if such callers are
-  /// refused.
+  /// The context with which a node accepts callers that have a token, but neither a key nor a
+  /// certificate (see Context::for_clients()). Null if the node refuses such callers. Only nodes
+  /// use this field.
   std::shared_ptr<const tls::Context> callers{};
   /// Only for callers without a key or certificate: their token. Otherwise empty.
   std::string token{};
@@ -43,8 +43,8 @@ struct Security {
   /// Returns the reason to reject `first_frame`, or an empty string to accept it. `channel` is null
   /// on a plain-text connection.
   std::string objection(const tls::Channel* channel, const Frame& first_frame) const;
-  /// Describes the accepted protection, for clients that tried a different one. Contains nothing
-  /// confidential.
+  /// Describes which kinds of connections this node accepts, to explain a refusal to a client. The
+  /// text contains nothing confidential.
   std::string takes_in_words() const;
 
   TlsReport report() const;
@@ -60,8 +60,8 @@ std::string protection_of(const tls::Channel* channel);
 std::string words_behind_alert(std::string_view received);
 
 /// Returns an error message for `channel`, which failed with `error` after receiving `received`.
-/// Appends the remote node's explanation, if it sent one. Omits the explanation if the node refused
-/// our certificate, because it would only list the kinds of credentials that the node accepts.
+/// Appends the remote node's explanation, if any, unless the node refused our certificate. In that
+/// case the explanation is just a list of the kinds of credentials that the node accepts.
 std::string failure_in_words(const Error& error, const tls::Channel& channel,
                              std::string_view received);
 

@@ -147,8 +147,8 @@ void Session::take(const ClientHello& hello) {
   welcome(Expected::kRequests, kClientReadBytes);
 }
 
-/// Callers with the cluster key have all permissions. So do callers without a token on a
-/// plain-text port, because they could pretend to be a member anyway.
+/// Callers with the cluster key have all permissions. On a plain-text port, callers without a token
+/// also have all permissions, because they could impersonate a member anyway.
 Status Session::learn_rights(const ClientHello& hello) {
   const tls::Channel* const channel = connection_->channel();
   const bool is_stranger = channel == nullptr ? !hello.token.empty() : channel->is_caller();

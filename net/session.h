@@ -44,18 +44,18 @@ class Session : public ConnectionHandler, public std::enable_shared_from_this<Se
   /// The member at the other end.
   struct Member {
     raft::MemberId id;
-    /// The id of this node, as sent by the member in Hello.
+    /// The id that the member expects this node to have (Hello::to).
     raft::MemberId to;
     Lane lane;
-    /// IP address and advertised address of the member. Tells apart two processes that claim the
-    /// same member id because they run on copies of one data directory. One must be refused.
+    /// The member's IP address and advertised address. Used to detect, and refuse, a second process
+    /// that has the same member id because it runs on a copy of the data directory.
     std::string origin;
   };
   /// Unset for a client, and after make_way().
   const std::optional<Member>& member() const { return member_; }
   /// Call this when the member has opened a newer connection on this lane. If both are control
-  /// connections with the same origin, returns true: this one stays open to answer its pending
-  /// requests, but ignores Raft messages. Otherwise closes this connection and returns false.
+  /// connections with the same origin, returns true. The old connection then answers its pending
+  /// requests, but ignores Raft messages. In all other cases, closes the old one and returns false.
   bool make_way(const Member& newer);
   /// Undoes make_way(), after the member has closed the newer connection instead of this one.
   void come_back() {

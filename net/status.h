@@ -20,8 +20,8 @@ namespace ticketd::net {
 /// The TLS settings of a member for its connections to others.
 struct TlsReport {
   tls::Mode mode = tls::Mode::kOff;
-  /// The ids of the member's cluster keys, starting with the one that it uses for outgoing
-  /// connections, or "certificate" if it uses certificates. Empty if it has neither.
+  /// The ids of the member's cluster keys. The first key is used for outgoing connections. The
+  /// value is "certificate" if the member uses certificates, and empty if it has no credentials.
   std::string keys{};
   /// True if all outgoing connections of the member use the current settings.
   bool settled = true;
@@ -44,8 +44,8 @@ struct MemberStatus {
   raft::Addresses addresses{};
   /// Time since the sender started. Unset if the sender's release does not report it.
   std::optional<std::uint64_t> uptime_us{};
-  /// Says which space is low if space_low is set: true for the disk, false for the database map
-  /// (--db-size). Unset if the sender's release does not report it.
+  /// If space_low is set, true means that the disk is nearly full, and false means that the
+  /// database map (--db-size) is. Unset if the sender's release does not report this.
   std::optional<bool> disk_short{};
   /// Version of ticketd that the sender runs. Empty if the sender's release does not report it.
   std::string version{};
@@ -63,8 +63,8 @@ struct MemberStatus {
   /// Fingerprint of the sender's access file: 8 hexadecimal digits, or "none" without such a file.
   /// Empty if the sender's release does not report it.
   std::string access{};
-  /// Unix time at which the first of the sender's certificates expires. 0 if the sender has none,
-  /// or does not report it.
+  /// Earliest expiration time of the sender's certificates, as Unix time. 0 if the sender has no
+  /// certificate, or does not report the time.
   std::uint64_t certificate_end_s = 0;
   /// True if the sender's certificate does not match the host name that it advertises to clients.
   bool certificate_misfits = false;
@@ -144,10 +144,10 @@ struct StatusReply {
   std::string closed{};
   /// Traffic of the whole cluster. Covers 0 seconds if the node's release does not report it.
   metrics::Traffic last_minute{};
-  /// Number of held locks, and of owners in their queues. Zeros if the node's release has no locks.
+  /// Numbers of held locks and of waiters. Both are 0 if the node's release has no locks.
   std::uint64_t locks_held = 0;
   std::uint64_t lock_waiters = 0;
-  /// The first held locks by name, at most kLocksShownMax.
+  /// Up to kLocksShownMax held locks, sorted by name.
   std::vector<HeldLock> locks{};
 
   bool operator==(const StatusReply&) const = default;

@@ -67,8 +67,8 @@ struct PeerCounters {
 /// thread.
 class TcpTransport : public Transport {
  public:
-  /// Listens immediately, so that a port in use is an error here. Accepts and dials connections
-  /// only after start(). The transport is closed when its last owner releases it.
+  /// Listens immediately, and fails if the port is in use. Accepts and dials connections only after
+  /// start(). The transport is closed when its last owner releases it.
   static Result<std::shared_ptr<TcpTransport>> open(asio::io_context& loop, TcpOptions options);
 
   /// Answers Probes from now on, even before start(). Until start(), other connections are refused

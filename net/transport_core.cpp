@@ -98,7 +98,7 @@ void TransportCore::retire(Links& links) {
   links.bulk->close();
   if (was_ready) {
     later([this, id = links.control->peer().id] {
-      // Only report peers that are still in the list.
+      // Do not report a peer that has been removed in the meantime.
       if (events_ != nullptr && links_.contains(id)) {
         events_->on_unreachable(id);
       }

@@ -36,10 +36,10 @@ class TransportCore final : public TcpTransport,
   /// Number of accepted connections that are reserved for members, so that clients cannot lock them
   /// out.
   static constexpr std::size_t kMemberReserve = 2 * raft::Configuration::kMaxMembers;
-  /// Maximum number of additional connections that have not completed their handshake. At this
-  /// limit, the address with the most such connections loses its oldest one. So however many
-  /// connections unauthenticated clients open, they cannot lock out a member, and can delay the
-  /// member's TLS handshake only slightly.
+  /// Maximum number of additional connections that are still in their handshake. At this limit, the
+  /// address with the most such connections loses its oldest one. So a flood of unauthenticated
+  /// connections cannot lock out a member. At worst, the flood slightly delays the member's TLS
+  /// handshake.
   static constexpr std::size_t kUnknownConnectionsMax = 64;
 
   TransportCore(asio::io_context& loop, TcpOptions options);
@@ -88,21 +88,21 @@ class TransportCore final : public TcpTransport,
   std::optional<Probed> probed() const { return probed_ ? std::optional(probed_()) : std::nullopt; }
 
   /// Calls `event` from the loop, or from close() if that comes first. Use this for callbacks, so
-  /// that the owner is never called back while it is calling the transport.
+  /// that the transport never reenters its owner.
   void later(std::function<void()> event);
   /// Resolves a name. `done` runs on the loop, and never after close().
   void resolve(const Address& address, std::function<void(Result<Endpoints>)> done);
 
-  /// Returns true if there is room for this member's connection. The connection that the new one
-  /// would replace does not count.
+  /// Returns true if there is room for this member's connection. If the new connection replaces an
+  /// older one, the older one does not count toward the limit.
   bool has_room_for(const Hello& hello) const;
   bool has_room_for_client() const;
   /// Call this when a member has completed its handshake. The new connection replaces the member's
   /// older one on the same lane.
   void welcomed(const std::shared_ptr<Session>& session);
   void ended(const std::shared_ptr<Session>& session);
-  /// Call this when a connection with that member has ended. If it was the last connection with the
-  /// member, dials the member, and notifies the owner if the member does not answer.
+  /// Call this when a connection with that member has ended. If no other connection with the member
+  /// remains, dials the member, and notifies the owner if there is no answer.
   void disconnected(raft::MemberId peer);
   /// Call this when a member does not answer. Notifies the owner in the next turn of the event
   /// loop, unless there is a connection with the member by then.

@@ -80,10 +80,10 @@ inline constexpr std::size_t kKeyNamesBytesMax =
 inline constexpr std::size_t kBackupPieceBytesMax = 256 << 10;
 /// Maximum total length of the names in a reply to a lookup or a listing.
 inline constexpr std::size_t kFoundBytesMax = ticket::kMaxListed * ticket::kMaxNameBytes;
-/// Terms and indexes that are sent must be less than this, so that the sum of two never overflows.
+/// Exclusive limit for outgoing terms and indexes. The sum of two such values cannot overflow.
 inline constexpr std::uint64_t kNumberEnd = std::uint64_t{1} << 63;
-/// Received terms and indexes must be less than this number. It is smaller than kNumberEnd, so that
-/// a node that adopts a received value can still increment it.
+/// Exclusive limit for incoming terms and indexes. This limit is below kNumberEnd, so that a node
+/// can still increment a value that it has received.
 inline constexpr std::uint64_t kReadNumberEnd = std::uint64_t{1} << 62;
 
 static_assert(kHandshakeBytesMax < kClientBytesMax && kClientBytesMax < kResponseBytesMax &&

@@ -90,7 +90,7 @@ void Node::State::refuse_append(MemberId from, const AppendRequest& request) {
                             .conflict_term = log.term_at(conflict).value()});
 }
 
-/// Stores `news`. Requires that our log equals the leader's up to the entry before `news`.
+/// Stores the new entries. Requires that our log matches the leader's up to the preceding entry.
 void Node::State::store(std::span<const Entry> news) {
   const Index first = news.front().index;
   if (first <= log.last_index()) {

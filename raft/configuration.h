@@ -36,8 +36,8 @@ struct Addresses {
   const std::string& of(std::string_view front_end) const;
   /// Sets the address of `front_end`. An empty address removes the front end.
   void set(std::string_view front_end, std::string address);
-  /// Returns true if the front ends are complete and sorted, and all names and addresses are within
-  /// their limits.
+  /// Returns true if every front end has a name and an address, the front ends are sorted by name,
+  /// and no size limit is exceeded.
   bool is_valid() const;
 
   bool operator==(const Addresses&) const = default;
@@ -99,8 +99,8 @@ class Configuration {
   /// Number of voters that make a majority.
   std::size_t quorum_size() const { return voter_count() / 2 + 1; }
 
-  /// Peer addresses of the initial members while the cluster is closed, in the order of their node
-  /// ids, which start at 1. Empty once the cluster is open.
+  /// Returns the peer addresses of the initial members, ordered by node id (1, 2, ...). Returns an
+  /// empty list once the cluster is open.
   const std::vector<std::string>& founders() const;
   bool is_open() const { return founders_ == nullptr; }
   /// Returns true if the cluster is closed, but all initial members are voters already. They stay

@@ -65,9 +65,9 @@ void Node::State::election_timed_out() {
   }
 }
 
-// A server whose newest configuration removes it may still have to campaign until the removal is
-// committed. The remaining servers may lack the removal entry, and then cannot win an election
-// against a server that has the entry (thesis 4.2.2).
+// A server that is being removed may still have to campaign until its removal is committed. The
+// other servers may lack the removal entry, in which case their logs are too short to win this
+// server's vote (thesis 4.2.2).
 bool Node::State::may_campaign() const {
   const bool leaving = log.configuration().index > commit_index() &&
                        committed_configuration().configuration.is_voter(self());
@@ -124,7 +124,7 @@ bool Node::State::grants(MemberId candidate, const VoteRequest& request) const {
 void Node::State::handle(MemberId from, const VoteRequest& request) {
   const bool granted_now = grants(from, request);
   if (granted_now && !request.pre_vote) {
-    // Unlike granting a pre-vote, granting a vote postpones our own next campaign (thesis 9.6).
+    // A real vote, unlike a pre-vote, postpones our own next campaign (thesis 9.6).
     if (role == Role::kPreCandidate) {
       become_follower(current_term(), std::nullopt);
     }

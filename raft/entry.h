@@ -22,8 +22,8 @@ enum class EntryType : std::uint8_t {
   kConfiguration = 2,
 };
 
-/// Immutable bytes. The log, the messages and the saves share them without copying. A payload that
-/// was made from a Configuration also keeps that object, so that it need not be decoded.
+/// Immutable bytes, which the log, messages and saves share without copying. A payload made from a
+/// Configuration also keeps the Configuration object, to avoid decoding the bytes again.
 class Payload {
  public:
   Payload() = default;
@@ -47,7 +47,7 @@ class Payload {
     Content(std::string all, std::unique_ptr<const Configuration> decoded)
         : bytes(std::move(all)), configuration(std::move(decoded)) {}
     const std::string bytes;
-    /// Null until it has been decoded.
+    /// Null if the bytes have not been decoded.
     const std::unique_ptr<const Configuration> configuration;
   };
   std::shared_ptr<const Content> content_;

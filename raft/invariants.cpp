@@ -80,7 +80,7 @@ void Node::State::check_follower(const Progress& follower) const {
     bytes += append.bytes;
   }
   ENSURE_EQ(bytes, follower.window_bytes);
-  // The last append may exceed the limit, but the window was not full before it.
+  // Only the last append may push the window over the limit.
   ENSURE(follower.window.empty() ||
          bytes - follower.window.back().bytes < options.max_inflight_bytes);
   ENSURE_LT(before, follower.next_index);

@@ -53,8 +53,8 @@ class Log {
   /// Replaces the whole log with the position and the configuration of a snapshot.
   void reset(SnapshotId snapshot_id, ConfigurationAt configuration);
 
-  /// Returns the cached entries [from, to]. If they exceed max_bytes, returns as many of the first
-  /// ones as fit, but at least one. Requires cached_first() <= from <= to <= last.
+  /// Returns the cached entries [from, to]. Stops early to stay within max_bytes, but always
+  /// returns at least one entry. Requires cached_first() <= from <= to <= last.
   Entries slice(Index from, Index to, std::size_t max_bytes) const;
   /// Drops the oldest cached entries until at most max_bytes are left, but keeps all entries after
   /// `limit`.

@@ -11,17 +11,16 @@ namespace ticketd::raft {
 
 namespace {
 
-/// A learner that is meant to replace an initial member is removed again if it stays silent for
-/// this many election timeouts.
+/// A learner that joined to replace an initial member is removed after this many election timeouts
+/// of silence.
 constexpr Micros kAbandonedAfterTimeouts = 5;
 
-/// Returns true if `member` is a voter and the incarnation that it replaces still has to be
-/// removed.
+/// Returns true if `member` has become a voter, but its predecessor has not been removed yet.
 bool has_to_replace(const Configuration& configuration, const Member& member) {
   return member.voter && member.replaces && configuration.find(*member.replaces) != nullptr;
 }
 
-/// Returns the configuration without member `id`, and without references to it in other members.
+/// Returns the configuration without member `id`. Also clears each `replaces` that names `id`.
 Configuration removed(const Configuration& configuration, MemberId id) {
   std::vector<Member> members = configuration.without(id).members();
   for (Member& member : members) {
@@ -66,8 +65,8 @@ Answer<Node::Admitted> Node::State::add_learner(Member member, bool replace) {
   }
   const Member* existing = configuration().find_node(member.id.node);
   if (existing != nullptr && member.join_token != 0 && existing->join_token == member.join_token) {
-    // A joiner may repeat its request to be a permanent learner before it hears of its promotion.
-    // Such a request changes nothing.
+    // A node that joined as a permanent learner may repeat that request because it has not yet
+    // heard that it was promoted. The repeated request must not undo the promotion.
     return existing->stays_learner() && member.promote ? promote(*existing)
                                                        : admitted_before(existing->id);
   }
@@ -115,8 +114,8 @@ Answer<Node::Admitted> Node::State::promote(Member learner) {
   return proposed ? Answer<Admitted>(Admitted{id, *proposed}) : proposed.refusal();
 }
 
-/// Returns the id of a member that was admitted earlier. If its admission is still uncommitted, it
-/// could be lost, so the result also has the log position to wait for.
+/// Returns the id of a member that was admitted earlier. An uncommitted admission could still be
+/// lost, so in that case the result includes the log position to wait for.
 Node::Admitted Node::State::admitted_before(MemberId member) const {
   const Index at(member.incarnation.value);
   return at > commit_index() ? Admitted{member, {at, log.term_at(at).value()}}
@@ -195,9 +194,9 @@ bool Node::State::caught_up(MemberId learner) const {
          follower->match_index + kPromotionLag >= log.last_index();
 }
 
-/// Returns true if `learner` has long been silent although the initial member that it should
-/// replace is alive. Applies only to a closed cluster. The learner's node may have returned with a
-/// different identity, and keeping the learner would then keep the cluster closed forever.
+/// Returns true if the cluster is closed, `learner` has been silent for a long time, and the
+/// initial member it was meant to replace is alive. The learner's node may have restarted with a
+/// different identity. Unless the learner is removed, the cluster would then never open.
 bool Node::State::is_abandoned(const Member& learner) const {
   const Progress* follower = find_follower(learner.id);
   return !configuration().is_open() && !learner.voter && learner.replaces &&

@@ -50,9 +50,9 @@ struct AppendResponse {
   /// After success, the last index up to which the follower's log is durable and equal to the
   /// leader's. After a refusal, the prev_log_index that was refused.
   Index index;
-  /// Set after a refusal: the follower's last entry before `index` with a term <= the refused
-  /// prev_log_term. The leader continues after its own last entry that has an index <=
-  /// `conflict_index` and a term <= `conflict_term` (end of Raft 5.3).
+  /// Set in a refusal. Identifies the follower's last entry before `index` whose term is at most
+  /// the refused prev_log_term. The leader then looks for its own last entry with an index <=
+  /// `conflict_index` and a term <= `conflict_term`, and continues from there (Raft 5.3).
   Index conflict_index;
   Term conflict_term;
 

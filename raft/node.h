@@ -154,8 +154,8 @@ class Node {
   /// Changes the addresses of a member. Returns index 0, and appends nothing, if the member has
   /// these addresses already.
   Answer<Proposed> change_addresses(Time now, MemberId member, Addresses addresses);
-  /// Appends an entry after which leaders may write `log_format`. All members must support that
-  /// format. Returns index 0, and appends nothing, if it or a newer format is already active.
+  /// Appends an entry that activates `log_format`, which all members must support. Returns index 0,
+  /// and appends nothing, if the active format is already at least that new.
   Answer<Proposed> raise_log_format(Time now, LogFormat log_format);
 
   // --- Completions -------------------------------------------------------------------------------

@@ -17,7 +17,7 @@ struct Options {
   Micros election_timeout_max = 500'000;
   /// Must be well below election_timeout_min.
   Micros heartbeat_interval = 50'000;
-  /// Maximum payload of one AppendRequest in bytes. Only a single entry may exceed it.
+  /// Maximum payload bytes per AppendRequest. A request with just one entry may be larger.
   std::size_t max_append_bytes = 256 << 10;
   /// Maximum number and total size of unanswered AppendRequests to one follower.
   std::size_t max_inflight_appends = 64;

@@ -36,8 +36,8 @@ struct SnapshotSending {
   std::uint64_t sent = 0;  // held <= sent <= total_bytes
   /// Offset of the chunk that the owner is reading.
   std::optional<std::uint64_t> fetching;
-  /// Number of bytes after `held` that the follower accepts before its next response. 0 means one
-  /// chunk.
+  /// Number of bytes after `held` that the leader may send without waiting for another response. If
+  /// this is 0, the leader may send one chunk.
   std::uint64_t offered = 0;
   SnapshotWindow window;
   /// When to resend if no response arrives.
@@ -73,8 +73,8 @@ struct Progress {
   Index next_index;   // next entry to send
   ReplicationState state = ReplicationState::kProbe;
 
-  /// Highest commit index that the follower can have learned from our messages. A message counts
-  /// only up to the last entry that it carries, or up to match_index if it is a heartbeat.
+  /// Highest commit index that the follower may have learned from us. An append reveals the commit
+  /// index only up to its own last entry, and a heartbeat only up to match_index.
   Index told_commit;
 
   /// In state kProbe: a probe is unanswered, so no other may be sent.

@@ -19,8 +19,8 @@ std::optional<SaveId> SaveGate::needed(const HardState& hard, Index index) const
 }
 
 void SaveGate::truncated(Index first) {
-  // The outstanding save may still write the truncated entries to the disk. The next save replaces
-  // them. Until then, no message depends on them, because handed_index_ is now below `first`.
+  // The outstanding save may still write the truncated entries, but the next save will replace
+  // them. Lower both indexes below `first`, so that no message relies on the truncated entries.
   durable_index_ = std::min(durable_index_, first - 1);
   handed_index_ = std::min(handed_index_, first - 1);
 }

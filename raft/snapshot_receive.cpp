@@ -72,8 +72,8 @@ bool Node::State::holds_already(const SnapshotId& snapshot_id) const {
   return snapshot_id.index <= commit_index() || log.matches(snapshot_id.index, snapshot_id.term);
 }
 
-/// Tells the leader to continue after the snapshot, once our entries up to the snapshot's position
-/// are durable.
+/// Tells the leader that we have everything in the snapshot. The response is held back until our
+/// log is durable up to the snapshot's index.
 void Node::State::answer_held(MemberId to, SnapshotId snapshot_id, std::uint64_t file_id) {
   commit_as_follower(snapshot_id.index);
   send(to,

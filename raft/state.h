@@ -75,8 +75,8 @@ struct SnapshotReception {
     std::uint64_t total_bytes = 0;
     /// Term of the leader that sends the snapshot.
     Term term;
-    /// The owner has written the first staged_bytes of the file. The first received_bytes have
-    /// arrived.
+    /// `staged_bytes` counts the bytes that the owner has written to the file, and `received_bytes`
+    /// counts the bytes that have arrived from the leader.
     std::uint64_t staged_bytes = 0;
     std::uint64_t received_bytes = 0;  // staged_bytes <= received_bytes <= total_bytes
   };
@@ -169,9 +169,9 @@ struct Node::State {
   /// Returns true if the outstanding save has taken too long, or if the owner reports that reads
   /// hang.
   bool disk_hangs() const;
-  /// Returns true if this node leads, an entry is waiting to be committed, and nothing was saved
-  /// for a while. A hung disk could be the cause, because the followers may be waiting for entries
-  /// that this node must first read from the disk.
+  /// Returns true if this leader has an uncommitted entry and has not saved anything for a while.
+  /// In that case the disk may be hung: the followers could be waiting for entries that the leader
+  /// cannot read.
   bool is_disk_suspect() const;
   /// Sends a message once the term, the vote, and the log up to `promised` are durable.
   void send(MemberId to, Message message, Index promised = Index(0));

@@ -74,8 +74,8 @@ std::span<const Command> commands();
 /// Returns the permission that the command, or its subcommand, requires.
 std::optional<access::Permission> needed(const Command& command, Arguments arguments);
 
-/// Returns true if the command reveals information about the nodes. Such a command is refused only
-/// to clients that have no permissions at all.
+/// Returns true if the command reveals information about the nodes. A client may use such a command
+/// if it has at least one permission of any kind.
 bool is_for_clients(const Command& command, Arguments arguments);
 
 /// Finds a command by its name, ignoring case. Returns nullptr if there is no such command.

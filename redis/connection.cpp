@@ -112,8 +112,8 @@ std::optional<access::Refusal> Connection::authorize(const Command& command, Arg
   return std::nullopt;
 }
 
-/// Removes copies of `request` from the front of `input`, and handles all of them together.
-/// Pipelines usually repeat the same request, which is then parsed only once.
+/// Removes repetitions of `request` from the front of `input`, and handles them as one batch.
+/// Pipelines usually repeat the same request, so this saves parsing each copy.
 void Connection::take_repeats(ticket::Request& request, std::string_view& input) {
   if (!request.key.empty()) {
     return;  // all copies must get the reply of the first one

@@ -28,11 +28,11 @@ namespace ticketd::redis {
 /// only on the event loop's thread.
 ///
 /// Commands take effect in the order in which they were sent. Consecutive writes run in parallel,
-/// and so do consecutive reads. But a read waits until all earlier writes are answered, and a write
-/// until all earlier reads are.
+/// and so do consecutive reads. But a read waits for all earlier writes, and a write waits for all
+/// earlier reads.
 class Connection final : public serve::Protocol, private Clients {
  public:
-  /// The interface to the server, which all of its connections share.
+  /// The interface that a connection uses to call its server.
   class Owner {
    public:
     virtual ticket::Service& service() = 0;
@@ -49,8 +49,8 @@ class Connection final : public serve::Protocol, private Clients {
     ~Owner() = default;
   };
 
-  /// `connection` owns this object. `owner` must outlive this object, or close the connection
-  /// first.
+  /// `connection` owns this object. If `owner` is destroyed before this object, it must close the
+  /// connection first.
   Connection(serve::Connection& connection, Owner& owner);
 
   std::uint64_t number() const { return session_.id; }
@@ -79,8 +79,8 @@ class Connection final : public serve::Protocol, private Clients {
   std::string own_line() const override { return describe(); }
   std::string all_lines() const override { return owner_.describe_all(); }
 
-  // `input` is the data after the request. Identical requests that follow may be removed from it
-  // and handled together.
+  // `input` is the data that follows the request. If `input` starts with copies of the request,
+  // they may be removed and handled as one batch.
   void begin(Arguments arguments, std::string_view& input);
   void carry_out(const Command& command, Arguments arguments, std::string_view& input);
   void refuse_asked(const Command& command, std::string_view text);
@@ -107,7 +107,7 @@ class Connection final : public serve::Protocol, private Clients {
   void ask_next();
   void hand_over(std::uint64_t place);
   void ask_service(std::uint64_t place, ParsedCommand asked);
-  /// Calls `on_leader` as soon as a leader is known, or after the wait for one has timed out.
+  /// Calls `on_leader` as soon as a leader is known, or when the wait times out.
   template <class OnLeader>
   void find_leader(OnLeader on_leader);
   void on_done(std::uint64_t place, const ticket::Answer& outcome);
@@ -149,7 +149,7 @@ class Connection final : public serve::Protocol, private Clients {
   std::uint64_t next_to_ask_ = 0;
   /// True while ask_next() runs. Its loop also handles requests that are added in the meantime.
   bool asking_ = false;
-  /// Number of pending changes and reads. They never overlap, but find_leader() counts as both.
+  /// Numbers of pending changes and reads. Both are nonzero at once only during find_leader().
   std::size_t changes_ = 0;
   std::size_t reads_ = 0;
 };

@@ -14,8 +14,8 @@ void Connection::ask(ParsedCommand asked) {
   ask_next();
 }
 
-/// Moves next_to_ask_ to the next request that has not been passed to the service. Returns true if
-/// there is such a request, and if it need not wait for earlier replies.
+/// Advances next_to_ask_ to the next request for the service. Returns false if there is no such
+/// request, or if the request must wait for earlier replies.
 bool Connection::has_to_ask() {
   next_to_ask_ = std::max(next_to_ask_, pipeline_.begin());
   while (next_to_ask_ < pipeline_.end() && !pipeline_.is_asked(next_to_ask_)) {
@@ -65,7 +65,8 @@ void Connection::hand_over(std::uint64_t place) {
   ask_service(place, std::move(asked));
 }
 
-/// Counts as both a read and a change, so that later requests wait: they may depend on the answer.
+/// Later requests may depend on the answer. To make them all wait, this call counts as both a read
+/// and a change.
 template <class OnLeader>
 void Connection::find_leader(OnLeader on_leader) {
   call_begun();

@@ -1,7 +1,7 @@
 // MULTI, EXEC, and the commands between them.
 //
-// Within a transaction, the leader answers commands for the service with QUEUED, and other nodes
-// answer them with a redirect to the leader. This is what clients of Redis Cluster expect.
+// Clients of Redis Cluster expect a redirect as soon as they queue a command. So within a
+// transaction, only the leader answers ticket commands with QUEUED. Other nodes redirect.
 #include <utility>
 #include <variant>
 
@@ -99,8 +99,7 @@ void Connection::on_queued(std::uint64_t place, Transaction& transaction,
   reply_leader(place, leader);
 }
 
-/// Answers an EXEC that was already waiting in the pipeline when one of the commands of its
-/// transaction was refused.
+/// Answers an EXEC whose transaction failed while the EXEC was waiting in the pipeline.
 void Connection::discard(std::uint64_t place) {
   pipeline_.end_as(place, metrics::Outcome::kRefused);
   answer(place, [](ReplyWriter& writer) { writer.error(kDiscarded); });

@@ -27,7 +27,7 @@ struct Member {
   /// Addresses as HOST:PORT. `redis` is empty if the member has no Redis port.
   std::string peer;
   std::string redis;
-  /// Applied index in the member's last report to this node.
+  /// The applied index that the member last reported to this node.
   std::uint64_t applied_index = 0;
 };
 
@@ -53,14 +53,14 @@ struct AddVoter {
   std::uint64_t node = 0;
   /// Peer address of the learner, HOST:PORT.
   std::string address;
-  /// Required log index of the current configuration. 0 accepts any.
+  /// If not 0, the request fails unless the current configuration has this log index.
   std::uint64_t previous_index = 0;
 };
 
 /// A request to remove a member.
 struct RemoveServer {
   std::uint64_t node = 0;
-  /// Required peer address of the member. Empty accepts any.
+  /// If not empty, the request fails unless the member has this peer address.
   std::string address;
   /// See AddVoter::previous_index.
   std::uint64_t previous_index = 0;
@@ -83,8 +83,8 @@ struct Outcome {
   std::string message;
 };
 
-/// Use only on the event loop's thread. Each callback is called exactly once, even during shutdown.
-/// It may run before the function returns, and runs within about two request timeouts.
+/// Use only on the event loop's thread. Each callback is called exactly once, even during shutdown:
+/// possibly before the function returns, and at the latest after about two request timeouts.
 class Operations {
  public:
   using Done = std::function<void(Outcome)>;

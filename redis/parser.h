@@ -75,8 +75,8 @@ class Parser {
   /// Collects a request that arrives in pieces. The parsed arguments then point into this buffer.
   std::string held_;
   bool whole_ = false;
-  /// The bytes of the last request, to which its arguments point. Empty unless that request arrived
-  /// in one piece.
+  /// The last request's bytes in the input. The parsed arguments point into these bytes. Empty if
+  /// the request arrived in several pieces.
   std::string_view piece_;
 
   Expected expected_ = Expected::kAny;

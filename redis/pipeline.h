@@ -37,12 +37,12 @@ class Pipeline {
   Protocol protocol(std::uint64_t place) { return ring_.at(place).protocol; }
   /// Returns the format of the reply. Requires that take_asked() was called.
   Shape shape(std::uint64_t place) { return ring_.at(place).asked.shape; }
-  /// The request's slot_of(). Requires that take_asked() was called.
+  /// Returns the Redis Cluster slot of the request's key. Call take_asked() first.
   std::uint16_t key_slot(std::uint64_t place) { return ring_.at(place).key_slot; }
-  /// The request's sequence_of(). Valid from take_asked() until the request is answered.
+  /// Returns the name of the request's sequence. Valid from take_asked() until the answer.
   const std::string& sequence(std::uint64_t place) { return ring_.at(place).text; }
   const metrics::Request& counted(std::uint64_t place) { return ring_.at(place).counted; }
-  /// Sets the outcome to count. The default is success.
+  /// Sets the request's outcome for the metrics. The default is success.
   void end_as(std::uint64_t place, metrics::Outcome outcome) {
     ring_.at(place).counted.outcome = outcome;
   }
@@ -58,8 +58,8 @@ class Pipeline {
   void give_back_memory() { ring_.give_back(); }
 
   bool empty() const { return ring_.empty(); }
-  /// Number of requests. A run of identical requests (ticket::Request::times) takes up only one
-  /// place, but every request in the run is counted.
+  /// Number of requests. Identical requests that share one place in the queue (see
+  /// ticket::Request::times) are counted individually.
   std::size_t size() const { return size_; }
   /// Size of the buffered replies, plus an upper bound for pending requests and their replies.
   std::size_t held_bytes() const { return held_bytes_; }
@@ -83,7 +83,7 @@ class Pipeline {
     /// The part of held_bytes_ for this slot.
     std::size_t held_bytes = 0;
     ParsedCommand asked;
-    /// The sequence of a pending request, or the complete reply for kWritten.
+    /// The sequence name while the request is pending, or the complete reply in state kWritten.
     std::string text;
   };
 

@@ -66,10 +66,10 @@ std::string node_name(std::uint64_t cluster_id, MemberId member);
 /// Returns HOST:PORT as Redis clients expect it: they split at the last colon, so an IPv6 address
 /// has no brackets.
 std::string redirect_address(const Address& address);
-/// Returns the slot of a key: the CRC16 of the key, or of the text between its first braces if that
-/// is not empty.
+/// Returns the Redis Cluster slot of a key, which is based on the key's CRC16. If the key has a
+/// non-empty hash tag ("{...}"), only the tag is hashed.
 std::uint16_t key_slot(std::string_view key);
-/// Returns the requested ClusterView, or appends the reply to other subcommands of CLUSTER.
+/// Returns the ClusterView that a CLUSTER command asks for. Answers other subcommands directly.
 std::variant<std::monostate, ClusterView> reply_cluster(Arguments arguments,
                                                         const Surroundings& around,
                                                         ReplyWriter& reply);
@@ -84,14 +84,14 @@ void reply_outcome(const Outcome& outcome, ReplyWriter& reply);
 
 // --- replies_ticket.cpp: answers of the service --------------------------------------------------
 void reply_done(Shape shape, const ticket::Done& done, ReplyWriter& reply);
-/// Replies to `times` identical requests, of which the first done.times succeeded.
+/// Replies to `times` identical requests. Only the first `done.times` of them succeeded.
 void reply_run(Shape shape, ticket::Done done, std::uint32_t times, ReplyWriter& reply);
 void reply_not_done(const ticket::NotDone& answer, ReplyWriter& reply);
 void reply_unknown(const ticket::Unknown& answer, ReplyWriter& reply);
 void reply_found(Shape shape, std::span<const ticket::Found> found, ReplyWriter& reply);
 /// Returns the slot of the request's key, for redirects. 0 if there is no key.
 std::uint16_t slot_of(const ParsedCommand& asked);
-/// Returns the sequence of the request. Empty for the unnamed one, and if there are several.
+/// Returns the request's sequence name. Empty for the unnamed sequence, or for several sequences.
 std::string_view sequence_of(const ParsedCommand& asked);
 /// Redirects the client to the leader. Tells the client to retry instead if there is no leader, or
 /// if this node has become the leader in the meantime.

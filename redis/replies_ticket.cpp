@@ -6,9 +6,9 @@
 
 namespace ticketd::redis {
 
-/// The leader owns all slots, but clients apply a redirect only to the slot that the redirect
-/// names. So that must be the slot of the client's key. Otherwise the client would ask the same
-/// node again.
+/// A redirect must name the slot of the client's key, even though the leader owns all slots.
+/// Clients apply a redirect only to the named slot, so with any other slot they would ask this node
+/// again.
 std::uint16_t slot_of(const ParsedCommand& asked) {
   if (const auto* request = std::get_if<ticket::Request>(&asked.what)) {
     return request->sequence.empty() ? 0 : key_slot(request->sequence);

@@ -25,8 +25,8 @@ class Transaction {
  public:
   explicit Transaction(const TransactionLimits& limits) : limits_(limits) {}
 
-  /// Adds a command. Requires that its number of arguments was checked. If this function returns an
-  /// error, the message is the reply, and the transaction has failed.
+  /// Adds a command. The caller must have checked the number of arguments. On error, the
+  /// transaction has failed, and the error message is the reply to send.
   Status add(const Command& command, Arguments arguments);
 
   /// Marks the transaction as failed, because one of its commands was refused. Frees its memory.
@@ -41,11 +41,11 @@ class Transaction {
   /// Upper bound for the size of the reply.
   std::size_t reply_bytes_at_most() const { return reply_bytes_; }
 
-  /// These functions move the request for the service out of this object. Call take_requests() if
-  /// takes(), and take_lookup() if reads().
+  /// These functions move the service request out of this object. Call take_requests() if takes()
+  /// is true, and take_lookup() if reads() is true.
   std::vector<ticket::Request> take_requests();
   ticket::Lookup take_lookup();
-  /// Return the requests without removing them from this object.
+  /// These accessors leave the request in this object.
   const std::vector<ticket::Request>& requests() const { return requests_; }
   const ticket::Lookup& lookup() const { return lookup_; }
 
@@ -58,14 +58,14 @@ class Transaction {
  private:
   /// One command, or a run of equal ones.
   struct Part {
-    /// Writes the reply to a command that does not need the service. Null for all others.
+    /// Writes the reply to a command that does not need the service. Null for other commands.
     using Reply = void(const Part& part, ReplyWriter& writer);
     Reply* reply = nullptr;
     /// Format of the reply, for commands that the service answers.
     Shape shape = Shape::kSimple;
-    /// Number of commands if the part takes tickets, or number of sequences if it reads.
+    /// Number of commands in this part if it takes tickets. For a read, the number of sequences.
     std::uint32_t size = 1;
-    /// For a command that does not need the service: its argument.
+    /// The argument of a command that is answered without the service.
     std::optional<std::string> text{};
   };
 
@@ -86,7 +86,7 @@ class Transaction {
   std::uint16_t key_slot_ = 0;
   /// One request for each part that takes tickets.
   std::vector<ticket::Request> requests_;
-  /// The sequences of all parts that read, in order.
+  /// The names of all sequences that the transaction reads, in command order.
   ticket::Lookup lookup_;
 };
 

@@ -41,7 +41,7 @@ void give(int in, const std::string& name, const struct stat& directory) {
 }
 
 void use_files_as(uid_t user, gid_t group) {
-  // Change the group first, because only root may do that.
+  // Change the group first, while we still have root's privileges.
   ::setfsgid(group);
   ::setfsuid(user);
 }

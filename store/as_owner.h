@@ -8,9 +8,9 @@
 namespace ticketd::store {
 
 /// While this object exists, a command run by root accesses files as the owner of the data
-/// directory. This applies to the calling thread and to threads that it starts. So the node, which
-/// runs as that user, can use all files that the command creates, and symbolic links in the
-/// directory cannot trick root into changing other files.
+/// directory. This applies to the calling thread and to threads that it starts. The node runs as
+/// that owner, so it can use every file that the command creates. In addition, symbolic links in
+/// the directory cannot trick root into changing other files.
 ///
 /// Create the object before you lock the directory. The constructor first gives any files that root
 /// has left there to the directory's owner. The object has no effect if the directory is already

@@ -11,8 +11,8 @@
 
 namespace ticketd::store {
 
-/// Describes the snapshot that a checkpoint makes current. Its state is already in the tables of
-/// the next generation.
+/// Describes a snapshot that the checkpoint installs. The snapshot's records have already been
+/// loaded into the tables of the next generation.
 struct Switch {
   AppliedState state;
   /// The log's chained hash at the snapshot's index.
@@ -38,8 +38,8 @@ struct Batch {
   std::optional<std::uint64_t> journal_epoch;
 };
 
-/// Returns the newest log format that is set by a configuration among these entries, or the oldest
-/// format if there is no configuration.
+/// Returns the newest log format of any configuration in `entries`. Returns the oldest format if
+/// `entries` contains no configuration.
 raft::LogFormat log_format_of(const raft::Entries& entries);
 
 /// Appends the entries `saved` to `entries`, after removing the entries that they replace.

@@ -27,9 +27,9 @@ constexpr std::uint64_t kClearBytes = 4 << 20;
 constexpr std::uint64_t kFullDiskBytes = 1 << 20;
 constexpr std::uint64_t kReserveDivisor = 10;
 
-/// Returns the number of bytes that this thread has passed to write calls, or 0 if the kernel does
-/// not report it. LMDB writes its pages with such calls, not through the map, so the size of a
-/// transaction is the difference between the results before and after it.
+/// Returns the number of bytes that this thread has passed to write calls, or 0 if unknown. LMDB
+/// writes its pages with such calls, not through the map. So this counter measures how much a
+/// transaction has written.
 std::uint64_t written_by_this_thread() {
   const Result<File> file = File::open("/proc/thread-self/io", File::Mode::kRead);
   if (!file) {
@@ -108,7 +108,7 @@ bool is_full(const DatabaseError& error, const std::string& path) {
   if (space && space->available_bytes < kFullDiskBytes) {
     return true;
   }
-  // The disk may have room although the user's quota is exhausted. Only a write detects that.
+  // The user's quota may be exhausted even if the disk has room. Only a test write can tell.
   const std::string probe = in_directory(path, kProbeFile);
   Result<File> file = File::open(probe, File::Mode::kCreate);
   if (!file) {

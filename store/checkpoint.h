@@ -12,7 +12,7 @@
 
 namespace ticketd::store {
 
-/// Not thread-safe. Throws DatabaseError. If is_full() is true for the error, nothing has changed.
+/// Not thread-safe. Throws DatabaseError. A call that fails for lack of space changes nothing.
 class Checkpointer {
  public:
   struct Options {
@@ -29,8 +29,8 @@ class Checkpointer {
   /// Compacts the log as a checkpoint would, if the log is larger than the tail that is kept for
   /// lagging followers. Measures the free space in either case.
   CommitResult compact_backlog();
-  /// Removes a limited part of the generation that is not current. Returns true once that
-  /// generation is empty.
+  /// Deletes a limited amount of data from the inactive generation of tables. Returns true once
+  /// that generation is empty.
   bool clear_other_generation();
   /// Appends records to the state of the next generation. Requires ascending keys.
   void load(const Records& records);
@@ -51,7 +51,7 @@ class Checkpointer {
   std::optional<std::uint64_t> available_bytes_;
 };
 
-/// Makes the state in the other generation's tables current, with an empty log.
+/// Switches to the other generation of tables, and starts with an empty log.
 void put_switch(WriteTransaction& transaction, const Tables& tables, MetaRecord& record,
                 const Switch& to);
 

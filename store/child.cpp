@@ -59,8 +59,8 @@ Result<Ended> run_in_child(const std::function<Verdict()>& work, const std::stri
   if (::pipe2(pipe_ends, O_CLOEXEC) != 0) {
     return system_error("verify", path, errno);
   }
-  // No other thread may be allocating memory now. The C library resets the lock of its own
-  // allocator in the child, but the lock of a sanitizer's allocator would stay locked.
+  // No other thread may be allocating memory during the fork. A sanitizer's allocator, unlike the C
+  // library's, would stay locked in the child.
   const pid_t child = ::fork();
   if (child < 0) {
     const int error = errno;

@@ -14,8 +14,8 @@ namespace ticketd::store {
 
 class Seal;
 
-/// Thrown if an LMDB call fails. Code outside of store/ never sees this exception. An error that
-/// indicates damage also breaks the seal (seal.h), and its what() has advice for the operator.
+/// Thrown if an LMDB call fails. Never escapes from store/. If the error indicates damage, the seal
+/// (seal.h) is broken, and what() includes advice for the operator.
 class DatabaseError : public std::runtime_error {
  public:
   DatabaseError(int code, const std::string& what);
@@ -39,8 +39,8 @@ class Environment;
 /// The handle of a named database in the file. Valid as long as its Environment exists.
 using Table = MDB_dbi;
 
-/// The read functions that both kinds of transactions share. The returned views point into the map,
-/// and are valid until the transaction ends or writes.
+/// The read functions of ReadTransaction and WriteTransaction. The returned views point into the
+/// map, and are valid until the next write or the end of the transaction.
 class Transaction {
  public:
   Transaction(const Transaction&) = delete;

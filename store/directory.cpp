@@ -21,9 +21,9 @@
 namespace ticketd::store {
 namespace {
 
-/// Returns the parameters for locking a whole file with F_OFD_SETLK. Unlike a traditional fcntl
-/// lock, such a lock is not released when the process closes a different descriptor of the file.
-/// Unlike with flock, a process can query the holder without acquiring the lock.
+/// Returns the parameters for locking a whole file with F_OFD_SETLK. A traditional fcntl lock would
+/// be released as soon as the process closed any descriptor of the file. flock() would not let
+/// other processes test the lock without acquiring it.
 struct flock whole_file() {
   struct flock lock {};
   lock.l_type = F_WRLCK;
@@ -235,8 +235,8 @@ bool holds_data(const std::string& path) {
   if (is_half_restored(path)) {
     return true;
   }
-  // A journal without a database also counts, so that opening the directory reports the missing
-  // database.
+  // A journal alone also counts as data. Opening the directory then reports that the database is
+  // missing.
   return !exists(in_directory(path, kDestroyedFile)) &&
          (exists(in_directory(path, kDatabaseFile)) || exists(in_directory(path, kJournalFile)));
 }

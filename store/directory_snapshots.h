@@ -9,9 +9,9 @@ namespace ticketd::store {
 
 class DirectorySnapshots final : public SnapshotFiles {
  public:
-  /// A new file is only written if at least `spare_bytes` remain free on the disk. `seed` is used
-  /// to generate the ids of files. `machines` is used to validate the records of received files,
-  /// and must outlive this object.
+  /// A new file is written only if it leaves at least `spare_bytes` free on the disk. File ids are
+  /// generated from `seed`. `machines` validates the records of received files, and must outlive
+  /// this object.
   DirectorySnapshots(const Environment& environment, const Tables& tables, std::string path,
                      std::uint64_t spare_bytes, std::uint64_t seed,
                      const services::StateMachines& machines);

@@ -118,9 +118,9 @@ class Disk {
   /// position. All entries up to that position must have been saved.
   virtual void applied(const AppliedState& applied) = 0;
 
-  /// Reads the entries [from, to] for a follower. If they are too large for one call, passes only
-  /// the first ones to `done`, but at least one. Passes an empty list if `from` has been compacted
-  /// or is beyond the end of the log.
+  /// Reads the entries [from, to] for a follower. A large range is cut short, but `done` gets at
+  /// least one entry. `done` gets an empty list if `from` has been compacted or is beyond the end
+  /// of the log.
   virtual void fetch(const raft::FetchEntries& request,
                      std::function<void(raft::Entries)> done) = 0;
   virtual void fetch(const raft::FetchChunk& request,

@@ -89,8 +89,8 @@ void JournaledDisk::clear_step() {
 
 void JournaledDisk::clear_failed(const Error& why) {
   maintaining_ = false;
-  // Clearing is retried after the next checkpoint. Fail a pending installation now, or it could
-  // wait forever: while it waits, there may be no saves to trigger that checkpoint.
+  // Clearing is retried only after the next checkpoint, which may never come if there are no saves.
+  // Fail a pending installation now, so that it does not wait forever.
   end_loading(why);
 }
 

@@ -59,7 +59,7 @@ void JournaledDisk::fetch(const raft::FetchEntries& request,
     });
     return;
   }
-  // At index `memory` and above, the database may still contain entries that have been truncated.
+  // Stop before the first entry in memory. From there on, the database may hold truncated entries.
   const raft::Index to = memory ? std::min(request.to, *memory - 1) : request.to;
   reader_.post([this, request, to, version = log_version_, done = std::move(done)] {
     LogRead read = engine_.read_log(request.from, to, request.max_bytes);
@@ -86,8 +86,8 @@ void JournaledDisk::finish_fetch(const raft::FetchEntries& request, std::uint64_
     done(std::move(read.entries));
     return;
   }
-  // The next entry was in memory when the database was read, and has been moved to the database
-  // since. Read again.
+  // While we were reading, a checkpoint moved the next entry from memory to the database. Read
+  // again.
   fetch(request, done);
 }
 
@@ -119,7 +119,7 @@ void JournaledDisk::make_snapshot(std::function<void(Result<bool>)> done) {
   }
 }
 
-/// Starts the requested snapshots for which the database already contains the required state.
+/// Starts each requested snapshot once the database has reached the requested index.
 void JournaledDisk::order_snapshots() {
   const auto waits = [this](const SnapshotOrder& order) { return order.at_least > stored_index_; };
   const auto due = std::stable_partition(snapshot_orders_.begin(), snapshot_orders_.end(), waits);
@@ -138,7 +138,7 @@ void JournaledDisk::order_snapshots() {
   snapshot_orders_.erase(due, snapshot_orders_.end());
 }
 
-/// Posts the next step of making a snapshot, if there is one. Call this on the reader.
+/// Posts the next step if a snapshot is being made. Call this on the reader's thread.
 void JournaledDisk::post_snapshot_step() {
   if (snapshots_.is_making() && !snapshot_step_posted_) {
     snapshot_step_posted_ = true;

@@ -59,8 +59,8 @@ class Engine {
   /// Compacts the log as a checkpoint would, if the log is larger than the tail that is kept for
   /// lagging followers. Measures the free space in either case.
   virtual CommitResult compact_backlog() = 0;
-  /// Removes a limited part of the generation that is not current. Returns true once that
-  /// generation is empty.
+  /// Deletes a limited amount of data from the inactive generation of tables. Returns true once
+  /// that generation is empty.
   virtual bool clear_other_generation() = 0;
   /// Appends records to the next generation. Requires ascending keys.
   virtual void load(const Records& records) = 0;

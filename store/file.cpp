@@ -117,8 +117,8 @@ int File::try_sync() { return ::fdatasync(descriptor_) == 0 ? 0 : errno; }
 
 bool File::has_name() const { return store::has_name(descriptor_); }
 
-// The note is stored as the file's write lifetime hint. The kernel keeps the hint with the inode in
-// memory and never writes it to the disk. The value used, "short", also suits a journal.
+// The note is stored as the file's write lifetime hint, which the kernel keeps only in memory, with
+// the inode. As a real hint, the value "short" is also appropriate for a journal.
 void File::note_intact(bool intact) const {
   std::uint64_t hint = intact ? RWH_WRITE_LIFE_SHORT : RWH_WRITE_LIFE_NOT_SET;
   ::fcntl(descriptor_, F_SET_RW_HINT, &hint);
@@ -144,8 +144,7 @@ Status sync_directory(const std::string& path) {
 }
 
 // Requests only the link count. Since Linux 6.13, reading a file's timestamps forces the next write
-// to update the timestamps in the inode. That update would account for a tenth of the time needed
-// to issue a single ticket.
+// to update the inode, which would cost about a tenth of the time it takes to issue a ticket.
 bool has_name(int descriptor) {
   struct statx links {};
   if (::statx(descriptor, "", AT_EMPTY_PATH, STATX_NLINK, &links) == 0) {

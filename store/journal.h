@@ -62,8 +62,8 @@ Result<Replayed> replay_journal(const BlockFile& file, const JournalShape& shape
 /// Writes records. Call write() and flush() on one thread, and everything else on the event loop.
 class Journal {
  public:
-  /// The file must not contain a record of this `epoch` whose sequence number is `next_sequence` or
-  /// higher.
+  /// Requires that all records of this `epoch` that are already in the file have sequence numbers
+  /// below `next_sequence`.
   Journal(BlockFile& file, JournalShape shape, std::uint64_t epoch, std::uint64_t next_sequence);
 
   struct Placed {
@@ -72,8 +72,8 @@ class Journal {
   };
 
   /// Returns false if the save must bypass the journal, because it is too large or raises the log
-  /// format. A new format must reach the database first, so that an older release refuses the
-  /// directory before it replays the journal.
+  /// format. A new format must be recorded in the database first. An older release then refuses the
+  /// directory instead of replaying records that it cannot read.
   bool can_hold(const raft::Save& save) const;
   /// Call this once the database has recorded this log format. From then on, the journal accepts
   /// saves that use it.
@@ -83,7 +83,7 @@ class Journal {
   /// Encodes the save as the next record, and assigns its sequence number and offset. Requires
   /// fits().
   Placed place(const raft::Save& save, std::uint64_t checkpoint);
-  /// Reuses the memory of a written record for the next one, unless it is large.
+  /// Keeps the buffer of a written record for reuse. Large buffers are freed instead.
   void reuse(std::string record);
 
   /// Returns true if the other half is free.

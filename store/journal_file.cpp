@@ -33,9 +33,9 @@ Status JournalFile::write(std::uint64_t offset, std::string_view bytes) {
 
 Status JournalFile::sync() {
   int error = file_.try_sync();
-  // Copy-on-write file systems may allocate space only during the sync. If that fails, the kernel
-  // still marks the pages as written, so the record must be written again. That works only at
-  // durability "high". At lower levels, the failed sync may have lost earlier records too.
+  // On a copy-on-write file system, the sync itself can run out of space. The kernel marks the
+  // pages as written anyway, so write the record again. This is safe only at durability "high". At
+  // lower levels, the failed sync may have lost earlier records too.
   while (error != 0 && durability_ == Durability::kHigh && wait_for_space(error)) {
     error = write_when_there_is_space(last_offset_, last_bytes_);
     if (error == 0) error = file_.try_sync();

@@ -48,7 +48,7 @@ struct RecordHeader {
   std::uint32_t unflushed = 0;
   /// Number of times that the directory was opened. Distinguishes old records from new ones.
   std::uint64_t epoch = 0;
-  /// Sequence number without gaps, across all epochs.
+  /// Numbers the records consecutively. Does not restart in a new epoch.
   std::uint64_t sequence = 0;
   /// Number of checkpoints in LMDB when the record was written. A lower number in LMDB means that
   /// the database is older than the journal.
@@ -64,8 +64,8 @@ std::string encode_record(RecordHeader header, const raft::Save& save, std::stri
 /// Adds the checksum. Separate from encode_record(), so that the event loop need not hash large
 /// records.
 void seal_record(std::string& record, std::uint64_t journal_id);
-/// Returns an upper bound for the size of the encoded record. It is too high by at most
-/// kBlockBytes.
+/// Returns an upper bound for the size of the encoded record. The bound exceeds the real size by at
+/// most kBlockBytes.
 std::uint64_t record_bytes_bound(const raft::Save& save);
 
 struct Record {
@@ -77,8 +77,8 @@ struct Record {
   }
 };
 
-/// Returns the size on disk that the record header at the start of `bytes` claims, or 0 if there is
-/// no header. The checksum is not verified.
+/// Returns a record's size on disk according to its header, which must be at the start of `bytes`.
+/// Returns 0 if there is no header. Does not verify the checksum.
 std::uint64_t claimed_file_bytes(std::string_view bytes);
 /// Returns the record at the start of `bytes`, or nullopt if there is none or its checksum is
 /// wrong.

@@ -17,15 +17,15 @@ struct Found {
   std::string payload;  // empty if the database contains the record
 };
 
-/// Reads a part of the file through a small buffer. Reading all of it at once would be slower,
-/// because touching new memory costs more than the reads.
+/// Reads a region of the file through a small buffer. One large buffer would be slower, because its
+/// page faults would cost more than the extra reads.
 class Window {
  public:
   Window(const BlockFile& file, std::uint64_t start, std::uint64_t size)
       : file_(file), start_(start), size_(size) {}
 
-  /// Returns at least `bytes` bytes from offset `at`, or the rest of the part if it is shorter. The
-  /// result is valid until the next call.
+  /// Returns at least `bytes` bytes from offset `at`, or fewer if the region ends first. The result
+  /// is valid until the next call.
   Result<std::string_view> from(std::uint64_t at, std::uint64_t bytes) {
     const std::uint64_t left = size_ - at;
     if (at < begin_ || at + std::min(bytes, left) > begin_ + held_.size()) {
@@ -122,8 +122,8 @@ Status take(const BlockFile& file, const JournalShape& shape, const Found& recor
   return {};
 }
 
-/// Returns the last sequence number that must have been flushed before a power cut, according to
-/// the records that survived it.
+/// Returns the highest sequence number that the surviving records prove was flushed before the
+/// power cut.
 std::uint64_t last_flushed(const std::vector<Found>& found) {
   std::uint64_t flushed = 0;
   for (const Found& record : found) {

@@ -159,7 +159,7 @@ void JournaledDisk::flush_journal() {
   if (!journal_.has_unflushed()) {
     return;
   }
-  // The writer runs jobs in order, so all earlier records are written by then.
+  // The writer runs jobs in order, so all earlier records are written before this flush.
   writer_.post([this, sequence = journal_.last_sequence()] {
     const std::chrono::nanoseconds took = flush();
     post_to_loop([this, sequence, took] { flushed(sequence, took); });
@@ -327,7 +327,7 @@ void JournaledDisk::space_freed(const CommitResult& committed) {
 void JournaledDisk::full() {
   space_.full = true;
   space_.low = true;
-  // Renew the view, because LMDB cannot reuse freed pages that an old view still shows.
+  // Renew the view, because LMDB cannot reuse freed pages while an old view refers to them.
   overlay_->renew();
   checkpoint_due_ = true;
   alarm_armed_ = false;
@@ -397,8 +397,8 @@ void JournaledDisk::store_rest() {
     if (in_flight_ && !in_flight_->committed) {
       engine_.store(in_flight_->batch);
     }
-    // If an entry was applied only in part, store none of its changes. It is in the log, and will
-    // be applied again.
+    // Do not store the changes of a partly applied entry. The entry is in the log, so it will be
+    // applied again after a restart.
     if (has_work() && !overlay_->unsettled() && !(in_flight_ && in_flight_->batch.switch_to)) {
       overlay_->committed();
       engine_.store(gather());

@@ -35,8 +35,8 @@ class JournaledDisk final : public Disk {
   using Post = std::function<void(std::function<void()>)>;
 
   struct Options {
-    /// A checkpoint begins once `checkpoint_bytes` have been journaled since the last checkpoint,
-    /// or once the oldest record since then is `checkpoint_interval_us` old.
+    /// A checkpoint begins once the journal has grown by `checkpoint_bytes`, or once a record has
+    /// waited `checkpoint_interval_us` for a checkpoint.
     std::uint64_t checkpoint_bytes = 0;
     std::uint64_t checkpoint_interval_us = 0;
     /// Approximate size of the record cache.
@@ -45,7 +45,7 @@ class JournaledDisk final : public Disk {
     /// Used to validate the records of a received snapshot.
     const services::StateMachines* machines = nullptr;
   };
-  /// The objects that the JournaledDisk uses. They must outlive it.
+  /// The objects that a JournaledDisk uses. They must outlive the JournaledDisk.
   struct Parts {
     Journal& journal;
     Engine& engine;

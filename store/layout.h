@@ -23,8 +23,8 @@ inline constexpr std::string_view kDestroyedFile = "data.mdb.destroyed";
 inline constexpr std::string_view kRestoringFile = "restoring";
 inline constexpr std::string_view kJournalFile = "journal";
 inline constexpr std::string_view kNewJournalFile = "journal.new";
-/// An empty file that means that acknowledged data may be lost. Created if a journal flush fails at
-/// a durability lower than "high".
+/// An empty marker file. If it exists, acknowledged data may have been lost. Created if a journal
+/// flush fails at a durability lower than "high".
 inline constexpr std::string_view kFlushFailedFile = "journal.failed";
 /// Reserves disk space. If the disk is full when a node starts, this file is deleted to make room
 /// for moving the journal's contents to the database.

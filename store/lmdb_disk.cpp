@@ -259,8 +259,8 @@ void Impl::note_clean_end() {
     if (!is_full(error, options_.path)) {
       fatal(error.what());
     }
-    // The marker for unflushed data stays in the database. It names the current boot, so it only
-    // matters if the power is cut before the next clean shutdown.
+    // The database is full, so kUnflushedKey stays set. That is harmless unless the machine reboots
+    // before the next clean shutdown, because the key's value is the current boot id.
   }
 }
 

@@ -22,8 +22,8 @@ struct DiskOptions {
   /// Total size of the applied entries to keep for followers that lag behind. 0 means an eighth of
   /// the map.
   std::uint64_t log_tail_bytes = 0;
-  /// A checkpoint begins once `checkpoint_bytes` have been journaled since the last checkpoint, or
-  /// once the oldest record since then is `checkpoint_interval_us` old.
+  /// A checkpoint begins once the journal has grown by `checkpoint_bytes`, or once a record has
+  /// waited `checkpoint_interval_us` for a checkpoint.
   std::uint64_t checkpoint_bytes = 4 << 20;
   std::uint64_t checkpoint_interval_us = 100'000;
   Durability durability = Durability::kHigh;
@@ -33,8 +33,8 @@ struct DiskOptions {
   /// Called before the whole database is verified, which may take long. The argument is the reason
   /// for the verification.
   std::function<void(const std::string& why)> on_check{};
-  /// Required. Used to validate the records of received snapshots, and those of the database when
-  /// it is verified.
+  /// Required. Validates the records when a snapshot is received, and when the whole database is
+  /// verified.
   const services::StateMachines* machines = nullptr;
 };
 
@@ -49,8 +49,8 @@ class LmdbDisk : public Disk {
   /// damage, or if this program cannot read the data, for instance because of a newer schema.
   ///
   /// `make_writer` creates the executor that writes and flushes the journal. The default is a
-  /// thread. `make_writer` is called after the verification, because the verification forks, and
-  /// should do so before other threads exist.
+  /// thread. `make_writer` is called only after the verification, because the verification forks,
+  /// and forking is safest while there are no other threads.
   static Result<std::unique_ptr<LmdbDisk>> open(DirectoryLock lock, DiskOptions options, Post post,
                                                 const MakeWriter& make_writer = nullptr);
 

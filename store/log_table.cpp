@@ -65,8 +65,8 @@ StoredEntry require_entry(const Transaction& transaction, const Tables& tables,
   return **std::move(found);
 }
 
-/// Removes all parts of the entry at the cursor. Sets `more` if there is another entry after it.
-/// Returns the payload only for configurations.
+/// Removes all parts of the entry at the cursor. Sets `more` if another entry follows. The result
+/// includes the payload only if the entry is a configuration.
 StoredEntry remove_entry(Cursor& cursor, raft::Index expected, std::uint64_t& charge, bool& more) {
   const std::optional<raft::Index> index = key_index(cursor.key());
   if (index != expected) {

@@ -46,9 +46,9 @@ std::uint64_t chain_at(const Transaction& transaction, const Tables& tables,
 raft::Term term_at(const Transaction& transaction, const Tables& tables, const MetaRecord& record,
                    raft::Index index);
 
-/// Returns the entries [from, to], limited to max_bytes of Entry::charge(), but at least one.
-/// Returns an empty list if `from` has been compacted or is after the end of the log. A mismatch of
-/// the hash chain is fatal().
+/// Returns the entries [from, to]. Stops early to keep their total Entry::charge() within
+/// max_bytes, but returns at least one entry. Returns an empty list if `from` has been compacted or
+/// is after the end of the log. A mismatch of the hash chain is fatal().
 raft::Entries read_entries(const Transaction& transaction, const Tables& tables,
                            const MetaRecord& record, raft::Index from, raft::Index to,
                            std::size_t max_bytes);

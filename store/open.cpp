@@ -22,9 +22,9 @@ constexpr std::uint64_t kMapBytesMin = 1 << 20;
 constexpr std::uint64_t kHalfBytesMin = 256 << 10;
 constexpr std::uint64_t kLogTailDivisor = 8;
 
-/// Returns the size of a journal half. A half has room for several checkpoints, so that a slow
-/// checkpoint does not delay saves. With a small map, a half is limited to what one transaction can
-/// store.
+/// Returns the size of each half of the journal. A half holds several checkpoints' worth of
+/// records, so that a slow checkpoint does not delay saves. With a small map, the size is capped at
+/// what one transaction can store.
 std::uint64_t half_bytes(const DiskOptions& options) {
   const std::uint64_t wanted = std::min(4 * options.checkpoint_bytes, options.map_bytes / 32);
   return round_up_to_block(std::max(wanted, kHalfBytesMin));
@@ -189,9 +189,9 @@ File journal_of(const DiskOptions& options) {
   return *std::move(file);
 }
 
-/// Determines how the previous process ended. Its unflushed journal writes may be lost after a
-/// reboot, a remount, or a failed write or flush, or if syncing the journal fails now. Otherwise
-/// all of them are in the file.
+/// Determines whether the previous process may have lost unflushed journal writes. That is possible
+/// after a reboot, a remount, or a failed write or flush, including the flush that this function
+/// makes. Otherwise all writes are in the file.
 Ending last_ending(const DiskOptions& options, const std::optional<std::string>& unflushed,
                    bool noted) {
   if (!unflushed) {
@@ -204,16 +204,16 @@ Ending last_ending(const DiskOptions& options, const std::optional<std::string>&
     if ((!noted || journal.is_noted_intact()) && journal.try_sync() == 0) {
       return Ending::kProcess;
     }
-    // Record the failure for later starts. The kernel reports it only once, but the data stays
-    // missing until the node has rejoined.
+    // Record the failure for later starts, because the kernel reports an error only once. The lost
+    // data stays missing until the node has rejoined.
     journal.note_intact(false);
     (void)File::open(failed, File::Mode::kCreate);
   }
   return Ending::kPower;
 }
 
-/// Below durability "high", marks the database to show that new data may be acknowledged before it
-/// is flushed. Earlier data is already durable, because it was moved to the database.
+/// If the durability is below "high", records in the database that saves may now be acknowledged
+/// before they are flushed. Earlier saves are safe, because they are already in the database.
 void mark_unflushed(const OpenStore& store, const DiskOptions& options) {
   const bool loose = options.durability != Durability::kHigh;
   const File journal = journal_of(options);

@@ -18,7 +18,7 @@ Batch merge(std::vector<raft::Save> saves) {
   return batch;
 }
 
-/// Returns true if the batch continues the contents of the database.
+/// Returns true if the batch is a valid continuation of the log and the term in the database.
 bool fits(const Batch& batch, const MetaRecord& record) {
   const raft::HardState state = batch.hard_state.value_or(record.hard_state);
   if (state.current_term < record.hard_state.current_term) {

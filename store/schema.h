@@ -48,11 +48,11 @@ inline constexpr std::string_view kSchemaKey = "schema";
 inline constexpr std::string_view kIdentityKey = "identity";
 /// See Opened::readmission.
 inline constexpr std::string_view kReadmissionKey = "readmission";
-/// Set while the node may acknowledge saves before they are flushed. The value is the id of the
-/// boot in which the node runs. Missing if all acknowledged saves are flushed.
+/// Present while the node may acknowledge saves before they are flushed. The value is the machine's
+/// boot id. Absent if all acknowledged saves are flushed.
 inline constexpr std::string_view kUnflushedKey = "unflushed";
-/// The journal epoch for which File::note_intact() was called. Missing or outdated if the kernel
-/// does not support the note, or if the release that last used this directory does not set it.
+/// The journal epoch in which File::note_intact() was called. The value is missing or outdated if
+/// the kernel does not support such notes, or if an older release used the directory last.
 inline constexpr std::string_view kNotedKey = "noted";
 inline constexpr std::string_view kRecordKey = "record";
 /// The configurations at the applied and at the compacted index.
@@ -68,8 +68,8 @@ Result<std::optional<std::string>> get_value(const Transaction& transaction, Tab
 std::string encode_schema(raft::LogFormat version = kOldestSchema);
 /// Fails if this program cannot read that schema version. The error says what to do.
 Status check_schema(std::string_view value);
-/// Raises the schema version to `format`. Call this before, or in the same transaction as, storing
-/// the first configuration that activates the format. Never lowers the version.
+/// Raises the schema version to `version`, but never lowers it. Call this no later than in the
+/// transaction that stores the first configuration with that log format.
 void raise_schema(WriteTransaction& transaction, Table meta, raft::LogFormat version);
 
 std::string encode_identity(const Identity& identity);

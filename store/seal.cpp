@@ -15,8 +15,8 @@
 namespace ticketd::store {
 namespace {
 
-/// A process may be killed while it writes the database. The next start assumes that changes up to
-/// this long after before_write() were made by that process.
+/// A process may be killed while it writes the database. If the database last changed within this
+/// time after before_write(), the next start attributes the change to that process.
 constexpr std::chrono::nanoseconds kLongestWrite = std::chrono::seconds(10);
 constexpr std::size_t kTextBytesMax = 512;
 
@@ -36,9 +36,9 @@ FileState state_of(const struct stat& status) {
           std::int64_t{status.st_ctim.tv_sec} * 1'000'000'000 + status.st_ctim.tv_nsec};
 }
 
-/// The content of the seal file, a line of text with these fields: the database's inode, the
-/// interval in which it was last changed, whether the kernel has a note (File::note_intact()), and
-/// the boot during which the seal is valid. An empty `boot_id` means any boot.
+/// The seal file is one line of text with these fields: the database's inode, the time range of the
+/// database's last change, whether File::note_intact() is in effect, and a boot id. The seal is
+/// valid only during that boot, or during any boot if `boot_id` is empty.
 struct Content {
   FileState state;
   std::int64_t changed_until_ns = 0;

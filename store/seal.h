@@ -26,9 +26,9 @@ class Seal {
   Seal(const Seal&) = delete;
   Seal& operator=(const Seal&) = delete;
 
-  /// Call before_write() and after_write() before and after each write to the database. If a write
-  /// fails, do not call after_write(), so that the seal breaks. The seal also breaks if another
-  /// program writes to the database.
+  /// Bracket each write to the database with before_write() and after_write(). If a write fails,
+  /// skip after_write(), which leaves the seal broken. The seal also breaks if another program
+  /// writes to the database.
   void before_write();
   void after_write();
 

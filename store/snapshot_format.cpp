@@ -37,7 +37,7 @@ std::string encode_header(const SnapshotHeader& header) {
   return out.take();
 }
 
-/// Decodes the header without prologue and hash.
+/// Decodes the part of the header between the prologue and the hash.
 Result<SnapshotHeader> decode_body(std::string_view bytes) {
   ByteReader in(bytes);
   SnapshotHeader header;

@@ -240,8 +240,8 @@ void Snapshots::step() {
   }
   std::vector<Waiting> waiting = std::exchange(waiting_, {});
   for (Waiting& request : waiting) {
-    // Use the file that was just made, even if the log has been compacted beyond it in the
-    // meantime, because there is no newer one.
+    // The log may have been compacted past the new file in the meantime. Use the file anyway,
+    // because there is no newer one.
     Held* held = newest();
     request.answer(done ? read(*held, 0, request.max_bytes) : std::nullopt);
   }

@@ -43,8 +43,8 @@ class Snapshots {
   /// Passes the requested chunk to `answer`, either immediately or once the file that is being made
   /// is complete. Afterwards, call step() as long as is_making() returns true.
   void fetch(const raft::FetchChunk& request, Answer answer);
-  /// Makes a file whose state includes all entries up to `at_least`, unless there is one already.
-  /// The database must already contain that state.
+  /// Makes a snapshot file that covers the log up to `at_least`, unless such a file exists.
+  /// Requires that the state in the database has reached that index.
   void make(raft::Index at_least, Made made);
   bool is_making() const { return making_ != nullptr; }
   /// Writes a limited part of the file that is being made. Requires is_making().

@@ -33,8 +33,8 @@ bool holds_our_schema(const std::string& path);
 /// acknowledged anything. Runs in a child process.
 bool holds_no_member(const std::string& path);
 
-/// Returns `what` with advice for the operator. Also makes the next start verify the whole
-/// database.
+/// Returns an error with the text `what`, followed by advice for the operator. Also makes the next
+/// start verify the whole database.
 Error damage_error(const std::string& what);
 /// Returns the error for a journal without a database.
 Error missing_database_error(const std::string& path);

@@ -27,7 +27,7 @@ asio::ip::address plain(const asio::ip::address& address) {
   return address;
 }
 
-/// Returns kNone for requests about the session.
+/// Returns the operation to count in the metrics, or kNone for a request about the session.
 metrics::Operation operation_of(Op op) {
   if (writes(op)) return metrics::Operation::kWrite;
   switch (op) {
@@ -90,8 +90,8 @@ Connection::Connection(serve::Connection& connection, Owner& owner)
 
 Connection::~Connection() { leave_tree(); }
 
-/// Detaches from the session. If the client never used the tree and lacks permission to, the
-/// session expires early. Otherwise unauthenticated clients could pile up sessions.
+/// Detaches from the session. The session expires early if the client has never used the tree and
+/// is not allowed to use it. Otherwise unauthenticated clients could pile up sessions.
 void Connection::leave_tree() {
   if (stage_ != Stage::kEntering && stage_ != Stage::kServing) return;
   owner_.tree().leave(*this, is_unused_ && !principal_.may(access::Permission::kTree));
@@ -129,8 +129,7 @@ void Connection::take(std::string_view& input) {
   take_frame(std::string_view(frame).substr(kLengthBytes));
 }
 
-/// Returns true if the client lacks permission to use the tree, and has no auth request in the
-/// queue that might grant it.
+/// Returns true if the client may not use the tree, and no queued auth request could change that.
 bool Connection::is_unproven() {
   return !principal_.may(access::Permission::kTree) &&
          std::none_of(queue_.begin(), queue_.end(),
@@ -207,9 +206,9 @@ void Connection::greet(std::string_view frame) {
   std::optional<Greeting> greeting = read_greeting(frame);
   if (!greeting) return end(kNoGreeting);
   tree::Tree& tree = owner_.tree();
-  // A client must never see an older state than it has already seen. For a resumed session,
-  // on_attached() makes this check instead, so that a client of a deleted cluster first learns that
-  // its session has expired.
+  // A client must never see a state older than one it has already seen. Resumed sessions are
+  // checked later, in on_attached(). That way, a client whose cluster was deleted is told that its
+  // session has expired.
   if (greeting->session == 0 && tree.zxid() > 0 &&
       greeting->last_zxid_seen > static_cast<std::int64_t>(tree.zxid())) {
     return end(kHasSeenMore);
@@ -320,7 +319,7 @@ bool Connection::start_write(Request& request) {
     }
   }
   if (!refused && !owner_.tree().write(*this, std::move(written->changes))) {
-    // the request is too long after replacing the scheme `auth` with the client's identities
+    // Expanding the scheme `auth` to the client's identities has made the request too long.
     refused = tree::Code::kBadArguments;
   }
   if (refused) {

@@ -30,7 +30,7 @@ namespace ticketd::zookeeper {
 /// until all earlier writes are applied here, and later requests wait for the read.
 class Connection final : public serve::Protocol, private tree::Client {
  public:
-  /// The interface to the server, which all of its connections share.
+  /// The interface that a connection uses to call its server.
   class Owner {
    public:
     virtual tree::Tree& tree() = 0;
@@ -52,8 +52,8 @@ class Connection final : public serve::Protocol, private tree::Client {
     ~Owner() = default;
   };
 
-  /// `connection` owns this object. `owner` must outlive this object, or close the connection
-  /// first.
+  /// `connection` owns this object. If `owner` is destroyed before this object, it must close the
+  /// connection first.
   Connection(serve::Connection& connection, Owner& owner);
   ~Connection() override;
 
@@ -116,8 +116,8 @@ class Connection final : public serve::Protocol, private tree::Client {
   /// Returns false if the request must wait. All later requests then wait too.
   bool start(Request& request);
   bool start_write(Request& request);
-  /// Returns true if the client has an identity from its certificate, and the access file no longer
-  /// contains that certificate.
+  /// Returns true if the client authenticated with a certificate that has since been removed from
+  /// the access file.
   bool is_certificate_void();
   void leave_tree();
   /// Closes the connection. `why` is empty if the client requested it.
@@ -189,7 +189,7 @@ class Connection final : public serve::Protocol, private tree::Client {
   bool advancing_ = false;
   /// Number of events sent to the client.
   std::uint64_t events_ = 0;
-  /// True from when a write is applied until all results and events of its log entry are sent.
+  /// Set when a write is applied. Cleared once all results and events of its log entry are sent.
   bool unsettled_ = false;
   /// Becomes false when this object is destroyed, so that late answers are ignored.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

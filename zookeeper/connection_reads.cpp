@@ -42,8 +42,8 @@ void Connection::start_read(const Request& request) {
   const Op op = request.op;
   switch (op) {
     case Op::kPing:
-      // Return the xid of the ping. ZooKeeper's clients always send -2 and expect -2, but the first
-      // release of `ticketd copy-tree` sends a different xid, and expects that one.
+      // Echo the xid of the ping. ZooKeeper's clients always use -2, but the first release of
+      // `ticketd copy-tree` uses a different xid and expects to get it back.
       return answer(Code::kOk);
     case Op::kExists:
     case Op::kGetData:
@@ -263,7 +263,7 @@ void Connection::read_on(const std::shared_ptr<MultiRead>& multi) {
 void Connection::set_watches(jute::Reader& in, bool persistent_too) {
   struct Wanted {
     std::string path;
-    /// Which of the request's lists of paths (there are up to five) contained this path.
+    /// Index of the list that contained this path. A request has up to five lists.
     int list = 0;
   };
   const auto since = static_cast<tree::Zxid>(in.i64());

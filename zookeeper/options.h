@@ -22,14 +22,14 @@ inline constexpr std::size_t kUnauthenticatedFrameBytesMax = 64 << 10;
 /// Maximum number of identities per connection. Limited because every write includes all of them.
 inline constexpr std::size_t kIdentitiesMax = 20;
 inline constexpr std::size_t kCredentialBytesMax = 512;
-/// Maximum size of the answers and events that a client has not read. Above it, the connection is
-/// closed.
+/// The connection is closed if the answers and events that the client has not read exceed this
+/// size.
 inline constexpr std::size_t kUnreadBytesMax = 32 << 20;
 /// Once the answers to a request with several reads exceed this size, its remaining reads fail.
 inline constexpr std::size_t kMultiReadBytesMax = 4 << 20;
 
-/// Session timeouts are shorter than these limits, so a client that stops sending or reading loses
-/// its session before its connection.
+/// These timeouts are longer than any session timeout. So if a client stops sending or reading, its
+/// session expires before its connection is closed.
 inline serve::Limits default_limits() {
   serve::Limits limits;
   limits.output_bytes = 2 << 20;

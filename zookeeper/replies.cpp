@@ -24,9 +24,9 @@ void put_result(jute::Writer& out, Op op, const tree::Verdict& result) {
   }
 }
 
-/// Returns the operation whose answer format a multi uses for `op`. Clients rely on ZooKeeper's
-/// quirks here: create2 is answered like create, while createContainer and createTTL are answered
-/// like create2.
+/// In the answer to a multi, ZooKeeper reports some operations as different ones, and clients rely
+/// on this. Returns the operation to report for `op`: create for create2, and create2 for
+/// createContainer and createTTL.
 Op told_as(Op op) {
   if (op == Op::kCreateContainer || op == Op::kCreateTtl) return Op::kCreate2;
   return op == Op::kCreate2 ? Op::kCreate : op;

@@ -19,13 +19,13 @@ void put_stat(jute::Writer& out, const tree::Stat& stat);
 void put_acl(jute::Writer& out, const tree::Acl& acl, bool masked);
 void put_header(jute::Writer& out, std::int32_t xid, tree::Zxid zxid, tree::Code code);
 
-/// These functions append complete frames. The first one answers a connect request.
+/// Answers a connect request. Like all append_*() functions, appends a complete frame.
 void append_greeting(std::string& out, const tree::Attached& attached, bool has_read_only);
 /// Answers a connect request whose session has expired.
 void append_farewell(std::string& out, bool has_read_only);
 void append_event(std::string& out, const tree::Event& event);
 void append_error(std::string& out, std::int32_t xid, tree::Zxid zxid, tree::Code code);
-/// Appends the answer to a write. With `multi`, it has a result for each change.
+/// Appends the answer to a write. If `multi` is set, the answer has one result per change.
 void append_written(std::string& out, std::int32_t xid, const tree::Outcome& outcome,
                     const std::vector<Op>& ops, bool multi);
 

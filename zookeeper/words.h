@@ -58,7 +58,7 @@ struct Facts {
 };
 
 bool is_word(std::string_view word);
-/// Returns true if the command only checks whether the server is running, which everybody may do.
+/// Returns true if the command is only a liveness check, which needs no permission.
 bool is_probe(std::string_view word);
 /// Returns true if the answer lists clients and their watches, which takes time to collect.
 bool needs_clients(std::string_view word);

@@ -43,7 +43,7 @@ enum class Outcome : std::uint8_t {
 };
 inline constexpr std::size_t kOutcomes = 6;
 
-/// Returns the name for the labels of metrics.
+/// Returns the name to use as a label value in metrics.
 std::string_view name_of(Operation operation);
 std::string_view name_of(Outcome outcome);
 

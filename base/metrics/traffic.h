@@ -63,16 +63,16 @@ class TrafficBook {
   void add(std::uint64_t at, const Second& second);
 
   Traffic last_minute() const;
-  /// Returns kSteps steps, oldest first. Steps are aligned to multiples of kStepSeconds, so a step
-  /// is the same in every call. Leaves out the current, incomplete step.
+  /// Returns the traffic in kSteps intervals, oldest first, without the current, incomplete one.
+  /// Intervals start at multiples of kStepSeconds, so their boundaries do not shift between calls.
   std::vector<Traffic> steps() const;
 
  private:
   Traffic over(std::uint64_t begin, std::uint64_t end) const;
 
   std::vector<Second> seconds_ = std::vector<Second>(kSeconds);
-  /// Time of the newest second, plus 1. Starts at kSeconds, so that end_ - kSeconds is never
-  /// negative.
+  /// One past the newest recorded second. The initial value is kSeconds, so that end_ - kSeconds
+  /// cannot underflow.
   std::uint64_t end_ = kSeconds;
 };
 

@@ -130,8 +130,8 @@ void Connection::write_soon() {
   }
 }
 
-/// Repeats until nothing changes, because each write may make room for requests that wait in input_
-/// or in the protocol.
+/// Parses and writes until nothing changes. Each write may make room for requests that are waiting
+/// in input_ or in the protocol.
 void Connection::advance() {
   const auto may_go_on = [this](bool wrote) {
     const Load load = protocol_->load();
@@ -193,7 +193,7 @@ bool Connection::full(const Load& load) const {
   return load.requests >= limits_.pipeline || unsent() + load.bytes >= limits_.output_bytes;
 }
 
-/// Returns true if the server is closing, and no further request follows the pending ones.
+/// Returns true if the server is closing, and no unparsed input or partial request is left.
 bool Connection::drained(const Load& load) const {
   return closing_ == Closing::kDraining && !load.in_request && input_.empty();
 }
@@ -298,8 +298,8 @@ void Connection::check_time(Clock::time_point now) {
   }
 }
 
-/// Ends the connection of a refused client that stays silent, after telling it the reason. Only a
-/// limited number of refused connections may be open at once.
+/// If a refused client stays silent, sends the reason and ends the connection. Such clients must
+/// not stay long, because only a limited number of refused connections may be open at once.
 void Connection::check_refused(Clock::duration idle) {
   if (idle >= limits_.linger_time) {
     end(*refusal_);

@@ -57,8 +57,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
     ~Owner() = default;
   };
 
-  /// `socket` must be connected and non-blocking. `owner` must outlive the connection, or call
-  /// abandon().
+  /// `socket` must be connected and non-blocking. If `owner` is destroyed before the connection, it
+  /// must call abandon() first.
   Connection(asio::ip::tcp::socket socket, Owner& owner);
 
   // --- For the owner -----------------------------------------------------------------------------
@@ -183,10 +183,10 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   Closing closing_ = Closing::kNo;
   std::optional<Reason> refusal_;
 
-  /// Input that was received while there was no room for more requests. Its size is at most that of
-  /// one read buffer and one TLS record.
+  /// Input that arrived while there was no room for more requests. Holds at most one read buffer
+  /// plus one TLS record.
   std::string input_;
-  /// True if no more requests are accepted, not even one that has been received in part.
+  /// True if no more requests are accepted. A partly received request is not completed either.
   bool input_ended_ = false;
   bool discards_ = false;
   bool parsing_ = false;

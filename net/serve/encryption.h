@@ -29,8 +29,8 @@ class Encryption {
   explicit Encryption(tls::Handshakes::Post post, std::size_t handshakes_max = kHandshakesMax)
       : slots_(handshakes_max), handshakes_(std::move(post)) {}
 
-  /// Sets the context for clients that have not sent anything yet. If `context` is null, TLS is
-  /// disabled. If `required` is true, plain text is refused.
+  /// Sets the TLS context. Affects only clients that have not sent anything yet. If `context` is
+  /// null, TLS is disabled. If `required` is true, plain text is refused.
   void set(std::shared_ptr<const tls::Context> context, bool required) {
     context_ = std::move(context);
     required_ = required;

@@ -8,8 +8,8 @@ namespace ticketd::serve {
 
 inline constexpr std::size_t kConnectionsMax = 10'000;
 
-/// Timeouts are checked periodically, so they may expire late: by up to a quarter of the shortest
-/// timeout, or by 5 ms if that is more. The idle timeout may be late by twice as much.
+/// Timeouts are checked periodically, so they may fire late. The delay is at most 5 ms or a quarter
+/// of the shortest timeout, whichever is longer. For the idle timeout, it may be twice that.
 struct Limits {
   /// Maximum number of open connections. At this limit, a new client displaces one that has sent
   /// nothing yet or has not authenticated. If no such client is found, the new one is refused with
@@ -39,10 +39,10 @@ struct Limits {
   /// response.
   std::chrono::milliseconds linger_time{2'000};
   std::size_t linger_bytes = std::size_t{1024} * 1024;
-  /// After Server::close(), each client may send one last request within this time. The response to
-  /// it announces that the connection will be closed.
+  /// After Server::close(), each client has this long to send one last request. The response
+  /// announces that the connection will be closed.
   std::chrono::milliseconds parting_time{1'000};
-  /// How much longer pending requests may take after parting_time has passed.
+  /// Additional time for pending requests to finish after parting_time.
   std::chrono::milliseconds close_time{5'000};
 };
 

@@ -92,7 +92,7 @@ class SecureSocket final : private Socket::User {
     std::unique_ptr<tls::Channel> channel{};
     /// Encrypted data that was not passed to the kernel yet.
     std::string to_send{};
-    /// How many bytes at the front of the next write() are already in to_send, in encrypted form.
+    /// Number of bytes that are already encrypted, although write() has not reported them accepted.
     std::size_t sealed = 0;
     /// How many bytes of the current message are not encrypted yet.
     std::size_t message_left = 0;

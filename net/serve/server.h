@@ -23,8 +23,8 @@ namespace ticketd::serve {
 /// adds functions to open and start the server. Use only on the event loop's thread.
 class Server {
  public:
-  /// Closes all connections immediately. Answers that services give later are ignored, but they
-  /// must arrive before the event loop is destroyed.
+  /// Closes all connections immediately. Services must still answer their pending calls before the
+  /// event loop is destroyed, but those answers are ignored.
   virtual ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
@@ -66,10 +66,10 @@ class Server {
   /// Closes the listening socket. Open connections continue.
   void stop_accepting();
 
-  /// Calls stop_accepting(), and makes each further response the last one on its connection, if the
-  /// protocol supports that. After Limits::parting_time, closes idle connections. Closes the others
-  /// when their requests are answered, or after a further Limits::close_time. Calls `closed` from
-  /// the event loop when all connections are closed. Call this once.
+  /// Shuts down gracefully. Stops accepting, and makes the next response on each connection the
+  /// last one, if the protocol supports that. Idle connections close after Limits::parting_time.
+  /// Busy ones close when their requests are answered, or after a further Limits::close_time. Calls
+  /// `closed` from the event loop when all connections are closed. Call this once.
   void close(std::function<void()> closed);
 
  protected:

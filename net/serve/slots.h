@@ -12,8 +12,8 @@
 namespace ticketd::serve {
 
 /// Limits how many clients can do something at the same time. An address gets another slot only if
-/// it holds fewer slots than are still free, so one address never holds more than half of all
-/// slots. Clients without a slot wait for one.
+/// the free slots outnumber the slots that it already holds. So no address holds more than half of
+/// all slots. Clients without a slot wait for one.
 ///
 /// Not thread-safe.
 class Slots {
@@ -63,11 +63,11 @@ class Slots {
     if (clients->second.slots == 0 && clients->second.waiting.empty()) clients_.erase(clients);
     let_in();
   }
-  /// `begin` may release slots before it returns, which calls this function again.
+  /// Guards against reentry, because a `begin` callback may release a slot and so end up here.
   void let_in() {
     if (std::exchange(letting_in_, true)) return;
-    // This loop skips an address only if it holds at least as many slots as are free. Few addresses
-    // can hold that many, so the loop is short.
+    // An address is skipped only if it holds at least `free_` slots. Few addresses can hold that
+    // many, so the loop is short.
     for (std::size_t passed = 0; free_ > 0 && passed < turns_.size();) {
       const asio::ip::address address = turns_.front();
       turns_.pop_front();

@@ -37,18 +37,18 @@ class SlowRequests {
     Subject subject{};
   };
   /// Returns the timestamps of the log entry whose requests are being answered. Returns null if
-  /// there is no such entry, or if a different node has proposed it.
+  /// there is no such entry, or if this node did not propose the entry.
   using Entry = std::function<const metrics::EntryTimes*()>;
 
   explicit SlowRequests(asio::io_context& loop) : timer_(loop) {}
 
   /// Requests that take at least this long are slow. 0 disables the log.
   void set_limit(std::chrono::milliseconds limit) { limit_ = limit; }
-  /// Sets the source of log entry times. Without it, the logged lines contain only the total time.
+  /// Sets the function that supplies timestamps. By default, only a request's total time is logged.
   void set_entry(Entry entry) { entry_ = std::move(entry); }
 
-  /// Returns true if a request that is being answered now is slow. Does not read the clock if the
-  /// times of its log entry are known.
+  /// Returns true if `request`, which is being answered now, has taken too long. To avoid reading
+  /// the clock, uses the timestamps from set_entry() when they are available.
   bool is_slow(const metrics::Request& request) const {
     return limit_.count() > 0 && request.operation != metrics::Operation::kNone &&
            answered_at(entry()) - request.came >= limit_;

@@ -63,8 +63,8 @@ class Socket final : private ReadySet::Member {
 
   /// Returns the number of bytes that the kernel accepted, or nullopt if the connection is broken.
   std::optional<std::size_t> write(std::string_view bytes);
-  /// Returns the time since which the socket buffer has been full without progress, or nullopt if
-  /// there is room. The time restarts whenever takes_bytes() returns true.
+  /// Returns when the socket buffer became full, or nullopt if there is room. Whenever
+  /// takes_bytes() detects progress, the result is reset to the current time.
   std::optional<Clock::time_point> full_since() const { return full_since_; }
   /// Returns true if the socket buffer is full, but the client has received data since the last
   /// call. This detects progress sooner than epoll, which reports room only when a third of the

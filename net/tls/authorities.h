@@ -9,8 +9,8 @@
 namespace ticketd::tls {
 
 struct Authorities {
-  /// File with the authorities. Empty if there is none, or if the authorities are those that the
-  /// system trusts.
+  /// The file from which the authorities were read. Empty if there is no such file, as with the
+  /// system's trust store.
   std::string file{};
   /// Maps the digest of each authority's public key to the name of the authority. The digest does
   /// not change when the authority's certificate is renewed or copied.

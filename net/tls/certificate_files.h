@@ -12,8 +12,8 @@ struct CertificateFiles {
   std::string certificate;
   /// File with the private key. Empty if the key is in the same file as the certificate.
   std::string key;
-  /// File with the authorities that must have issued the certificates of peers. Empty if peers need
-  /// no certificate.
+  /// File with the trusted authorities. A peer's certificate must be issued by one of them. Empty
+  /// if peers need no certificate.
   std::string ca;
 
   bool operator==(const CertificateFiles&) const = default;

@@ -255,8 +255,8 @@ Status Channel::shake_hands() {
   if (result != 1) {
     const int error = SSL_get_error(ssl_, result);
     if (error == SSL_ERROR_WANT_CLIENT_HELLO_CB) {
-      // Fail if there is more data, which OpenSSL would lose. A correct client sends nothing else
-      // before the server has answered.
+      // Fail if the client has sent more data, because OpenSSL would lose it. A correct client
+      // waits for the server's answer first.
       if (!wire_.received.empty()) return Error{"it sent data before the handshake was answered"};
       paused_ = true;
       return {};
@@ -296,8 +296,8 @@ void Channel::seal(std::string_view plain, std::string& to_send) {
   ERR_clear_error();
   wire_ = {{}, &to_send};
   std::size_t taken = 0;
-  // The write to memory cannot fail, but a peer may have put OpenSSL into an error state. That must
-  // not abort this process, so the next open() reports the failure.
+  // Writing to memory fails only if the peer has put OpenSSL into an error state. A peer must not
+  // be able to abort this process, so leave the failure for the next open() to report.
   failed_ = SSL_write_ex(ssl_, plain.data(), plain.size(), &taken) != 1;
   wire_ = {};
 }

@@ -11,8 +11,8 @@
 
 namespace ticketd::tls {
 
-/// The first byte of every TLS connection. No HTTP method, Redis command, request of a ZooKeeper
-/// client or frame of the peer protocol begins with it.
+/// The first byte of every TLS connection. None of our plain-text protocols (HTTP, Redis, ZooKeeper
+/// and the peer protocol) begins with this byte.
 inline constexpr char kFirstByte = 0x16;
 
 /// Decrypts received data and encrypts data to send. Not thread-safe.

@@ -46,8 +46,8 @@ class Handshakes {
   /// thread at a time.
   ///
   /// Skips both calls if `wanted` returns false when the thread gets to this job. Under load,
-  /// clients time out and reconnect, and their new handshakes should not have to wait behind the
-  /// ones that they abandoned.
+  /// clients time out and reconnect. Skipping their abandoned handshakes keeps the new handshakes
+  /// from being delayed.
   void take(std::unique_ptr<Channel> channel, std::string received, Done done,
             std::function<bool()> wanted = {});
 

@@ -17,7 +17,7 @@ int no_passphrase(char*, int, int, void* asked) {
   return -1;
 }
 
-/// Returns true if the key matches one of the certificates that follow the first one in the chain.
+/// Returns true if the key matches a certificate in the chain other than the first.
 bool fits_a_later_one(SSL_CTX* context, const EVP_PKEY* key) {
   STACK_OF(X509)* later = nullptr;
   SSL_CTX_ctrl(context, SSL_CTRL_GET_CHAIN_CERTS, 0, &later);
