@@ -58,7 +58,7 @@ TEST_CASE("a user has the permissions in its line, and no others") {
   CHECK(rules_of("\xef\xbb\xbf# users\rops " + kOne + " admin\r").users.size() == 1);
 }
 
-TEST_CASE("a user is identified by tokens and by names in certificates") {
+TEST_CASE("a user can be identified by a token or by a name in a certificate") {
   const Rules rules = rules_of("ops cert:Ops.example," + kOne + ",cert:10.0.0.7 admin");
   REQUIRE(rules.users.size() == 1);
   for (const char* name : {"ops.example", "10.0.0.7"}) {

@@ -60,7 +60,7 @@ TEST_CASE("patterns match the same names as a simple model") {
   CHECK(covered < asked * 9 / 10);
 }
 
-TEST_CASE("narrower() returns a pattern that is longer than the requested prefix") {
+TEST_CASE("narrower() finds a prefix pattern that extends the given prefix") {
   Patterns patterns;
   patterns.add_name("ordinary");
   patterns.add_beginning("orders");

@@ -27,7 +27,7 @@ std::string answer(const std::optional<Refusal>& refusal) {
 
 }  // namespace
 
-TEST_CASE("a client must authenticate, unless everybody has some permission") {
+TEST_CASE("a client must authenticate, unless anonymous clients have a permission") {
   const std::string token = new_token();
   Guard guard{rules_of(line_for("web", token))};
   Principal principal(guard, "127.0.0.1");
@@ -77,8 +77,9 @@ TEST_CASE_FIXTURE(Fixture, "authorize_as_client() accepts a caller that has any 
   CHECK(answer(Principal(without_file, "127.0.0.1").authorize_as_client()) == "may");
 }
 
-TEST_CASE_FIXTURE(Fixture,
-                  "a wrong token blocks even public permissions, and five count as guessing") {
+TEST_CASE_FIXTURE(
+    Fixture,
+    "a wrong token is denied even public access, and five wrong tokens count as guessing") {
   Principal principal(guard, "10.0.0.1");
   for (const std::string& wrong : {std::string("password"), new_token()}) {
     principal.set_token("", wrong);

@@ -63,7 +63,7 @@ TEST_CASE("log lines are written in order, and flushed by the destructor") {
   CHECK(pipe.read_until("three\n") == "one\ntwo\nthree\n");
 }
 
-TEST_CASE("a stalled reader does not block writers, and its lost lines are counted") {
+TEST_CASE("a stalled reader does not block writers, and the dropped lines are counted") {
   const Pipe pipe;
   LogWriter log(pipe.writing(), note);
   const std::string line = std::string(1023, 'x') + "\n";

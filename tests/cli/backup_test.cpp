@@ -1,4 +1,4 @@
-// backup, backup --verify and export, with a scripted member.
+// The commands `backup`, `backup --verify` and `export`, run against a scripted member.
 #include <doctest/doctest.h>
 #include <sys/stat.h>
 

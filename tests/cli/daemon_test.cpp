@@ -129,7 +129,7 @@ TEST_CASE("a daemon has its own session and no input, and keeps its working dire
 
 volatile sig_atomic_t last_signal = 0;
 
-TEST_CASE("while a daemon starts, its parent process passes on the signals that stop it") {
+TEST_CASE("while a daemon is starting, its parent process forwards stop signals to it") {
   for (const int number : {SIGINT, SIGTERM, SIGHUP}) {
     CAPTURE(number);
     const TemporaryDirectory directory;

@@ -120,7 +120,7 @@ TEST_CASE("the documentation lists exactly the fields that the status command pr
       CHECK(page().find("`" + name + "`") != std::string::npos);
     }
   }
-  // All names in the first column of the two tables must be fields.
+  // Every name in the first column of the two tables must be a field of the JSON status.
   std::size_t at = page().find("## Status as JSON");
   const std::size_t section_end = page().find("\n## ", at);
   while ((at = page().find("\n| `", at)) < section_end) {

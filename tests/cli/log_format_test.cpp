@@ -57,7 +57,7 @@ TEST_CASE("a log line in JSON format has no event field if it belongs to no even
   CHECK_FALSE(nlohmann::json::parse(line(Format::kJson, "m")).contains("event"));
 }
 
-TEST_CASE("a log event ends with its scope, and the enclosing event continues") {
+TEST_CASE("when a nested log event ends, the enclosing event becomes current again") {
   const LogEvent outer("options");
   { const LogEvent inner("voter"); }
   REQUIRE(LogEvent::current() != nullptr);

@@ -38,7 +38,7 @@ TEST_CASE("the suggested command to start a node repeats the given options, quot
   CHECK(commands.stop_first() == "stop it first");
 }
 
-TEST_CASE("a suggested command repeats the path from the environment, which sudo would clear") {
+TEST_CASE("a suggested command passes TICKETD_PATH as --path, because sudo clears variables") {
   Surroundings surroundings;
   surroundings.environment = {"TICKETD_PATH=store2", "TICKETD_HTTP_PORT=8001"};
   Result<Given> given = read_arguments({"recover"});

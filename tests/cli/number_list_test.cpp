@@ -1,4 +1,4 @@
-// Lists of sequences and their last numbers, written by the program and by people.
+// Files that list sequences and their last numbers. Both ticketd and people write such files.
 #include "cli/number_list.h"
 
 #include <doctest/doctest.h>
@@ -43,7 +43,7 @@ TEST_CASE("a list of floors is refused if its last line may be truncated") {
         std::string::npos);
 }
 
-TEST_CASE("a floor is refused if it is below the number of the sequence in the backup") {
+TEST_CASE("a floor is refused if the backup already has a higher number for that sequence") {
   replica::RecoveryPlan plan;
   plan.sequences = {{"", 7}, {"invoices", 1'000}, {"new", std::nullopt}};
   plan.floors = {{"", 7}, {"invoices", 1'000}, {"new", 1}};

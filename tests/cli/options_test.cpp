@@ -98,7 +98,7 @@ TEST_CASE("the address of a web site is normalized to the form that browsers sen
   }
 }
 
-TEST_CASE("the --redirect option applies to requests with and without a sequence name") {
+TEST_CASE("the --redirect option applies to both named sequences and the unnamed sequence") {
   const auto run = parsed<RunCommand>("--redirect 308");
   CHECK(run.node.redirect == http::RedirectMode::k308);
   CHECK(run.node.redirect_sequences == http::RedirectMode::k308);
@@ -164,7 +164,7 @@ TEST_CASE("the peer port and the HTTP port may be 0, and a node may listen on al
   parsed<RunCommand>("--election-timeout 99 --heartbeat 33");
 }
 
-TEST_CASE("the status command knows from the options whether the node may bootstrap a cluster") {
+TEST_CASE("the status command derives from --cluster and --found whether the node may bootstrap") {
   CHECK_FALSE(parsed<StatusCommand>("status --check").may_found);
   CHECK(parsed<StatusCommand>("status --check --cluster a:1,b:1").may_found);
   CHECK_FALSE(parsed<StatusCommand>("status --check --cluster a:1,b:1 --found no").may_found);

@@ -29,8 +29,7 @@ struct Files {
   server::SecurityOptions keyed;
 };
 
-TEST_CASE_FIXTURE(Files,
-                  "--token-file takes precedence over the key, and the key over TICKETD_TOKEN") {
+TEST_CASE_FIXTURE(Files, "--token-file overrides the cluster key, which overrides TICKETD_TOKEN") {
   const std::string file = write("web", token + "\nweb  sha256:0 take\n");
   CHECK(read_security({}, {})->context == nullptr);
   CHECK(read_security(keyed, {})->token.empty());
@@ -54,7 +53,7 @@ TEST_CASE_FIXTURE(Files, "an invalid token is refused without printing it") {
   CHECK(contains(read_security({}, {file + "2", "", ""}).error().message, file + "2"));
 }
 
-TEST_CASE_FIXTURE(Files, "bench sends TICKETD_TOKEN only to ticketd") {
+TEST_CASE_FIXTURE(Files, "bench does not send TICKETD_TOKEN with a custom HTTP request") {
   BenchCommand command;
   CHECK(with_proof(command, {"", token, ""})->load.work.token == token);
   command.load.work.target = "/";

@@ -1,4 +1,4 @@
-// next, get and list.
+// The commands `next`, `get` and `list`.
 #include <doctest/doctest.h>
 
 #include <nlohmann/json.hpp>

@@ -61,7 +61,7 @@ std::string sample(const OptionRow& row) {
                                                           {"MODE", "accept"},
                                                           {"PATTERN", "*.example"},
                                                           {"SITE", "http://a.example"}};
-  // The last choice is never the default.
+  // Use the last choice, because it is never the default.
   if (row.accepts.choices != nullptr && !kByForm.contains(row.value)) {
     return std::string(row.accepts.choices).substr(std::string(row.accepts.choices).rfind(' ') + 1);
   }
@@ -145,7 +145,7 @@ TEST_CASE("the command line overrides the environment, which overrides the confi
     std::uint16_t port;
     bool may_delete;
   };
-  // The sources set the port to 1, 2 and 3, and the flag to yes or no.
+  // The command line sets the port to 1, the environment to 2, and the file to 3.
   constexpr Case kCases[] = {
       {"", "", "", 9000, false},
       {"", "", "raft_port = 3", 3, false},
@@ -215,7 +215,7 @@ std::string directory_of(const Result<Invocation>& invocation) {
       invocation->command);
 }
 
-TEST_CASE("commands use the data of the installed service, and report where its path is set") {
+TEST_CASE("commands default to the installed service's data, and say which file set the path") {
   for (const char* line : {"status --check", "next", "get", "list", "upgrade", "transfer 1",
                            "export", "remove 1", "import f", "backup f", "drop", "recover",
                            "verify", "restore f --id 1 --forward 0", "--check-config"}) {
@@ -227,7 +227,7 @@ TEST_CASE("commands use the data of the installed service, and report where its 
         "'/var/lib/ticketd' (/etc/ticketd/ticketd.conf:1)");
 }
 
-TEST_CASE("commands that start a node or specify another node ignore the installed service") {
+TEST_CASE("a command ignores the installed service if it starts a node or selects another one") {
   for (const char* line :
        {"", "start --id 1", "join a:1 --id 1", "next --peer a:1", "drop -P store", "next -p 9001",
         "drop --yes", "leave", "status --cluster a:1", "status --config other"}) {
@@ -253,7 +253,7 @@ TEST_CASE("client commands ignore the service's configuration if its cluster key
   CHECK(directory_of(parse_arguments({"drop"}, closed)) == "/var/lib/ticketd");
 }
 
-TEST_CASE("only commands that need the service's configuration fail if it is unreadable") {
+TEST_CASE("an unreadable service configuration fails only the commands that need it") {
   Surroundings closed;
   closed.service_file = kServiceFile;
   const auto drop = parse_arguments({"drop"}, closed);
@@ -266,7 +266,7 @@ TEST_CASE("only commands that need the service's configuration fail if it is unr
   }
 }
 
-TEST_CASE("options of a single command are accepted only on the command line") {
+TEST_CASE("command-line-only options are not accepted from the environment or a file") {
   for (const OptionRow& row : kOptions) {
     if (row.scope != Scope::kCommandLine) continue;
     const std::string name = row.name;

@@ -34,7 +34,7 @@ struct Counting : replica::testing::Cluster {
   std::map<std::uint64_t, std::unique_ptr<Counter>> counters;
 };
 
-TEST_CASE("a service refuses changes until every member supports it, while tickets continue") {
+TEST_CASE("a new service refuses changes until all members support it, but tickets still work") {
   Counting cluster;
   const std::uint64_t leader = cluster.await_leader();
   CHECK_FALSE(cluster.add(leader, 5));
@@ -70,7 +70,7 @@ TEST_CASE("an expired request is not proposed, even if tick() was not called in 
   CHECK(counter.value() == 0);
 }
 
-TEST_CASE("every member accepts requests for the service, and tickets continue") {
+TEST_CASE("every member accepts requests for an added service, and tickets still work") {
   Counting cluster;
   REQUIRE(cluster.upgrade());
   const std::uint64_t leader = cluster.await_leader();
@@ -119,7 +119,7 @@ TEST_CASE("the HTTP routes of a service work on every node") {
   CHECK(counts == "5 10 ");
 }
 
-TEST_CASE("a service whose deadline stays in the past does not make the loop spin") {
+TEST_CASE("the event loop does not spin if a service's deadline is always in the past") {
   struct Late : Counter {
     std::optional<raft::Time> next_deadline() const override { return raft::Time(0); }
     void tick(raft::Time /*now*/) override { REQUIRE(++ticks <= 2'000); }

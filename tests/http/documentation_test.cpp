@@ -143,7 +143,7 @@ TEST_CASE("the overview in docs/http-api.md lists exactly the program's routes")
   CHECK(difference(named, routes) == "");
 }
 
-TEST_CASE("the docs have every parameter and header of the OpenAPI document") {
+TEST_CASE("the docs mention every parameter and header in the OpenAPI document") {
   const std::string text = page() + page("locks.md");
   const auto json = nlohmann::json::parse(openapi_json());
   for (const auto& parameter : json["components"]["parameters"]) {

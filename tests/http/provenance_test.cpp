@@ -26,7 +26,7 @@ TEST_CASE("requests without browser headers are not treated as web pages") {
   }
 }
 
-TEST_CASE("Sec-Fetch-Site is trusted, except from pages over plain HTTP") {
+TEST_CASE("Sec-Fetch-Site is trusted unless the page was loaded over plain HTTP") {
   constexpr std::string_view kHost = "tickets.example:8000";
   // The node may be behind a proxy with a different address.
   for (const std::string_view origin : {"https://tickets.example:8000", "https://shop.example",
@@ -46,7 +46,7 @@ TEST_CASE("over plain HTTP a host name in Origin is not trusted (DNS rebinding)"
     const std::string origin = "http://" + std::string(host);
     CHECK(is_foreign({{"Origin", origin}}, host));
     CHECK(is_foreign({{"Origin", origin}, {"Sec-Fetch-Site", "same-origin"}}, host));
-    // A form on an HTTPS page, whose host name may lead to a different server over HTTP.
+    // An HTTPS page is foreign, because HTTP and HTTPS may lead to different servers on one host.
     CHECK(is_foreign({{"Origin", "https://" + std::string(host)}}, host));
   }
   for (const std::string_view host :

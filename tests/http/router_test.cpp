@@ -25,7 +25,7 @@ std::string found(std::span<const Route> routes, Method method, std::string_view
   return std::to_string(static_cast<int>(response.status)) + " " + response.allow;
 }
 
-/// Returns the method and the route's path, as "POST /seq/{key}". For errors, like found().
+/// Returns the method and the route's path, as "POST /seq/{key}", or the error from found().
 std::string routed(Method method, std::string_view target) {
   const auto result = find_route(all_routes(), {.method = method, .target = target, .host = "h"});
   if (const auto* route = std::get_if<const Route*>(&result)) {

@@ -70,7 +70,7 @@ void leave_answers_unread(ServerFixture& fixture, Client& client) {
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "a client that leaves responses unread gets no extra time for its next request") {
+                  "unread responses do not extend the timeout of a client's next request") {
   // Use limits so high that the server keeps reading and never considers the connection stalled.
   start({.limits = {.pipeline = 1 << 20,
                     .output_bytes = 1 << 30,
@@ -216,8 +216,8 @@ TEST_CASE("the output buffer stays small if a client reads steadily but never ca
     taken += one.client.read_some(asio::buffer(buffer), error);
   }
   CHECK(caught_up == 0);
-  // The buffer may grow to twice the limit, because sent bytes are removed from it in batches. On
-  // top of that come the responses to all requests of a single read.
+  // The buffer may grow to twice the limit, because sent bytes are removed in batches. It may also
+  // hold the responses to all requests that arrived in one read.
   CHECK(most > kOutput / 2);
   CHECK(most < 4 * kOutput);
 }

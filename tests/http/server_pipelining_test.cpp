@@ -151,7 +151,8 @@ TEST_CASE_FIXTURE(ServerFixture, "100 Continue is sent after the earlier respons
   CHECK(client->wait_for("\r\n\r\n1"));
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "a client that has closed its side still gets every response") {
+TEST_CASE_FIXTURE(ServerFixture,
+                  "a client that has half-closed its connection still gets every response") {
   service.hold = true;
   start();
   auto client = connect();
@@ -167,7 +168,8 @@ TEST_CASE_FIXTURE(ServerFixture, "a client that has closed its side still gets e
   CHECK(tickets(client->received, 2) == "1,2,");
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "a client that closes its side within a request gets 400") {
+TEST_CASE_FIXTURE(ServerFixture,
+                  "a client that half-closes its connection in the middle of a request gets 400") {
   start();
   auto client = connect();
   client->send(kPost + "POST / HT");

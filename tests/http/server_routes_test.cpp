@@ -118,7 +118,7 @@ TEST_CASE_FIXTURE(Routes, "PUT moves a sequence forward to the number in the bod
 }
 
 TEST_CASE_FIXTURE(Routes,
-                  "a read with at_least waits on the node that receives it, whichever node leads") {
+                  "a read with at_least waits on the node that received it, even on a follower") {
   service.sequences = {{"a", 7}};
   service.leader = services::LeaderThere{{"", {{"http", "h:1"}}}};
   start();
@@ -225,8 +225,9 @@ TEST_CASE_FIXTURE(Routes, "every node serves the OpenAPI document") {
   CHECK(service.leader_questions == 0);
 }
 
-TEST_CASE_FIXTURE(Routes,
-                  "by default a follower proxies named sequences, and redirects the unnamed one") {
+TEST_CASE_FIXTURE(
+    Routes,
+    "by default a follower proxies requests, but redirects those for the unnamed sequence") {
   service.leader = kThere;
   start({.allow_delete = true});
   for (const Sample& sample : kSamples) {
@@ -338,8 +339,8 @@ TEST_CASE_FIXTURE(Routes, "requests with large responses run one at a time, and 
   while (answered < 20) {
     REQUIRE(until([&] { return !service.queries_waiting.empty(); }));
     loop.poll();
-    // A page of maximum size is estimated to need all the memory that a connection may use, so only
-    // one request runs at a time.
+    // Only one request runs at a time, because the server expects a full page to use up the
+    // connection's memory budget.
     REQUIRE(service.queries_waiting.size() == 1);
     ++answered;
     std::exchange(service.queries_waiting, {})[0](ticket::QueryResult{});

@@ -81,7 +81,7 @@ bool is_utf8_slowly(const std::string& text) {
 }
 
 TEST_CASE("is_utf8() agrees with a simple decoder") {
-  // Bytes at the limits of the rules, so that many strings are almost valid.
+  // These bytes are the boundaries of UTF-8's byte ranges, which makes most strings almost valid.
   const std::string edges(
       "\x00\x7f\x80\x8f\x90\x9f\xa0\xbf\xc0\xc1\xc2\xdf\xe0\xe1\xec\xed\xee\xef"
       "\xf0\xf1\xf3\xf4\xf5\xff",

@@ -57,8 +57,7 @@ TEST_CASE("the result of a query is written correctly in every format, with its 
   CHECK(found(Shape::kLast, result).type == ContentType::kText);
 }
 
-TEST_CASE(
-    "each reason for a failure has the right status and message, and a retry time if useful") {
+TEST_CASE("each kind of failure gets the right status, message and Retry-After header") {
   struct Case {
     Why why;
     Status status;
@@ -83,7 +82,7 @@ TEST_CASE(
   CHECK(not_done({Why::kNoLeader, "x"}).reason == "Leader unavailable");
 }
 
-TEST_CASE("the error for an unknown outcome has the cause and the next step") {
+TEST_CASE("the error for an unknown outcome gives the cause and says how to retry") {
   const Response unknown = outcome_unknown({"the leader changed."});
   CHECK(unknown.status == Status::kGatewayTimeout);
   CHECK_FALSE(unknown.retry);

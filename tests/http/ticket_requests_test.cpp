@@ -194,7 +194,7 @@ TEST_CASE("reads of a sequence are linearizable by default") {
   }
 }
 
-TEST_CASE("several sequences are read with a query or a form, each once") {
+TEST_CASE("a lookup takes its sequence names from the query or a form, and drops duplicates") {
   CHECK(parsed(kGet, "/seq/?key=a&key=b") == "look up 'a' 'b' as object");
   CHECK(parsed(kGet, "/seq/?key=b&key=a&key=%62&") == "look up 'b' 'a' as object");
   CHECK(parsed(kGet, "/seq/?key=a+%2b") == "look up 'a +' as object");

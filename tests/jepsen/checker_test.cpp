@@ -12,7 +12,7 @@
 namespace ticketd::jepsen {
 namespace {
 
-// The history is copied, because a chain of calls on a temporary returns a reference to it.
+// Copy the history, because a chain of builder calls returns a reference to a temporary.
 #define CHECK_VALID(history)                                                 \
   do {                                                                       \
     const Histories history_under_test = (history);                          \
@@ -29,8 +29,8 @@ namespace {
                   history_under_test.summary());                                 \
   } while (false)
 
-/// Returns reads and takes of one to three numbers, one after the other. Operation n lasts from 10
-/// n to 10 n + 5.
+/// Returns a sequential history of reads and ticket requests for one to three numbers. Operation n
+/// runs from time 10n to 10n + 5.
 Histories one_by_one() {
   Histories history;
   history.took(0, 5, 0)
@@ -162,7 +162,7 @@ TEST_CASE("the checker catches a gap if the only request that might fill it bega
   CHECK_VALID(Histories().took(0, 1, 0).took(2, 3, 2).unknown(3));
 }
 
-TEST_CASE("the checker catches a gap of 3 numbers if all requests of unknown outcome take 2") {
+TEST_CASE("the checker catches a gap of 3 if each request of unknown outcome asked for 2 numbers") {
   CHECK_VIOLATED(Histories().unknown(0, 2).unknown(0, 2).took(2, 3, 3), "not a multiple of 2");
 }
 
@@ -170,7 +170,7 @@ TEST_CASE("the checker catches gaps that outnumber the requests of unknown outco
   CHECK_VIOLATED(Histories().unknown(0).took(2, 3, 1).took(4, 5, 3), "has only 1");
 }
 
-TEST_CASE("the checker catches a gap that no combination of requests of unknown outcome fills") {
+TEST_CASE("the checker catches a gap that no set of requests of unknown outcome adds up to") {
   CHECK_VIOLATED(Histories().unknown(0, 2).unknown(0, 5).took(2, 3, 4), "no valid order exists");
 }
 
@@ -178,7 +178,7 @@ TEST_CASE("the checker catches a request that is applied twice, because it leave
   CHECK_VIOLATED(Histories().took(0, 1, 0).took(2, 3, 2).took(4, 5, 3), "number 1 skipped");
 }
 
-/// A pipeline of three takes and a read.
+/// Returns a pipeline of three ticket requests and a read.
 Histories pipeline() {
   Histories history;
   history.pipeline(7).took(0, 90, 0).took(1, 91, 1, 3).read(2, 92, 3).took(3, 93, 4);
@@ -189,7 +189,7 @@ TEST_CASE("the checker catches answers that are out of order within a pipeline")
   CHECK_VALID(pipeline());
   const char* const words = "out of order";
   CHECK_VIOLATED(Histories().pipeline(7).took(0, 90, 1).took(1, 91, 0), words);
-  // A read that misses an earlier take, and one that includes a later take.
+  // The first read misses an earlier ticket. The second read sees a later ticket.
   CHECK_VIOLATED(Histories().pipeline(7).took(0, 90, 0).read(1, 91, -1), words);
   CHECK_VIOLATED(Histories().pipeline(7).read(0, 90, 0).took(1, 91, 0), words);
   // Other requests in between do not hide the violation, whether they failed, are unknown, or
@@ -197,7 +197,7 @@ TEST_CASE("the checker catches answers that are out of order within a pipeline")
   auto history = Histories().pipeline(7).took(0, 90, 2).failed(1, 91).unknown(2);
   history.on("t").took(3, 91, 0).on("s").took(4, 92, 0).pipeline(0).took(0, 90, 1);
   CHECK_VIOLATED(history, words);
-  // If the last of these takes were not part of the pipeline, the history would be valid.
+  // The history would be valid if the pipeline's last request had been sent separately.
   history[4].pipeline = 0;
   CHECK_VALID(history);
 }
@@ -264,7 +264,7 @@ TEST_CASE("several requests of unknown outcome and of different sizes can fill a
                  "no valid order");
 }
 
-TEST_CASE("all attempts with the same key are one request, which began with the first attempt") {
+TEST_CASE("attempts with the same key count as one request that starts at the first attempt") {
   CHECK_VALID(Histories().unknown(0, 1, "k").took(1, 2, 1).took(10, 11, 0, 0, "k"));
   CHECK_VIOLATED(Histories().unknown(3, 1, "k").took(1, 2, 1).took(10, 11, 0, 0, "k"),
                  "returned before");
@@ -285,7 +285,7 @@ TEST_CASE("a failed attempt does not count as the beginning of its request") {
                   .took(10, 11, 0, 0, "k"));
 }
 
-TEST_CASE("attempts of unknown outcome with the same key take at most one range") {
+TEST_CASE("attempts with the same key can fill only one gap, even if all outcomes are unknown") {
   CHECK_VALID(Histories().unknown(0, 1, "k").unknown(1, 1, "k").took(2, 3, 1));
   CHECK_VIOLATED(Histories().unknown(0, 1, "k").unknown(1, 1, "k").took(2, 3, 2), "has only 1");
 }
@@ -308,7 +308,7 @@ TEST_CASE("the fast checker and the general checker agree on random histories") 
   CHECK(result.left_open > 1'000);
 }
 
-TEST_CASE("the fast checker decides a long history of several sequences") {
+TEST_CASE("the fast checker reaches a verdict on a long history with several sequences") {
   constexpr std::int64_t kOperations = 400'000;
   Random random(5);
   Histories history;
@@ -347,7 +347,7 @@ TEST_CASE("a history is undecided if the search exceeds its budget") {
   CHECK(describe(history.history(), verdict).find("undecided after") != std::string::npos);
 }
 
-TEST_CASE("the general checker decides a long history with gaps of several sizes") {
+TEST_CASE("the general checker reaches a verdict on a long history with gaps of several sizes") {
   Random random(3);
   Histories history;
   std::uint64_t next = 0;

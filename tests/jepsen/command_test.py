@@ -20,7 +20,7 @@ def run(*arguments):
 
 
 def take(process, invoked_ns, returned_ns, first, last):
-    """Returns the two lines of a take."""
+    """Returns the two history lines of a ticket request: its invocation and its completion."""
     count = "" if first == last else f":count {last - first + 1}"
     more = f"{count}, " if count else ""
     return [f'{{:process {process}, :type :invoke, :f :take, :value ["s" {{{count}}}],'

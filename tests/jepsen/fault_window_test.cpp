@@ -27,7 +27,7 @@ History with_fault(History history, const std::string& name, std::int64_t begin_
   return history;
 }
 
-TEST_CASE("recovery ends with the first answer to a request that was sent after healing") {
+TEST_CASE("recovery time runs until the first answer to a request sent after the fault healed") {
   Histories histories;
   histories.took(0, 1'000'000, 0).took(9'000'000, 12'000'000, 1);  // sent before healing
   histories.failed(10'500'000, 10'600'000);

@@ -34,7 +34,7 @@ TEST_CASE("a link without faults delivers every packet immediately") {
   CHECK(link.statistics().delivered_bytes == 1000);
 }
 
-TEST_CASE("a flapping link is down in every second period") {
+TEST_CASE("a flapping link alternates between down and up") {
   Random random(1);
   Link link;
   link.set_faults(with([](LinkFaults& faults) { faults.flapping = milliseconds(3); }));

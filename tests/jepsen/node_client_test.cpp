@@ -313,7 +313,7 @@ TEST_CASE("a pipeline is redirected as a whole") {
   CHECK(replies[2].node == 2);
 }
 
-TEST_CASE("a redirected request fails if another request of its pipeline was answered") {
+TEST_CASE("a redirect is not followed if another request in the pipeline was already answered") {
   asio::io_context loop;
   Server first, second;
   const std::string moved = "-MOVED 99 " + to_string(second.address()) + "\r\n";
@@ -342,7 +342,7 @@ TEST_CASE("a pipeline with an invalid request is still redirected") {
   CHECK(replies[2].begin == 5);
 }
 
-TEST_CASE("a pipeline may pause between requests, and no answer may arrive before its request") {
+TEST_CASE("a pipeline can pause between requests, and a premature answer is malformed") {
   asio::io_context loop;
   auto requests = three();
   requests[1].pause = requests[2].pause = std::chrono::milliseconds(1);

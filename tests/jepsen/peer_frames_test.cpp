@@ -17,7 +17,7 @@ std::string vote(bool pre_vote, bool granted) {
   return frame;
 }
 
-/// Runs `test` on an IPv4 packet of this protocol, with options in both headers.
+/// Runs `test` on an IPv4 packet with this payload. The IP and TCP headers both have options.
 bool seen(const std::string& payload, char protocol = 6, Router::PacketTest test = grants_vote) {
   std::string packet(24 + 32, '\0');
   packet[0] = 0x46;

@@ -41,7 +41,7 @@ std::size_t occurrences(const std::string& text, const std::string& what) {
   return count;
 }
 
-/// Returns `count` takes, one after the other. Each lasts a millisecond.
+/// Returns `count` sequential ticket requests. Each lasts a millisecond.
 Histories many(std::uint64_t count) {
   Histories histories;
   for (std::uint64_t at = 0; at < count; ++at) {
@@ -51,7 +51,7 @@ Histories many(std::uint64_t count) {
   return histories;
 }
 
-TEST_CASE("an operation is counted when it ends, or when it begins if its outcome is unknown") {
+TEST_CASE("throughput counts an operation at its end, or at its start if the outcome is unknown") {
   Histories histories;
   histories.took(0, 250 * kMillisecond, 0).took(0, 90 * kMillisecond, 1);
   histories.failed(10, 20).unknown(310 * kMillisecond);
@@ -64,7 +64,7 @@ TEST_CASE("an operation is counted when it ends, or when it begins if its outcom
   CHECK(data.per_second(2, Outcome::kOk) == 10);
 }
 
-TEST_CASE("longer histories have longer throughput buckets, which still count every operation") {
+TEST_CASE("throughput buckets get wider for long histories, and still count every operation") {
   for (const std::int64_t seconds : {1, 23, 24, 25, 3600, 86400}) {
     Histories histories;
     histories.took(0, 1, 0).took(seconds * kSecond - 1, seconds * kSecond, 1);
@@ -95,7 +95,7 @@ TEST_CASE("the latency chart counts every operation, and has unknown outcomes in
   CHECK(cells.count(Outcome::kUnknown, Latencies::kColumns - 1, Latencies::kRows) == 1);
 }
 
-TEST_CASE("faults are summarized by name, with the requests that were sent during the faults") {
+TEST_CASE("the summary of each kind of fault counts the requests sent during those faults") {
   Histories histories;
   histories.took(0, 1, 0);
   histories.took(10, 11, 1).failed(15, 16).unknown(19);

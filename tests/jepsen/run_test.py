@@ -112,7 +112,7 @@ class Run(RunTest):
 class InTurn(RunTest):
     """A separate class, so that this long test can run in parallel with all the others."""
 
-    def test_the_option_in_turn_injects_every_fault_even_if_the_time_is_up(self):
+    def test_every_fault_is_injected_with_the_in_turn_flag_even_if_time_runs_out(self):
         faults = ["cut-clients", "delete-data", "leave", "rolling-restart", "stalled-log",
                   "transfer"]
         code, out, err = self.run_program("--time", 1, "--in-turn", "--nemesis", ",".join(faults),

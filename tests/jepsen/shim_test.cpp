@@ -168,7 +168,7 @@ TEST_CASE("a power cut loses no data of programs that sync before they report a 
   }
 }
 
-TEST_CASE("a power cut loses data of each program that does not sync correctly") {
+TEST_CASE("a power cut makes every program that syncs incorrectly lose data") {
   for (const char* kind : {"unsynced", "no_directory", "in_place", "renamed_unsynced",
                            "renamed_no_directory", "lmdb_nosync", "lmdb_nometasync"}) {
     CAPTURE(std::string(kind));

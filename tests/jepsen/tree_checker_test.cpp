@@ -140,7 +140,8 @@ TEST_CASE("the tree checker catches a client that sees an older state than befor
   CHECK(history.findings() == "a client sees an older state than before; ");
 }
 
-TEST_CASE("the tree checker catches a write that is ordered before an earlier answered write") {
+TEST_CASE(
+    "the tree checker catches a write whose zxid is below that of an already answered write") {
   TreeHistory history;
   history.create(0, "/a", 0, 1, 1);
   history.set(0, 2, 3, 5, 2);
@@ -187,7 +188,7 @@ TEST_CASE("the tree checker catches a read of data that was never successfully w
   CHECK(has(refused.findings(), "data of a refused write"));
 }
 
-TEST_CASE("the tree checker catches a write that takes effect twice, by its data or its version") {
+TEST_CASE("the tree checker catches a write that takes effect twice") {
   TreeHistory seen;
   seen.create(0, "/a", 0, 1, 1);
   seen.set(0, 2, 3, 2, 1);
@@ -219,7 +220,7 @@ TEST_CASE("the tree checker catches conditional writes that ignore the version")
   CHECK(has(refused.findings(), "a write was refused although its version was correct"));
 }
 
-TEST_CASE("the tree checker lets an unanswered write take effect until its client reconnects") {
+TEST_CASE("the tree checker allows an unanswered write to apply only until its client reconnects") {
   for (const bool late : {false, true}) {
     TreeHistory history;
     history.create(0, "/a", 0, 1, 1);
@@ -284,7 +285,7 @@ TEST_CASE("the tree checker catches an ephemeral node that is missing during its
   }
 }
 
-TEST_CASE("the tree checker lets an ephemeral node be missing once its owner began to delete it") {
+TEST_CASE("the tree checker accepts a missing ephemeral node if its owner has sent a delete") {
   TreeHistory history;
   history.connect(0, 7, 0);
   Step& node = history.create(0, "/s/n", 1, 2, 1);
@@ -296,7 +297,7 @@ TEST_CASE("the tree checker lets an ephemeral node be missing once its owner beg
   CHECK(history.findings().empty());
 }
 
-TEST_CASE("the tree checker catches a client that gets a different session instead of its own") {
+TEST_CASE("the tree checker catches a client that reconnects and gets the wrong session") {
   for (const std::int64_t session : {7, 8}) {
     TreeHistory history = with_ephemeral();
     history.connect(0, session, 30);
@@ -353,7 +354,7 @@ TEST_CASE("the tree checker catches an ephemeral node that outlives its session"
   CHECK(has(closed.findings(), "a node exists although its session is over"));
 }
 
-TEST_CASE("for the tree checker, a calm period is one that does not overlap any fault") {
+TEST_CASE("calm_until() finds the end of the next period without faults") {
   TreeHistory history;
   history.fault("kill", 10, 20);
   history.fault("pause", 22, 23);
@@ -406,7 +407,7 @@ TEST_CASE("the tree checker catches a copy that differs from the tree") {
 
 // --- Locks ---------------------------------------------------------------------------------------
 
-TEST_CASE("the tree checker catches two holders of the same lock, unless clocks or links fail") {
+TEST_CASE("the tree checker catches two holders of one lock, except under clock or link faults") {
   for (const char* const fault : {"kill", "clock-drift", "lossy-links"}) {
     TreeHistory history;
     history.hold(0, 10, 12, 100, 300);

@@ -88,7 +88,7 @@ class Server {
   std::thread thread_;
 };
 
-/// Runs a client against the server. Returns the functions of all steps in the history.
+/// Runs a client against the server. Returns the `Function` of each recorded step.
 std::vector<Function> run_against(
     Server& server, std::vector<std::string>& malformed_answers,
     const std::function<asio::awaitable<void>(ClientContext&)>& client) {

@@ -34,7 +34,7 @@ struct FakeCluster {
     Reply reply;
     reply.type = EventType::kOk;
     if (request.function == Function::kRead) {
-      // A stale read returns a number that was issued before all concurrent operations began.
+      // A stale read goes back far enough that no concurrent operation can explain its result.
       reply.end = misbehaves && bug == Bug::kStale && number > 50 ? number - 50 : number;
       return reply;
     }
@@ -142,7 +142,7 @@ const std::vector<WorkloadKind> kAll = {WorkloadKind::kTickets, WorkloadKind::kS
                                         WorkloadKind::kRanges, WorkloadKind::kRetries,
                                         WorkloadKind::kPipelines};
 
-TEST_CASE("a correct server passes all workloads, and requests with keys get a known outcome") {
+TEST_CASE("a correct server passes all workloads, and every keyed request gets a known outcome") {
   const Outcomes outcomes = run_against(Bug::kNone, kAll);
   CHECK_MESSAGE(outcomes.verdict.decision == Decision::kValid, outcomes.summary);
   CHECK(outcomes.left == 0);

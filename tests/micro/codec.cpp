@@ -1,5 +1,5 @@
-// Encodes and decodes frames of the peer protocol. All tickets of a batch share one AppendRequest
-// to each follower, and one AppendResponse from it.
+// Encodes and decodes frames of the peer protocol. A whole batch of tickets costs one AppendRequest
+// and one AppendResponse per follower.
 #include "net/codec.h"
 
 #include <benchmark/benchmark.h>

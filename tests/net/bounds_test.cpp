@@ -278,7 +278,7 @@ TEST_CASE(
   CHECK(other.ready());
 }
 
-TEST_CASE("if an address opens too many connections without a handshake, only its own are closed") {
+TEST_CASE("a flood of connections without a handshake does not evict those of other addresses") {
   asio::io_context loop;
   TcpOptions options = TestNode::defaults();
   options.election_timeout = 60'000'000;  // no handshake times out
@@ -301,8 +301,7 @@ TEST_CASE("if an address opens too many connections without a handshake, only it
   CHECK(std::holds_alternative<Welcome>(*answer));
 }
 
-TEST_CASE(
-    "member connections are also limited, but a member can always replace its own connection") {
+TEST_CASE("a member can replace its own connection even at the limit of member connections") {
   asio::io_context loop;
   TcpOptions options = TestNode::defaults();
   options.max_connections = 4;

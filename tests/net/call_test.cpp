@@ -39,7 +39,7 @@ TEST_CASE("a call reaches the peer, and the caller gets the reply") {
   CHECK(waiting.results == std::vector{CallResult(Reply(ChangeReply{1000, 17}))});
 }
 
-TEST_CASE("the call id of a change is accepted from members, but not from clients") {
+TEST_CASE("a change keeps its call id only if a member sent it, not a client") {
   asio::io_context loop;
   TestNode a(loop, 1);
   TestNode b(loop, 2);
@@ -90,8 +90,7 @@ TEST_CASE("replies may arrive in any order, and each reaches its own call") {
   }
 }
 
-TEST_CASE(
-    "a call without a connection is reported as not sent, but only after call() has returned") {
+TEST_CASE("a call without a connection fails as not sent, and never before call() returns") {
   asio::io_context loop;
   BareListener listener(loop);
   TestNode a(loop, 1);

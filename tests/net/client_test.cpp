@@ -194,7 +194,7 @@ TEST_CASE("the client detects a port that does not belong to a node") {
 TEST_CASE("the error contains the node's reason for refusing the connection") {
   asio::io_context loop;
   TestNode events(loop, 1);
-  // a node that has no identity yet
+  // This node has no identity yet.
   auto starting = TcpTransport::open(loop, TestNode::defaults());
   REQUIRE(starting.ok());
   (*starting)->start(events);

@@ -381,7 +381,7 @@ TEST_CASE("long names are refused, and long human-readable messages are truncate
         std::string(kProseBytesMax, 'x'));
 }
 
-TEST_CASE("a permanent learner cannot join through an outdated member") {
+TEST_CASE("a permanent learner cannot join through a member with an older protocol version") {
   JoinCall join;
   join.learner = true;
   CHECK(check(join).ok());

@@ -86,7 +86,8 @@ TEST_CASE("the time limit for acknowledgments also applies to data in the kernel
   CHECK(bench.handler->broken.size() == 1);
 }
 
-TEST_CASE("any acknowledgment restarts the time limit, which applies only to outstanding data") {
+TEST_CASE(
+    "the stall timeout restarts with each acknowledgment, and stops when nothing is pending") {
   Bench bench;
   bench.queue(1 << 20);
   for (int i = 0; i < 20; ++i) {
@@ -126,7 +127,7 @@ TEST_CASE("finish() delivers the last message even if the peer is still sending"
   std::optional<Frame> frame;
   CHECK(run_until(bench.loop, [&] { return (frame = bench.peer->next()).has_value(); }));
   CHECK(run_until(bench.loop, [&] { return bench.peer->is_closed(); }));
-  // it stays open until the peer closes it, or until the deadline
+  // The connection stays open until the peer closes it or the deadline passes.
   CHECK(bench.connection->is_open());
   CHECK(bench.handler->frames.empty());
   bench.pass(kStall + 2 * kSweep);

@@ -61,7 +61,7 @@ TEST_CASE("every type of Raft message and the member status arrive unchanged") {
       raft::SnapshotResponse{raft::Term(3), {raft::Index(1), raft::Term(1)}, 7, 8, false},
       raft::TimeoutNowRequest{raft::Term(3)}};
   for (const raft::Message& message : sent) {
-    // there is no connection yet, so the messages wait for the first attempt
+    // There is no connection yet, so the messages wait for the first connection attempt.
     a.send(b.id(), message);
   }
   const MemberStatus status{raft::Index(5), 1, 2, 3, true, 4};
@@ -204,7 +204,7 @@ TEST_CASE("a peer counts as disconnected when no connection in either direction 
   control.close();
   REQUIRE(run_until(loop, [&] { return !a.disconnected.empty(); }));
   CHECK(a.disconnected == std::vector{id});
-  // The bulk connection is closed as well, because old data on it must not count as a sign of life.
+  // The node also closes the bulk connection, so that old data cannot make the peer look alive.
   CHECK(run_until(loop, [&] { return bulk.is_closed(); }));
 }
 
@@ -242,7 +242,7 @@ TEST_CASE("a peer counts as disconnected only if a new connection to it also fai
   CHECK(Clock::now() - before < soon);
 }
 
-TEST_CASE("a peer that connects to this node is dialed immediately, despite the backoff") {
+TEST_CASE("the dial backoff for a peer ends as soon as that peer connects to this node") {
   asio::io_context loop;
   TcpOptions long_backoff = TestNode::defaults();
   long_backoff.election_timeout = 60'000'000;  // backoff of up to 30 s
@@ -292,7 +292,7 @@ TEST_CASE_FIXTURE(DialedTwice, "a member's new connection replaces its old one o
   CHECK(b.transport().counters().accepted_connections == 1);
 }
 
-TEST_CASE("a removed peer is disconnected, and checked again when it reconnects") {
+TEST_CASE("a removed peer is disconnected, and is refused when it reconnects") {
   asio::io_context loop;
   TestNode a(loop, 1);
   TestNode b(loop, 2);

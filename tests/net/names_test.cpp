@@ -54,8 +54,7 @@ TEST_CASE("a node tries the next address of a host name if a different node answ
   }
 }
 
-TEST_CASE(
-    "if a name lookup takes longer than a connection attempt, the next attempt uses its result") {
+TEST_CASE("the result of a slow name lookup is used for the next connection attempt") {
   asio::io_context loop;
   TestNode b(loop, 2);
   // The control lane resolves the name first. For the bulk lane, the lookup takes longer than the

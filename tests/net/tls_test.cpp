@@ -57,7 +57,7 @@ TEST_CASE("members with the same key exchange small and large messages, and call
   CHECK(nodes.a.unreachable.empty());
 }
 
-TEST_CASE("members can connect if their TLS modes are one step apart") {
+TEST_CASE("members can connect if their TLS modes are adjacent, such as accept and prefer") {
   const std::string key = tls::new_cluster_key();
   const Mode modes[] = {Mode::kOff, Mode::kAccept, Mode::kPrefer, Mode::kRequire};
   for (std::size_t step = 0; step + 1 < std::size(modes); ++step) {
@@ -145,7 +145,7 @@ TEST_CASE("connections that the new TLS settings forbid are closed") {
   REQUIRE(nodes.connect());
   nodes.b.transport().set_security(with_keys(Mode::kRequire, key));
   CHECK(run_until(nodes.loop, [&] { return nodes.a.ready(0) && nodes.b.ready(0); }));
-  // The same happens when the key is replaced.
+  // Replacing the key also closes the connections.
   const std::string fresh = tls::new_cluster_key();
   nodes.a.transport().set_security(with_keys(Mode::kRequire, key));
   REQUIRE(nodes.connect());
@@ -153,7 +153,7 @@ TEST_CASE("connections that the new TLS settings forbid are closed") {
   CHECK(run_until(nodes.loop, [&] { return nodes.a.ready(0) && nodes.b.ready(0); }));
 }
 
-TEST_CASE("a certificate must match the member's host, which --peer-names must allow") {
+TEST_CASE("a member's certificate must match its host and be allowed by --peer-names") {
   tls::Authority authority("Members");
   const auto certified = [&](const std::string& names, std::vector<std::string> patterns) {
     return Security{Mode::kRequire,

@@ -51,7 +51,7 @@ def build_clone(clone: Path) -> subprocess.Popen:
     """Starts building a clone as in docs/installing.md. The compiler cache makes that fast."""
     steps = (f"git clone -q file://{ROOT} {clone} && cd {clone} && cmake --preset release && "
              "cmake --build --preset release --target installable")
-    # Runs while the Debian system is created.
+    # The build runs in the background while the Debian system is created.
     return subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "sh", "-c", steps],
                             stdout=subprocess.DEVNULL)
 
@@ -92,7 +92,7 @@ class BareDebian:
         return self.run("dpkg", "-i", "/ticketd.deb")
 
     def systemctl(self) -> str:
-        """Returns the arguments of all calls of systemctl since the last time."""
+        """Returns the arguments of the systemctl calls since this method was last called."""
         log = self.root / "systemctl.log"
         asked = log.read_text("utf-8") if log.exists() else ""
         log.unlink(missing_ok=True)

@@ -293,7 +293,7 @@ class WithoutFile(ProcessTest):
         for host in (self.ADDRESS, "127.0.0.1"):
             self.assertFalse(self.advance(node, host))
 
-    def test_the_option_open_access_allows_everything(self):
+    def test_the_open_access_flag_allows_everything(self):
         node = self.by_list("--open-access")
         self.assertTrue(self.advance(node, self.ADDRESS))
         self.assertTrue(node.logged("--open-access: anyone who can reach the client ports"))

@@ -15,7 +15,7 @@ from node import ticketd
 IS_ROOT = os.getuid() == 0
 NO_PRIVATE_MOUNTS = isolation.enter_namespaces(mounts=True)
 
-# Runs a command as another user. It is killed when this process dies.
+# AS_NOBODY runs a command as another user. The command is killed when this process dies.
 NOBODY = 65534
 AS_NOBODY = ("setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups", "--",
              "setpriv", "--pdeathsig", "KILL", "--")
@@ -84,7 +84,7 @@ class SmallVolume(ProcessTest):
         self.addCleanup(isolation.unmount, disk)
         return self.new_cluster().add(1, directory=disk / "node")
 
-    def test_a_node_on_a_small_disk_works_with_the_database_size_that_it_suggests(self):
+    def test_a_node_on_a_small_disk_suggests_a_database_size_that_works(self):
         node = self.node_on_disk_of(120).start()
         size = node.wait_line(r"issuing no tickets: the disk has .*--db-size (\d+)")[1]
         refusal = curl("-X", "POST", node.url)

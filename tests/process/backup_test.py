@@ -17,15 +17,15 @@ try:
 except ImportError:
     NO_KAZOO = absent("python3-kazoo")
 
-# A restore connects to the addresses of the old members, where no other process may listen.
+# Use a private network, because a restore fails if anything listens at an old member's address.
 NO_NAMESPACES = isolation.enter_namespaces(network=True, mounts=True)
 
-# Written in the first version of the format. All later versions must be able to restore it.
+# This backup has the first file format. Every later release must be able to restore it.
 OLD_BACKUP = Path(__file__).parent / "backups" / "format-1"
 
 
 def numbers(text):
-    """Parses a list of sequences. Returns the last number of each key, which stays escaped."""
+    """Parses a list of sequences. Returns the last numbers by name, without unescaping names."""
     return {key: int(last) for key, last in (line.split("\t") for line in text.splitlines())}
 
 
@@ -86,7 +86,7 @@ class Backups(ProcessTest):
         again = ticketd(*node.command_line("restore", backup, "--id", 1, "--forward", 0, "--yes"))
         self.assert_exit(1, again, "contains a node")
 
-    def test_a_restore_is_refused_if_anything_listens_at_an_old_members_address(self):
+    def test_a_restore_is_refused_if_anything_listens_at_the_address_of_an_old_member(self):
         cluster = self.new_cluster(1)
         node = cluster[1]
         backup = cluster.directory / "backup"

@@ -98,7 +98,7 @@ class Failures(ProcessTest):
         lines = iter(process.stderr.readline, b"")
         next(lines)
         cluster.leader().kill()
-        # The numbers taken in each second. They are 0 while there is no leader.
+        # Parse the ticket rate of each second. The rate is 0 while there is no leader.
         taken = (int(line.split()[2].split(b"/")[0].replace(b",", b"")) for line in lines)
         next(number for number in taken if number > 0)
         cluster.leader()

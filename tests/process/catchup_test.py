@@ -88,7 +88,7 @@ class CatchUp(ProcessTest):
             self.assertEqual([], load.violations())
 
     def watch(self, leader, load, pump, link):
-        """Runs full load until much more data than fits in the map has gone through the log."""
+        """Keeps up full load until the log has carried much more data than the LMDB map holds."""
         wait_until(lambda: link.forwarded > 0, "traffic on the slow link")
         goal = pump.taken + scaled(300_000, at_least=20_000)
         began_s, began_bytes, largest = time.monotonic(), link.forwarded, 0

@@ -36,7 +36,7 @@ class Renewal(ProcessTest):
         self.assertFalse(speaks_tls(node, self.old))
         self.assertEqual(200, kept.post().status)
 
-    def test_the_key_may_be_replaced_long_after_the_certificate(self):
+    def test_a_renewed_certificate_is_loaded_even_if_its_key_arrives_much_later(self):
         replace_file(self.old.file, self.file)
         replace_file(self.old.key, self.key)
         node = self.start()
@@ -157,7 +157,7 @@ class RenewalByAuthority(ProcessTest):
         self.key.write_bytes(key.read_bytes())
         self.wait_shown(file)
 
-    def test_an_expired_or_future_certificate_does_not_replace_a_valid_one(self):
+    def test_a_valid_certificate_is_kept_if_the_new_one_is_expired_or_not_yet_valid(self):
         self.renew()
         good = self.file.resolve()
         self.wait_shown(good)
@@ -177,7 +177,7 @@ class RenewalByAuthority(ProcessTest):
             self.wait_shown(self.file)
             good = self.file.resolve()
 
-    def test_a_node_that_starts_with_a_future_certificate_warns(self):
+    def test_a_node_warns_at_startup_if_its_certificate_is_not_yet_valid(self):
         file, key = self.issue(begins=1)
         options = ("--tls-cert", file, "--tls-key", key)
         warning = f"the certificate in {file} is not valid before .*; the time here is "

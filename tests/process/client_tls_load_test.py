@@ -132,7 +132,7 @@ class Cost(ProcessTest):
 
         over_tls = ("--tls", "--cacert", str(certificate.file))
         cost(requests=2_000)
-        # Other processes can only increase the times, so the minimum is the most accurate.
+        # Use the best of four runs, because other processes can only make a run slower.
         plain, secure = map(min, zip(*((cost(), cost(*over_tls)) for _ in range(4))))
         print(f"        µs per request: {plain:.1f} in plain text, {secure:.1f} over TLS")
         self.assertLess(secure, 2 * plain)

@@ -78,7 +78,7 @@ class OneCommand(ProcessTest):
         self.run_nodes(cluster)
         self.wait_open(cluster)
         self.assertEqual(1, ticket(cluster[1]))
-        # Node 1 is a special case: as the first on the list, it bootstraps if all disks are empty.
+        # Test node 1 too, because the first node on the list is the one that may bootstrap.
         for number, node_id in enumerate((1, 3), start=2):
             before = cluster.members()[node_id]["incarnation"]
             self.lose_disk(cluster[node_id])
@@ -135,7 +135,7 @@ class OneCommand(ProcessTest):
         self.wait_open(cluster)
         cluster.wait_voters(1, 2)
 
-    def test_a_node_that_cannot_reach_its_own_address_needs_the_option_advertise_peer(self):
+    def test_a_node_that_cannot_reach_its_own_address_needs_the_advertise_peer_option(self):
         cluster = self.new_list(1)
         mapped = f"127.0.0.2:{cluster[1].raft_port}"  # where nobody listens
         cluster[1].rejoin("--cluster", mapped, wait=False)
@@ -195,7 +195,7 @@ class OneCommand(ProcessTest):
         wait_until(lambda: all(cluster.members()[node.id]["peer"] == node.peer
                                for node in cluster.nodes.values()), "the new addresses")
 
-    def test_a_new_node_joins_even_if_only_its_own_cluster_list_includes_it(self):
+    def test_a_new_node_joins_even_if_it_is_missing_from_the_cluster_lists_of_the_members(self):
         cluster = self.new_list()
         self.run_nodes(cluster)
         self.wait_open(cluster)
@@ -223,13 +223,13 @@ class OneCommand(ProcessTest):
         self.assertIn(f"--cluster-key={key}", options)
         self.assert_exit(0, ticketd(*options, "--check-config"))
 
-    def test_nodes_without_data_do_not_bootstrap_a_cluster_if_the_option_found_is_no(self):
+    def test_nodes_without_data_do_not_bootstrap_a_cluster_if_founding_is_disabled(self):
         cluster = self.new_list(2)
         self.run_nodes(cluster, options=["--found", "no"])
         cluster[1].wait_line("waiting for a member with data: .*--found no")
         cluster[2].wait_line("waiting for a member with data: .*--found no")
 
-    def test_an_unprotected_cluster_is_bootstrapped_only_with_the_option_open_access(self):
+    def test_bootstrapping_an_unprotected_cluster_requires_the_open_access_flag(self):
         cluster = self.new_list(1, host="0.0.0.0", advertise="127.0.0.1")
         self.run_nodes(cluster)
         self.assertEqual(1, cluster[1].wait_exit())
@@ -294,8 +294,8 @@ class HealthCheckOfTheImage(ProcessTest):
         self.assertEqual("ticketd", program)
 
     def test_the_health_check_passes_if_the_node_answers(self):
-        """The health check gets only TICKETD_PATH, while the node has all its other options on the
-        command line. The node is still waiting for a peer."""
+        """The health check is given only TICKETD_PATH, not the node's other options. It passes
+        although the node is still waiting for a peer."""
         check, cluster = self.check, self.new_cluster()
         node, other, directory = cluster.add(1), cluster.add(2), cluster.directory
         environment = {"TICKETD_PATH": str(node.directory)}
@@ -314,7 +314,7 @@ class HealthCheckOfTheImage(ProcessTest):
         self.assert_exit(1, ticketd(*check, "--request-timeout", 300, env=environment),
                          f"the node at {node.peer} does not respond: no answer in time")
 
-    def test_the_health_check_finds_a_node_with_another_path_by_its_port(self):
+    def test_the_health_check_finds_the_node_by_its_port_if_the_data_directory_is_elsewhere(self):
         cluster = self.new_cluster(1)
         node, nothing = cluster[1], cluster.directory / "nothing"
         environment = {"TICKETD_PATH": str(nothing), "TICKETD_RAFT_PORT": str(node.raft_port)}

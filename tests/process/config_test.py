@@ -89,7 +89,7 @@ class Environment(ProcessTest):
 
 
 class Check(ProcessTest):
-    def test_the_option_check_config_does_not_start_a_node(self) -> None:
+    def test_checking_the_configuration_does_not_start_a_node(self) -> None:
         directory = self.new_cluster().directory
         (directory / "good").write_text("path = data\nhost = no.such.host.example\n", "ascii")
         (directory / "bad").write_text("raft_port = 70000\n", "ascii")

@@ -175,7 +175,7 @@ class CopyTree(ProcessTest):
         self.assertEqual(f"{self.top}/emptied/job-0000000001",
                          self.target.create(f"{self.top}/emptied/job-", sequence=True))
 
-    def test_the_option_delete_copied_removes_only_nodes_that_were_copied(self):
+    def test_the_delete_copied_mode_deletes_only_nodes_that_were_copied(self):
         record = self.directory / "record"
         self.source.create(f"{self.top}/gone/below", makepath=True)
         self.source.create(f"{self.top}/stays")
@@ -194,7 +194,7 @@ class CopyTree(ProcessTest):
         self.copy("--delete", "all", code=1)
         self.assertIsNotNone(self.target.exists(f"{self.top}/stays"))
 
-    def test_a_killed_copy_has_recorded_its_deletions(self):
+    def test_a_killed_copy_still_leaves_a_record_of_its_deletions(self):
         record = self.directory / "record"
         self.source.create(f"{self.top}/a")
         self.source.create(f"{self.top}/stays")
@@ -252,7 +252,7 @@ class CopyTree(ProcessTest):
         self.target.sync("/")
         self.assertEqual(b"top", self.target.get(self.top)[0])
 
-    def test_the_option_follow_copies_changes_even_if_servers_die(self):
+    def test_the_follow_mode_keeps_copying_changes_even_if_servers_die(self):
         self.source.create(f"{self.top}/a", b"1")
         process = self.enterContext(spawn(self.arguments("--follow", "--delete", "copied")))
         self.addCleanup(process.kill)
@@ -308,7 +308,7 @@ class CopyTree(ProcessTest):
         return "127.0.0.1", port
 
     @unittest.skipIf(NO_ZOOKEEPER, NO_ZOOKEEPER)
-    def test_the_option_follow_uses_a_single_connection_to_a_real_zookeeper(self):
+    def test_the_follow_mode_uses_a_single_connection_to_a_real_zookeeper(self):
         address = self.start_zookeeper()
         name = f"{address[0]}:{address[1]}"
 
@@ -338,7 +338,7 @@ class CopyTree(ProcessTest):
         out, _ = process.communicate(timeout=30)
         self.assertEqual(0, process.returncode, out)
 
-    def test_the_option_follow_polls_a_source_that_has_no_recursive_watches(self):
+    def test_the_follow_mode_polls_a_source_that_has_no_recursive_watches(self):
         source = self.clusters["from"][1]
         old = OldServer((source.host, source.zookeeper_port))
         self.addCleanup(old.close)

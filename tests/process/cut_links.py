@@ -11,7 +11,7 @@ from slow_link import SlowLink
 
 
 class CutLinks:
-    """Puts a proxy before the peer port of each node. Add the nodes before they are started."""
+    """Puts a proxy in front of each node's peer port. Add the nodes before starting them."""
 
     # Address of the proxies. The nodes listen on 127.0.0.1.
     OUTSIDE = "127.0.0.2"

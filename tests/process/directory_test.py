@@ -13,7 +13,7 @@ from harness import ProcessTest, main, wait_until
 from http_client import curl, ticket
 from node import spawn, ticketd
 
-# Nodes reserve a tenth of this size on disk, for which the small test disk must have room.
+# A node reserves a tenth of --db-size on disk, and that must fit on the small test disk.
 SMALL = ("--db_size", 64)
 
 NO_PRIVATE_MOUNTS = isolation.enter_namespaces(mounts=True)
@@ -38,7 +38,7 @@ class ExistingData(ProcessTest):
         second.wait_line("already contains node 2: resuming it")
         self.assertEqual(2, ticket(second))
 
-    def test_a_node_with_data_cannot_start_with_a_different_id_without_the_option_force(self):
+    def test_starting_a_node_with_a_different_id_than_its_data_requires_the_force_flag(self):
         self.node.kill()
         for command in (["start"], ["join", "127.0.0.1:1"]):
             answer = ticketd(*self.node.command_line(*command), "--id", 2)
@@ -46,12 +46,12 @@ class ExistingData(ProcessTest):
         self.node.rejoin()
         self.assertEqual(2, ticket(self.node))
 
-    def test_the_option_force_replaces_existing_data(self):
+    def test_the_force_flag_replaces_existing_data(self):
         self.node.stop()
         self.node.start("--force")
         self.assertEqual(1, ticket(self.node))
 
-    def test_the_option_force_never_takes_the_directory_of_a_running_node(self):
+    def test_the_force_flag_never_takes_over_the_directory_of_a_running_node(self):
         other = self.cluster.add(2)
         other.directory = self.node.directory
         other.start("--force", wait=False)
@@ -108,7 +108,7 @@ class Drop(ProcessTest):
             self.assert_exit(1, answer, rf"\b{self.node.process.pid}\b")
         self.assertEqual(2, ticket(self.node))
 
-    def test_the_drop_command_needs_the_option_yes_if_there_is_no_terminal(self):
+    def test_the_drop_command_needs_the_yes_flag_if_there_is_no_terminal(self):
         self.node.stop()
         self.assert_exit(1, ticketd("drop", "--path", self.node.directory), "--yes")
         self.assertTrue(self.data_is_there())
@@ -178,7 +178,7 @@ class QuickStart(ProcessTest):
 
 
 class LostVolume(ProcessTest):
-    def test_a_member_that_starts_its_own_cluster_by_mistake_exits(self):
+    def test_a_member_exits_if_it_starts_a_second_cluster_by_mistake(self):
         cluster = self.new_cluster(3)
         self.assertEqual([1, 2, 3], [ticket(cluster[1]) for _ in range(3)])
         lost = cluster.followers()[0]

@@ -89,8 +89,8 @@ class Disks(ProcessTest):
                 node.terminate()
                 while b"STOPPING=1" not in manager.recv(4096):
                     pass
-                # The event loop exits within a second, so receiving four messages shows that the
-                # node keeps sending them while it closes the disk.
+                # The event loop exits within a second. Four messages therefore prove that the node
+                # keeps asking for more time while it closes the disk.
                 for _ in range(4):
                     self.assertIn(b"EXTEND_TIMEOUT_USEC=", manager.recv(4096))
                 self.assertTrue(node.running)

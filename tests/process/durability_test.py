@@ -187,14 +187,14 @@ class Levels(DurabilityTest):
         cut.wait_line(VOTER)
         cluster.wait_voters(1, 2, 3)
 
-    def test_the_recover_command_advances_the_tickets_even_if_none_are_known(self):
+    def test_the_recover_command_skips_ahead_even_if_no_ticket_was_ever_issued(self):
         cluster = self.begin(1, "--durability", "low")
         self.cut_power(cluster, cluster[1])
         self.assert_exit(0, self.recover(cluster[1], "--forward", 9, "--yes"))
         cluster[1].rejoin()
         self.assertEqual(10, ticket(cluster[1]))
 
-    def test_after_a_recovery_lost_sequences_start_above_the_numbers_that_they_issued(self):
+    def test_a_lost_sequence_does_not_repeat_its_numbers_after_a_recovery(self):
         cluster = self.begin(1, "--durability", "low")
         node = cluster[1]
 
@@ -242,8 +242,8 @@ class Levels(DurabilityTest):
         wait_until(lambda: levels() == ["medium", "high"], "the levels in the status")
 
 
-# Paths of the sequences: the unnamed one, and four whose names say when they are created or
-# deleted.
+# Paths of the unnamed sequence and of four named ones. Each name says when the sequence is created
+# or deleted.
 TICKETS, OLD, BETWEEN, GONE, NEW = "/", "/seq/old", "/seq/between", "/seq/gone", "/seq/new"
 EVERY = (TICKETS, OLD, BETWEEN, GONE, NEW)
 FORWARD = 1000  # more than is lost
@@ -285,7 +285,7 @@ class LostNumbers(DurabilityTest):
 
     def freeze(self, node):
         node.pause()
-        # Waits until all of its threads have stopped.
+        # Wait until all threads of the node have stopped.
         os.waitid(os.P_PID, node.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
     def copy_of(self, node):
@@ -300,8 +300,8 @@ class LostNumbers(DurabilityTest):
         node.resume()
 
     def may_be_left(self, node):
-        """Returns True if there was no checkpoint since the copy, so that a power cut could still
-        roll the node back to it."""
+        """Returns True if a power cut could still roll the node back to the copy, which is the case
+        until the next checkpoint."""
         return filecmp.cmp(node.directory / "data.mdb", self.copy_of(node) / "data.mdb",
                            shallow=False)
 
@@ -351,7 +351,7 @@ class LostNumbers(DurabilityTest):
                 for name, number in re.findall(r"^ +(\S+)  (\d+) -> \d+$", printed, re.MULTILINE)}
         return (int(term), int(index)), last
 
-    def test_numbers_that_all_disks_have_lost_are_not_issued_again(self):
+    def test_numbers_are_not_issued_again_even_if_every_disk_has_lost_them(self):
         # Avoid elections, because a vote is flushed immediately. Builds without TIMING already have
         # long election timeouts. The journals are small, so that they are quick to copy.
         patient = ("--election-timeout", 3000) if TIMING else ()

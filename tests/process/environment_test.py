@@ -20,7 +20,7 @@ class Limits(ProcessTest):
         node.wait_line(pattern)
         self.assertEqual(1, node.wait_exit())
 
-    def test_a_node_refuses_to_start_if_a_limit_is_below_its_database_size(self):
+    def test_a_node_refuses_to_start_if_a_ulimit_is_below_its_database_size(self):
         for option, cure in (("fsize", "ulimit -f"), ("as", "ulimit -v")):
             with self.subTest(option):
                 self.assert_refused(["prlimit", f"--{option}={900 << 20}"],

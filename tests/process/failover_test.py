@@ -126,7 +126,7 @@ class Failover(ProcessTest):
             leader = cluster.leader()
             moment = time.monotonic_ns()
             leader.pause()
-            # The first clients wait for the paused node. The others time out earlier and move on.
+            # The clients of `load` wait for the paused node. `others` time out and move on.
             with Load(cluster.running, clients=4, timeout_s=0.5) as others:
                 others.wait_first_since(moment, not_from={leader.http_endpoint})
                 others.wait_done(scaled(100, at_least=20))

@@ -135,20 +135,20 @@ class ThreeNodes(ProcessTest):
         self.assertEqual(200, response.status)
         self.assertRegex(response.text, r"\A[1-9][0-9]*\Z")
 
-    def test_a_client_that_follows_the_redirect_of_a_post_with_a_get_receives_a_hint(self):
+    def test_a_client_gets_a_hint_if_a_redirect_turns_its_post_into_a_get(self):
         _, follower = self.leader_and_follower(1)
         response = curl("-L", "-d", "", follower.url)
         self.assertEqual(405, response.status)
         self.assertIn("--post301", response.text)
 
-    def test_a_follower_with_redirect_proxy_forwards_requests(self):
+    def test_a_follower_in_proxy_mode_forwards_requests(self):
         leader, follower = self.leader_and_follower(3)
         before = int(curl("-X", "POST", leader.url).body)
         response = curl("-X", "POST", follower.url)
         self.assertEqual((200, before + 1), (response.status, int(response.body)))
         self.assertEqual(before + 2, int(curl("-X", "POST", leader.url).body))
 
-    def test_a_follower_with_redirect_proxy_forwards_pipelined_requests(self):
+    def test_a_follower_in_proxy_mode_forwards_pipelined_requests(self):
         _, follower = self.leader_and_follower(3)
         with Connection(follower.http_endpoint) as connection:
             connection.send(request_bytes("POST") * 50)

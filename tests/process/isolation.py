@@ -23,9 +23,8 @@ _SIOCSIFFLAGS, _SIOCSIFADDR, _IFF_UP, _IFF_RUNNING = 0x8914, 0x8916, 0x1, 0x40
 # --- Ports ----------------------------------------------------------------------------------------
 
 class Ports:
-    """Ports that no other process takes, not even between two runs of a node. They are below the
-    kernel's range for outgoing connections, and a lock file reserves them while this process
-    lives."""
+    """Reserves ports, so that no other process takes them while a node restarts. The ports are
+    below the kernel's ephemeral range, and a lock file holds them until this process exits."""
 
     BLOCK = 256
     FIRST = 10240
@@ -73,7 +72,7 @@ def free_port():
 
 # --- Daemons --------------------------------------------------------------------------------------
 
-# Pids of the children that are not daemons. The code that starts a child also waits for it.
+# Pids of the children that are not daemons. The caller of Popen must wait for such a child.
 started = set()
 
 

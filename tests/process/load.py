@@ -125,8 +125,8 @@ class _Client(threading.Thread):
         return Operation(invoked, time.monotonic_ns(), outcome, value, endpoint, reason)
 
     def _post(self, endpoint):
-        """Sends one request. Returns outcome (or "redirect"), ticket (or the new endpoint), and
-        reason."""
+        """Sends one request. Returns (outcome, ticket, reason). For a redirect, the outcome is
+        "redirect", and the new endpoint replaces the ticket."""
         if endpoint in self._connections and self._connections[endpoint].is_closed():
             self._forget(endpoint)
         try:

@@ -213,7 +213,7 @@ class ClosedStreams(ProcessTest):
 
 
 def events(node, name):
-    """Returns the JSON log lines of this event."""
+    """Returns the node's JSON log lines whose event is `name`."""
     lines = [json.loads(line) for line in node.log.lines if line.startswith("{")]
     return [line for line in lines if line.get("event") == name]
 
@@ -237,14 +237,14 @@ class Programs(ProcessTest):
         self.assertEqual([2], [event["node"] for event in events(second, "voter")])
         self.assertEqual([2], [event["node"] for event in events(second, "stopping")])
 
-    def test_the_option_log_level_hides_messages_of_lower_levels(self):
+    def test_the_log_level_hides_messages_of_lower_levels(self):
         node = self.new_cluster().add(1, "--log-level", "warning")
         node.start(wait=False)
         self.assertEqual(1, ticket(node))
         self.assertIsNone(node.logged("serving"))
 
     @unittest.skipIf(NO_KAZOO, NO_KAZOO)
-    def test_the_log_says_what_slow_requests_of_all_protocols_waited_for(self):
+    def test_slow_requests_of_every_protocol_are_logged_with_the_cause_of_the_delay(self):
         """Requests are slow because node 2, which the majority needs, is paused."""
         cluster = self.new_cluster(2, "--log-format", "json", "--slow-request", 1,
                                    "--election-timeout", 10000, redis=True, zookeeper=True)

@@ -89,7 +89,7 @@ class MappedPorts(ProcessTest):
         self.assertGreater(ticket(node), 0)
         self.cluster.wait_equal()
 
-    def test_commands_on_the_nodes_machine_do_not_need_the_mapped_address(self):
+    def test_local_commands_do_not_need_the_mapped_address(self):
         node = self.cluster.followers()[0]
         self.mappings[node.id].close()
         self.assert_exit(0, ticketd("status", "--path", node.directory))

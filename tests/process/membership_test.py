@@ -110,7 +110,7 @@ class Joining(ProcessTest):
 
 
 class Learners(ProcessTest):
-    def test_a_permanent_learner_becomes_a_voter_if_it_joins_without_the_option_learner(self):
+    def test_a_permanent_learner_becomes_a_voter_if_it_rejoins_without_the_learner_flag(self):
         cluster = self.new_cluster(2)
         learner = cluster.add(3).join(cluster[1], "--learner")
         self.assertEqual("learner", cluster.members()[3]["suffrage"])
@@ -146,7 +146,7 @@ class Learners(ProcessTest):
         self.assert_exit(0, cluster[1].ticketd("remove", 2))
         self.assertEqual(3, learner.wait_exit())
 
-    def test_a_learner_is_recovered_without_repeating_numbers_if_all_voters_are_lost(self):
+    def test_if_all_voters_are_lost_a_learner_can_be_recovered_without_repeating_numbers(self):
         cluster = self.new_cluster(3)
         learner = cluster.add(4).join(cluster[1], "--learner")
         with Load(cluster.nodes.values()) as load:

@@ -222,7 +222,7 @@ class Prometheus:
 
     def get(self, path, **query):
         url = f"http://127.0.0.1:{self.port}/api/v1/{path}?{urllib.parse.urlencode(query)}"
-        # While it starts, it returns an error without JSON.
+        # While Prometheus is starting, it returns errors that are not JSON.
         answer = subprocess.run(["curl", "-sf", url], check=False, stdout=subprocess.PIPE)
         return json.loads(answer.stdout)["data"] if answer.stdout else {}
 
@@ -285,7 +285,7 @@ class Probes(ProcessTest):
         answer = self.assert_exit(1, left.ticketd("status", "--check"))
         self.assertRegex(answer.out, r"\A(no leader|the leader, node \d, does not respond).*\n\Z")
 
-    def test_the_command_status_check_fails_while_a_voter_is_down(self):
+    def test_the_status_check_fails_while_a_voter_is_down(self):
         cluster = self.new_cluster(3)
         leader, away = cluster.leader(), cluster.followers()[0]
         well = "healthy: 3 of 3 voters, may lose 1\n"

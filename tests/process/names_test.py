@@ -40,8 +40,8 @@ class Names(ProcessTest):
         return node
 
     def name_hosts(self, *more):
-        """Makes each name resolve to the address of its node. `more` are lines to write before
-        these."""
+        """Makes each name resolve to the address of its node. The lines in `more` come first in the
+        hosts file."""
         lines = [f"{node.host} n{node.id}" for node in self.cluster.nodes.values()]
         self.hosts.write_text("\n".join([*more, *lines, ""]), "ascii")
 

@@ -15,7 +15,7 @@ from pace import SLOWDOWN
 ROOT = Path(__file__).resolve().parents[2]
 TICKETD = Path(os.environ.get("TICKETD", ROOT / "build/release/ticketd")).resolve()
 
-# Log lines of a node that serves (with its real ports), leads, or has joined as a voter or learner.
+# Patterns for the log lines that say that a node serves, leads, is a voter, or is a learner.
 SERVING = r"serving: http (\S+) peer (\S+)"
 LEADING = r"leader in term"
 VOTER = r"this node is a voter"

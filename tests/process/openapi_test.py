@@ -149,7 +149,7 @@ class OpenApi(ProcessTest):
             return ["key=a&key=b", ""]
         return [None]
 
-    def test_each_operation_returns_a_response_that_the_api_description_contains(self):
+    def test_every_operation_responds_as_the_openapi_document_describes(self):
         statuses = {}
         for path, method, operation in self.operations():
             parameters = self.parameters(operation)
@@ -166,11 +166,11 @@ class OpenApi(ProcessTest):
                         self.assert_described(operation, method, url, response)
                         statuses.setdefault((method, path), set()).add(response.status)
         for (method, path), seen in statuses.items():
-            # A renewal needs the number of the lock, which lock_test.py has.
+            # A renewal needs the lock's current number, so lock_test.py tests renewals.
             if method != "delete" and (method, path) != ("put", "/lock/{key}"):
                 self.assertIn(200, seen, (method, path))
 
-    def test_values_out_of_range_are_refused_as_the_api_description_says(self):
+    def test_values_outside_the_ranges_of_the_openapi_document_are_refused(self):
         for path, method, operation in self.operations():
             parameters = self.parameters(operation)
             body = self.bodies(operation)[0]
@@ -184,7 +184,7 @@ class OpenApi(ProcessTest):
                     self.assert_described(operation, method, url, response)
                     self.assertEqual(400, response.status, (method, url))
 
-    def test_methods_and_paths_that_the_api_description_does_not_contain_are_refused(self):
+    def test_methods_and_paths_that_are_not_in_the_openapi_document_are_refused(self):
         for path, operations in self.document["paths"].items():
             described = {method for method in operations if method in METHODS}
             url = self.follower.url.rstrip("/") + path.replace("{key}", "a")

@@ -70,7 +70,7 @@ class PeerTls(ProcessTest):
 
 
 class ClusterKey(PeerTls):
-    def test_a_waiting_node_joins_after_it_reloads_its_options_with_the_cluster_key(self):
+    def test_a_waiting_node_joins_once_a_reload_gives_it_the_cluster_key(self):
         key = self.key_file(new_key())
         cluster = self.new_nodes(1, lambda _: ("--cluster-key", key))
         file = key.with_name("late.conf")
@@ -135,7 +135,7 @@ class ClusterKey(PeerTls):
             load.wait_done(scaled(200, at_least=20))
             self.assert_undisturbed(cluster, load, term)
 
-    def test_a_node_with_a_different_key_logs_both_keys_and_joins_with_the_right_one(self):
+    def test_a_node_with_the_wrong_key_logs_both_key_ids_and_joins_once_the_key_is_fixed(self):
         line = new_key()
         key, foreign = self.key_file(line), self.key_file(new_key(), name="foreign.key")
         cluster = self.new_nodes(1, lambda _: ("--cluster-key", key))
@@ -215,7 +215,7 @@ class Certificates(PeerTls):
         replace_file(file, self.file)
 
     def begin(self, size, *options):
-        """Starts a cluster whose members read those files."""
+        """Starts a cluster whose members share one certificate, key and CA file."""
         self.install(self.members, "first")
         replace_file(self.members.file, self.trusted)
         security = ("--peer-cert", self.file, "--peer-key", self.key, "--peer-ca", self.trusted)
@@ -234,7 +234,7 @@ class Certificates(PeerTls):
             return all(node.log.find(pattern, first) for node, first in since.items())
         wait_until(all_logged, pattern)
 
-    def test_a_node_can_join_only_if_the_option_peer_names_allows_its_certificate(self):
+    def test_a_node_can_join_only_if_its_certificate_matches_the_allowed_peer_names(self):
         good = (*self.issue("IP:127.0.0.1"), "--peer-names", "127.0.0.1")
         cluster = self.new_nodes(3, lambda _: good)
         self.wait_step(cluster, "require on all members, with certificate")
@@ -244,7 +244,7 @@ class Certificates(PeerTls):
         outsider.wait_line("is for client.example, which --peer-names does not allow")
         self.assertEqual([1, 2, 3], sorted(cluster.members()))
 
-    def test_an_authority_for_clients_cannot_issue_certificates_for_members(self):
+    def test_the_same_authority_cannot_be_trusted_for_both_clients_and_members(self):
         copy = self.directory / "clients-ca.pem"
         replace_file(self.members.file, copy)
         server = Certificate(self.directory, "server")
@@ -308,7 +308,7 @@ class Certificates(PeerTls):
         old = self.issue("IP:127.0.0.1")
         self.assert_exit(1, ticketd("status", "--peer", cluster[1].peer, *old))
 
-    def test_a_future_certificate_does_not_replace_a_valid_one(self):
+    def test_a_certificate_that_is_not_yet_valid_does_not_replace_a_valid_one(self):
         cluster = self.begin(1)
         with self.logged(cluster, "rejected the changes to the peer files: the certificate in "
                                 f"{self.file} is not valid before .*; the time here is "):
@@ -324,7 +324,7 @@ class Certificates(PeerTls):
                          "--peer-ca", self.members.file)
         self.assert_exit(1, answer, "it considers our certificate expired; check its clock: "
                                     f"{file} is for .* to .*; the time here is ")
-        # The error suggests no options, because none is missing.
+        # The error must not suggest an option, because no option is missing.
         self.assertNotIn("--", answer.err)
         cluster[1].wait_line("refused the connection from .*: its certificate expired at ")
 

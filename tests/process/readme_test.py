@@ -27,8 +27,8 @@ PROGRAMS = {"python": "python3 program.py", "javascript": "node program.mjs"}
 
 
 def blocks(text):
-    """Yields for each block that is run: its commands, each with the expected output, and the
-    program that they need, or None."""
+    """Yields (commands, program) for each runnable block. Each command comes with its expected
+    output. `program` is the source code that the commands run, or None."""
     languages = "|".join(["console", *PROGRAMS])
     for language, block in re.findall(rf"^```({languages})\n(.*?)^```$", text,
                                       re.MULTILINE | re.DOTALL):
@@ -95,7 +95,7 @@ class Shell:
 
     def type(self, command):
         """Types a command and returns the lines that it prints."""
-        # Without /dev/null, the command would read the commands after it.
+        # Redirect stdin, or the command would consume the lines that are meant for the shell.
         self._process.stdin.write(
             f"{{ {command}\n}} </dev/null\necho; echo '{END_OF_ANSWER}'\n".encode())
         self._process.stdin.flush()

@@ -156,8 +156,8 @@ class ThreeNodes(ProcessTest):
     def test_redis_benchmark_takes_exactly_the_requested_tickets(self):
         leader, _ = self.leader_and_follower()
         for arguments in (["-c", 16], ["-c", 16, "-P", 16]):
-            # A multiple of the pipeline length, because redis-benchmark completes its last
-            # pipeline.
+            # Use a multiple of the pipeline length, because redis-benchmark sends only full
+            # pipelines.
             count = scaled(16 * 640, at_least=16 * 64)
             before = int(redis_cli(leader, "TICKET"))
             printed = benchmark(leader, "-n", count, "-q", *arguments, "TICKET")
@@ -250,7 +250,7 @@ class ThreeNodes(ProcessTest):
 
     # --- RAFT.* -----------------------------------------------------------------------------------
 
-    def test_the_command_raft_stats_uses_the_field_names_of_hashicorp_raft(self):
+    def test_the_raft_stats_command_uses_the_same_field_names_as_hashicorp_raft(self):
         for node, state in zip(self.leader_and_follower(), ("Leader", "Follower")):
             with Connection(endpoint(node)) as connection:
                 flat = connection.ask("RAFT.STATS")
@@ -265,14 +265,14 @@ class ThreeNodes(ProcessTest):
                           found["latest_configuration"])
             self.assertRegex(contact, rb"\A0\Z" if state == "Leader" else rb"\A\d+\.\d{3}ms\Z")
 
-    def test_the_command_raft_configuration_lists_the_members(self):
+    def test_the_raft_configuration_command_lists_the_members(self):
         _, follower = self.leader_and_follower()
         with Connection(endpoint(follower)) as connection:
             found = connection.ask("RAFT.CONFIGURATION")
         self.assertEqual([[b"id", str(node.id).encode(), b"address", node.peer.encode(),
                            b"suffrage", b"Voter"] for node in self.cluster.nodes.values()], found)
 
-    def test_the_command_raft_snapshot_fails_if_there_is_nothing_new(self):
+    def test_the_raft_snapshot_command_fails_if_there_is_nothing_new(self):
         for node in self.leader_and_follower():
             redis_cli(node, "TICKET", follow=True)
             self.cluster.wait_equal()
@@ -284,7 +284,7 @@ class ThreeNodes(ProcessTest):
             self.assertEqual("(error) ERR nothing new to snapshot",
                              redis_cli(node, "RAFT.SNAPSHOT"))
 
-    def test_the_commands_raft_addvoter_and_raft_removeserver_check_their_arguments(self):
+    def test_the_addvoter_and_removeserver_commands_check_their_arguments(self):
         leader, follower = self.leader_and_follower()
         self.assertEqual("OK", redis_cli(leader, "RAFT.ADDVOTER", follower.id, follower.peer))
         self.assertRegex(redis_cli(leader, "RAFT.ADDVOTER", 9, "127.0.0.1:1"),
@@ -336,14 +336,14 @@ class RedisPy(ProcessTest):
 
 
 class Changes(ProcessTest):
-    def test_the_command_raft_removeserver_removes_a_member(self):
+    def test_the_removeserver_command_removes_a_member(self):
         cluster = self.new_cluster(3, redis=True)
         leader = cluster.lead(cluster[1])
         self.assertEqual("OK", redis_cli(leader, "RAFT.REMOVESERVER", 3, cluster[3].peer))
         cluster[3].wait_exit()
         cluster.wait_voters(1, 2)
         self.assertRegex(redis_cli(leader, "RAFT.REMOVESERVER", 3), r"\A\(error\) ERR no member ")
-        # A leader first transfers its leadership.
+        # A leader that is asked to remove itself first transfers its leadership.
         self.assertRegex(redis_cli(leader, "RAFT.REMOVESERVER", 1), r"\A\(error\) TRYAGAIN ")
         wait_until(lambda: cluster.leader() is cluster[2], "the other one to lead")
 
@@ -397,7 +397,7 @@ class Departures(ProcessTest):
         reply = connection.ask("TICKET")
         return str(reply) if isinstance(reply, ReplyError) else None
 
-    def test_the_command_cluster_slots_omits_dead_nodes(self):
+    def test_the_cluster_slots_command_omits_dead_nodes(self):
         cluster = self.new_cluster(3, redis=True)
         leader = cluster.lead(cluster[1])
         cluster[3].kill()
@@ -481,7 +481,7 @@ class Elsewhere(ProcessTest):
             self.assertRegex(redis_cli(node, *command, host=self.ADDRESS), r"\A\(error\) NOPERM ")
         self.assertEqual("OK", redis_cli(node, "RAFT.SNAPSHOT", host="127.0.0.1"))
 
-    def test_remote_clients_may_change_the_cluster_with_the_option_redis_admin(self):
+    def test_the_redis_admin_flag_lets_remote_clients_change_the_cluster(self):
         node = self.node("--redis_admin")
         self.assertEqual("1", redis_cli(node, "TICKET", host=self.ADDRESS))
         self.assertEqual("OK", redis_cli(node, "RAFT.SNAPSHOT", host=self.ADDRESS))

@@ -13,8 +13,8 @@ from users import PERMISSIONS, Users
 from zookeeper_wire import ERRORS, buf, i32
 from zookeeper_wire import Client as ZookeeperClient
 
-# The permission that each request requires: None if it needs none, ANY if any of them will do.
-# Routes and commands that are missing here fail the test.
+# The permission that each request requires. None means no permission, and ANY means any one. The
+# test fails if a route or a command is missing from these tables.
 ANY = "any"
 ROUTES = {
     "POST /": "take", "PUT /": "advance",
@@ -145,7 +145,7 @@ class EveryRequest(ProcessTest):
 
         self.check(TREE, ask)
 
-    def test_four_letter_words_that_need_a_permission_are_refused(self):
+    def test_zookeeper_four_letter_commands_are_refused_if_they_need_a_permission(self):
         source = (ROOT / "zookeeper/words.cpp").read_text("utf-8")
         known = re.search(r"kWords = \{(.*?)\}", source, re.DOTALL)[1]
         self.assertEqual(set(re.findall(r'"(\w+)"', known)), set(WORDS))

@@ -277,7 +277,7 @@ class Sequences(ProcessTest):
 
 
 class Options(ProcessTest):
-    def test_the_option_redirect_applies_to_reads_and_writes(self):
+    def test_the_redirect_option_applies_to_reads_and_writes(self):
         cluster = self.new_cluster(3, "--redirect", "307")
         leader, follower = cluster.leader(), cluster.followers()[0]
         for options in (["-X", "GET"], ["-X", "POST"], ["-X", "PUT", "-d", "7"]):
@@ -286,7 +286,7 @@ class Options(ProcessTest):
                              (response.status, response.headers.get("location")))
         self.assertEqual("0", curl("-L", "-X", "POST", f"{follower.url}seq/a").text)
 
-    def test_sequences_can_be_deleted_with_the_option_allow_delete(self):
+    def test_the_allow_delete_flag_lets_clients_delete_sequences(self):
         cluster = self.new_cluster(3, "--allow_delete")
         leader, follower = cluster.leader(), cluster.followers()[0]
         for node in (leader, follower):

@@ -40,7 +40,7 @@ class ServiceManager(ProcessTest):
                 return received
         self.fail(f"{pattern!r} was not received: {received}")
 
-    def test_systemd_is_notified_of_readiness_role_and_shutdown(self):
+    def test_a_node_notifies_systemd_when_it_is_ready_and_when_it_stops(self):
         name = f"@ticketd-test-{os.getpid()}"
         manager = self.listen(name)
         node = self.node(self.new_cluster(), 1, name).start()
@@ -60,7 +60,7 @@ class ServiceManager(ProcessTest):
         self.receive(manager, "EXTEND_TIMEOUT_USEC=")
         self.assertEqual(0, node.wait_exit())
 
-    def test_a_node_without_a_leader_reports_that_it_is_ready(self):
+    def test_a_node_tells_its_service_manager_that_it_is_ready_even_without_a_leader(self):
         directory = Path(tempfile.mkdtemp(prefix="ticketd-test-"))
         self.addCleanup(shutil.rmtree, directory)
         name = str(directory / "notify")

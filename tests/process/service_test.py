@@ -11,14 +11,14 @@ import isolation
 from harness import ProcessTest, main
 from node import TICKETD, Answer, Node, ticketd
 
-# A restore connects to the addresses of the old members, where no other process may listen.
+# Use a private network, because a restore fails if anything listens at an old member's address.
 NO_NAMESPACES = isolation.enter_namespaces(network=True)
 
 # The service's user, or `nobody` if the package is not installed.
 ACCOUNT = next((user for user in pwd.getpwall() if user.pw_name == "ticketd"),
                pwd.getpwnam("nobody"))
 USER, GROUP = ACCOUNT.pw_uid, grp.getgrgid(ACCOUNT.pw_gid).gr_name
-# Runs a command as that user. It is killed when this process dies.
+# Runs a command as the service's user. The command is killed when this process dies.
 AS_USER = ("setpriv", f"--reuid={USER}", f"--regid={ACCOUNT.pw_gid}", "--clear-groups", "--",
            "setpriv", "--pdeathsig", "KILL", "--")
 
@@ -66,7 +66,7 @@ class Service(ProcessTest):
         self.assertEqual({USER}, self.owners(), command)
         return answer
 
-    def test_commands_find_the_service_and_keep_the_owner_of_its_files(self) -> None:
+    def test_commands_find_the_installed_service_and_preserve_file_ownership(self) -> None:
         self.node.start()
         self.assertEqual("1\n", self.assert_exit(0, self.command("next")).out)
         self.assert_exit(0, self.command("status", "--check"))
@@ -92,7 +92,7 @@ class Service(ProcessTest):
         restored.rejoin()
         self.assertEqual("1002\n", self.assert_exit(0, self.command("next")).out)
 
-    def test_the_recover_command_gives_data_files_that_root_owns_back_to_the_service(self) -> None:
+    def test_the_recover_command_returns_root_owned_data_files_to_the_service_user(self) -> None:
         self.node.start()
         self.node.stop()
         foreign = self.directory / "notes"
@@ -114,7 +114,7 @@ class Service(ProcessTest):
         refused = self.command("verify", under=AS_USER)
         self.assert_exit(2, refused, f"cannot open '{self.configuration}'.*sudo.*--path")
 
-    def test_commands_change_the_service_only_if_its_configuration_file_is_given(self) -> None:
+    def test_destructive_commands_affect_the_service_only_if_given_its_config_file(self) -> None:
         self.node.start()
         self.node.stop()
         for command in (("drop", "--yes"), ("leave",), ("recover", "--yes")):
@@ -126,7 +126,7 @@ class Service(ProcessTest):
         answer = self.command()
         self.assert_exit(1, answer, "No database available.*systemctl start ticketd")
 
-    def test_a_restore_replaces_a_node_that_never_had_a_cluster(self) -> None:
+    def test_a_restore_may_overwrite_a_node_that_never_joined_a_cluster(self) -> None:
         self.node.start()
         backup = self.cluster.directory / "backup"
         self.assert_exit(0, self.command("backup", backup))

@@ -10,7 +10,7 @@ from harness import SLOWDOWN, ProcessTest, main, wait_until
 from http_client import curl, ticket
 from node import SERVING
 
-# Runs the node as process 1 of a namespace, as in a container. It is killed when this command
+# Runs the node as process 1 of a namespace, as in a container. The node is killed when `unshare`
 # exits.
 AS_PROCESS_1 = ["unshare", "--pid", "--fork", "--kill-child",
                 *([] if os.geteuid() == 0 else ["--map-root-user"])]

@@ -7,9 +7,9 @@ import time
 
 
 class SlowLink:
-    """Forwards connections from `listen` to `target`. Data to the target is limited to
-    `bytes_per_s` in total, or unlimited if that is None. Data from the target is never limited.
-    Connections for whose client port `is_cut` returns true are blocked."""
+    """Forwards connections from `listen` to `target`. All connections share a limit of
+    `bytes_per_s` toward the target (None means unlimited). Replies are never limited. A connection
+    is blocked while is_cut(client port) returns true."""
 
     # Small segments and buffers keep the rate steady, and let connections take turns.
     SEGMENT_BYTES = 1024

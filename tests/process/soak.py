@@ -72,7 +72,7 @@ def run_through_the_log(cluster, arguments, bounds):
     the pages per checkpoint at the beginning and at the end."""
     name_bytes = 250
     names = [f"{number:08}".encode().ljust(name_bytes, b"x") for number in range(1000)]
-    # Names per entry, so that both the number of entries and the bytes are reached at the end.
+    # Choose the names per entry so that the entry goal and the byte goal are reached together.
     window = max(2, min(Pump.WINDOW_MAX, round(arguments.bytes / arguments.entries / name_bytes)))
     leader = cluster.leader()
     away = cluster.followers()[0]

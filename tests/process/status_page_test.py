@@ -73,7 +73,7 @@ class StatusPage(ProcessTest):
                          (response.headers["content-type"], response.status))
         self.assertEqual(405, curl(self.follower.url).status)
 
-    def test_programs_get_the_same_json_from_the_page_as_from_the_status_command(self):
+    def test_the_status_endpoint_and_the_status_command_return_the_same_json_fields(self):
         printed = json.loads(self.follower.ticketd("status", "-o", "json").out)
         answered = json.loads(curl(self.follower.url + "status").body)
         self.assertEqual(printed.keys(), answered.keys())
@@ -152,7 +152,7 @@ class InABrowser(ProcessTest):
                 if SCREENSHOTS:
                     self.browser.screenshot(Path(SCREENSHOTS) / f"{scheme}-{width}.png")
 
-    def test_the_page_keeps_updating_without_a_leader_and_reports_a_lost_node(self):
+    def test_the_page_keeps_updating_after_the_leader_dies_and_says_when_its_own_node_is_down(self):
         self.browser.open(self.follower.url)
         self.shows("health", "All is well")
         self.browser.run("document.getElementById('prefix').focus()")

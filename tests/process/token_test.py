@@ -16,8 +16,8 @@ from harness import Cluster, ProcessTest, close_cleanly, main, wait_until
 from node import host_and_port, ticketd
 from users import PERMISSIONS, Users
 
-# The permission that each command requires. Commands with --token-file that are missing here and in
-# TESTED_ELSEWHERE fail the test.
+# The permission that each command requires. Every command that accepts --token-file must be listed
+# here or in TESTED_ELSEWHERE.
 COMMANDS = {
     "next": "take", "next a --count 3": "take",
     "get a": "read", "get a --stale": "read", "list": "read", "export": "read",
@@ -109,7 +109,7 @@ class Commands(ProcessTest):
             self.assert_exit(1, answer, "a member denies access")
         node.rejoin()
 
-    def test_the_export_command_prints_the_same_lines_without_the_admin_permission(self):
+    def test_the_export_command_gives_the_same_output_with_read_and_with_admin_permission(self):
         self.assert_exit(0, self.ask("next b", "take"))
         whole = self.assert_exit(0, self.ask("export", "admin"))
         parts = self.assert_exit(0, self.ask("export", "read"), "reading page by page")
@@ -154,7 +154,7 @@ class PlainText(ProcessTest):
         users = Users(cluster.directory / "access", web="take:a")
         return cluster.add(1, "--access", users.file, redis=True, **keywords).start(), users
 
-    def test_on_the_nodes_machine_a_token_works_without_tls(self):
+    def test_a_local_client_can_use_a_token_without_tls(self):
         node, users = self.node()
         environment = {"TICKETD_TOKEN": users.secrets["web"]}
         self.assertEqual("0\n", node.ticketd("next", "a", env=environment).out)

@@ -66,7 +66,7 @@ class Cluster(ProcessTest):
         wait_until(lambda: cluster[1].ticketd("upgrade").code == 0, "the upgrade")
         learner.join(cluster[1], "--learner")
 
-    def test_nodes_are_upgraded_in_any_order_and_may_be_downgraded_in_between(self):
+    def test_nodes_can_be_upgraded_in_any_order_and_downgraded_during_the_rollout(self):
         orders = list(itertools.permutations((1, 2, 3)))
         runs = list(zip(orders, itertools.cycle(releases.NAMES)))
         for order, release in runs[:scaled(len(runs), at_least=2)]:
@@ -87,7 +87,7 @@ class Cluster(ProcessTest):
                 if TIMING:
                     self.assertLess(longest_s, 1.0)
 
-    def test_a_new_log_format_needs_the_upgrade_of_all_members_and_prevents_downgrades(self):
+    def test_a_new_log_format_is_activated_only_after_all_members_are_upgraded(self):
         cluster, old = self.old_cluster(release=releases.NAMES[-1])
         for node in (cluster[1], cluster[2]):
             self.assertEqual(0, node.stop())
@@ -135,15 +135,15 @@ class Cluster(ProcessTest):
         for path in ("data.mdb", "journal"):
             self.assertEqual(before[node.directory / path], (node.directory / path).read_bytes())
 
-    def test_old_and_new_nodes_install_each_others_snapshots(self):
+    def test_old_and_new_nodes_can_exchange_snapshots(self):
         cluster, old = self.old_cluster("--db_size", 32)
         names = [f"{number:08}".encode().ljust(200, b"x") for number in range(500)]
         self.send_snapshot(cluster, names, old, TICKETD)
         self.send_snapshot(cluster, names, TICKETD, old)
 
     def send_snapshot(self, cluster, names, sending, receiving):
-        """Makes nodes 1 and 2, with the binary `sending`, send a snapshot to node 3, with
-        `receiving`."""
+        """Makes node 1 or 2 send a snapshot to node 3. Nodes 1 and 2 run the binary `sending`, and
+        node 3 runs `receiving`."""
         away = cluster[3]
         self.assertEqual(0, away.stop())
         for node in (cluster[1], cluster[2]):

@@ -72,14 +72,14 @@ class WebPage(ProcessTest):
         self.assertEqual(403, self.post(address))
         self.assertEqual(1, ticket(self.node))
 
-    def test_the_nodes_own_pages_may_take_numbers(self):
+    def test_pages_that_the_node_serves_itself_may_take_numbers(self):
         for number, host in enumerate(("127.0.0.1", "localhost"), 1):
             address = f"http://{host}:{self.node.http_port}/"
             self.browser.open(address + "status")
             self.assertEqual(200, self.post(address))
             self.assertEqual(2 * number, ticket(self.node))
 
-    def test_pages_of_a_site_that_the_option_web_pages_lists_may_take_numbers(self):
+    def test_pages_of_an_allowed_site_may_take_numbers(self):
         site = f"http://shop.example:{self.site()}"
         self.assertEqual(0, self.node.stop())
         self.node.rejoin("--web-pages", site)

@@ -108,7 +108,7 @@ class Sessions(ProcessTest):
         self.addCleanup(again.close)
         self.assertEqual(client.session, again.session)
 
-    def test_sessions_without_the_tree_permission_end_soon_after_their_connections(self):
+    def test_a_session_without_the_tree_permission_ends_soon_after_its_client_disconnects(self):
         began = time.monotonic()
         user, late = self.begin("web"), self.begin()
         user.close()
@@ -123,7 +123,7 @@ class Sessions(ProcessTest):
         self.assertLess(time.monotonic() - began, self.TIMEOUT / 1000)
         self.reattach(user)
 
-    def test_a_session_ends_immediately_if_its_client_left_before_the_reply(self):
+    def test_a_new_session_ends_immediately_if_its_client_leaves_before_the_connect_reply(self):
         began = time.monotonic()
         before = self.count()
         greeting = i32(0) + i64(0) + i32(self.TIMEOUT) + i64(0) + buf(bytes(16)) + flag(False)

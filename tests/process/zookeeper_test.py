@@ -97,7 +97,7 @@ class ThreeNodes(ProcessTest):
                 leader.kill()
                 leader.rejoin()
                 self.assertEqual(f"{recipe}\n", recipes.stdout.readline())
-            # No leader is killed here: with any server, these recipes fail if a reply is lost.
+            # Kill no leader here. These recipes fail on a lost reply, even with a real ZooKeeper.
             for recipe in "barriers", "transactions":
                 print(recipe, file=recipes.stdin, flush=True)
                 self.assertEqual(f"{recipe}\n", recipes.stdout.readline())
@@ -147,7 +147,7 @@ class ThreeNodes(ProcessTest):
             self.assertEqual(sessions[number], client.exists(f"/rolling{number}").ephemeralOwner)
 
     @unittest.skipIf(NO_KAZOO, NO_KAZOO)
-    def test_an_ephemeral_node_is_deleted_when_its_session_ends_not_when_a_server_dies(self):
+    def test_an_ephemeral_node_survives_a_server_crash_and_is_deleted_when_its_session_ends(self):
         first, second, third = (self.cluster[number] for number in (1, 2, 3))
         watcher = self.client(third)
         client = self.client(first, second)
@@ -163,7 +163,7 @@ class ThreeNodes(ProcessTest):
         self.assertTrue(gone.wait(10))
 
     @unittest.skipIf(NO_KAZOO, NO_KAZOO)
-    def test_clients_of_followers_do_not_wait_for_heartbeats(self):
+    def test_writes_through_a_follower_do_not_wait_for_the_next_heartbeat(self):
         heartbeat_s = 1
         cluster = self.new_cluster(3, "--heartbeat", 1000 * heartbeat_s, "--election-timeout",
                                    4000 * heartbeat_s, zookeeper=True)
@@ -177,7 +177,7 @@ class ThreeNodes(ProcessTest):
         if TIMING:
             self.assertLess(time.monotonic() - begin, 5 * heartbeat_s)
 
-    def test_a_follower_that_was_paused_does_not_answer_for_old_sessions(self):
+    def test_a_follower_disconnects_clients_whose_sessions_may_have_expired_during_a_pause(self):
         """A reply would imply that the session is alive, although it may have expired."""
         get_data, timeout_s = 4, 4
         node = self.cluster.followers()[0]
@@ -229,7 +229,7 @@ class OneNode(ProcessTest):
         self.addCleanup(client.stop)
         return client
 
-    def test_the_recover_command_ends_sessions_and_continues_with_larger_zxids(self):
+    def test_a_recovery_ends_all_sessions_and_makes_zxids_jump_ahead(self):
         node = self.new_cluster().add(1, zookeeper=True)
         node.start()
         client = self.client(node)
@@ -269,7 +269,7 @@ class OneNode(ProcessTest):
         client.create("/new")
         self.assertLess(client.exists("/new").czxid, 1 << 53)
 
-    def test_connections_per_address_and_session_timeouts_are_limited(self):
+    def test_the_session_timeout_and_the_number_of_connections_per_address_are_limited(self):
         node = self.new_cluster().add(1, "--zookeeper-client-connections", 3,
                                       "--zookeeper-max-timeout", "90s", zookeeper=True)
         node.start()

@@ -158,8 +158,7 @@ class LoneLeader {
   std::map<MemberId, Index> reached_;
 };
 
-TEST_CASE(
-    "a leader commits up to the last entry of its own term that a majority of voters has stored") {
+TEST_CASE("a leader commits an entry of its own term once a majority of voters has stored it") {
   CHECK(rc::check("the commit rule agrees with counting replicas", [] {
     LoneLeader leader(static_cast<unsigned>(between(1, 7)), static_cast<unsigned>(between(0, 2)));
     const std::uint64_t steps = between(0, 60);

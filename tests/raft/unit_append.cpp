@@ -75,7 +75,7 @@ TEST_CASE("an append that starts in the compacted log is answered with the compa
   CHECK(stage.node().last_index() == Index(10));
 }
 
-TEST_CASE("a node aborts if an append gives term 0 for the last compacted entry") {
+TEST_CASE("a node aborts if an append claims that the last compacted entry has term 0") {
   CHECK(aborts([] {
     Start start = at_term(7);
     start.compacted = {Index(10), Term(6)};
@@ -198,7 +198,7 @@ TEST_CASE("no response is sent before its term is durable") {
   CHECK(stage.take<AppendResponse>(2).size() == 1);
 }
 
-TEST_CASE("a new commit index alone causes no save, but is included in the next save") {
+TEST_CASE("a new commit index does not trigger a save, but is included in the next one") {
   Stage stage(follower({}, 1));
   stage.receive(2, append(1, 0, 0, entries(1, {1})));
   const std::size_t saves = stage.saves.size();

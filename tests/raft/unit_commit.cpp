@@ -48,7 +48,7 @@ TEST_CASE("learners do not count toward the majority") {
   CHECK(stage.node().commit_index() == Index(1));
 }
 
-TEST_CASE("once an announced entry is committed, the followers that have it are told immediately") {
+TEST_CASE("followers are told immediately when an entry marked with announce() is committed") {
   Stage stage;
   stage.lead({2, 3});
   for (const bool announced : {false, true}) {

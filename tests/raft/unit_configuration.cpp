@@ -94,7 +94,7 @@ TEST_CASE("an unknown log format is rejected, with advice to start the newer rel
   CHECK(!Configuration::decode(other_layout));
 }
 
-TEST_CASE("a configuration in the first log format has the same encoding as in the first release") {
+TEST_CASE("the first log format still encodes a configuration as the first release did") {
   Member one;
   one.id = member(1);
   one.voter = true;

@@ -172,7 +172,7 @@ TEST_CASE(
   CHECK(stage.node().role() != Role::kLeader);
 }
 
-TEST_CASE("a voter grants a pre-vote that it refused earlier, once its leader has fallen silent") {
+TEST_CASE("a voter grants pre-votes only after its leader has been silent for the timeout") {
   Stage voter;
   voter.receive(2, append(3, 0, 0));
   voter.pass(kDefaults.election_timeout_min - 1);
@@ -208,7 +208,7 @@ TEST_CASE(
   CHECK(campaigns_after_loss(2, 1) == 0);
 }
 
-TEST_CASE("a voter that has also lost the leader grants a pre-vote immediately") {
+TEST_CASE("a voter that has lost its connection to the leader grants a pre-vote immediately") {
   Stage stage;
   stage.receive(2, append(3, 0, 0));
   stage.receive(3, pre_vote(4, 0, 0));

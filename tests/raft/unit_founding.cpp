@@ -24,7 +24,7 @@ TEST_CASE(
   Stage stage(with_log_of(closed({1, 2, 3})));
   stage.elect({2, 3});
   stage.acknowledge({2});
-  // The configuration is committed, but the third disk may still belong to a different cluster.
+  // The configuration is committed, but node 3 has not stored it and may be in another cluster.
   REQUIRE(stage.node().commit_index() == stage.node().last_index());
   CHECK_FALSE(is_open(stage));
   stage.acknowledge({3});
@@ -39,7 +39,7 @@ TEST_CASE("a cluster does not open while one of its founders is missing") {
   CHECK_FALSE(is_open(stage));
 }
 
-TEST_CASE("a cluster can open despite a silent learner that was meant to replace a live founder") {
+TEST_CASE("a silent replacement for a live founder does not keep the cluster from opening") {
   Member replacement;
   replacement.id = {NodeId(2), Incarnation(9)};
   replacement.promote = true;

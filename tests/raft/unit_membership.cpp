@@ -125,7 +125,7 @@ TEST_CASE("a learner is not promoted while it is far behind") {
   CHECK(stage.node().configuration().configuration.is_voter(id));
 }
 
-TEST_CASE("a learner is not promoted before it has the entry that added it") {
+TEST_CASE("a learner is not promoted until it has stored the entry that adds it to the cluster") {
   Stage stage;
   stage.lead({2, 3});
   const MemberId id = admit(stage, joiner(4, 77), {2, 3});
@@ -363,7 +363,7 @@ TEST_CASE("the last voter and unknown members cannot be removed") {
   CHECK(stage.node().remove(stage.now(), member(2)));
 }
 
-TEST_CASE("changing a member's addresses appends a configuration, unless they stay the same") {
+TEST_CASE("change_addresses() appends a configuration only if the addresses differ") {
   Stage stage;
   stage.lead({2, 3});
   const Addresses addresses{"a:1", {{"http", "b:2"}, {"redis", "c:3"}}};
@@ -379,7 +379,7 @@ TEST_CASE("changing a member's addresses appends a configuration, unless they st
   CHECK(again->index == Index(0));
 }
 
-TEST_CASE("raising the log format appends a configuration, unless it is already active") {
+TEST_CASE("raise_log_format() appends a configuration only if the format is newer") {
   Stage stage;
   stage.lead({2, 3});
   REQUIRE(stage.node().configuration().configuration.log_format() == kOldestLogFormat);
@@ -398,7 +398,7 @@ TEST_CASE("raising the log format appends a configuration, unless it is already 
   CHECK(stage.node().configuration().configuration.log_format() == kNewestLogFormat);
 }
 
-TEST_CASE("an address that the log format cannot store can be added after the format is raised") {
+TEST_CASE("an address that needs a newer log format is stored only once that format is active") {
   Stage stage;
   stage.lead({2, 3});
   const Addresses addresses{"a:1", {{"http", "b:2"}, {"tree", "c:3"}}};

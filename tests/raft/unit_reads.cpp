@@ -26,7 +26,7 @@ void answer(Stage& stage, std::uint64_t from, std::uint64_t round) {
   stage.receive(from, HeartbeatResponse{stage.node().current_term(), round});
 }
 
-TEST_CASE("a read is answered once a majority has confirmed a heartbeat round that began later") {
+TEST_CASE("a read is answered once a majority confirms a heartbeat round that began after it") {
   Stage stage = leader_of_five();
   const ReadId id = read(stage);
   stage.carry_out();
@@ -182,7 +182,7 @@ TEST_CASE("a read during a leadership transfer also needs a confirmed heartbeat 
   read(stage);
   stage.carry_out();
   CHECK(stage.reads.empty());
-  // The target has been elected in the meantime, so its voters answer with a newer term.
+  // The transfer target has won the election in the meantime, so node 3 answers with a newer term.
   stage.receive(3, HeartbeatResponse{Term(2), 1});
   REQUIRE(stage.reads.size() == 1);
   CHECK(!stage.reads[0].index);

@@ -117,7 +117,7 @@ TEST_CASE("snapshot chunks after a gap are dropped, and the missing chunk is req
   CHECK(stage.staged.size() == 1);
 }
 
-TEST_CASE("a leader that resends with other chunk boundaries is told where to continue") {
+TEST_CASE("if the leader resends with different chunk sizes, the follower says where to continue") {
   Stage stage(follower());
   for (const std::uint64_t offset : {0U, 20U}) {
     stage.receive(2, piece(offset, 20));
@@ -186,7 +186,7 @@ TEST_CASE("a late chunk of an abandoned snapshot does not interrupt the newer on
   CHECK(stage.installs.size() == 1);
 }
 
-TEST_CASE("a follower that has the snapshot's last entry commits up to it, and keeps its log") {
+TEST_CASE("a follower that already has a snapshot's last entry commits it instead of installing") {
   Start start = follower(entries(1, {1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 2, 3}), 2);
   Stage stage(start);
   stage.receive(2, piece(0, 60));
@@ -217,7 +217,7 @@ TEST_CASE("a snapshot older than the commit index is not installed") {
   CHECK(stage.node().commit_index() == Index(20));
 }
 
-TEST_CASE("an unfinished snapshot is dropped once the log has overtaken it") {
+TEST_CASE("a partly received snapshot is dropped once the log has caught up with it") {
   Stage stage(follower());
   stage.receive(2, piece(0, 60));
   staged(stage);
@@ -227,7 +227,7 @@ TEST_CASE("an unfinished snapshot is dropped once the log has overtaken it") {
   CHECK(stage.installs.empty());
 }
 
-/// Entry 1 is being saved, `later` waits for the next save, and a snapshot is complete.
+/// Returns a follower with a complete snapshot. It is saving entry 1, and `later` is not saved yet.
 Stage with_unsaved(Entries later, std::uint64_t commit) {
   Stage stage(follower());
   stage.stop_disk();
@@ -263,7 +263,7 @@ TEST_CASE("a follower does not acknowledge entries that a snapshot has replaced"
   CHECK(stage.take_one<AppendResponse>(2) == stored(3, 11));
 }
 
-TEST_CASE("while a snapshot is installed, the saved commit index does not exceed the log on disk") {
+TEST_CASE("during a snapshot installation, the saved commit index stays within the log on disk") {
   Stage stage = with_unsaved(entries(2, {1}), 2);
   REQUIRE(stage.node().commit_index() == Index(2));
   stage.confirm();

@@ -245,7 +245,7 @@ TEST_CASE("if no snapshot can be read, the leader retries later, from the beginn
   CHECK(stage.fetch_chunks[0].offset == 0);
 }
 
-TEST_CASE("the leader sends a newer snapshot if the log was compacted beyond the first one") {
+TEST_CASE("the leader sends a second snapshot if the log was compacted past the first one") {
   Stage stage = with_empty_follower();
   fetched(stage, chunk(0, 100));
   stage.node().compacted(Index(12));

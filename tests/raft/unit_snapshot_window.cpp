@@ -62,7 +62,7 @@ TEST_CASE("the snapshot window is large enough to fill a fast link with a long r
   }
 }
 
-TEST_CASE("snapshots delay other messages by at most three times the target delay") {
+TEST_CASE("a snapshot transfer delays other messages by at most three times the target delay") {
   for (const double speed : {1.0, 10.0, 100.0}) {
     CAPTURE(speed);
     Link link(speed, 20'000);
@@ -87,7 +87,7 @@ TEST_CASE("the snapshot window shrinks when the link becomes slower") {
   CHECK(window.bytes() == 500);
 }
 
-TEST_CASE("responses to chunks that were given up do not change the snapshot window") {
+TEST_CASE("a response to an abandoned chunk does not change the snapshot window") {
   SnapshotWindow window;
   window.sent(0, 1'000, Time(0));
   window.sends_again(Time(0));

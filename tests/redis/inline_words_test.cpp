@@ -66,7 +66,7 @@ std::string quoted(const std::string& word) {
   return result + "\"";
 }
 
-TEST_CASE("any words can be quoted") {
+TEST_CASE("arbitrary words survive quoting and splitting") {
   CHECK(rc::check("round trip", [](const Words& words) {
     std::string line;
     for (const std::string& word : words) {

@@ -14,8 +14,8 @@ namespace ticketd::redis {
 
 using Words = std::vector<std::string>;
 
-/// The parsed requests. `end` is "!" and the error if there was one, "..." if the last request is
-/// incomplete, and otherwise empty.
+/// The parsed requests. `end` is empty on success, "!" plus the message after an error, and "..."
+/// if the last request is incomplete.
 struct Read {
   std::vector<Words> requests;
   std::string end;

@@ -88,7 +88,7 @@ TEST_CASE("the parser returns the requests that precede an error") {
                   {{{"PING"}, {"QUIT"}}, "!expected '$', got '+'"});
 }
 
-TEST_CASE("a request at each limit is accepted, and a larger one is refused") {
+TEST_CASE("a request exactly at a limit is accepted, and a larger one is refused") {
   const RequestLimits limits{.arguments = 3, .argument_bytes = 5, .request_bytes = 30};
   check_every_cut(written({"a", "b", "c"}), {{{"a", "b", "c"}}, ""}, limits);
   check_wrong("*4\r\n", "invalid multibulk length", limits);
@@ -117,7 +117,7 @@ TEST_CASE("an inline request without its closing quote is refused") {
   check_wrong("ECHO 'a'b\r\n", "unbalanced quotes in request");
 }
 
-TEST_CASE("take_repeats() takes complete copies of the last request, up to a limit") {
+TEST_CASE("take_repeats() consumes complete repetitions of the last request, up to a limit") {
   const std::string a = written({"TICKET", "a"});
   const std::string bytes = a + a + a + a.substr(0, a.size() - 1);
   Parser parser(RequestLimits{});

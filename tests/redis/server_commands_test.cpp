@@ -122,7 +122,7 @@ TEST_CASE_FIXTURE(ServerFixture, "INFO returns the requested sections") {
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "COMMAND has the position of the first key, so that cluster clients can route") {
+                  "COMMAND reports key positions, which cluster clients need for routing") {
   const std::string ticket =
       "*10\r\n$6\r\nticket\r\n:-1\r\n*3\r\n+write\r\n+denyoom\r\n+fast\r\n:1\r\n:1\r\n:1\r\n"
       "*0\r\n*0\r\n*0\r\n*0\r\n";

@@ -34,7 +34,8 @@ TEST_CASE_FIXTURE(ServerFixture, "a request above a size limit is malformed") {
         "$16384\r\n" + echoed + "\r\n");
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "a connection that ends within a request gets an error") {
+TEST_CASE_FIXTURE(ServerFixture,
+                  "a connection that ends in the middle of a request gets an error") {
   CHECK(exchange("PING\r\n*1\r\n$4\r\nPI") ==
         "+PONG\r\n-ERR Protocol error: the connection ended in the middle of a request\r\n");
 }

@@ -65,7 +65,8 @@ TEST_CASE_FIXTURE(ServerFixture,
   CHECK(exchange(repeated(kTicket, 2)) == "-MOVED 0 l:1\r\n-MOVED 0 l:1\r\n");
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "commands that need no service are also answered in order") {
+TEST_CASE_FIXTURE(ServerFixture,
+                  "commands that the node answers itself keep their place in the pipeline") {
   service.hold = true;
   start();
   auto client = connect();
@@ -86,7 +87,7 @@ TEST_CASE_FIXTURE(ServerFixture, "commands that need no service are also answere
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "a read sees the effect of all earlier takes, and of no later ones") {
+                  "a pipelined read sees all earlier ticket requests, and no later ones") {
   service.hold = true;
   start();
   auto client = connect();
@@ -110,7 +111,8 @@ TEST_CASE_FIXTURE(ServerFixture,
   CHECK(client->received == ":0\r\n:1\r\n:1\r\n-TRYAGAIN words\r\n:2\r\n+PONG\r\n");
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "thousands of alternating takes and reads are answered in order") {
+TEST_CASE_FIXTURE(ServerFixture,
+                  "thousands of alternating ticket requests and reads are answered in order") {
   std::string expected;
   for (int i = 0; i < 5'000; ++i) {
     expected += ":" + std::to_string(i) + "\r\n:" + std::to_string(i) + "\r\n";
@@ -133,7 +135,7 @@ TEST_CASE_FIXTURE(ServerFixture,
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "a read waits for earlier takes, and later takes wait for the read") {
+                  "a read waits for earlier ticket requests, and later ones wait for the read") {
   service.hold_leader = true;
   start();
   auto client = connect();
@@ -169,7 +171,8 @@ TEST_CASE_FIXTURE(ServerFixture,
   CHECK(client->received == tickets_to(100));
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "a client that closes its side still gets every reply") {
+TEST_CASE_FIXTURE(ServerFixture,
+                  "a client that half-closes its connection still gets every reply") {
   service.hold = true;
   start();
   auto client = connect();
@@ -198,7 +201,7 @@ TEST_CASE_FIXTURE(ServerFixture, "QUIT is answered in order, and later requests 
   CHECK(client->received == "+1\r\n+OK\r\n");
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "the requests of a disconnected client may still be answered") {
+TEST_CASE_FIXTURE(ServerFixture, "answers for a client that has disconnected are dropped safely") {
   service.hold = true;
   start();
   auto client = connect();

@@ -55,7 +55,7 @@ TEST_CASE("any member can be backed up, and all members learn the time of the ba
   }));
 }
 
-TEST_CASE("a third backup is refused while two are being read, until one of them times out") {
+TEST_CASE("a third concurrent backup is refused until one of the first two times out") {
   Cluster cluster;
   cluster.bootstrap(1);
   cluster.await_leader();
@@ -91,7 +91,7 @@ TEST_CASE("a backup no longer counts as active once its last piece has been read
   }
 }
 
-TEST_CASE("backups run a limited number of reads at once, and clients must retry the others") {
+TEST_CASE("concurrent backup reads are limited, and further reads are refused as busy") {
   Cluster cluster;
   cluster.bootstrap(1);
   cluster.await_leader();

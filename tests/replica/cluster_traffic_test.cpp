@@ -38,7 +38,7 @@ TEST_CASE_FIXTURE(Fixture, "the traffic of the cluster is counted once per secon
 }
 
 TEST_CASE_FIXTURE(Fixture,
-                  "tickets applied before the first count, or while catching up, are not counted") {
+                  "tickets applied before counting starts, or while catching up, are not counted") {
   count(1'000);
   CHECK(minute().seconds == 0);
   count(1'010);

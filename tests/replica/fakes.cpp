@@ -20,7 +20,7 @@ void World::after(raft::Micros delay, std::function<void()> event) {
 
 void World::step() {
   auto event = events_.extract(events_.begin());
-  // A node that always has more to do at the same instant would stop virtual time.
+  // Detect a node that keeps scheduling work for the current instant, which would freeze time.
   at_this_instant_ = event.key().first == now_ ? at_this_instant_ + 1 : 0;
   ENSURE_LT(at_this_instant_, 1'000'000);
   now_ = event.key().first;

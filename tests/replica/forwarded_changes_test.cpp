@@ -33,7 +33,7 @@ struct Copy {
 
 using Code = net::ErrorReply::Code;
 
-TEST_CASE("if a forwarded change arrives repeatedly, all copies get the answer to the first one") {
+TEST_CASE("duplicates of a forwarded change get the same answer as the original") {
   ForwardedChanges changes;
   CHECK(Copy(changes, call(7, 1)).is_new);
   const Copy second(changes, call(7, 1));

@@ -126,8 +126,7 @@ TEST_CASE("a node neither founds nor joins a cluster through an address that sev
             advice);
 }
 
-TEST_CASE(
-    "a node founds a cluster only if allowed, and uses its position in the node list if given") {
+TEST_CASE("a node founds a cluster only if it may, and can be told its position in the list") {
   Listed node;
   node.self.process = kSelf;
   node.self.founders = kList;
@@ -140,7 +139,7 @@ TEST_CASE(
   CHECK(decide_by_list(node, parse_probes("- me empty", node.self)).act == Act::kRefuse);
 }
 
-TEST_CASE("a member forgets a closed cluster only if it cannot have been opened") {
+TEST_CASE("a member abandons a closed cluster only if it is sure that the cluster never opened") {
   struct Case {
     const char* results;
     bool has_leader_contact;
@@ -168,7 +167,7 @@ TEST_CASE("a member forgets a closed cluster only if it cannot have been opened"
     const Verdict verdict = decide_by_list(node, parse_probes(each.results, node.self));
     CHECK(verdict.act == (each.forgets ? Act::kForget : Act::kWait));
   }
-  // When this node joined, its address led to a different node.
+  // This node joined as the second node of the list, but now answers at the third address.
   CHECK(decide_by_list(node, parse_probes("7closed - me", node.self)).act == Act::kForget);
   node.has_new_list = true;
   for (const char* results : {"7closed me -", "7closed - -", "empty empty empty", "me me empty"}) {
@@ -194,7 +193,7 @@ raft::Configuration closed(const std::vector<raft::Member>& members) {
   return raft::Configuration(members, raft::kNewestLogFormat).closed_for(kList);
 }
 
-TEST_CASE("state_of() reports a closed cluster only if it cannot have been opened") {
+TEST_CASE("state_of() returns kClosed only if it is certain that the cluster never opened") {
   const raft::MemberId self{raft::NodeId(2), raft::Incarnation(5)};
   const raft::Configuration early = closed({member(1, 1, true), member(2, 5, true)});
   const raft::Configuration full = early.with(member(3, 7, true));
@@ -210,7 +209,7 @@ TEST_CASE("state_of() reports a closed cluster only if it cannot have been opene
   CHECK(state_of({}, later, true) == State::kClosed);
 }
 
-TEST_CASE("a joining node takes the id that the cluster has for its address, or a free one") {
+TEST_CASE("a joining node reuses the id of the member at its address, or else takes a free id") {
   const raft::Configuration open =
       raft::Configuration({member(1, 1, true), member(2, 5, true)}, raft::kNewestLogFormat);
   CHECK(applicant(open, "b:1", 1).node == raft::NodeId(2));
@@ -222,7 +221,7 @@ TEST_CASE("a joining node takes the id that the cluster has for its address, or 
   CHECK_FALSE(applicant(open, "d:1", 0).replace);
 }
 
-TEST_CASE("the reason why a cluster is closed names the founders that are missing or silent") {
+TEST_CASE("why_closed() names the founders that are missing or silent") {
   const auto all = [](raft::MemberId) { return true; };
   const auto all_but_b = [](raft::MemberId id) { return id.node != raft::NodeId(2); };
   const raft::Configuration two = closed({member(1, 1, true), member(2, 5, true)});

@@ -39,7 +39,7 @@ TEST_CASE("a handshake is refused for a wrong cluster, recipient, sender or addr
   CHECK_FALSE(check_hello(hello(id(2, 4), id(1, 1))));
   CHECK(check_hello(hello(id(2, 4), id(1, 1), 8))->reason == Reason::kWrongCluster);
   CHECK(check_hello(hello(id(2, 4), id(1, 3)))->reason == Reason::kWrongMember);
-  // The caller was removed: it is missing from a configuration that is newer than its addition.
+  // The caller counts as removed: it was added at index 5, and the configuration at 9 lacks it.
   CHECK(check_hello(hello(id(3, 5), id(1, 1)))->reason == Reason::kRemoved);
   CHECK(check_hello(hello(id(2, 3), id(1, 1)))->configuration_index == raft::Index(9));
   for (const char* bad : {"", "host", "host:1\r\nX: y"}) {
@@ -108,7 +108,7 @@ TEST_CASE("addresses learned from other members are used until they are forgotte
   }
 }
 
-TEST_CASE("a status report updates its sender's address, whatever was known before") {
+TEST_CASE("a status report always updates the address of its sender") {
   const auto known = configuration(9, {voter(id(1, 1), "a:1"), voter(id(2, 4), "b:1")});
   MemberBook book(id(1, 1), {"a:1", {}});
   book.committed(known);
@@ -163,7 +163,7 @@ TEST_CASE("low space is taken into account only if a voter has reported it recen
   CHECK_FALSE(book.voter_low_on_space(known.configuration, raft::Time(111), 10));
 }
 
-TEST_CASE("state digests are compared only at log indexes that are still remembered") {
+TEST_CASE("state digests are compared only at log indexes that are still in the history") {
   DigestHistory history;
   history.applied(raft::Index(5), 50);
   history.applied(raft::Index(6), 60);

@@ -88,7 +88,7 @@ class Survivor {
 
 }  // namespace
 
-TEST_CASE("recovery starts an unknown sequence after the numbers that may have been lost") {
+TEST_CASE("after a recovery, an unknown sequence starts above the numbers that may be lost") {
   Survivor node({{Kind::kTake, "known", {5}, ""}, {Kind::kTake, "", {7}, ""}});
   // Another node issued 0 to 41 from the sequence "lost", which this node has never seen.
   const RecoveryPlan plan = node.recover(1'000);
@@ -110,7 +110,7 @@ TEST_CASE("recovery also applies entries that may be uncommitted") {
   CHECK(node.next("late") == 1'002);
 }
 
-TEST_CASE("recovery refuses a node only if the node's removal is known to be committed") {
+TEST_CASE("recovery refuses to use a removed node only if the removal is known to be committed") {
   std::vector<raft::Member> others = store::testing::configuration_of(3).members();
   others.erase(others.begin());
   Survivor node({{Kind::kTake, "known", {5}, ""}});
@@ -136,7 +136,7 @@ TEST_CASE("a second recovery raises the start value of unknown sequences again")
   CHECK(node.next("known") == 1'505);
 }
 
-TEST_CASE("the distances of two recoveries add up, even if the node did not run in between") {
+TEST_CASE("two recoveries advance sequences twice, even if the node did not run in between") {
   Survivor node({{Kind::kTake, "known", {5}, ""}});
   node.recover(1'000);
   CHECK(node.recover(1'000).beginning == 2'000);
@@ -153,7 +153,7 @@ TEST_CASE("after a recovery, a deleted sequence that is used again starts like a
   CHECK(node.next("known") == 1'000);
 }
 
-TEST_CASE("recovery with a distance of 0 advances no sequence") {
+TEST_CASE("a recovery with --forward 0 advances no sequence") {
   Survivor node({{Kind::kTake, "known", {5}, ""}});
   CHECK(node.recover(0).beginning == 0);
   CHECK(node.next("new") == 0);

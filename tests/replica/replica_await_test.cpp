@@ -45,7 +45,7 @@ struct Awaiting : Three {
   }
 };
 
-TEST_CASE("any node answers a wait for a number once the number is issued, and not before") {
+TEST_CASE("a read with at_least returns on any node as soon as that number is issued") {
   Awaiting cluster;
   for (const std::uint64_t id : {cluster.await_leader(), cluster.follower()}) {
     CAPTURE(id);
@@ -69,7 +69,7 @@ TEST_CASE("any node answers a wait for a number once the number is issued, and n
   }
 }
 
-TEST_CASE("a wait for number 0 ends when the first number is issued") {
+TEST_CASE("a read with at_least=0 returns when the first number is issued") {
   Awaiting cluster;
   const auto first = cluster.await(cluster.await_leader(), 0);
   cluster.world.run_for(100'000);
@@ -79,7 +79,7 @@ TEST_CASE("a wait for number 0 ends when the first number is issued") {
   CHECK(first->last() == 0);
 }
 
-TEST_CASE("a wait that times out is refused as busy, so that the client tries again") {
+TEST_CASE("a read with at_least that times out is refused as busy, so that the client retries") {
   Awaiting cluster;
   const std::uint64_t id = cluster.follower();
   const auto wait = cluster.await(id, 5);
@@ -93,7 +93,7 @@ TEST_CASE("a wait that times out is refused as busy, so that the client tries ag
   cluster.at(id).replica->check_invariants();
 }
 
-TEST_CASE("a wait also ends if the node learns from a snapshot that the number was issued") {
+TEST_CASE("a read with at_least also returns if a snapshot shows that the number was issued") {
   Awaiting cluster;
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t away = cluster.follower();
@@ -108,7 +108,7 @@ TEST_CASE("a wait also ends if the node learns from a snapshot that the number w
   CHECK(wait->last() == 9);
 }
 
-TEST_CASE("without a leader, a wait is refused unless it accepts stale data") {
+TEST_CASE("without a leader, a read with at_least is refused unless it accepts stale data") {
   Awaiting cluster;
   cluster.take(1);
   cluster.settle();
@@ -124,7 +124,7 @@ TEST_CASE("without a leader, a wait is refused unless it accepts stale data") {
   CHECK(strict->refused() == NotDone::Why::kNoLeader);
 }
 
-TEST_CASE("a node that shuts down answers pending waits") {
+TEST_CASE("a node that shuts down answers pending reads with at_least") {
   Awaiting cluster;
   const std::uint64_t id = cluster.follower();
   const auto wait = cluster.await(id, 5, true);

@@ -77,7 +77,7 @@ TEST_CASE("a cluster does not open while one of its founders is down") {
         "3 of 4 initial members have joined; waiting for node3:1");
 }
 
-TEST_CASE("a founder gives up its cluster if an unlisted member of another cluster connects") {
+TEST_CASE("a founder abandons its cluster if an unlisted node from another cluster connects") {
   Founders cluster;
   REQUIRE(cluster.join(2));
   net::Hello hello;

@@ -247,7 +247,7 @@ TEST_CASE("requests that wait for a leader are carried out in the order in which
     Replica& replica = *cluster.at(id).replica;
     REQUIRE(cluster.world.run_until([&] { return !replica.peers().leader(); }));
     take(id, 'a');
-    // Runs when a leader is known, while other requests are still waiting.
+    // The callback runs as soon as a leader is known, while request 'b' is still waiting.
     cluster.at(id).replica->find_leader([&, id](const services::Leader&) { take(id, 'c'); });
     take(id, 'b');
   }

@@ -55,7 +55,7 @@ struct Locking : Cluster {
     }
     return asked;
   }
-  /// Returns once the leader has the owner in the queue.
+  /// Requests the lock for `owner`, and returns once the leader has queued the request.
   Asked& enqueue(std::uint64_t id, const std::string& owner, std::uint64_t wait_ms = kMinuteMs) {
     Asked& asked = begin(id, Take{"a", owner, kMinuteMs, wait_ms});
     world.run_for(20'000);
@@ -138,7 +138,7 @@ TEST_CASE("holders and the order of waiters survive the death of the leader") {
   CHECK(cluster.outcome(last).locks.at(0).owner == "cy");
 }
 
-TEST_CASE("a wait that ends without the lock is refused on time, and leaves the queue") {
+TEST_CASE("a waiter that does not get the lock is refused at its deadline, and leaves the queue") {
   Locking cluster;
   cluster.hold("ann");
   const raft::Time sent = cluster.world.now();
@@ -166,7 +166,7 @@ TEST_CASE("a waiter that has disconnected does not keep the lock or its place") 
   CHECK(gone.answer);
 }
 
-TEST_CASE("a reader that waits for a change is answered by a new holder, but not by a renewal") {
+TEST_CASE("a watch on a lock fires when the holder changes, but not on a renewal") {
   Locking cluster;
   const lock::View first = cluster.hold("ann");
   Asked changed;
@@ -208,7 +208,7 @@ TEST_CASE("a member loads its locks in pages after a restart, and after a snapsh
   CHECK(all_of(follower).size() == 5);
 }
 
-TEST_CASE("locks expire under a leader that was elected before it had applied the last entries") {
+TEST_CASE("locks still expire if a new leader has not yet applied the last entries") {
   Locking cluster;
   const std::uint64_t old = cluster.await_leader();
   cluster.hold("ann", 1, "early");
@@ -255,7 +255,7 @@ TEST_CASE("at the limits, new locks and waiters are refused, but holders can ren
   cluster.release(first);
 }
 
-TEST_CASE("of concurrent transactions on all members, exactly one finds the lock free") {
+TEST_CASE("if transactions on all members race for a lock, exactly one gets it") {
   Locking cluster;
   int winners = 0;
   int answers = 0;
@@ -284,7 +284,7 @@ TEST_CASE("a leader that is cut off answers no read of a lock") {
   CHECK(std::holds_alternative<Refusal>(cluster.answer(cluster.begin(leader, lock::Show{"a"}))));
 }
 
-TEST_CASE("a peer cannot send the lock requests that only the cluster itself makes") {
+TEST_CASE("internal lock requests are refused if they come from a peer") {
   Locking cluster;
   for (const lock::Request& request :
        {lock::Request(lock::Resume{}), {lock::Revoke{{"a"}}}, {lock::Sweep{{"a"}}}}) {

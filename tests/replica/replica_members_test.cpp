@@ -53,7 +53,7 @@ TEST_CASE("a permanent learner reports that it has caught up, and never votes") 
   CHECK(cluster.learner()->stays_learner());
 }
 
-TEST_CASE("a learner that was removed while it asked to become a voter is not added again") {
+TEST_CASE("a removed learner is not added again by its request to become a voter") {
   WithLearner cluster;
   const raft::Member learner = *cluster.learner();
   const net::RemoveCall removal{learner.id.node, learner.id.incarnation};
@@ -100,10 +100,10 @@ TEST_CASE("a removed node stops, and the cluster continues") {
   CHECK(std::get<Done>(cluster.take(leader)).first == 1);
 }
 
-TEST_CASE("a member can be removed safely, whatever the length of the list of configurations") {
-  // A removal may reallocate the list of configurations while the same turn still has references
-  // into it. Each round adds three configurations. With three initial lengths, some removal hits
-  // every power of two, where the list grows.
+TEST_CASE("removing a member is safe even if the list of configurations is reallocated") {
+  // A removal may reallocate the list of configurations while references into the list are in use.
+  // The list grows at powers of two. Each round adds three configurations, so three different
+  // initial lengths make some removal hit each such point.
   for (std::uint64_t others = 2; others <= 4; ++others) {
     Cluster cluster;
     cluster.bootstrap(1);
@@ -171,7 +171,7 @@ TEST_CASE("a leader transfers leadership before it is removed, and before it shu
   CHECK(cluster.at(next).replica->node().role() != raft::Role::kLeader);
 }
 
-TEST_CASE("a pending cluster change is answered before the only member stops") {
+TEST_CASE("a single-node cluster answers a pending upgrade request before it stops") {
   Cluster cluster;
   cluster.reads[1] = raft::kOldestLogFormat;
   cluster.bootstrap(1);
@@ -216,7 +216,7 @@ TEST_CASE("if a member has moved, its new address is committed") {
   }));
 }
 
-TEST_CASE("a node reports why the leader cannot connect to it, until the leader can") {
+TEST_CASE("a node reports why the leader cannot connect to it, until the connection works") {
   Three cluster;
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t victim = cluster.follower();
@@ -281,7 +281,7 @@ TEST_CASE("a member that runs on an old copy of its data stops with an explanati
   CHECK(message.find("--replace --id " + std::to_string(victim) + "`") != std::string::npos);
 }
 
-TEST_CASE("a member that moved while it was down finds a leader that it does not know") {
+TEST_CASE("a member that moved while it was down finds a leader that joined in the meantime") {
   Three cluster;
   const std::uint64_t mover = cluster.follower();
   cluster.crash(mover);
@@ -393,7 +393,7 @@ TEST_CASE(
   CHECK(is_unavailable(cluster.take(victim)));
 }
 
-TEST_CASE("a replica that stops while it waits for more requests does not spin") {
+TEST_CASE("a replica does not spin if it stops during the batch delay") {
   Three cluster;
   const std::uint64_t alone = cluster.follower();
   cluster.crash(alone);

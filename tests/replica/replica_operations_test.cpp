@@ -92,8 +92,7 @@ TEST_CASE("a follower cannot add a voter") {
   CHECK(code_of(cluster.await_voter(2, 1, cluster.at(1).address)) == Code::kNotLeader);
 }
 
-TEST_CASE(
-    "a removal is refused if the configuration is newer than the one that the caller expects") {
+TEST_CASE("a removal is refused if the configuration has changed since the given index") {
   Two cluster;
   REQUIRE(cluster.join(3));
   const raft::Index newest = cluster.newest_configuration();
@@ -145,7 +144,7 @@ TEST_CASE("a removal must name the member's newest address, even if it is not co
   CHECK(std::holds_alternative<net::DoneReply>(cluster.remove(2, "moved:1", raft::Index(0))));
 }
 
-TEST_CASE("last_contact() also reports the time since a leader was lost") {
+TEST_CASE("last_contact() keeps counting after the leader is lost") {
   Two cluster;
   const auto contact = [&](std::uint64_t id) {
     return cluster.at(id).replica->peers().last_contact();
@@ -173,8 +172,8 @@ TEST_CASE("last_contact() also reports the time since a leader was lost") {
   const std::uint64_t follower = 3 - leader;
   REQUIRE(cluster.world.run_until([&] { return contact(follower).has_value(); }));
   CHECK(*contact(follower) < timeout);
-  // Without its follower, the leader steps down. Until then, it counts as being in contact with a
-  // leader, namely itself.
+  // Without its follower, the leader steps down. Its last contact with a leader is then the time
+  // when it last led.
   cluster.crash(follower);
   const raft::Node& node = cluster.at(leader).replica->node();
   REQUIRE(cluster.world.run_until([&] { return node.role() != raft::Role::kLeader; }));
@@ -205,10 +204,10 @@ TEST_CASE("creating a snapshot fails after the request timeout if the disk hangs
   CHECK(code_of(cluster.make_snapshot(2)) == Code::kBusy);
 }
 
-/// Enough waits to make their container reallocate.
+/// This many await_voter() calls make the list of pending calls reallocate.
 constexpr int kMore = 50;
 
-TEST_CASE("a callback may wait for more voters, and no pending wait is lost") {
+TEST_CASE("a callback of await_voter() may call it again, and no pending call is lost") {
   Two cluster;
   REQUIRE(std::holds_alternative<net::JoinReply>(cluster.ask(1, join_of(3, "nobody:1"))));
   Replica& replica = *cluster.at(1).replica;

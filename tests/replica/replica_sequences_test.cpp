@@ -60,7 +60,7 @@ TEST_CASE("a named sequence starts at 0, can be advanced, and is deleted only if
   cluster.settle();
 }
 
-TEST_CASE("any leader gives a retry the original answer, even after all nodes crashed") {
+TEST_CASE("a retry gets the original answer from any leader, even after all nodes crashed") {
   Asked cluster;
   CHECK(cluster.done(take("a", 3, "key")).first == 0);
   cluster.done(take("a"));
@@ -275,7 +275,7 @@ TEST_CASE("a leader prefetches records while the entry that needs them is being 
   CHECK(cluster.world.now() - asked < 15'000);
 }
 
-TEST_CASE("a long lookup reads its records in parts, so that log entries do not wait long for it") {
+TEST_CASE("a long lookup reads its records in parts, so that it does not hold up log entries") {
   Asked cluster;
   cluster.done(take("name-7", 5));
   cluster.settle();
@@ -370,7 +370,7 @@ TEST_CASE("the number of waiting queries is limited, even while disk reads hang"
   }
 }
 
-TEST_CASE("the number of confirmed reads that wait is limited while no entry can be applied") {
+TEST_CASE("the queue of confirmed reads is limited while entries cannot be applied") {
   Cluster cluster;
   cluster.bootstrap(1);
   cluster.await_leader();
@@ -400,8 +400,7 @@ TEST_CASE("the number of confirmed reads that wait is limited while no entry can
   REQUIRE(cluster.world.run_until([&] { return answered == kRounds; }));
 }
 
-TEST_CASE(
-    "a request that waits for records during a crash has an unknown outcome, and can be retried") {
+TEST_CASE("if a node crashes while reading a request's records, the request can be retried") {
   Cluster cluster;
   cluster.bootstrap(1);
   cluster.await_leader();

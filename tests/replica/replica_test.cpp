@@ -116,7 +116,7 @@ TEST_CASE("a node waits one election timeout for a new leader, then refuses requ
   }
 }
 
-TEST_CASE("a node lets requests wait for a new leader again as soon as a majority is back") {
+TEST_CASE("once a majority is back, requests wait for the election instead of failing at once") {
   Three cluster;
   const std::uint64_t follower = cluster.follower();
   const std::uint64_t leader = cluster.await_leader();

@@ -52,7 +52,7 @@ TEST_CASE("a group of requests shares one log entry, and each request gets its o
   CHECK(first(answer, 5) == 5);
 }
 
-TEST_CASE("a follower refuses a whole group, and so does the leader if one request is forbidden") {
+TEST_CASE("a whole group is refused if it reaches a follower or contains a forbidden request") {
   Together cluster;
   const std::uint64_t follower = cluster.follower();
   const auto answer = cluster.change(follower, {{}, {.sequence = "a"}});

@@ -24,8 +24,7 @@ bool contains(const std::string& text, const std::string& part) {
 
 }  // namespace
 
-TEST_CASE(
-    "the advice is a larger --db-size if the database is full, and a smaller one if the disk is") {
+TEST_CASE("the advice is to raise --db-size for a full database, and to lower it for a full disk") {
   CHECK(space_warning(report(1000, 10, 990, false)).empty());
   CHECK(space_warning(report(1000, 950, 50, false)) ==
         "issuing no tickets: 950 MB of --db-size 1000 is used. Restart the nodes with a larger "

@@ -39,7 +39,7 @@ TEST_CASE("a query result survives the conversion to a peer reply and back") {
   CHECK(std::get<ticket::QueryResult>(received).applied_index == 99);
 }
 
-TEST_CASE("kNotLeader means that nothing was done, but after an unexpected reply this is unknown") {
+TEST_CASE("kNotLeader means not done, and an unexpected reply to a change means unknown outcome") {
   net::ErrorReply reply;
   reply.code = Code::kNotLeader;
   CHECK(std::get<NotDone>(to_answer(net::Reply(reply))).why == NotDone::Why::kNoLeader);

@@ -7,8 +7,7 @@
 namespace ticketd::server {
 namespace {
 
-TEST_CASE(
-    "each protocol is advertised with its own host and port if given, or with the common ones") {
+TEST_CASE("a protocol's own advertised host and port override the defaults") {
   NodeOptions options;
   CHECK(advertised(options, {}, 9000) == "127.0.0.1:9000");
   options.advertise = "tickets.example";
@@ -26,7 +25,7 @@ TEST_CASE("link-local addresses are advertised to clients without the zone of th
   CHECK(at_entry(options, listening, "[fe80::6%eth0]:9000").of("http") == "[fe80::6]:8000");
 }
 
-TEST_CASE("clients may use any host on the --cluster list, unless --advertise names one") {
+TEST_CASE("client_hosts() returns the hosts on the --cluster list, unless --advertise is set") {
   using Hosts = std::vector<std::string>;
   NodeOptions options;
   CHECK(client_hosts(options) == Hosts{"127.0.0.1"});

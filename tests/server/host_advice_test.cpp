@@ -16,7 +16,7 @@ std::size_t count(const std::string& host, const std::string& advertise) {
 
 }  // namespace
 
-TEST_CASE("listening on the machine's own name causes a warning if it resolves to 127.0.1.1") {
+TEST_CASE("a node warns if it listens on a host name that resolves to 127.0.1.1") {
   const auto warnings = host_warnings("box", "", debian);
   REQUIRE(warnings.size() == 1);
   CHECK(warnings[0] ==
@@ -27,13 +27,13 @@ TEST_CASE("listening on the machine's own name causes a warning if it resolves t
   CHECK(count("localhost", "") == 0);
 }
 
-TEST_CASE("a name with an underscore causes a warning if it is advertised") {
+TEST_CASE("a node warns if it advertises a name with an underscore") {
   CHECK(count("tickets_1", "") == 1);
   CHECK(count("0.0.0.0", "tickets_1") == 1);
   CHECK(count("tickets_1", "tickets-1") == 0);
 }
 
-TEST_CASE("a link-local address causes a warning if it is advertised") {
+TEST_CASE("a node warns if it advertises a link-local address") {
   CHECK(count("fe80::5%eth0", "") == 1);
   CHECK(count("fe80::5%eth0", "tickets-1") == 0);
 }

@@ -138,7 +138,7 @@ TEST_CASE_FIXTURE(Fixture, "the loop runs no callback of a writer that was destr
 }
 
 TEST_CASE_FIXTURE(Fixture,
-                  "a loop that is stopped while a job hangs returns once the job has ended") {
+                  "if the loop is stopped while a job hangs, run() waits for the job to end") {
   LoopWriter writer(loop, {.timeout = microseconds(1), .quick = kEver});
   auto work = asio::make_work_guard(loop);
   std::promise<void> disk;

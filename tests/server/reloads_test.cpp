@@ -101,7 +101,7 @@ TEST_CASE("a changed file is reloaded, and an unchanged one is not read again") 
   CHECK(reloads.counts().at("pair").done == 1);
 }
 
-TEST_CASE("files that do not match each other are refused until they match") {
+TEST_CASE("a pair of files is reloaded only when both files match") {
   FilePair pair;
   Reloads reloads(kSoon);
   REQUIRE(pair.watch(reloads));
@@ -131,8 +131,8 @@ TEST_CASE("each explicit reload reports its error, even if the previous one fail
   {
     std::atomic<int> loads = 0;
     Reloads reloads(std::chrono::hours(1));
-    // The error changes, although the file seems unchanged. This happens when a file becomes
-    // readable, for instance, because that does not change its modification time.
+    // The error changes although the file looks unchanged. For example, chmod can make a file
+    // readable without changing its modification time.
     reloads.replace("keys", {"/dev/null"}, notifying([&]() -> Status {
                       return Error{++loads == 1 ? "no permission" : "no key"};
                     }));

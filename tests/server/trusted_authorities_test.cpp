@@ -38,11 +38,11 @@ TEST_CASE("an authority cannot be trusted for both members and clients, even in 
   options.peer_names = {"*.tickets.example"};
   CHECK(authorities.set_members(members, options));
   CHECK(authorities.set_clients(tls::read_authorities(copy)));
-  // Without --peer-names, the active authorities are checked as well.
+  // Dropping --peer-names is refused, because the same authority is now trusted for clients.
   CHECK(error_of(authorities.set_members(members, kNothing)).starts_with(expected));
 }
 
-TEST_CASE("trusting an authority includes the authorities that it has signed") {
+TEST_CASE("an authority and one that it has signed cannot be split between members and clients") {
   const tls::Authority shop("Shop CA");
   const tls::Authority below("Tickets CA", &shop);
   for (const bool members_below : {false, true}) {
@@ -57,7 +57,7 @@ TEST_CASE("trusting an authority includes the authorities that it has signed") {
   }
 }
 
-TEST_CASE("new authorities for clients are refused while they are trusted for members") {
+TEST_CASE("a reload cannot add an authority for clients that is already trusted for members") {
   tls::Authority shop("Shop CA");
   tls::Authority other("Other CA");
   TrustedAuthorities authorities(kNoStores);

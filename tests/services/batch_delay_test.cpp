@@ -16,7 +16,7 @@ TEST_CASE("an entry is delayed only if clients were just answered") {
   CHECK_FALSE(batch_delay.until());
 }
 
-TEST_CASE("the batch delay ends when all answered clients have sent another request") {
+TEST_CASE("the batch delay ends once every client that was just answered has sent a new request") {
   BatchDelay batch_delay;
   batch_delay.answered(3);
   CHECK(batch_delay.wait(kStart));
@@ -34,8 +34,7 @@ TEST_CASE("the batch delay ends when all answered clients have sent another requ
   CHECK_FALSE(batch_delay.wait(after(200)));
 }
 
-TEST_CASE(
-    "an entry does not wait for clients that sent a request while nothing could be proposed") {
+TEST_CASE("requests that arrive while proposals are blocked count toward ending the batch delay") {
   BatchDelay batch_delay;
   batch_delay.answered(64);
   batch_delay.stop();
@@ -74,8 +73,7 @@ TEST_CASE("the batch delay ends when requests stop arriving, or when it reaches 
   CHECK(slow.wait(after(now)));
 }
 
-TEST_CASE(
-    "entries are delayed less often while the delay is useless, and always once it pays off") {
+TEST_CASE("the batch delay backs off while it is useless, and returns once it pays off") {
   BatchDelay batch_delay;
   /// Returns the number of entries up to and including the next delayed one. If `useless` is set,
   /// no requests arrive during the delay.

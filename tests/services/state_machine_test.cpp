@@ -8,8 +8,8 @@
 namespace ticketd::services {
 namespace {
 
-/// A state machine that accepts keys which start with its letter. For 'a', the first counter must
-/// equal the number of records.
+/// A state machine that accepts only keys that start with `letter`. If the letter is 'a', it also
+/// checks that the first counter equals the number of records.
 class Lettered final : public StateMachine {
  public:
   Lettered(std::uint8_t number, char letter) : number_(number), letter_(letter) {}
@@ -50,7 +50,7 @@ TEST_CASE_FIXTURE(Fixture, "the first byte of a command identifies its service")
 }
 
 TEST_CASE_FIXTURE(Fixture,
-                  "a service cannot write commands before its first log format is active") {
+                  "a service cannot write commands until the log format that it needs is active") {
   CHECK(machines.obstacle("\x01", 3) ==
         "this needs a newer log format: upgrade all members, then run `ticketd upgrade`");
   CHECK(machines.obstacle("\x01", 4).empty());
@@ -65,8 +65,8 @@ TEST_CASE_FIXTURE(Fixture, "a record is rejected if it belongs to none of the se
   CHECK_FALSE(machines.accept("", ""));
 }
 
-TEST_CASE_FIXTURE(Fixture,
-                  "stored records match a log position if the counters and the digest are equal") {
+TEST_CASE_FIXTURE(
+    Fixture, "stored records are checked against the counters and the digest of a log position") {
   Census census;
   census.add("a1", "x");
   census.add("b1", "y");

@@ -39,7 +39,7 @@ SentQuery lookup(raft::Index committed, bool stale = false) {
   return {ticket::Lookup{{"s"}}, stale, committed};
 }
 
-TEST_CASE_FIXTURE(History, "the answer to a take request must match its log entry") {
+TEST_CASE_FIXTURE(History, "the answer to a ticket request must match its log entry") {
   const SentRequest take = asked(Kind::kTake, "s", 3);
   commit(Kind::kTake, "s", 3);
   SUBCASE("correct answer") {
@@ -79,7 +79,8 @@ TEST_CASE_FIXTURE(History, "no client gets a number that is not committed") {
   CHECK_THROWS_AS(audit.answered(asked(Kind::kTake, "s", 1), ticket::Done{0, 1, false}), Violation);
 }
 
-TEST_CASE_FIXTURE(History, "every effect in the log needs an earlier request") {
+TEST_CASE_FIXTURE(History,
+                  "every change in the log must come from a request that was sent earlier") {
   const SentRequest early = asked(Kind::kTake, "s", 1);
   commit(Kind::kTake, "s", 1);
   const SentRequest late = asked(Kind::kTake, "s", 1);
@@ -176,7 +177,7 @@ TEST_CASE_FIXTURE(History, "reusing a key with different parameters fails and ch
 }
 
 TEST_CASE_FIXTURE(History,
-                  "a read must return a committed state that is not older than the request") {
+                  "a read must return committed data that is at least as new as the request") {
   commit(Kind::kTake, "s", 1);
   commit(Kind::kTake, "s", 1);
   const auto result = [](std::uint64_t last, std::uint64_t index) {

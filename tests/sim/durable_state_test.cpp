@@ -51,7 +51,7 @@ raft::Entry configuration_at(std::uint64_t index) {
 
 }  // namespace
 
-TEST_CASE("a node starts without the configurations that were replaced before the applied index") {
+TEST_CASE("a restart skips the configurations that are obsolete at the applied index") {
   DurableState durable;
   durable.bootstrap(configuration_at(1));
   for (std::uint64_t index = 2; index <= 7; ++index) {

@@ -80,7 +80,7 @@ TEST_CASE("a crash keeps or loses each unsynced write, or tears it at sector bou
   CHECK(torn.size() == 3);
 }
 
-TEST_CASE("a torn write in a scenario loses only the last of the sectors that it changes") {
+TEST_CASE("with Fate::kTorn, a write loses only the last sector that it changed") {
   Random random(1);
   SimulatedFile file = file_of("ab");
   REQUIRE(file.write(kSector - 1, "X" + std::string(kSector, 'Y') + "Z").ok());
@@ -125,7 +125,7 @@ TEST_CASE("unaligned writes are torn at sector boundaries") {
   }
 }
 
-TEST_CASE("after a power cut, a sync has no effect until the crash") {
+TEST_CASE("between lose_power() and crash(), a sync has no effect") {
   std::set<char> seen;
   for (std::uint64_t seed = 0; seed < 50; ++seed) {
     Random random(seed);

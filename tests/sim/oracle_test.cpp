@@ -128,7 +128,7 @@ TEST_CASE_FIXTURE(Fixture, "a node uses the newest configuration on its disk") {
   }
 }
 
-TEST_CASE_FIXTURE(Fixture, "a message must not promise what is not durable yet") {
+TEST_CASE_FIXTURE(Fixture, "a vote or an acknowledgment must not be sent before it is durable") {
   const auto sent = [&](const raft::Message& message) {
     oracle.sent(0, {member(0), member(1), message});
   };
@@ -210,8 +210,9 @@ TEST_CASE_FIXTURE(Fixture, "a node must not campaign while a snapshot replaces i
   CHECK_NOTHROW(oracle.observed(0, node));
 }
 
-TEST_CASE_FIXTURE(Fixture,
-                  "a snapshot must contain the committed state and be newer than the node's") {
+TEST_CASE_FIXTURE(
+    Fixture,
+    "an installed snapshot must contain committed state that is newer than the node's state") {
   SnapshotContent content;
   content.state.position.index = raft::Index(1);
   content.state.position.term = raft::Term(1);

@@ -8,7 +8,7 @@
 namespace ticketd::sim {
 namespace {
 
-TEST_CASE("each number goes to one process, and the statistics of all processes are added up") {
+TEST_CASE("each seed goes to exactly one process, and the statistics of all processes are summed") {
   constexpr std::uint64_t kNumbers = 1'000;
   for (const unsigned processes : {1U, 3U}) {
     const auto total = run_in_parallel(processes, [](const NextNumber& next, Statistics& mine) {

@@ -17,7 +17,7 @@ from bugs import founding, node, raft, tree
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 
-# The bugs that the simulator finds, and all bugs.
+# BUGS are the bugs that the simulator finds. ALL_BUGS adds those in the front end.
 BUGS = raft.BUGS + node.BUGS + tree.BUGS + founding.BUGS
 ALL_BUGS = BUGS + tree.FRONT_END_BUGS
 

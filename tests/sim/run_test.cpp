@@ -139,7 +139,7 @@ TEST_CASE("a leader with a healthy majority must serve requests") {
   }
 }
 
-TEST_CASE("a member for which no process runs is a violation") {
+TEST_CASE("a member without a running process is a violation") {
   Simulation simulation(calm_plan(3, 60));
   simulation.events.after(5'000'000, [&] {
     net::JoinCall call;
@@ -170,7 +170,7 @@ TEST_CASE("the simulator considers pending removals when it decides which disks 
   CHECK(simulation.operators.can_lose(simulation.process(1).durable().member()));
 }
 
-TEST_CASE("a disk from which `ticketd recover` would get wrong numbers is a violation") {
+TEST_CASE("it is a violation if `ticketd recover` would read wrong numbers from a disk") {
   Simulation simulation(calm_plan(3, 20));
   simulation.run();
   Process& process = simulation.process(1);

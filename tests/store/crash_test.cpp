@@ -17,7 +17,7 @@ namespace {
 
 constexpr int kDied = 9;
 
-/// Shared with the child, so that it can be read after the child has died.
+/// Lives in shared memory, so that the parent can read it after the child has died.
 struct Progress {
   /// Number of operations that were acknowledged.
   std::atomic<std::uint64_t> acknowledged{0};

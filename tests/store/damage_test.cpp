@@ -221,7 +221,7 @@ TEST_CASE_FIXTURE(Filled, "damage: a truncated or missing file is refused") {
       std::filesystem::resize_file(file(named), page * 4096 + 100);
       const std::string found = error();
       CAPTURE(page);
-      // The last pages may be free, so that the database is intact without them.
+      // Expect an error only in the first half. Later pages may be unused, and losing them is safe.
       if (page < pages / 2) {
         CHECK(contains(found, file(named)));
         CHECK(contains(found, kAdvice));

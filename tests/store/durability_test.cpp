@@ -146,7 +146,7 @@ TEST_CASE("durability: at level low or medium, a node must rejoin after a kill a
   }
 }
 
-TEST_CASE("durability: a node that must rejoin still has to after another restart") {
+TEST_CASE("durability: restarting again does not clear the need to rejoin") {
   TemporaryDirectory directory;
   const DiskOptions options = options_of(directory.path(), Durability::kLow);
   save_and_exit(options);

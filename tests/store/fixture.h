@@ -76,8 +76,8 @@ const services::StateMachines& machines();
 
 DiskOptions small_options(const std::string& path);
 
-/// A disk with a state machine, used as a replica uses them. All calls block until they are
-/// complete.
+/// Drives a disk and a state machine in the same way as a real replica. All calls block until they
+/// are complete.
 class TestReplica {
  public:
   /// Throws std::runtime_error if the directory cannot be opened.
@@ -124,8 +124,8 @@ class TestReplica {
 
 Result<std::unique_ptr<LmdbDisk>> open_disk(const DiskOptions& options, TestLoop& loop);
 
-/// Compares the opened state and all records with `log`, which starts at index 1. The log on the
-/// disk may be shorter. Returns an empty string if they match.
+/// Compares the disk's state and records with `log`, which starts at index 1. The disk's log may be
+/// shorter than `log`. Returns the difference, or an empty string if there is none.
 std::string difference(LmdbDisk& disk, const raft::Entries& log);
 
 struct Ended {

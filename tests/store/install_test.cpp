@@ -123,7 +123,7 @@ TEST_CASE("an empty state can be sent as a snapshot") {
   CHECK(receiver.install(chunks.front().snapshot_id).ok());
 }
 
-TEST_CASE("receivers get the same snapshot file until the entries after it have been compacted") {
+TEST_CASE("a snapshot file is reused until the log is compacted past it") {
   TemporaryDirectory directory;
   DiskOptions options = small_options(directory.path());
   options.log_tail_bytes = 100'000;
@@ -230,8 +230,7 @@ TEST_CASE("a requested snapshot contains everything that was applied before the 
   CHECK(snapshot_files(directory.path()).size() == 2);
 }
 
-TEST_CASE(
-    "a snapshot request waits for the snapshot in progress or, if that is too old, for the next") {
+TEST_CASE("a snapshot request shares the snapshot in progress, unless that snapshot is too old") {
   TemporaryDirectory directory;
   TestReplica replica(small_options(directory.path()));
   const raft::Entries log = log_of(50, 20'000);

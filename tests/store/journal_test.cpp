@@ -20,7 +20,7 @@ struct Fatal : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-/// Makes fatal() throw while it exists.
+/// Makes fatal() throw for the lifetime of this object.
 class FatalThrows {
  public:
   FatalThrows() {
@@ -96,13 +96,13 @@ TEST_CASE_FIXTURE(Fixture, "journal: replay returns the saves after a checkpoint
   CHECK(replay(file, 2, 5)->saves.empty());
 }
 
-TEST_CASE("journal: replay reads records of any size, even if they fill a half to its last block") {
+TEST_CASE("journal: replay reads records of any size, even if they fill half the journal exactly") {
   const JournalShape shape{0x1234, 1 << 20};
   MemoryFile file;
   REQUIRE(create_journal(file, shape).ok());
   Journal journal(file, shape, 1, 1);
-  // The records range in size from one block to more than the replay reads at a time. The last
-  // record fills this half of the journal.
+  // The smallest record is one block, and the largest exceeds the replay's read size. The last
+  // record exactly fills the current half of the journal.
   std::vector<raft::Save> saves;
   for (const std::size_t bytes : {100U, 250'000U, 9'000U, 300'000U, 20'000U}) {
     saves.push_back(small_save(saves.size() + 1, bytes));
@@ -122,7 +122,7 @@ TEST_CASE("journal: replay reads records of any size, even if they fill a half t
   for (std::size_t i = 0; i < saves.size(); ++i) {
     CHECK(same(all->saves[i], saves[i]));
   }
-  // The records after a damaged header are found, whatever length it claims.
+  // Replay finds the records after a damaged header, whatever length that header claims.
   for (const char claim : {'\x01', '\x7f', '\xff'}) {
     file.bytes().replace(shape.half_start(0) + kBlockBytes + 40, 8, 8, claim);
     CHECK_FALSE(replay(file, 1, 0).ok());
@@ -196,8 +196,8 @@ TEST_CASE_FIXTURE(Fixture, "journal: records of an earlier epoch are ignored") {
   for (std::uint64_t i = 1; i <= 8; ++i) {
     write(*journal, small_save(i));
   }
-  // If a restart finds 5 records in the database and ignores the others as a torn tail, it
-  // continues with number 6.
+  // Simulate a restart that finds 5 records in the database, and drops the rest as a torn tail. The
+  // new epoch continues with record 6.
   Journal second(file, kShape, 2, 6);
   write(second, small_save(6));
   const Result<Replayed> replayed = replay(file, 2, 5);

@@ -186,7 +186,7 @@ TEST_CASE("records of maximum size survive restarts and snapshots") {
   }
 }
 
-/// Shared with the child, so that it can be read after the child has died.
+/// Lives in shared memory, so that the parent can read it after the child has died.
 struct Progress {
   std::atomic<std::uint64_t> acknowledged{0};
   std::atomic<long> steps_left{0};

@@ -93,7 +93,7 @@ void measure_saves(std::size_t entries_each, std::size_t saves) {
 
 constexpr std::uint64_t kEach = 2000;
 
-/// Returns the name of a sequence. The names of consecutive numbers are not in key order.
+/// Returns the name of sequence `number`. Consecutive numbers get scattered names.
 std::string name_of(std::uint64_t number) {
   return "tenant/" + std::to_string((kEach + number) * 2654435761 % 4294967296);
 }

@@ -63,7 +63,7 @@ struct LoneOverlay {
 }  // namespace
 
 TEST_CASE_FIXTURE(LoneOverlay,
-                  "listing records merges the database with frozen and current changes") {
+                  "a listing merges stored records with changes that are not yet checkpointed") {
   for (const char* key : {"a1", "b1", "b2", "b3", "b4", "b5", "c1"}) {
     put(key, "stored");
   }

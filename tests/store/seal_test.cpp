@@ -169,7 +169,7 @@ TEST_CASE("the database is verified if another program changed it while the node
   CHECK(contains(reason_to_check(options), "its seal file is missing or unreadable"));
 }
 
-TEST_CASE("the database is verified after a crash that damaged data may have caused") {
+TEST_CASE("the database is verified after a fatal error, an abort or a segmentation fault") {
   const std::function<void()> ends[] = {[] { fatal("a disk that fails"); }, [] { std::abort(); },
                                         [] { ::raise(SIGSEGV); }};
   for (const auto& end : ends) {
@@ -260,7 +260,7 @@ TEST_CASE("after verify_directory() has found damage, the next start refuses the
   CHECK(disk.error().message == found.error().message);
 }
 
-TEST_CASE("verification reports its progress, and finally what it has found") {
+TEST_CASE("verification reports its progress, and ends with a summary") {
   const TemporaryDirectory directory;
   DiskOptions options = options_of(directory.path());
   options.map_bytes = 64 << 20;

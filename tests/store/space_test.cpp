@@ -278,7 +278,7 @@ TEST_CASE("while space is low, the log is compacted even if nothing is saved") {
   CHECK(replica.fetch(kEntries, kEntries).size() == 1);
 }
 
-TEST_CASE("a full database can be opened, by compacting more of the log than usual") {
+TEST_CASE("opening a full database makes room by compacting more of the log than usual") {
   TemporaryDirectory directory;
   TemporaryDirectory copied;
   DiskOptions options = small_options(directory.path());

@@ -84,7 +84,7 @@ TEST_CASE("a snapshot contains idempotency keys, but no removed records") {
     REQUIRE(receiver.install(snapshot_id).ok());
     CHECK(receiver.records() == state_at(log, raft::Index(300)).records);
     CHECK(receiver.last("sequence-20") == std::nullopt);
-    // The receiver knows the idempotency keys, and they continue to expire there.
+    // The receiver has the idempotency keys from the snapshot, and expires them as usual.
     receiver.append_and_apply({command_entry(301, 1, {keyed_take("sequence-300", "key-300")},
                                              {.age_us = 30'000, .keys = 1000})});
     CHECK(receiver.last("sequence-300") == 0);

@@ -71,7 +71,7 @@ TEST_CASE_FIXTURE(
   CHECK(second.ask(Op::kExists, "/by-first") == kNoNode);
 }
 
-TEST_CASE_FIXTURE(Three, "each of two clients that share a session can end it") {
+TEST_CASE_FIXTURE(Three, "if two clients share a session, either one can end it") {
   Client watcher(*this, leader);
   for (const bool first_closes : {true, false}) {
     CAPTURE(first_closes);

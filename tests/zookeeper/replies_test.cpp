@@ -106,14 +106,14 @@ TEST_CASE(
               "00000002 00 00000000  ffffffff 01 ffffffff"));
 }
 
-TEST_CASE("the response to a failed multi contains the error of each change twice") {
+TEST_CASE("a failed multi has each error code in both the header and the body of its result") {
   const tree::Outcome outcome{.zxid = 5, .results = {{Code::kNoNode}, {Code::kNotTried}}};
   CHECK(answer(outcome, {Op::kDelete, Op::kCreate}, true) ==
         bytes("00000033 00000015 0000000000000005 00000000  ffffffff 00 ffffff9b ffffff9b "
               "ffffffff 00 fffffffe fffffffe  ffffffff 01 ffffffff"));
 }
 
-TEST_CASE("an ACL shows digests only to clients that may change it") {
+TEST_CASE("password digests in an ACL are masked for clients that may not change the ACL") {
   const tree::Acl acl{{1, {"digest", "ann:hash"}}};
   const auto text = [&](bool masked) {
     std::string out;

@@ -157,7 +157,7 @@ TEST_CASE("the flags of a create request set the node's type, and must match the
     const auto change = std::get<tree::Create>(read_one(op, create("/a", c.flags, ttl_ms)));
     CHECK(change.kind == c.kind);
     CHECK(change.sequential == c.sequential);
-    // TTL flags are refused in kCreate, and all other flags in kCreateTtl.
+    // kCreate refuses the TTL flags, and kCreateTtl refuses all other flags.
     const bool fits = !has_ttl;
     CHECK(refusal(fits ? Op::kCreateTtl : Op::kCreate, create("/a", c.flags, 1)) ==
           Code::kBadArguments);
@@ -178,8 +178,8 @@ TEST_CASE("an invalid path is refused") {
     CHECK(refusal(Op::kSetData, set_data(path)) == Code::kBadArguments);
     CHECK(refusal(Op::kSetAcl, set_acl(path)) == Code::kBadArguments);
     CHECK(refusal(Op::kAdvance, advance_to(path, 0)) == Code::kBadArguments);
-    // For a delete, ZooKeeper does not validate an absolute path. It looks up the node, and does
-    // not find it.
+    // ZooKeeper does not validate the path of a delete if it starts with '/'. It just reports that
+    // the node does not exist.
     const bool is_absolute = path.starts_with('/');
     CHECK(refusal(Op::kDelete, versioned(path)) ==
           (is_absolute ? Code::kNoNode : Code::kBadArguments));
@@ -250,7 +250,7 @@ TEST_CASE("a connect request may have a read-only flag") {
   CHECK_FALSE(read_greeting(old.substr(0, old.size() - 1)));
 }
 
-TEST_CASE("path_of() returns the path that the log of slow requests shows, if there is one") {
+TEST_CASE("path_of() returns the path of a request, or nothing if it has no single valid path") {
   CHECK(path_of(Op::kSetData, set_data("/a")) == "/a");
   CHECK(path_of(Op::kSetData, set_data("no path")).empty());
   CHECK(path_of(Op::kMulti, multi({{Op::kCheck, versioned("/a")}})).empty());

@@ -18,7 +18,7 @@ TEST_CASE("an empty TrafficBook has no data") {
   CHECK(book.steps() == std::vector<Traffic>(TrafficBook::kSteps));
 }
 
-TEST_CASE("the traffic of the last minute is the sum of its seconds, without skipped ones") {
+TEST_CASE("the traffic of the last minute includes only the seconds that were recorded") {
   TrafficBook book;
   book.add(100, second(1'000));
   book.add(101, second(10));
@@ -41,7 +41,7 @@ TEST_CASE("a TrafficBook forgets old data, even after a long pause") {
   CHECK(tickets + book.last_minute().tickets == 9);
 }
 
-TEST_CASE("the total of a step does not change after the step is complete") {
+TEST_CASE("the ticket total of a time step does not change once the step is over") {
   TrafficBook book;
   for (std::uint64_t at = 0; at < 5; ++at) book.add(at, second(at));
   CHECK(book.steps().back().tickets == 10);
@@ -64,7 +64,7 @@ TEST_CASE("the p99 estimate is an upper bound for 99% of the answers") {
   CHECK(p99(90, 10) == 95'000);  // in the bucket from 50 ms to 100 ms
 }
 
-TEST_CASE("if answers are slower than all buckets, the p99 estimate is the highest limit") {
+TEST_CASE("if all answers are slower than the last bucket limit, that limit is the p99 estimate") {
   TrafficBook book;
   TrafficBook::Second slow{.known = true};
   slow.answers.durations.back() = 1;

@@ -115,7 +115,8 @@ TEST_CASE_FIXTURE(Copies, "a copy has the same nodes, and copying again changes 
   CHECK(again.unchanged == 5);  // including the root
 }
 
-TEST_CASE_FIXTURE(Copies, "a copy updates differences, and keeps other nodes of the target") {
+TEST_CASE_FIXTURE(
+    Copies, "a copy updates nodes that differ, and keeps nodes that exist only in the target") {
   source.make("/a", "new");
   target.make("/a", "old");
   target.make("/own", "3");
@@ -125,7 +126,7 @@ TEST_CASE_FIXTURE(Copies, "a copy updates differences, and keeps other nodes of 
   CHECK(target.content() == Content{{"/a", "new"}, {"/own", "3"}});
 }
 
-TEST_CASE_FIXTURE(Copies, "a later run deletes only nodes that an earlier run has copied") {
+TEST_CASE_FIXTURE(Copies, "a later copy deletes only the nodes that an earlier copy created") {
   const cli::TemporaryDirectory directory;
   Options options = this->options();
   options.removal = Removal::kCopied;
@@ -155,7 +156,8 @@ TEST_CASE_FIXTURE(Copies, "nothing is deleted if the source is empty") {
   CHECK(target.content() == Content{{"/a", ""}});
 }
 
-TEST_CASE_FIXTURE(Copies, "sequential names continue after those of the source") {
+TEST_CASE_FIXTURE(Copies,
+                  "after a copy, the target continues the sequential node names of the source") {
   source.make("/queue");
   const auto next = [](Cluster& cluster) {
     const Request request =
@@ -178,8 +180,7 @@ TEST_CASE_FIXTURE(Copies, "a dry run only counts the changes that a copy would m
   CHECK(target.content().empty());
 }
 
-TEST_CASE_FIXTURE(Copies,
-                  "a copy that follows its source copies later changes until it is stopped") {
+TEST_CASE_FIXTURE(Copies, "in follow mode, a copy keeps transferring changes until it is stopped") {
   source.make("/a");
   std::atomic<bool> stop{false};
   Options options = this->options();

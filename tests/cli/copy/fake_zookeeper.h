@@ -1,4 +1,4 @@
-// A minimal ZooKeeper server on loopback, for the requests of copy-tree.
+// A minimal ZooKeeper server on loopback that answers the requests of copy-tree.
 #pragma once
 
 #include <sys/socket.h>
@@ -27,7 +27,7 @@ class FakeZookeeper {
     std::int32_t data_bytes = 0;
     std::vector<std::string> children{};
     Acl acl{{31, "world", "anyone"}};
-    /// True if clients may read this node's ACL but nothing else of it.
+    /// If true, clients may read only the ACL of this node.
     bool is_closed = false;
   };
   using Nodes = std::map<std::string, Node>;

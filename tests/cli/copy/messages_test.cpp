@@ -35,7 +35,7 @@ TEST_CASE("the first rule that matches the path of a copied node determines the 
   CHECK(lease.acl == tree::Acl{{1, {"world", "anyone"}}, {31, {"digest", "ann:abc="}}});
 }
 
-TEST_CASE("the server can parse the requests with which copy-tree changes nodes and counters") {
+TEST_CASE("the server can parse copy-tree's requests to change nodes and counters") {
   CHECK(understood(client::set_data("/a", std::nullopt)) ==
         tree::Change(tree::SetData{"/a", std::nullopt, -1}));
   CHECK(understood(client::remove("/a")) == tree::Change(tree::Delete{"/a", -1}));
@@ -47,7 +47,7 @@ TEST_CASE("the server can parse the requests with which copy-tree changes nodes 
   CHECK(written->changes.size() == 6);
 }
 
-TEST_CASE("the number of children ever created is computed from the stat of their parent node") {
+TEST_CASE("creations() computes from a node's stat how many children it has ever had") {
   Stat stat;
   // A new root has a child that no request has created.
   stat.children = 1;

@@ -51,7 +51,7 @@ TEST_CASE("a load without a fixed rate counts every request once") {
   }
 }
 
-TEST_CASE("the load generator sends only the configured requests, even if pipelines have room") {
+TEST_CASE("the load generator stops at the requested total, even if pipelines have room") {
   for (const std::uint64_t rate : {0u, 100'000u}) {
     std::uint64_t given = 0;
     StandIn leader(kTicketBytes, [&] { return simple(++given); });
@@ -72,7 +72,7 @@ TEST_CASE("a load with a fixed rate sends its requests on schedule, and counts a
   const Report report = run(wanted);
   CHECK(report.done() == 2000);
   CHECK(report.unsent == 0);
-  // The last request is due at this time, however fast the server is.
+  // The run cannot end before the last request is due, however fast the server is.
   CHECK(report.duration >= 1999 * kSecond / 20'000);
 }
 

@@ -80,7 +80,7 @@ TEST_CASE("each request is appended to the previous one in the output buffer") {
   CHECK(out == "*1\r\n$6\r\nTICKET\r\n*1\r\n$6\r\nTICKET\r\n");
 }
 
-TEST_CASE("a benchmark first searches for the leader only if followers would answer its requests") {
+TEST_CASE("a benchmark probes for the leader only if followers would forward its requests") {
   Work work;
   CHECK(leader_probe(work, "h:1").empty());
   CHECK(leader_probe(redis(), "h:1").empty());

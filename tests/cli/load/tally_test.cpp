@@ -54,7 +54,7 @@ TEST_CASE("replies that arrive after the last request extend the measured durati
   CHECK(tally.finish(2000).duration == 3000);
 }
 
-TEST_CASE("the longest time without a reply may be before the first reply or after the last one") {
+TEST_CASE("the longest silence may come before the first reply or after the last reply") {
   const auto silence = [](std::initializer_list<Nanos> answers) {
     Tally tally;
     tally.begin(100);

@@ -79,7 +79,7 @@ std::uint64_t hash_until(std::string_view bytes, std::size_t header, std::size_t
   return hash;
 }
 
-/// Corrects the hashes, the digest and the counts, as far as the parts of the file can be found.
+/// Corrects the hashes, the digest and the counts. Skips parts of the file that cannot be found.
 void correct_hashes(std::string& bytes) {
   const std::size_t header = bytes.size() < kPrologueBytes ? 0 : u32_at(bytes, 12);
   if (header < kBeginningOffset + 16 || header > bytes.size()) {
@@ -148,7 +148,7 @@ void read_file(std::string bytes) {
     ENSURE(content.error().message.size() > 0);
     return;
   }
-  // An accepted snapshot has the same content after this node has written it again.
+  // Rewriting an accepted snapshot must not change its content.
   const TextFile copy(written(*content));
   const Result<Content> again = read_all(copy);
   ENSURE(again.ok());

@@ -92,8 +92,8 @@ class Client {
     std::size_t from = 0;
     return run_until(loop_, [&] {
       const bool found = received.find(text, from) != std::string::npos;
-      // The next search starts near the end of the received data, which may contain the beginning
-      // of `text`.
+      // Start the next search a little before the end, because `text` may have arrived only in
+      // part.
       from = received.size() - std::min(received.size(), text.size());
       return found;
     });

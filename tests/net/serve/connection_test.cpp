@@ -180,7 +180,7 @@ TEST_CASE_FIXTURE(Fixture, "unsolicited events and answers are sent in the right
   CHECK(client.wait_for("12x3"));
 }
 
-TEST_CASE("a slow client stays connected until it stops reading") {
+TEST_CASE("a slow client is disconnected only if it stops reading") {
   asio::io_context loop{1};
   {
     EchoServer server(loop, {.stalled_time = std::chrono::milliseconds(400)});

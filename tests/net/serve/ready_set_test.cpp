@@ -73,7 +73,7 @@ TEST_CASE("a listener gets one event for each change of its socket") {
   set.set->remove(member.ticket);
 }
 
-TEST_CASE("events of a removed socket reach neither it nor the socket that reuses its slot") {
+TEST_CASE("pending events of a removed socket are dropped, even if its slot is reused") {
   Set set;
   Pair one, two, three;
   Listener first, second, third;

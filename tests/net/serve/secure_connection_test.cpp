@@ -228,7 +228,7 @@ TEST_CASE_FIXTURE(Secured, "messages that are sent together do not share a TLS r
   CHECK(received == all);
 }
 
-TEST_CASE_FIXTURE(Secured, "a client receives nothing after its answers were discarded") {
+TEST_CASE_FIXTURE(Secured, "discarding a client's answers resets its connection") {
   server->start();
   Client client(loop, server->port(), false);
   client.send("begin\n");
@@ -314,7 +314,7 @@ TEST_CASE("a client that does not finish its handshake is disconnected") {
   CHECK(secured.server->refusals().tls == 1);
 }
 
-TEST_CASE("a client waits while there are too many handshakes, until one of them ends") {
+TEST_CASE("at the handshake limit, a new client waits until another handshake ends") {
   Secured secured({}, 4);  // at most two for each address
   secured.speak_tls();
   secured.server->start();

@@ -70,8 +70,8 @@ TEST_CASE_FIXTURE(Fixture, "a line break in the name of a sequence is escaped") 
   CHECK(log.str().find("of \"a\\x0ab\" over") != std::string::npos);
 }
 
-TEST_CASE_FIXTURE(Fixture,
-                  "a request is slow when it reaches the limit, and never without a limit") {
+TEST_CASE_FIXTURE(
+    Fixture, "a request counts as slow once it reaches the time limit, unless the limit is 0") {
   CHECK(is_slow(came));
   CHECK_FALSE(slow.is_slow({Operation::kNone, metrics::Outcome::kDone, came}));
   slow.set_limit(809ms);

@@ -22,7 +22,7 @@ std::shared_ptr<const Context> members(const Authority& authority, const std::st
   return *Context::for_members({certificate, "", authority.file()});
 }
 
-/// Callback for an additional extension. It makes ClientHello longer than one record of 512 bytes.
+/// Adds a large TLS extension, so that the ClientHello does not fit into one 512-byte record.
 int add_much(SSL*, unsigned, const unsigned char** data, std::size_t* size, int*, void*) {
   static const std::array<unsigned char, 1'000> kZeros{};
   *data = kZeros.data();
@@ -115,7 +115,7 @@ TEST_CASE("a side without the cluster key is refused, whatever certificate it ha
   CHECK_FALSE(stranger_answers.dialer.channel->is_open());
 }
 
-TEST_CASE("at the peer port, clients without a key get the certificate for clients") {
+TEST_CASE("the peer port shows the client-facing certificate to callers without a cluster key") {
   Authority authority("Shop CA");
   const auto clients = *Context::for_clients({authority.issue({"DNS:a.example"}), "", ""});
   const auto caller = *Context::for_callers(authority.file());
@@ -211,7 +211,7 @@ TEST_CASE(
       pair.dialed.status.error().message.starts_with("its certificate was issued by /CN=Stranger"));
 }
 
-TEST_CASE("the error describes our certificate if the other side has refused it") {
+TEST_CASE("if the other side refuses our certificate, the error describes that certificate") {
   Authority ours("Shop CA");
   Authority theirs("Stranger CA");
   const std::string good = ours.issue({"DNS:a.example"});
@@ -300,7 +300,7 @@ TEST_CASE("a certificate for servers is accepted from members, but not from clie
         "its certificate is not for servers: see its (extended) key usage");
 }
 
-TEST_CASE("the common name of a certificate is ignored, even if it has no other name") {
+TEST_CASE("a certificate's common name is ignored, even if the certificate has no DNS name") {
   Authority authority("Shop CA");
   const auto context = members(authority, authority.issue({"IP:10.0.0.7"}));
   Pair wrong(context, context, "ignored.example");

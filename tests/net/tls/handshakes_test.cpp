@@ -10,7 +10,7 @@
 
 namespace ticketd::tls {
 
-TEST_CASE("a handshake continues over several steps, each of which ends on the event loop") {
+TEST_CASE("each step of a handshake delivers its result on the event loop") {
   const auto context = Context::for_members(*parse_cluster_keys(new_cluster_key(), "cluster.key"));
   Pair pair(context, context, "a.example");
   std::mutex mutex;

@@ -84,7 +84,8 @@ TEST_CASE("low space is reported with advice") {
         Notes{"node 2 has 50.0 MiB of free space left: make room on its disk"});
 }
 
-TEST_CASE("once a cluster is open, a node that could found a second one is reported") {
+TEST_CASE(
+    "a node is reported if it could still found a second cluster after the first has opened") {
   StatusView view = healthy();
   view.may_found = true;
   const std::string note = founding_note(view);

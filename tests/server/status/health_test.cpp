@@ -36,7 +36,7 @@ std::string sentence(const StatusView& view) {
   return health.sentence;
 }
 
-TEST_CASE("a cluster with all its voters is healthy, and may lose a minority") {
+TEST_CASE("a cluster with all its voters is healthy, and reports how many it can afford to lose") {
   CHECK(sentence(cluster_of(1)) == "healthy: 1 of 1 voters, may lose none");
   CHECK(sentence(cluster_of(2)) == "healthy: 2 of 2 voters, may lose none");
   CHECK(sentence(cluster_of(3)) == "healthy: 3 of 3 voters, may lose 1");
@@ -84,7 +84,7 @@ TEST_CASE("learners do not affect the health of the cluster") {
   CHECK(sentence(view) == "healthy: 3 of 3 voters, may lose 1");
 }
 
-TEST_CASE("the faults of permanent learners are reported, but those of other learners are not") {
+TEST_CASE("problems are reported for permanent learners, but not for joining ones") {
   StatusView view = cluster_of(5);
   for (const std::size_t i : {3U, 4U}) view.leader->members[i].member.voter = false;
   CHECK(learner_faults(*view.leader).empty());
@@ -110,7 +110,7 @@ TEST_CASE("the health report says that no numbers are issued while a voter is lo
   CHECK(fault(view) == "issuing no numbers: node 3 is short of space");
 }
 
-TEST_CASE("a cluster that issues no numbers is down, even if a voter is lost as well") {
+TEST_CASE("a cluster that issues no numbers is reported as down, even if it is also at risk") {
   StatusView view = cluster_of(3);
   view.leader->members[1].status->space_low = true;
   view.leader->members[2].last_heard_us = 40'000'000;

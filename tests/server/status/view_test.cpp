@@ -97,7 +97,7 @@ TEST_CASE("the leader's data on replication progress is merged into the node's v
   CHECK_FALSE(rows[2].status);
 }
 
-TEST_CASE("values that an older leader does not report are taken from the node") {
+TEST_CASE("values that a leader with an older release omits are taken from the local node") {
   StatusView view{reply(id(2, 3), Role::kFollower), leader_reply()};
   view.leader->members[0].status->uptime_us.reset();
   view.node.members[0].status = net::MemberStatus();
@@ -108,7 +108,7 @@ TEST_CASE("values that an older leader does not report are taken from the node")
   CHECK(merged->uptime_us == 5);
 }
 
-TEST_CASE("the lag is 0 if the member is ahead of the leader's reply") {
+TEST_CASE("the lag is 0 if a member is ahead of the index that the leader reported") {
   StatusView view{reply(id(2, 3), Role::kFollower), leader_reply()};
   view.leader->members[1].match_index = Index(120);
   CHECK(merged_members(view)[1].lag == 0);

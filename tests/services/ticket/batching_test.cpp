@@ -50,7 +50,7 @@ TEST_CASE("the size of a group is limited, and the remaining requests stay in or
         std::vector<std::uint64_t>{RequestQueue::kMaxGroup + 1, RequestQueue::kMaxGroup + 2});
 }
 
-TEST_CASE("a run of N requests counts as N, and is not split between entries") {
+TEST_CASE("a request repeated N times counts as N requests, and is not split between entries") {
   RequestQueue queue;
   std::vector<int> answered;
   constexpr std::uint32_t kTimes = ticket::kMaxTimes;
@@ -158,7 +158,7 @@ TEST_CASE("a request with an earlier deadline expires before older requests") {
   CHECK_FALSE(queue.next_expiry());
 }
 
-TEST_CASE("requests are not merged across a request that has a key or a different kind") {
+TEST_CASE("a request with a key or of another kind keeps its neighbors from being merged") {
   RequestQueue queue;
   std::vector<int> answered;
   queue.add(take("a", 1), waiter(answered, 0));

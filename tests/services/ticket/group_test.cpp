@@ -40,7 +40,7 @@ TEST_CASE("a group gets all its answers together, in the order of the requests")
   CHECK(std::get<Done>(answers.at(2)).first == 3);
 }
 
-TEST_CASE("a group has a single answer if its log entry failed") {
+TEST_CASE("if the log entry of a group fails, the whole group gets one error") {
   Three refused;
   refused.answer_all(NotDone{NotDone::Why::kNoLeader, "words"});
   CHECK(std::get<NotDone>(refused.answer.value()).message == "words");

@@ -40,7 +40,7 @@ TEST_CASE("a proposal fails if an entry of a different term is applied at its in
   CHECK(in_flight.empty());
 }
 
-TEST_CASE("if two proposals have the same index, the one whose term is applied succeeds") {
+TEST_CASE("of two proposals at the same index, the one with the applied entry's term succeeds") {
   for (const bool newer : {false, true}) {
     Journal older, younger;
     InFlight in_flight;
@@ -64,7 +64,7 @@ TEST_CASE("if a snapshot skips a proposal, the outcome of its requests is unknow
   CHECK(in_flight.waiting() == 1);
 }
 
-TEST_CASE("each request is answered once, at its own deadline or when applied") {
+TEST_CASE("each request is answered once: when it is applied, or at its deadline") {
   Journal journal;
   InFlight in_flight;
   in_flight.add(LogPosition{Index(5), Term(2)}, {journal.waiter(10), journal.waiter(20)});
@@ -110,7 +110,7 @@ TEST_CASE("a proposal counts toward the limit until all its requests are answere
   CHECK(in_flight.room() == InFlight::kMaxHeld);
 }
 
-TEST_CASE("a run of requests gets a single answer for all its outcomes") {
+TEST_CASE("a repeated request gets one answer that covers all its repetitions") {
   InFlight in_flight;
   std::vector<Answer> answers;
   const auto waiter = [&](std::uint32_t times) {

@@ -81,7 +81,7 @@ TEST_CASE("a record's type is the first byte of its key, and both key and value 
   CHECK_FALSE(is_record("b", encode_last(1)));  // this key is used only in the digest
 }
 
-TEST_CASE("a record's hash depends on where the key ends") {
+TEST_CASE("a record's hash depends on the boundary between key and value") {
   CHECK(services::record_hash("ab", "c") != services::record_hash("a", "bc"));
 }
 

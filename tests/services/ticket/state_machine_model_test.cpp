@@ -191,7 +191,7 @@ std::map<std::string, std::uint64_t> last_numbers(const services::MapRecords& re
   return numbers;
 }
 
-TEST_CASE("batches get the same answers as from a model that issues numbers one by one") {
+TEST_CASE("the state machine gives the same answers as a model that issues numbers one by one") {
   CHECK(rc::check([] {
     Tickets tickets;
     Model model;

@@ -112,7 +112,8 @@ TEST_CASE_FIXTURE(Fixture, "a removed sequence starts over") {
 
 // --- Start value of unknown sequences ------------------------------------------------------------
 
-TEST_CASE_FIXTURE(Fixture, "a raised start value applies only to unknown named sequences") {
+TEST_CASE_FIXTURE(Fixture,
+                  "raising the start value affects only named sequences that do not exist yet") {
   apply_all({take("known", {3}), raise_to(1'000)});
   CHECK(counters().beginning == 1'000);
   CHECK(apply(take("known", {1})) == numbers(3, 1));

@@ -32,8 +32,8 @@ TEST_CASE_FIXTURE(Fixture,
   CHECK(pass(2 * kSecond) == std::vector<Expiry::Silent>{{7, 1}});
 }
 
-TEST_CASE_FIXTURE(Fixture,
-                  "a sign of life counts from when it was given, even if it is reported late") {
+TEST_CASE_FIXTURE(
+    Fixture, "a session's timeout runs from its last activity, even if that is reported late") {
   expiry.keep(now, 7, 1, 4'000);
   CHECK(pass(3 * kSecond).empty());
   expiry.heard(now, 7, 2 * kSecond);

@@ -1,4 +1,4 @@
-// The tree service on a single member, with operations as other members send them.
+// Runs the tree service on a single member, and sends it operations as another member would.
 #pragma once
 
 #include <doctest/doctest.h>

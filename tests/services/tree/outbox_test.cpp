@@ -106,7 +106,8 @@ TEST_CASE_FIXTURE(Fixture, "an operation can be taken back until it is sent") {
   CHECK(host.asked == Calls{{"a"}});
 }
 
-TEST_CASE_FIXTURE(Fixture, "an operation whose client has gone is sent once, then forgotten") {
+TEST_CASE_FIXTURE(Fixture,
+                  "an operation is still sent once if its client has left, and is then forgotten") {
   const std::uint64_t sent = outbox.add("a");
   host.answer(kTaken);
   outbox.abandon(sent);

@@ -34,7 +34,7 @@ TEST_CASE("sequential names grow beyond ten digits, and are never reused") {
   CHECK(nodes.change(session, sequential("/")).path == "/0000000001");
 }
 
-TEST_CASE("a sequential name that a client has created explicitly is not created again") {
+TEST_CASE("a sequential create fails if a client has already created that name explicitly") {
   Nodes nodes;
   const std::uint64_t session = nodes.open();
   nodes.create(session, "/q");
@@ -116,7 +116,7 @@ TEST_CASE("closing a session deletes its ephemeral nodes with a single zxid") {
     REQUIRE(nodes.create(session, name, Node::Kind::kEphemeral) == Code::kOk);
   }
   CHECK(nodes.create(other, "/locks/a/x") == Code::kNoChildrenForEphemerals);
-  // The session's last node moves to the slot of the deleted one.
+  // In the session's list of ephemeral nodes, the last node moves into the deleted node's slot.
   CHECK(nodes.change(other, Delete{"/locks/b", -1}).code == Code::kOk);
   CHECK(nodes.create(other, "/locks/e", Node::Kind::kEphemeral) == Code::kOk);
   const Zxid zxid = nodes.totals().zxid;
@@ -209,7 +209,7 @@ TEST_CASE("ACLs are checked when the entry is applied") {
   CHECK(nodes.change(session, Delete{"/p/x0000000000", -1}, root).code == Code::kOk);
 }
 
-TEST_CASE("after a recovery, zxids and session ids exceed all that may have been lost") {
+TEST_CASE("after a recovery, new zxids and session ids are higher than any that may be lost") {
   Nodes nodes;
   const std::uint64_t session = nodes.open();
   nodes.create(session, "/a");
@@ -220,7 +220,7 @@ TEST_CASE("after a recovery, zxids and session ids exceed all that may have been
   CHECK(nodes.totals().sessions == 1);
 }
 
-TEST_CASE("the number of sessions and of a session's ephemeral nodes is limited") {
+TEST_CASE("the number of sessions and the number of ephemeral nodes per session are limited") {
   Nodes nodes;
   const std::uint64_t session = nodes.open();
   Session full = decode_session(*nodes.state.find(session_key(session))).value();
