@@ -140,7 +140,7 @@ std::string Principal::reason(Permission permission, const Subject& subject) {
   const std::string certificate =
       certified_.empty() ? "" : "no user has the certificate for " + certified_.front() + "; ";
   return certificate + "a token is required to " + action +
-         (narrower ? " (but not with " + prefix + ")" : "");
+         (narrower ? " (no token is needed with " + prefix + ")" : "");
 }
 
 }  // namespace ticketd::access

@@ -87,8 +87,8 @@ Result<store::SnapshotReader> BackupReader::snapshot() const {
 }
 
 Error BackupReader::unusable(const Error& reason) const {
-  return Error{reason.message + ". Use another backup or, if this ticketd is older, version " +
-               escaped(preface().program) + ", which wrote it"};
+  return Error{reason.message + ". Use another backup. This one was written by ticketd " +
+               escaped(preface().program) + ": if yours is older, use that version"};
 }
 
 std::string summary(const store::SnapshotHeader& header) {
@@ -98,10 +98,10 @@ std::string summary(const store::SnapshotHeader& header) {
 
 std::string origin(const store::BackupPreface& preface) {
   const std::uint64_t now = now_s();
-  return "cluster " + hex(preface.cluster_id) + ", from " + utc(preface.time_s) + " (" +
-         (now < preface.time_s ? "this machine's clock is earlier"
+  return "cluster " + hex(preface.cluster_id) + " and was made at " + utc(preface.time_s) + " (" +
+         (now < preface.time_s ? "in the future, by this machine's clock"
                                : span(now - preface.time_s) + " ago") +
-         "), written by ticketd " + escaped(preface.program);
+         ") by ticketd " + escaped(preface.program);
 }
 
 }  // namespace ticketd::cli

@@ -67,7 +67,7 @@ struct Runner {
       PeerRpcClient rpc(time, std::move(read));
       const int code = carry_out(command, rpc);
       if (rpc.was_barred() && !keyed_file.empty()) {
-        print_note("The cluster key of the node on this machine may work: add --config " +
+        print_note("To try the cluster key of the node on this machine, add --config " +
                    keyed_file);
       }
       return code;

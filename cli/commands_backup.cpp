@@ -60,7 +60,8 @@ int backup(const BackupCommand& command, RpcClient& rpc) {
   const Result<std::string> written = write_backup(**member, preface, *output);
   if (!written) return fail(Error{"no backup was made: " + written.error().message});
   if (Status noted = (*member)->note_kept(); !noted) {
-    print_note("the backup is complete, but the member was not notified: " + noted.error().message);
+    print_note("the backup is complete, but the member could not record that it was made: " +
+               noted.error().message);
   }
   const std::string done =
       "backup of " + *written + ": " + std::to_string(output->bytes()) + " bytes";
@@ -78,7 +79,7 @@ int verify_backup(const VerifyBackupCommand& command) {
   if (!snapshot) return fail(snapshot.error());
   if (Status whole = read_rest(*snapshot); !whole) return fail((*backup)->unusable(whole.error()));
   return print("the backup '" + command.file + "' is intact: " + summary(snapshot->header()) +
-               "\nof " + origin((*backup)->preface()) + "\n");
+               "\nit is from " + origin((*backup)->preface()) + "\n");
 }
 
 }  // namespace ticketd::cli

@@ -51,17 +51,17 @@ Status check_answering(const net::StatusReply& node, const std::string& address,
     return {};
   }
   return Error{"the data in '" + path + "' belongs to " + node_name(own->node) +
-               ", but at its address " + address + " " + node_name(node.self.node) +
+               ", but its address " + address + " is answered by " + node_name(node.self.node) +
                (node.cluster_id == own->cluster_id ? "" : " of another cluster") +
-               " answers. Nothing was changed. Two nodes may have the same --advertise and "
-               "--raft-port. Stop the one that should leave, and run the command again"};
+               ". Nothing was changed. Perhaps both nodes have the same --advertise and "
+               "--raft-port. Stop the node that should leave, and run the command again"};
 }
 
 Result<Leaver> running_leaver(const store::Holder& holder, const std::string& path,
                               RpcClient& rpc) {
   const std::string process = "process " + std::to_string(holder.pid);
   if (holder.peer_address.empty()) {
-    return Error{process + " is still starting; wait until it serves, or stop it"};
+    return Error{process + " is still starting; wait until it is ready, or stop it"};
   }
   const Result<net::StatusReply> node =
       expect<net::StatusReply>(rpc.call(holder.peer_address, net::StatusCall{}, 2));
@@ -103,7 +103,8 @@ Result<Leaver> find_leaver(const LeaveCommand& command, RpcClient& rpc) {
     }
     if (!store::holds_data(path)) {
       return Error{"No database available in " + command.directory.in_words() +
-                   ": there is no node to leave with" + command.directory.commands.for_service()};
+                   ": there is no node here to remove from a cluster" +
+                   command.directory.commands.for_service()};
     }
     const Result<std::optional<StoredNode>> stored = read_stored_node(command.directory);
     if (!stored) return stored.error();

@@ -69,14 +69,14 @@ std::string described(const replica::RecoveryPlan& plan, const Directory& direct
                      (plan.must_rejoin ? ", and may have lost later entries.\n" : ".\n");
   text += "Other members: " + others(plan) + ".\n\n";
   text +=
-      "recover makes it the only member of a new cluster, and uses no data of the others.\n"
-      "Numbers that only they know are issued again if they are more than --forward (" +
+      "recover makes this node the only member of a new cluster, and ignores the others' data.\n"
+      "If another member is ahead by more than --forward (" +
       std::to_string(plan.forward) +
-      ")\n"
-      "ahead, so recover the node with the highest term and index. This node may not know all\n"
+      "), numbers are issued again,\n"
+      "so recover the node with the highest term and index. This node may not know all\n"
       "named sequences, so all new ones will start at " +
       std::to_string(plan.beginning) +
-      ". Its whole log counts\n"
+      ". The node's whole log counts\n"
       "as committed, and every sequence that it knows moves forward, " +
       std::to_string(plan.sequences.size()) + " in all:\n";
   return text + movements(plan);

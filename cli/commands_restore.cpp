@@ -59,7 +59,8 @@ Result<Forward> forward_of(const RestoreCommand& command, const store::BackupPre
   if (preface.counted_s < kDayS) {
     return Error{"--forward auto needs a full day of statistics, and this backup has only " +
                  span(preface.counted_s) +
-                 ": give --forward N, more than any sequence issued since the backup"};
+                 ": give --forward N, where N exceeds the count of numbers that any one sequence "
+                 "has issued since the backup"};
   }
   const std::uint64_t now = now_s();
   if (now + kClockSkewS < preface.time_s) {
@@ -68,10 +69,9 @@ Result<Forward> forward_of(const RestoreCommand& command, const store::BackupPre
   }
   const std::uint64_t age = now - std::min(now, preface.time_s);
   return Forward{replica::forward_after(age, preface.busiest_minute),
-                 "That is twice the busiest minute before the backup (" +
-                     std::to_string(preface.busiest_minute) +
-                     " numbers), for each minute since,\n"
-                     "plus a margin.\n"};
+                 "This assumes that every minute since the backup was twice as busy as\n"
+                 "the busiest minute before it (" +
+                     std::to_string(preface.busiest_minute) + " numbers), and adds a margin.\n"};
 }
 
 net::Outcome ask_for_status(const std::string& address, const net::Security& security) {
@@ -125,13 +125,13 @@ Status check_old_cluster_is_gone(const raft::Configuration& members, std::uint64
 std::string described(const replica::RecoveryPlan& plan, const store::BackupPreface& preface,
                       const Forward& forward, const Directory& directory) {
   return "The backup is from " + origin(preface) + ".\n\n" +
-         "restore creates a new cluster of one node with its state, in " + directory.in_words() +
+         "restore creates a new one-node cluster from this backup, in " + directory.in_words() +
          ".\nEvery sequence moves forward by " + std::to_string(forward.numbers) + ".\n" +
          forward.reason +
-         "Numbers are issued again if a sequence issued more than that since the backup, or was\n"
-         "moved by hand: give the last numbers of such sequences with --floor LIST. The same\n"
-         "happens if this backup was restored before, unless --forward covers the numbers issued\n"
-         "since then. Sequential names of ZooKeeper nodes continue from the backup in any case,\n"
+         "Numbers are issued again if a sequence has advanced further than that since the backup,\n"
+         "through use or by hand: give the last numbers of such sequences with --floor LIST.\n"
+         "If this backup was restored before, --forward must also cover the numbers issued\n"
+         "since then. Sequential names of ZooKeeper nodes always continue from the backup,\n"
          "and may repeat. Make a new backup right after the restore.\n\n"
          "Named sequences that are not in the backup will start at " +
          std::to_string(plan.beginning) + ". The others move forward, " +

@@ -72,8 +72,8 @@ int next(const NextCommand& command, RpcClient& rpc) {
   const Result<net::ChangeReply> taken = expect<net::ChangeReply>(reply);
   if (!taken && is_unknown(reply) && !command.idempotency_key.empty()) {
     return fail(Error{taken.error().message +
-                      "; run the same command with the same --idempotency-key "
-                      "again, which takes no further tickets"});
+                      "; run the command again with the same --idempotency-key, so that the "
+                      "tickets are not taken twice"});
   }
   if (!taken) return fail(taken.error());
   std::string text = std::to_string(taken->first);

@@ -53,8 +53,8 @@ int drop(const DropCommand& command) {
     return fail("drop destroys the data in " + command.directory.in_words() +
                 ": add --yes to confirm");
   } else if (!agrees("Destroy all data of the node in " + command.directory.in_words() +
-                     "? If its cluster is alive, it will still count this node as a member;\n"
-                     "`ticketd leave` removes it there first. Destroy?")) {
+                     "? Its cluster will still count this node as a member;\n"
+                     "to remove the node from the cluster first, use `ticketd leave`. Destroy?")) {
     return fail("nothing was destroyed");
   }
   const store::AsOwner as_owner(path);

@@ -9,10 +9,10 @@ namespace ticketd::cli {
 namespace {
 
 constexpr const char* kHead =
-    R"(# Options of a ticketd node: see ticketd.conf(5). `ticketd config` shows what they come to.
+    R"(# Options of a ticketd node: see ticketd.conf(5). `ticketd config` shows their values.
 #
-# A line is NAME = VALUE. Lines that begin with # are comments; what is here in comments is the
-# default, or the form of a value that has none.
+# Each line is NAME = VALUE. Lines that begin with # are comments. An option that is commented out
+# shows its default or, if it has no default, the form of its value.
 
 path = /var/lib/ticketd
 )";

@@ -117,7 +117,7 @@ Result<std::optional<StoredNode>> read_stored_node(const Directory& directory) {
 
 Result<std::string> address_by_port(const Target& target) {
   if (target.raft_port == 0) {
-    return Error{"no known address of a member: give one with --peer HOST:PORT"};
+    return Error{"no member's address is known: give one with --peer HOST:PORT"};
   }
   return "127.0.0.1:" + std::to_string(target.raft_port);
 }

@@ -50,7 +50,7 @@ Result<std::unique_ptr<MemberSnapshot>> MemberSnapshot::take(RpcClient& rpc,
     if (began) return snapshot;
     failures += (failures.empty() ? "" : "; ") + contact + ": " + began.error().message;
   }
-  return Error{"no member provides its state: " + failures};
+  return Error{"cannot get a snapshot from any member: " + failures};
 }
 
 Status MemberSnapshot::begin(raft::Index at_least) {

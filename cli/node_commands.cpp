@@ -74,7 +74,7 @@ std::string NodeCommands::join(const std::string& contact, const std::string& id
 std::string NodeCommands::beginning() const {
   if (is_service_) {
     return " To let the service do this, list all nodes in " + service_file_ +
-           ", the same on each: cluster = HOST:PORT,HOST:PORT,HOST:PORT";
+           " on every node: cluster = HOST:PORT,HOST:PORT,HOST:PORT";
   }
   return service_file_.empty()
              ? ""
@@ -87,13 +87,13 @@ std::string NodeCommands::new_cluster(const std::string& address,
   if (others.empty()) return text;
   if (has_list_) {
     return text +
-           "Then start the others. Nodes that are empty or must rejoin join by themselves.\n"
-           "On all others, destroy the old data first:\n  " +
+           "Then start the others. A node joins by itself if it is empty or its log says that it\n"
+           "must rejoin. On all other nodes, destroy the old data first:\n  " +
            with_options("ticketd drop") + "\n  " + start() + "\n";
   }
   text +=
-      "Then start the others. Nodes that must rejoin join by themselves. Start all others\n"
-      "with their usual options and\n";
+      "Then start the others. A node joins by itself if its log says that it must rejoin.\n"
+      "Start each remaining node with its command below, plus its usual options:\n";
   for (const std::uint64_t id : others) {
     // Leave out the options of this node, because other nodes have other paths and ports.
     text += "  " +
@@ -118,8 +118,8 @@ std::string NodeCommands::after_drop() const {
 
 std::string NodeCommands::after_leaving() const {
   if (!has_list_) return "";
-  return "With its --cluster list the node would join again: " +
-         std::string(is_service_ ? "systemctl disable ticketd" : "do not start it");
+  return "The node has a --cluster list, so it would join again at its next start: " +
+         std::string(is_service_ ? "run `systemctl disable ticketd`" : "do not start it");
 }
 
 }  // namespace ticketd::cli

@@ -129,12 +129,12 @@ RestoreCommand restore_command(Values& values) {
   command.id = values.fields.begin.node;
   command.yes = given.flag("yes");
   if (!given.has("id")) {
-    values.wrong("restore needs --id ID: the number of the new cluster's first node");
+    values.wrong("restore needs --id ID: the id of the new cluster's first node");
   }
   if (!given.has("forward")) {
     values.wrong(
-        "restore needs --forward N, more than any sequence can have issued since the backup, or "
-        "--forward auto, which computes it from the backup's age");
+        "restore needs --forward N, where N exceeds the count of numbers that any one sequence has "
+        "issued since the backup. To estimate N from the backup's age, use --forward auto");
   } else if (values.text("forward") != "auto") {
     command.forward = values.number("forward");
   }
@@ -180,7 +180,7 @@ Command status_command(Values& values) {
 TokenCommand token_command(Values& values) {
   const std::string name = values.given.argument.value_or("");
   const std::string fault = access::fault_of_name(name);
-  if (!fault.empty()) values.wrong("token needs the name of a user, ticketd token NAME: " + fault);
+  if (!fault.empty()) values.wrong("token needs the name of a user (ticketd token NAME): " + fault);
   return {name};
 }
 

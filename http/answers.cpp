@@ -13,7 +13,7 @@ std::string how_to_take_a_ticket(std::string_view server) {
          "  curl -X POST " +
          std::string(server) +
          "/\n"
-         "If your client followed the redirect of a POST with GET, run the nodes with\n"
+         "If your client changed POST to GET when it followed a redirect, run the nodes with\n"
          "--redirect 307 or --redirect 308, or have the client keep the method:\n"
          "  curl -L --post301 -d '' " +
          std::string(server) + "/\n";

@@ -278,9 +278,9 @@ class Exchange {
 const char* advice(const Security& security) {
   return security.token.empty()
              ? "; check that it runs with --cluster-key or --peer-cert, and without --peer-tls off"
-             : "; tokens are sent to other machines only over TLS, and with --tls-ca always over "
-               "TLS: start the node with --tls-cert and --access, and give this command --tls-ca "
-               "if the system does not trust the issuer of the node's certificate";
+             : "; tokens are sent to other machines only over TLS, and --tls-ca requires TLS even "
+               "locally: start the node with --tls-cert and --access. If the system does not trust "
+               "the issuer of the node's certificate, add --tls-ca to this command";
 }
 
 /// Connects and completes the handshake, in the newest protocol version that both sides support. A

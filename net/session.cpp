@@ -58,7 +58,7 @@ void Session::on_broken(const std::string& reason) {
 }
 
 void Session::make_room() {
-  end(stage_ == Stage::kSilent ? "it sent no handshake, and had to make room for another connection"
+  end(stage_ == Stage::kSilent ? "it sent no handshake, and another connection needed its slot"
                                : "it did not close after it was rejected");
 }
 

@@ -135,7 +135,8 @@ Verdict decide_empty(const Listed& node, const View& view, std::size_t place) {
     const auto two = state == State::kClosed ? std::nullopt : in_two_clusters(view, members);
     if (!two) return join_one_of(view, members, place);
     return wait_for("the list to contain only one cluster: " + *two +
-                    " belong to different ones; run `ticketd drop` on the node to discard");
+                    " belong to different clusters; run `ticketd drop` on the node whose data you "
+                    "want to discard");
   }
   if (const auto other = view.one_of_another_list()) {
     return wait_for(view.address(*other) +
@@ -200,7 +201,7 @@ Verdict decide_by_list(const Listed& node, const std::vector<ProbeResult>& resul
     const auto silent = view.silent_one();
     return wait_for("an address of the --cluster list that leads to this node" +
                     (silent ? "; no answer from " + view.silent(*silent) : std::string()) +
-                    "; if it cannot reach its own address, set it with --advertise-peer");
+                    "; if this node cannot reach its own address, set it with --advertise-peer");
   }
   switch (node.self.state) {
     case State::kEmpty:

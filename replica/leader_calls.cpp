@@ -133,8 +133,10 @@ net::ErrorReply LeaderCalls::refusal(raft::Refusal why, raft::NodeId node) const
     case raft::Refusal::kChangePending:
       return error(Code::kBusy, "another membership change is in progress; try again");
     case raft::Refusal::kNoSuchMember:
-      return error(Code::kRefused, "no member with id " + std::to_string(node.value) +
-                                       " can do this; `ticketd status` lists the members");
+      return error(
+          Code::kRefused,
+          "node " + std::to_string(node.value) +
+              " is not a member, or is not eligible for this; `ticketd status` lists the members");
     case raft::Refusal::kIdInUse:
       return error(Code::kRefused, "id " + std::to_string(node.value) +
                                        " belongs to an existing member; choose another --id or, if "

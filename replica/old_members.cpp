@@ -55,7 +55,7 @@ std::string OldMembers::present(raft::Time now) {
   if (nodes.empty()) return {};
   return "another cluster with the same data is still running, and both would issue the same "
          "numbers: stop " +
-         nodes + ", and run `ticketd drop` there before starting it again";
+         nodes + ", and run `ticketd drop` on each stopped node before you restart it";
 }
 
 }  // namespace ticketd::replica

@@ -48,8 +48,8 @@ std::string why_other_cluster_counts(const net::Hello& hello, raft::MemberId sel
   if (!founder) return {};
   return counts +
          ", but the data here belongs to a new cluster, perhaps because a volume was lost. Running "
-         "both would issue tickets twice: run `ticketd drop` on this directory, then `ticketd "
-         "join " +
+         "both clusters would issue tickets twice: run `ticketd drop` on this directory, then "
+         "`ticketd join " +
          hello.addresses.peer + " --replace --id " + std::to_string(self.node.value) + "`";
 }
 
@@ -94,8 +94,8 @@ std::optional<net::Refused> Peers::check_hello(const net::Hello& hello) {
     if (!why.empty()) core_.end(End::kForeignCluster, why);
     if (told_of_other_cluster(hello.cluster_id, hello.from.node, hello.addresses.peer)) {
       refused->message =
-          "this node belongs to a recovered or restored cluster, which issues no numbers while the "
-          "caller is running";
+          "this node belongs to a recovered or restored cluster, which issues no numbers while a "
+          "member of the old cluster is running";
     }
   }
   if (!refused && hello.log_format > core_.options.newest_format) {
@@ -201,8 +201,8 @@ void Peers::learn_about_self(const net::StatusReply& status) {
   unreachable_ = "member " + std::to_string(status.self.node.value) +
                  " cannot connect to this node at " + self->member.addresses.peer + " (" +
                  self->unreachable +
-                 "); restart it with an address that they can reach: --advertise HOST or "
-                 "--advertise-peer HOST:PORT";
+                 "); restart this node with an address that the other members can reach: "
+                 "--advertise HOST or --advertise-peer HOST:PORT";
   if (news) spdlog::warn("{}", unreachable_);
 }
 

@@ -182,8 +182,9 @@ Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Record
   }
   const std::uint64_t beginning = ticket::counters_of(state_store.position()).beginning;
   if (beginning > kLastNumber - forward) {
-    return Error{"unknown named sequences would start at " + std::to_string(beginning) +
-                 ", past the maximum of 2^64 - 1: choose a smaller --forward"};
+    return Error{
+        "new named sequences start at " + std::to_string(beginning) +
+        ", and --forward would move that past the maximum of 2^64 - 1: choose a smaller --forward"};
   }
   plan.beginning = beginning + forward;
   return plan;

@@ -44,8 +44,9 @@ std::uint64_t forward_after(std::uint64_t age_s, std::uint64_t busiest_minute) {
 Status check_forward(const store::SnapshotHeader& header, std::uint64_t forward) {
   const std::uint64_t beginning = ticket::counters_of(header.state.position).beginning;
   if (beginning <= kLastNumber - forward) return {};
-  return Error{"unknown named sequences would start at " + std::to_string(beginning) +
-               ", past the maximum of 2^64 - 1: choose a smaller --forward"};
+  return Error{
+      "new named sequences start at " + std::to_string(beginning) +
+      ", and --forward would move that past the maximum of 2^64 - 1: choose a smaller --forward"};
 }
 
 Result<RecoveryPlan> plan_restoration(store::SnapshotReader& snapshot, std::uint64_t forward,

@@ -30,8 +30,8 @@ std::string lack_of_space(raft::NodeId voter, std::optional<bool> disk_short) {
   const std::string node = "node " + std::to_string(voter.value);
   if (!disk_short) {
     return node +
-           " is short of space: free some of its disk or, if the disk has room, restart the nodes "
-           "with a larger --db-size";
+           " is short of space: free up space on its disk or, if the disk has room, restart the "
+           "nodes with a larger --db-size";
   }
   if (*disk_short) {
     return "the disk of " + node + " is nearly full: free some space; the log of " + node +
@@ -55,8 +55,9 @@ std::string space_warning(const store::SpaceReport& space) {
   return (low ? "issuing no tickets: " + left + ", and a tenth of " + option(space.map_bytes) +
                     " is reserved"
               : left + ", less than " + option(space.map_bytes) +
-                    " allows; no more tickets will be issued below " + reserve) +
-         ". Free some of the disk" +
+                    " allows; no more tickets will be issued once the free space falls below " +
+                    reserve) +
+         ". Free up disk space" +
          (fitting == 0 ? "" : ", or restart this node with " + option(fitting));
 }
 

@@ -134,10 +134,10 @@ Status check_ours(const std::string& path) {
       (exists(database) && holds_our_schema(database))) {
     return {};
   }
-  return Error{
-      "the files in " + path + " do not belong to ticketd: there is neither a " +
-      std::string(kDatabaseFile) + " with ticketd's schema nor a " + std::string(kJournalFile) +
-      " of ticketd. Nothing was removed. If they are the remains of a node, remove them by hand"};
+  return Error{"the files in " + path + " do not belong to ticketd: '" +
+               std::string(kDatabaseFile) + "' and '" + std::string(kJournalFile) +
+               "' are missing or not in ticketd's format. Nothing was removed. If the files are "
+               "the remains of a node, remove them by hand"};
 }
 
 }  // namespace

@@ -13,8 +13,9 @@ Status check_limits(std::uint64_t map_bytes) {
     const char* cure;
   };
   constexpr Limit kLimits[] = {
-      {RLIMIT_FSIZE, "a file", "`ulimit -f unlimited`, or LimitFSIZE= of a service"},
-      {RLIMIT_AS, "this process", "`ulimit -v unlimited`, or LimitAS= of a service"},
+      {RLIMIT_FSIZE, "the size of a file", "`ulimit -f unlimited`, or LimitFSIZE= of a service"},
+      {RLIMIT_AS, "the address space of this process",
+       "`ulimit -v unlimited`, or LimitAS= of a service"},
   };
   for (const Limit& each : kLimits) {
     rlimit allowed = {};

@@ -68,10 +68,10 @@ Status replace_journal(const DiskOptions& options, std::uint64_t id) {
     if (Status created = create_journal(*file, {id, half_bytes(options)}); !created) {
       const auto disk = disk_space(options.path);
       const bool too_large = disk && disk->available_bytes < 2 * half_bytes(options);
-      return Error{created.error().message +
-                   (too_large ? ": free some of the disk, or start with a smaller --db-size, which "
-                                "has a smaller journal"
-                              : "")};
+      return Error{created.error().message + (too_large
+                                                  ? ": free up disk space, or start with a smaller "
+                                                    "--db-size, which makes the journal smaller"
+                                                  : "")};
     }
   }
   durable_step("journal: rename");
@@ -386,9 +386,9 @@ Result<OpenStore> open_store(const DiskOptions& options) {
       if (exists(reserve) && remove_file(reserve)) {
         return open_store(options);
       }
-      return Error{"no space to open " + options.path + " (" + error.what() + "): " +
-                   (error.code() == MDB_MAP_FULL ? "start with a larger --db-size"
-                                                 : "free some of the disk")};
+      return Error{
+          "no space to open " + options.path + " (" + error.what() + "): " +
+          (error.code() == MDB_MAP_FULL ? "start with a larger --db-size" : "free up disk space")};
     }
     return Error{"cannot open the database in " + options.path + ": " + error.what()};
   }

@@ -170,7 +170,7 @@ class Walk {
     }
     for (std::uint64_t page = number; page < number + count; ++page) {
       if (seen_[page]) {
-        damage(page, "is used twice, also by " + order.name);
+        damage(page, "is used twice, the second time by " + order.name);
       }
       seen_[page] = true;
       if (++read_ % kPagesBetweenReports == 0) {

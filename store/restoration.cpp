@@ -67,7 +67,7 @@ Status write(const DiskOptions& options, SnapshotReader& snapshot, const Foundin
   } catch (const DatabaseError& error) {
     if (!is_full(error, options.path)) throw;
     return Error{"no space for the backup in " + options.path + " (" + error.what() +
-                 "): choose a larger --db-size, or free some of the disk"};
+                 "): choose a larger --db-size, or free up disk space"};
   }
 }
 

@@ -188,7 +188,7 @@ Status Snapshots::begin(std::uint64_t spare_bytes) {
       (stat.ms_leaf_pages + stat.ms_branch_pages) * std::uint64_t{stat.ms_psize};
   const DiskSpace space = disk_space(options_.path).value_or(DiskSpace{});
   if (space.available_bytes < needed + spare_bytes) {
-    return Error{"the disk would have too little space left for tickets: free some of it"};
+    return Error{"the disk would have too little space left for tickets: free up disk space"};
   }
   making->unfinished_path = in_directory(options_.path, file_name(making->header)) + ".new";
   durable_step("snapshot: create");

@@ -46,7 +46,9 @@ void Server::note_end(std::string_view why) {
   next_note_ = now + kBetweenNotes;
   const std::uint64_t others = std::exchange(not_noted_, 0);
   spdlog::info("closed the connection of a ZooKeeper client: {}{}", why,
-               others == 0 ? "" : " (and " + std::to_string(others) + " others before it)");
+               others == 0 ? ""
+                           : " (and " + std::to_string(others) +
+                                 " other connections since the last such message)");
 }
 
 void Server::answer_word(std::string_view word, std::function<void(std::string)> done) {

@@ -38,7 +38,7 @@ Request multi(const std::vector<Request>& parts) {
 std::string explained(std::int32_t code) {
   static const std::map<std::int32_t, const char*> kWords = {
       {-1, "SystemError: its disk may be full"},
-      {kConnectionLoss, "ConnectionLoss each time; the node may exceed its size limit"},
+      {kConnectionLoss, "ConnectionLoss each time; the node may exceed the server's size limit"},
       {-5, "MarshallingError"},
       {-6, "Unimplemented: it may be too old"},
       {-8, "BadArguments: it does not allow this name"},

@@ -142,7 +142,9 @@ Status Copier::advance_counters() {
       if (code == kOk)
         ++report_.advanced;
       else
-        fail(asked[i]->path, "its next sequential name: the target returned " + explained(code));
+        fail(asked[i]->path,
+             "cannot advance its counter for sequential names: the target returned " +
+                 explained(code));
     }
   }
   return {};
@@ -159,7 +161,8 @@ Status Copier::use_up_names(const Behind& behind, std::uint32_t known) {
     if (!answer) return answer.error();
     if (answer->code != kOk || !is_done(answer->body)) {
       fail(behind.path,
-           "its next sequential name: the target does not allow creating and deleting a child");
+           "cannot advance its counter for sequential names: the target does not allow creating "
+           "and deleting a child");
       return {};
     }
     left -= times;

@@ -125,7 +125,7 @@ Status Session::authenticate(Clock::time_point until) {
     if (!answer) return answer.error();
     const std::optional<client::Header> header = client::read_header(*answer);
     if (!header || header->xid != client::kAuthXid || header->code != kOk) {
-      return Error{"it rejects a USER:PASSWORD"};
+      return Error{"it rejects one of the USER:PASSWORD credentials"};
     }
   }
   return {};

@@ -75,9 +75,9 @@ std::vector<std::string> host_warnings(const std::string& host, const std::strin
   // Check only --host. Other machines resolve the name in --advertise themselves.
   if (host != kDebianOwnName &&
       std::find(addresses.begin(), addresses.end(), kDebianOwnName) != addresses.end()) {
-    warnings.push_back("the host name " + host + " is " + kDebianOwnName +
-                       " on this machine (see /etc/hosts), which other machines cannot reach: use "
-                       "--host 0.0.0.0 --advertise " +
+    warnings.push_back("the host name " + host + " resolves to " + kDebianOwnName +
+                       " on this machine (see /etc/hosts), an address that other machines cannot "
+                       "reach: use --host 0.0.0.0 --advertise " +
                        told);
   }
   return warnings;

@@ -24,7 +24,7 @@ void CertificateEnds::set(const std::string& use,
                           const std::optional<tls::CertificateFacts>& facts) {
   certificates_.erase(use);
   if (!facts) return;
-  spdlog::info("the certificate for {} in {} is for {}, and expires at {}", use, facts->file,
+  spdlog::info("the certificate for {} in {} is issued to {}, and expires at {}", use, facts->file,
                tls::names_in_words(*facts), tls::in_words(facts->ends));
   const tls::Time now = tls::now();
   const std::string fault = tls::fault_at(*facts, now);

@@ -17,10 +17,10 @@ Status check_apart(const tls::Authorities& members, const tls::Authorities& othe
     found = both + " is" + in_members + " and in ";
   } else if (const std::string below = tls::signed_by_one(members.file, others.file);
              !below.empty()) {
-    found = below + in_members + " is signed by one in ";
+    found = below + in_members + " is signed by an authority in ";
   } else if (const std::string other = tls::signed_by_one(others.file, members.file);
              !other.empty()) {
-    found = other + ", signed by one" + in_members + ", is in ";
+    found = other + ", signed by an authority" + in_members + ", is in ";
   }
   if (found.empty()) return {};
   return Error{

@@ -113,7 +113,7 @@ std::vector<std::string> attention(const StatusView& view, std::uint64_t now_s) 
       notes.push_back("node " + node + " redirects clients to " +
                       escaped(row.member.addresses.of("http")) +
                       ", but its certificate is for a different host: set --advertise to a host in "
-                      "the certificate, or get a certificate for this one");
+                      "the certificate, or get a certificate for the advertised host");
     }
     if (!row.status->version.empty()) versions[row.status->version].push_back(node);
     levels[to_string(row.status->durability)].push_back(node);

@@ -49,7 +49,7 @@ TEST_CASE_FIXTURE(Fixture, "a token identifies the user") {
   CHECK(answer(principal.authorize(Permission::kTake, {"a b"})) ==
         "a token is required to take a%20b");
   CHECK(answer(principal.authorize(Permission::kRead, {"", true})) ==
-        "a token is required to read all sequences (but not with prefix=public)");
+        "a token is required to read all sequences (no token is needed with prefix=public)");
   principal.set_token("", token);
   CHECK(answer(principal.authorize(Permission::kTake, {"a"})) == "may");
   CHECK(answer(principal.authorize(Permission::kAdvance, {""})) ==

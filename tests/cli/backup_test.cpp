@@ -119,7 +119,7 @@ TEST_CASE("the backup command waits for a member's snapshot, saves it, and notif
   const Answer checked = verified(file);
   CHECK(checked.code == 0);
   CHECK(contains(checked.out, "is intact: 10002 sequences"));
-  CHECK(contains(checked.out, "of cluster 0000000000000abc, from 20"));
+  CHECK(contains(checked.out, "it is from cluster 0000000000000abc and was made at 20"));
 }
 
 TEST_CASE("a failed backup keeps the previous backup file and leaves no partial file") {

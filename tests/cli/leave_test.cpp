@@ -114,7 +114,7 @@ TEST_CASE("the leave command fails if another node answers at the node's address
     if (wrong == "cluster") cluster.impostor->cluster_id = 0xabd;
     const Answer answer = data.leave(cluster);
     CHECK(answer.code == 1);
-    CHECK(contains(answer.err, "belongs to node 2, but at its address 127.0.0.1:9002"));
+    CHECK(contains(answer.err, "belongs to node 2, but its address 127.0.0.1:9002 is answered"));
     CHECK(contains(answer.err, "Nothing was changed"));
     CHECK(cluster.calls == Calls{"status 127.0.0.1:9002"});
     CHECK(data.is_there());

@@ -169,7 +169,7 @@ TEST_CASE_FIXTURE(TokenClients, "the token is not sent to a node with an untrust
   client.context = *tls::Context::for_callers(others.file());
   const std::string error = node.ask(client);
   CHECK(contains(error, "its certificate was issued by /CN=Shop CA"));
-  CHECK(contains(error, "and give this command --tls-ca"));
+  CHECK(contains(error, "add --tls-ca to this command"));
 }
 
 TEST_CASE("closing the connection during the TLS handshake counts as a refusal") {

@@ -56,7 +56,8 @@ class Backups(ProcessTest):
                 self.assert_exit(0, node.ticketd("backup", backup))
                 load.wait_done(scaled(300, at_least=30))
                 checked = self.assert_exit(0, ticketd("backup", "--verify", backup))
-                self.assertRegex(checked.out, "is intact: 1 sequence, .*\nof cluster .* ago")
+                self.assertRegex(checked.out,
+                                 "is intact: 1 sequence, .*\nit is from cluster .* ago")
         self.assertEqual([], load.violations())
         given = {operation.value for operation in load.history() if operation.outcome == DONE}
         self.assertGreater(cluster.leader().status()["last_backup"], 0)
@@ -131,7 +132,7 @@ class Backups(ProcessTest):
                          "run `ticketd restore` again")
         again = ticketd(*node.command_line("restore", OLD_BACKUP, "--id", 1, "--yes",
                                            "--forward", "auto"))
-        self.assert_exit(0, again, "twice the busiest minute before the backup .42 numbers")
+        self.assert_exit(0, again, "twice as busy as\nthe busiest minute before it .42 numbers")
         node.rejoin()
 
     def test_exported_sequences_can_be_imported(self):

@@ -88,7 +88,7 @@ class Commands(ProcessTest):
         # The system does not trust the issuer of the certificate.
         self.assert_exit(1, ticketd("next", "--peer", peer, "--token-file",
                                     self.cluster.directory / "take"),
-                         "and give this command --tls-ca")
+                         "add --tls-ca to this command")
 
     def test_the_token_may_be_in_an_environment_variable(self):
         environment = {"TICKETD_TOKEN": self.users.secrets["take"],

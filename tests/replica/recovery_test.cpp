@@ -190,8 +190,8 @@ TEST_CASE("recovery refuses to raise the start value of unknown sequences beyond
   const Result<RecoveryPlan> plan = node.plan(10);
   REQUIRE_FALSE(plan.ok());
   CHECK(plan.error().message ==
-        "unknown named sequences would start at 18446744073709551606, past the maximum of 2^64 - "
-        "1: choose a smaller --forward");
+        "new named sequences start at 18446744073709551606, and --forward would move that past "
+        "the maximum of 2^64 - 1: choose a smaller --forward");
   CHECK(node.plan(9).ok());
 }
 

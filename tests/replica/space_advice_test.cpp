@@ -32,17 +32,17 @@ TEST_CASE("the advice is to raise --db-size for a full database, and to lower it
   CHECK(
       space_warning(report(1000, 0, 88, true)) ==
       "issuing no tickets: the disk has 88 MB of space left for the data, and a tenth of --db-size "
-      "1000 is reserved. Free some of the disk, or restart this node with --db-size 66");
+      "1000 is reserved. Free up disk space, or restart this node with --db-size 66");
   CHECK(space_warning(report(1000, 0, 400, true)) ==
         "the disk has 400 MB of space left for the data, less than --db-size 1000 allows; no more "
-        "tickets will be issued below 100 MB. Free some of the disk, or restart this node with "
-        "--db-size 300");
+        "tickets will be issued once the free space falls below 100 MB. Free up disk space, or "
+        "restart this node with --db-size 300");
 }
 
 TEST_CASE("a smaller --db-size is recommended only if the data fits into it") {
   // The data needs nearly all of the disk.
   const std::string full = space_warning(report(1000, 800, 5, true));
-  CHECK(contains(full, "Free some of the disk"));
+  CHECK(contains(full, "Free up disk space"));
   CHECK_FALSE(contains(full, "restart"));
   // No restart is suggested if the size that fits is below the minimum for --db-size.
   CHECK_FALSE(contains(space_warning(report(1000, 0, 12, true)), "restart"));

@@ -53,7 +53,7 @@ TEST_CASE("an authority and one that it has signed cannot be split between membe
     const std::string fault =
         error_of(authorities.set_clients(tls::read_authorities(clients.file())));
     CHECK(fault.starts_with("the authority /CN=Tickets CA"));
-    CHECK(fault.find("signed by one in ") != std::string::npos);
+    CHECK(fault.find("signed by an authority in ") != std::string::npos);
   }
 }
 

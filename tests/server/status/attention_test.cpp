@@ -125,7 +125,8 @@ TEST_CASE("a certificate that does not match the advertised host is reported") {
       attention(view, kNow) ==
       Notes{
           "node 2 redirects clients to 10.0.0.2:8000, but its certificate is for a different host: "
-          "set --advertise to a host in the certificate, or get a certificate for this one"});
+          "set --advertise to a host in the certificate, or get a certificate for the advertised "
+          "host"});
 }
 
 TEST_CASE("an unfinished upgrade is reported") {
