@@ -18,9 +18,9 @@ def cpu_us(pid):
 
 def written_bytes(pid):
     """Bytes written to files so far. ticketd writes whole blocks, so this equals the bytes that
-    reach the disk, apart from file system metadata. Uses wchar, because write_bytes counts a whole
-    large folio even if only one block of it is written. wchar excludes ticketd's socket traffic,
-    which does not go through write()."""
+    reach the disk, apart from file system metadata. Reads wchar rather than write_bytes, which
+    overcounts: it adds a whole page cache folio even if only one block changed. wchar excludes
+    ticketd's socket traffic, which does not go through write()."""
     for line in Path(f"/proc/{pid}/io").read_text(encoding="utf-8").splitlines():
         if line.startswith("wchar:"):
             return int(line.split()[1])

@@ -106,7 +106,7 @@ class Server:
     label = ""
     # The protocol that `ticketd bench` uses, as shown in the table.
     protocol = ""
-    # The server's Debian package, and a program that shows whether the package is installed.
+    # The server's Debian package, and a program whose presence shows that it is installed.
     package = ""
     program = ""
     # Maximum pipeline depth to measure.
@@ -114,7 +114,7 @@ class Server:
 
     @classmethod
     def missing(cls):
-        """Returns the missing prerequisite for starting the server, or an empty string."""
+        """Returns what must be installed to run the server, or an empty string."""
         return "" if shutil.which(cls.program) else f"package {cls.package}"
 
     def __init__(self, directory):

@@ -1,4 +1,4 @@
-// Runs the clients, and records what they and the faults do.
+// Runs the clients, and records their operations and the injected faults.
 #pragma once
 
 #include <chrono>

@@ -1,5 +1,5 @@
-// A cluster of real ticketd processes. Each has its own data directory and log, and runs on its own
-// virtual host, or on the loopback with its own ports.
+// A cluster of real ticketd processes. Each has its own data directory and log. The processes run
+// either on separate virtual hosts or on separate loopback ports.
 #pragma once
 
 #include <chrono>
@@ -51,8 +51,8 @@ class Cluster {
 
   /// Number of the clients' host. Node n is on host n.
   static constexpr std::size_t kClientHost = 0;
-  /// How a node exits when it has been removed from the cluster, when it refuses to start, and when
-  /// its disk fails.
+  /// The exits of a node that was removed from the cluster, a node that refuses to start, and a
+  /// node whose disk failed.
   static constexpr Ending kRemoved{3, 0}, kRefused{1, 0}, kDiskFailed{74, 0};
   /// How a node ends after kill().
   static constexpr Ending kKilled{0, SIGKILL};
@@ -81,18 +81,18 @@ class Cluster {
   /// Creates a cluster of all nodes. Returns when all of them are voters.
   Status bootstrap(Duration timeout = std::chrono::seconds(30));
 
-  /// Starts the node with its existing data. Does not wait until it is ready. Repeats the node's
-  /// join command if the node has not been seen as a voter since join(). `more` are additional
-  /// options for this start only. If `log` is not empty, the node writes its log there. The node
-  /// must not be running.
+  /// Starts a stopped node with its existing data, without waiting until it is ready. If the node
+  /// has not become a voter since join(), repeats the join command. `more` are additional options
+  /// for this start only. If `log` is not empty, the node writes its log to that path instead of
+  /// the usual file.
   Status start(std::uint32_t node, const std::vector<std::string>& more = {},
                const std::filesystem::path& log = {});
   /// Starts the node so that it joins the cluster through `contact`. `more` are additional options,
   /// such as --replace.
   Status join(std::uint32_t node, std::uint32_t contact, const std::vector<std::string>& more = {});
 
-  /// Removes the node from the cluster, after which it exits with kRemoved. Returns false if the
-  /// removal was not confirmed in time. In that case the node may still be removed later.
+  /// Removes the node from the cluster. The node then exits with kRemoved. Returns false if the
+  /// removal was not confirmed in time, although it may still take effect later.
   bool remove(std::uint32_t node, Duration timeout = std::chrono::seconds(10));
   /// Like remove(), but runs `ticketd leave`, which also deletes the node's data. The node exits
   /// with code 0.
@@ -107,7 +107,7 @@ class Cluster {
 
   /// Changes whether members with a cluster key use TLS among themselves. kAccept switches to plain
   /// text, so that the harness can read their messages, and kRequire switches back. Sends SIGHUP,
-  /// so each running node must have answered a request since it was started.
+  /// so call this only after all running nodes have finished starting and answered a request.
   Status set_peer_tls(tls::Mode mode);
 
   /// Sends SIGKILL. Does nothing if the node is not running.
@@ -168,8 +168,8 @@ class Cluster {
   Status make_shim(std::uint32_t number);
   /// Waits until membership_error(count) finds nothing wrong.
   Status wait_voters(std::uint32_t count, Clock::time_point deadline);
-  /// Returns an empty string if `count` nodes answer, and the leader lists exactly these as voters.
-  /// Otherwise says what is wrong.
+  /// Returns an empty string if `count` nodes answer and the leader lists exactly those nodes as
+  /// voters. Otherwise describes the problem.
   std::string membership_error(std::uint32_t count);
 
   ClusterOptions options_;

@@ -20,7 +20,7 @@
 namespace ticketd::jepsen {
 
 /// Connects on the first request, and reconnects if the node has closed the connection. Pending
-/// handlers keep this object alive. After close() they do nothing.
+/// handlers keep this object alive, but do nothing after close().
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
   using Clock = TicketClient::Clock;
@@ -54,7 +54,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
  private:
   void connect();
-  /// Sends `text` and the unsent requests, but delays each request that asks for a pause.
+  /// Sends `text`, then the unsent requests. Waits for TicketRequest::pause before each request.
   void send(std::string text = {});
   void receive();
   void take_answers();
@@ -82,7 +82,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   /// Null before the first request.
   std::shared_ptr<Stream> stream_;
   asio::steady_timer timer_, pause_;
-  /// Incremented when a batch of requests ends, so that its remaining handlers do nothing.
+  /// Incremented when a batch of requests ends. Handlers of earlier batches do nothing.
   std::uint64_t round_ = 0;
   /// Number of requests that may have been sent.
   std::size_t sent_ = 0;

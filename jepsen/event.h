@@ -9,10 +9,10 @@
 //   {:process 3, :type :invoke, :f :take, :value ["" {:pipeline 8}], :time 4100}
 //   {:process :nemesis, :type :info, :f :kill, :value "node 1", :time 5000}
 //
-// The value of a client's event is a pair: the sequence ("" is the unnamed one), and a map with the
-// rest, so that a checker can split the history by sequence. :count is omitted if it is 1. :last is
-// -1 if the sequence has not issued a number yet. Operations with the same :pipeline were sent over
-// one connection in the order of their lines, and take effect in that order. Times are nanoseconds
+// The value of a client's event is a pair of the sequence name and a map of the other fields, so
+// that a checker can split the history by sequence. "" is the unnamed sequence. :count is omitted
+// if it is 1. :last is -1 if the sequence has not issued a number yet. Operations with the same
+// :pipeline share a connection, and take effect in the order of their lines. Times are nanoseconds
 // of one monotonic clock. Integers above 2^63 - 1 have the suffix N, as EDN requires.
 #pragma once
 
@@ -32,14 +32,14 @@ enum class Function : std::uint8_t { kTake, kRead, kFault };
 /// Process number of the fault injector.
 inline constexpr std::uint32_t kNemesis = std::numeric_limits<std::uint32_t>::max();
 
-/// The views refer to memory that the creator of the event owns.
+/// The string views point to memory that the event's creator owns.
 struct Event {
   std::uint32_t process = 0;
   EventType type = EventType::kInvoke;
   Function function = Function::kTake;
   std::int64_t time_ns = 0;
 
-  /// The sequence of a client's event, or a description of what a fault affected.
+  /// For a client's event, the sequence name. For a fault, a description of what it affected.
   std::string_view value;
   /// Name of the fault: letters, digits and dashes.
   std::string_view fault;
@@ -72,7 +72,7 @@ class LineParser {
   Result<Event> parse(std::string_view line);
 
  private:
-  /// Memory for the strings of the last event that contained escapes.
+  /// Buffers for the last event's strings, used if the strings contained escapes.
   std::array<std::string, 4> unescaped_;
 };
 

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::uint64_t kNumberMax = std::numeric_limits<std::uint64_t>::max() - 1;
 
-/// The fields of one line, before their combination has been checked.
+/// The fields of one line, not yet checked for consistency.
 struct Fields {
   std::optional<std::uint32_t> process;
   std::optional<EventType> type;
@@ -44,7 +44,7 @@ void parse_last(Scanner& in, Fields& fields) {
   }
 }
 
-/// Parses the map that follows the sequence in the value of a client's event.
+/// Parses the map in a client event's value, which follows the sequence name.
 void parse_rest(Scanner& in, Fields& fields, std::string& key_text) {
   in.expect('{');
   while (!in.accept('}')) {

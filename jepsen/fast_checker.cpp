@@ -22,8 +22,8 @@ struct Placed {
   bool read() const { return begin == end; }
 };
 
-/// Orders requests by number. A read comes after the take that issued the number it returned. Reads
-/// of the same number are sorted by invocation, so that their order agrees with real time.
+/// Orders requests by number. A read that returned n comes after the take that issued n. Reads of
+/// the same number are sorted by invocation, so that their order agrees with real time.
 bool precedes(const Placed& a, const Placed& b) {
   if (a.end != b.end) return a.end < b.end;
   if (a.read() != b.read()) return b.read();
@@ -118,7 +118,7 @@ class Check {
     }
   }
 
-  /// Checks that the unknown requests can fill the gaps. Requires that they all have the same size.
+  /// Checks that requests with unknown outcomes can fill the gaps. All must have the same size.
   void fill_gaps() {
     if (unknown_.empty()) {
       for (const Gap& gap : gaps_) {
@@ -146,13 +146,12 @@ class Check {
     if (found_ == 0) assign_units();
   }
 
-  /// Splits the gaps into units of one unknown request's size, and assigns the k-th unit to the
-  /// k-th unknown request. Requires at least as many unknown requests as units.
+  /// Splits the gaps into units, each the size of one unknown request, and assigns the k-th unit to
+  /// the k-th unknown request. Requires at least as many unknown requests as units.
   void assign_units() {
     std::sort(unknown_.begin(), unknown_.end(),
               [](const Unknown& a, const Unknown& b) { return a.invoked_ns < b.invoked_ns; });
-    // earliest[i] is the index of the request that returned first among placed_[i] and the requests
-    // after it.
+    // earliest[i] is the index of the request in placed_[i..] that returned first.
     std::vector<std::uint32_t> earliest(placed_.size());
     for (std::size_t at = placed_.size(), least = at - 1; at-- > 0;) {
       if (placed_[at].returned_ns < placed_[least].returned_ns) least = at;

@@ -25,9 +25,9 @@
 
 namespace ticketd::jepsen {
 
-/// Returns kUndecided only if there are gaps, unknown requests of several sizes, and no other
-/// violation. Adds at most kFindingsMax findings. If there are more violations, the last finding
-/// says how many are not listed.
+/// Returns kUndecided only if it finds no violation, but there are gaps and the unknown requests
+/// differ in size. Adds at most kFindingsMax findings. If there are more violations, the last
+/// finding says how many are not listed.
 Decision fast_check(const SequenceRequests& sequence, std::vector<Finding>& findings);
 
 inline constexpr unsigned kFindingsMax = 10;

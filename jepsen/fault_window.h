@@ -21,12 +21,12 @@ struct FaultWindow {
   /// Description of what was affected.
   std::string what;
   std::int64_t begin_ns = 0;
-  /// When all links worked and a majority was running again. kNever if the history ends earlier.
+  /// When all links and a majority of the nodes worked again. kNever if the history ends earlier.
   std::int64_t healed_ns = kNever;
   /// When all nodes were voters again. kNever if the history ends earlier.
   std::int64_t end_ns = kNever;
-  /// Time from healing to the first answer to a request that was sent afterwards. kNever if no such
-  /// request was answered, unset if none was sent.
+  /// Time from healed_ns until the first answer to a request sent after healed_ns. kNever if no
+  /// such request was answered, and unset if no such request was sent.
   std::optional<std::int64_t> recovery_ns;
 
   /// Returns the time from the beginning of the fault to its healing, or kNever if it was not

@@ -18,8 +18,8 @@ struct UnknownsOfSize {
   std::size_t used = 0;
 };
 
-/// A step of the search: places the answered request known_[index], or the next request of unknown
-/// outcome from unknowns_[index].
+/// A step of the search. It places either the answered request known_[index], or the next request
+/// from the group unknowns_[index].
 struct Step {
   std::uint32_t index;
   bool unknown;
@@ -114,8 +114,8 @@ class Search {
     if (!path_.empty()) undo(left.by);
   }
 
-  /// Appends the possible next steps. Returns the index in known_ at which the requests that do not
-  /// matter yet begin. None of those has been placed, and all were invoked too late to come next.
+  /// Appends the possible next steps. Returns an index into known_. The requests from that index on
+  /// can be ignored for now: they are all unplaced, and were invoked too late to come next.
   std::size_t list_steps() {
     const std::size_t first = steps_.size();
     std::int64_t first_return_ns = kNever;

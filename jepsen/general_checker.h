@@ -4,9 +4,9 @@
 // tests can compare the two.
 //
 // A state consists of the next number to issue and the set of requests that have been placed. A
-// request can be placed next if it was invoked before any of the remaining requests returned. If it
-// was answered, the answer must also begin with the next number. Requests of unknown outcome and
-// equal size differ only in their invocation, so only the earliest remaining one is tried. A read
+// request can be placed next if it was invoked before any of the remaining requests returned. An
+// answered request must also begin with the next number. Requests of unknown outcome and equal size
+// are interchangeable except for their invocation time, so only the earliest one is tried. A read
 // that fits is placed right away, because it changes nothing.
 #pragma once
 

@@ -1,4 +1,4 @@
-// A history as operations. Each one combines an invocation with its completion.
+// A history as a list of operations. An operation pairs an invocation with its completion.
 #pragma once
 
 #include <cstdint>

@@ -33,9 +33,9 @@ auto run_in_thread(Work work) {
   return *std::move(result);
 }
 
-/// Returns true if this process may create network namespaces. The test runs in a child process,
-/// not a thread, because this process may have to enter a user namespace next, and only a
-/// single-threaded process can do that.
+/// Returns true if this process may create network namespaces. Tries it in a child process instead
+/// of a thread. This process may have to enter a user namespace next, which requires it to be
+/// single-threaded.
 bool may_make_network_namespaces() {
   const pid_t child = ::fork();
   if (child == 0) ::_exit(::unshare(CLONE_NEWNET) == 0 ? 0 : 1);
@@ -99,7 +99,7 @@ Result<Descriptor> open_tun() {
   return tun;
 }
 
-/// Call this in a thread that ends afterwards, because the thread stays in the new namespace.
+/// Moves the calling thread into the new namespace for good, so call this in a temporary thread.
 Result<HostNamespace> make_here(std::uint32_t address) {
   constexpr std::uint32_t kMask = 0xffffff00;
   if (::unshare(CLONE_NEWNET) != 0) return system_error("cannot create a network namespace");

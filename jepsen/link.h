@@ -88,12 +88,12 @@ class Link {
   std::vector<Arrival> arrivals_;
   /// When all queued packets will have been sent.
   std::int64_t busy_until_ns_ = 0;
-  /// Latest arrival of a packet that stays in order.
+  /// The latest arrival time so far, not counting reordered packets.
   std::int64_t latest_ns_ = 0;
 };
 
-/// Flips `count` random bits after the header of an IPv4 packet, or in the header if the packet has
-/// nothing else.
+/// Flips `count` random bits in the payload of an IPv4 packet. If the packet has no payload, flips
+/// bits in the header.
 void flip_bits(unsigned char* packet, std::size_t bytes, unsigned count, Random& random);
 
 }  // namespace ticketd::jepsen

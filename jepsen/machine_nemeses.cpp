@@ -81,7 +81,7 @@ std::string fsync_error(FaultContext& context) {
 }
 
 /// Makes the disk fail on a node that runs with low durability. recover_failing() then discards the
-/// data that was not flushed, as if the file system had been mounted again without a reboot.
+/// unflushed data, which simulates remounting the file system without a reboot.
 std::string remount(FaultContext& context) {
   const std::uint32_t node = random_node(context).front();
   if (!stop_cleanly(context, node)) return node_names(Nodes{node}) + ", which did not exit cleanly";
@@ -123,8 +123,8 @@ bool damage(const fs::path& path, std::uint64_t bits, Random& random) {
   return file.good();
 }
 
-/// Flips bits in a file of a node. Stops the node cleanly first, because after a crash, damage to
-/// the journal's last record would pass for a torn write (docs/storage.md).
+/// Flips bits in one of a node's files. Stops the node cleanly first. After a crash, the node would
+/// mistake damage to the journal's last record for a torn write (docs/storage.md).
 std::string bit_rot(FaultContext& context) {
   Cluster& cluster = context.cluster;
   const std::uint32_t node = random_node(context).front();

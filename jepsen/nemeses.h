@@ -1,4 +1,4 @@
-// The faults that have source files of their own, and the functions that recover from them.
+// Declares the faults that are implemented outside nemesis.cpp, and their recovery functions.
 // nemesis.cpp has the remaining faults and the table of all faults.
 #pragma once
 
@@ -30,8 +30,8 @@ Status recover_corrupted(FaultContext& context, std::vector<std::string>& failur
 /// Restarts a node with a full pipe as its log, so that even writing the first line blocks.
 std::string stall_log(FaultContext& context);
 
-/// Adds a failure for each node that does not serve or does not stop cleanly while its log blocks.
-/// Restarts these nodes with their usual logs.
+/// Checks the nodes whose logging is blocked. Adds a failure if such a node does not serve requests
+/// or does not stop cleanly. Restarts these nodes with their usual log files.
 Status check_stalled_logs(FaultContext& context, std::vector<std::string>& failures);
 
 // --- snapshot_nemesis.cpp: a node that needs a snapshot ------------------------------------------
@@ -41,7 +41,7 @@ Status check_stalled_logs(FaultContext& context, std::vector<std::string>& failu
 /// installs a snapshot.
 std::string leave_behind(FaultContext& context);
 
-/// Adds a failure for each node from leave_behind() that does not install a snapshot. Requires that
+/// Adds a failure if a node that leave_behind() killed does not install a snapshot. Requires that
 /// all faults have ended.
 void check_left_behind(FaultContext& context, std::vector<std::string>& failures);
 

@@ -19,7 +19,7 @@
 
 namespace ticketd::jepsen {
 
-/// What faults act on, and what heal() must repair afterwards.
+/// The cluster that faults act on, and a record of the damage that heal() must repair.
 struct FaultContext {
   Cluster& cluster;
   /// Null on the loopback.
@@ -39,7 +39,7 @@ struct FaultContext {
   /// Nodes whose logging blocks, because the log is a full pipe. The descriptor keeps that pipe
   /// open.
   std::map<std::uint32_t, Descriptor> stalled_logs = {};
-  /// Maps each node that was kept down to the index up to which the others compacted their logs.
+  /// Maps each node that was kept down to the last index that the other nodes compacted.
   std::map<std::uint32_t, std::uint64_t> left_behind = {};
   /// Failures that were noticed during a fault. heal() returns them.
   std::vector<std::string> failures = {};
@@ -61,8 +61,8 @@ const std::vector<Nemesis>& all_nemeses();
 /// Returns the fault with this name, or null if there is none.
 const Nemesis* nemesis_named(std::string_view name);
 
-/// Ends all faults, and waits until every node is running and a voter. Calls `healed` once, as soon
-/// as links, disks and clocks work and a majority is running. Adds a failure for each node that
+/// Ends all faults, and waits until all nodes are running voters. Calls `healed` once, as soon as a
+/// majority is running and all links, disks and clocks work. Adds a failure for each node that
 /// exited unexpectedly, and for each node that should have exited but did not. Also adds a failure
 /// if some node does not become a voter.
 Status heal(FaultContext& context, std::vector<std::string>& failures,

@@ -1,4 +1,4 @@
-// A network of virtual hosts on this machine, with faults for each direction of each link.
+// A network of virtual hosts on this machine. Each direction of a link can have its own faults.
 //
 // Each host is a network namespace (host_namespace.h), and the router carries packets between them
 // (router.h). The hosts use the kernel's TCP implementation. Clients have a host as well, so that

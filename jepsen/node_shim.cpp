@@ -34,7 +34,7 @@ class ClockUpdate {
   }
   ~ClockUpdate() { clocks_.version.fetch_add(1); }
 
-  /// Moves the clock by `jump_ns`, and lets it continue from there at this rate.
+  /// Moves the clock by `jump_ns` and sets its rate.
   static void set(shim::ClockSetting& clock, clockid_t id, std::int64_t jump_ns,
                   std::int64_t rate_ppm) {
     const std::int64_t now_ns = true_ns(id);
@@ -91,8 +91,8 @@ std::vector<std::string> NodeShim::environment() const {
                                      std::string(shim::kShimVariable) + "=" + directory_.string(),
                                      std::string(shim::kDataVariable) + "=" + data_.string()};
 #ifdef __SANITIZE_ADDRESS__
-  // AddressSanitizer refuses to run if the shim is loaded before it. This order causes no problems
-  // here, so turn off the check.
+  // AddressSanitizer refuses to run unless it is the first library loaded. Loading the shim first
+  // is harmless, so turn off the check.
   const char* const options = std::getenv("ASAN_OPTIONS");
   result.push_back("ASAN_OPTIONS=" + (options ? std::string(options) + ":" : std::string()) +
                    "verify_asan_link_order=0");

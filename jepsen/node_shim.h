@@ -34,8 +34,8 @@ class NodeShim {
   /// Environment variables for the processes, as NAME=VALUE.
   std::vector<std::string> environment() const;
 
-  /// Lets `passes` more calls of the kinds in `operations` succeed. The next `failures` such calls
-  /// then fail with the errno `error`. If `failures` is negative, all later ones fail.
+  /// Makes calls of the kinds in `operations` fail with the errno `error`. The first `passes` calls
+  /// still succeed, and the next `failures` calls fail. A negative `failures` means no limit.
   void fail(shim::Operations operations, int error, std::uint64_t passes = 0,
             std::int64_t failures = -1);
   /// Number of calls that have failed.
@@ -49,8 +49,8 @@ class NodeShim {
 
   /// Makes CLOCK_REALTIME wrong by `offset`.
   void jump_real(Nanoseconds offset);
-  /// Lets CLOCK_REALTIME alternate between `offset` ahead and `offset` behind, for `period` each.
-  /// CLOCK_MONOTONIC stands still, except that it catches up once per `period`.
+  /// Makes CLOCK_REALTIME alternate every `period` between `offset` ahead and `offset` behind.
+  /// CLOCK_MONOTONIC advances only in steps of `period`.
   void strobe(Nanoseconds offset, Nanoseconds period);
   /// Moves CLOCK_MONOTONIC forward.
   void jump_monotonic(Nanoseconds forward);
@@ -63,8 +63,8 @@ class NodeShim {
 
   /// Simulates a power cut (power_cut.h). Requires that no process is using the data.
   Result<Lost> cut_power(Random& random);
-  /// Forgets what a power cut could undo. Call this after deleting the data. Requires that no
-  /// process is using the data.
+  /// Discards the shim's record of unsynced changes. Call this after deleting the data. Requires
+  /// that no process is using the data.
   void forget() { forget_unsynced(directory_); }
 
  private:

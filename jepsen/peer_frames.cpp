@@ -26,9 +26,9 @@ unsigned char byte(std::string_view text, std::size_t at) {
   return static_cast<unsigned char>(text[at]);
 }
 
-/// Calls `take` for each frame of this type, until `take` returns true. The arguments of `take` are
-/// the part of the payload that is in this packet, and the length of the whole payload. Returns
-/// false if no call of `take` returned true.
+/// Calls `take` for each frame of this type until `take` returns true. Returns false if `take`
+/// never does. `take` receives the part of the frame's payload that is in this packet, and the
+/// length of the whole payload.
 template <class Take>
 bool any_frame(const unsigned char* packet, std::size_t bytes, unsigned char type, Take take) {
   const std::string_view carried = tcp_payload(packet, bytes);

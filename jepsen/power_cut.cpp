@@ -26,13 +26,13 @@ using shim::kSectorBytes;
 using shim::UndoKind;
 using Sector = std::array<char, kSectorBytes>;
 
-/// An earlier value of a sector or of a file's size. The change with the sequence number `until`
-/// replaced it.
+/// An earlier value of a sector or of a file's size. `until` is the sequence number of the change
+/// that replaced this value.
 template <class Value>
 struct OldValue {
   std::uint64_t until;
   Value value;
-  /// True if a sync of that change failed. Later syncs then do not make the change durable.
+  /// True if the sync of the change `until` failed. Later syncs do not make that change durable.
   bool sync_failed = false;
 };
 
@@ -74,7 +74,7 @@ void add_write(AtRisk& risk, const Record& record) {
   risk.sizes.push_back({record.sequence, record.old_size, false});
 }
 
-/// Drops the old values to which a power cut cannot revert, because a later value is durable.
+/// Drops each old value that a durable value has replaced. A power cut cannot bring it back.
 template <class Value>
 void mark_durable(std::vector<OldValue<Value>>& old_values, std::uint64_t sequence) {
   const auto last = std::find_if(
@@ -190,8 +190,8 @@ Status undo_contents(const fs::path& shim, const fs::path& data, Random& random,
   return {};
 }
 
-/// Undoes the creation, removal or renaming of a file. Does nothing if the process died after
-/// recording the change and before making it.
+/// Undoes the creation, removal or renaming of a file. Does nothing if the change was recorded but
+/// never made, because the process died in between.
 void undo_name(const fs::path& shim, const fs::path& data, const Record& record) {
   const fs::path name = data / record.payload.c_str();
   const fs::path kept = shim / (shim::kRemovedPrefix + std::to_string(record.sequence));

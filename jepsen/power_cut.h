@@ -27,11 +27,11 @@ struct Lost {
 std::string describe(const Lost& lost);
 
 /// Undoes a random part of the changes since the last sync: everything, nothing, or anything in
-/// between. Each affected sector independently returns to one of the contents that it has had since
-/// that sync, and each affected file to one of its sizes. The creation, renaming and removal of
-/// files is undone in reverse order, back to a random point. Information about the files that the
-/// kernel keeps only in memory is lost as well. Afterwards, the remaining data counts as durable,
-/// and the shim's logs are empty. Requires that no process is using the files.
+/// between. Each affected sector independently reverts to a version that it has had since that
+/// sync, and so does each file size. The creation, renaming and removal of files is undone in
+/// reverse order, back to a random point. File metadata that the kernel keeps only in memory is
+/// lost as well. Afterwards, the remaining data counts as durable, and the shim's logs are empty.
+/// Requires that no process is using the files.
 Result<Lost> cut_power(const std::filesystem::path& shim, const std::filesystem::path& data,
                        Random& random);
 

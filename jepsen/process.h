@@ -37,8 +37,8 @@ struct Ending {
 /// Returns text such as "with code 1" or "by signal 9".
 std::string describe(const Ending& ending);
 
-/// A child process in its own process group. The destructor kills it. The kernel also kills it when
-/// the thread that started it ends, so start processes in a thread that lives long enough. Not
+/// A child process in its own process group. The destructor kills the child. The kernel also kills
+/// the child when the thread that started it ends, so start processes from a long-lived thread. Not
 /// thread-safe.
 class Process {
  public:

@@ -25,8 +25,8 @@ struct Answer {
 inline constexpr std::string_view kAuthAccepted = "+OK\r\n";
 
 struct Protocol {
-  /// Returns what a client with a token must send first on a connection. The node answers with
-  /// kAuthAccepted.
+  /// Returns the authentication request, which a client with a token sends first on each
+  /// connection. The node answers with kAuthAccepted.
   std::string (*authentication)(const std::string& token);
   /// Encodes a request to this node. The token may be empty.
   std::string (*request)(const TicketRequest& request, const Address& node,

@@ -1,4 +1,4 @@
-// Records what clients and faults do.
+// Records the clients' operations and the injected faults.
 #pragma once
 
 #include <chrono>
@@ -20,7 +20,7 @@ class Recorder {
  public:
   explicit Recorder(const std::filesystem::path& file);
 
-  /// Sets the time of the event. Has the same requirements as HistoryBuilder::add().
+  /// Timestamps and records the event. Has the same requirements as HistoryBuilder::add().
   void report(Event event);
 
   /// Records a fault. `name` is as in Event::fault.

@@ -24,8 +24,8 @@ std::optional<std::uint64_t> number(std::string_view text) {
   return client::parse_number<std::uint64_t>(text);
 }
 
-/// Parses a ticket. It is a simple string for the unnamed sequence, otherwise an integer, or a bulk
-/// string if it is too large for an integer.
+/// Parses a ticket. The unnamed sequence returns simple strings. Named sequences return integers,
+/// or bulk strings for numbers that do not fit into a signed integer.
 std::optional<std::uint64_t> number_given(const RedisReply& reply, bool named) {
   const auto value = number(reply.text);
   if (!value || *value > kNumberMax) return std::nullopt;

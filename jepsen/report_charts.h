@@ -15,8 +15,8 @@ std::string fault_chart(const std::vector<FaultWindow>& windows, std::int64_t sp
 
 std::string throughput_chart(const History& history, const std::vector<FaultWindow>& windows);
 
-/// Returns a chart with one point per cell of time and latency, so its size does not grow with the
-/// history.
+/// Returns a chart of latency over time. It has at most one point per grid cell, so the chart's
+/// size does not grow with the history.
 std::string latency_chart(const History& history, const std::vector<FaultWindow>& windows);
 
 /// Returns a chart of a finding's operations and of other operations at about the same time, with a

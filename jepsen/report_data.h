@@ -39,8 +39,8 @@ class Latencies {
  public:
   static constexpr std::size_t kColumns = 500, kRowsPerDecade = 24, kDecades = 5,
                                kRows = kRowsPerDecade * kDecades;
-  /// Lower bound of row 0, which also counts all smaller latencies. The last row also counts all
-  /// larger ones.
+  /// Lower bound of row 0. Latencies outside the grid's range are counted in the first or the last
+  /// row.
   static constexpr double kLeastMs = 0.1;
 
   explicit Latencies(const History& history);
@@ -65,9 +65,9 @@ std::size_t latency_row(double ms);
 std::vector<FaultSummary> summarize_faults(const History& history,
                                            const std::vector<FaultWindow>& windows);
 
-/// Selects the operations to draw for a finding: first the ones that it names, then those
-/// operations of the same sequences that are closest in time. Returns at most `most`, in the order
-/// of their invocation.
+/// Selects at most `most` operations to draw for a finding, sorted by invocation. Takes the
+/// finding's own operations first. Then adds other operations on the same sequences, starting with
+/// the closest in time.
 std::vector<std::uint32_t> around(const History& history, const Finding& finding,
                                   std::size_t most = 40);
 

@@ -17,8 +17,8 @@ struct Request {
   std::int64_t invoked_ns = 0;
   /// Time of the earliest answer, or kNever.
   std::int64_t returned_ns = kNever;
-  /// A take got the numbers from `begin` to `end` - 1. If a read returned n, both are n + 1. Both
-  /// are 0 if the outcome is unknown.
+  /// A take got the numbers from `begin` to `end` - 1. For a read that returned n, both fields are
+  /// n + 1. Both fields are 0 if the outcome is unknown.
   std::uint64_t begin = 0, end = 0;
   /// Number of tickets requested. 0 for a read.
   std::uint32_t count = 1;

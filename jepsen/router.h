@@ -40,8 +40,8 @@ class Router {
 
   /// Examines an IPv4 packet, including its header.
   using PacketTest = bool (*)(const unsigned char* packet, std::size_t bytes);
-  /// Waits until a packet from host `from` that passes `test` has been delivered. Returns false on
-  /// timeout. Only one thread may wait at a time. `test` runs on the router's thread.
+  /// Waits for the delivery of a packet that comes from host `from` and passes `test`. Returns
+  /// false on timeout. Only one thread may wait at a time. `test` runs on the router's thread.
   bool wait_for_packet(std::size_t from, PacketTest test, std::chrono::milliseconds timeout);
 
  private:

@@ -65,9 +65,9 @@ const Nemesis& next_nemesis(const RunOptions& options, std::size_t injected, Ran
                                           : static_cast<std::size_t>(random.below(count))];
 }
 
-/// Injects one fault after another, and heals each one. The pause after a fault is long enough to
-/// see service recover. With `in_turn`, faults and pauses are shorter, because there are many
-/// faults.
+/// Injects one fault after another, and heals each one. The pause after a fault is long enough for
+/// the cluster to serve again. With `in_turn`, faults and pauses are shorter, because the run must
+/// get through all faults.
 Status inject_faults(const RunOptions& options, FaultContext& context, Clients& clients,
                      std::vector<std::string>& failures) {
   const Clock::time_point end = Clock::now() + options.time;

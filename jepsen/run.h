@@ -33,8 +33,8 @@ struct RunOptions {
   std::vector<tree::Kind> tree;
   /// Faults to inject. Empty for a run without faults.
   std::vector<const Nemesis*> nemeses;
-  /// If true, the faults are injected in the given order instead of at random, and each at least
-  /// once, even if that takes longer than `time`.
+  /// If true, the faults are injected in the given order instead of at random. Each fault is
+  /// injected at least once, even if the run then exceeds `time`.
   bool in_turn = false;
   std::chrono::seconds time{30};
   std::uint64_t seed = 1;
@@ -52,7 +52,7 @@ struct RunResult {
   /// Empty without tree clients.
   tree::History tree;
   tree::Verdict tree_verdict;
-  /// Failures beyond those in the verdicts, such as a slow recovery.
+  /// Failures that the verdicts do not cover, such as a slow recovery.
   std::vector<std::string> failures;
 
   bool good() const {

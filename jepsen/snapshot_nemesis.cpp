@@ -48,9 +48,9 @@ void take_tickets(NodeClient& client, asio::io_context& loop, std::uint32_t node
   }
 }
 
-/// Grows the log by taking thousands of tickets from sequences that no client uses. Their long
-/// names are repeated in every log entry but stored only once in the state, which stays small.
-/// Sends the requests to `node` first, and ignores failures.
+/// Grows the log by taking thousands of tickets from sequences that no client uses. The sequences
+/// have long names, which every log entry repeats but the state stores only once. Sends the
+/// requests to `node` first, and ignores failures.
 void fill_log(const FaultContext& context, std::uint32_t node) {
   // Use a new thread, because a thread that has entered the clients' network cannot leave it.
   std::thread([&] {
@@ -62,8 +62,8 @@ void fill_log(const FaultContext& context, std::uint32_t node) {
   }).join();
 }
 
-/// Fills the log until these nodes have compacted all entries that are in their logs now. Returns
-/// the index of the last of these entries, or nullopt on timeout.
+/// Fills the log until these nodes have compacted every entry that they had at the time of the
+/// call. Returns the index of the last such entry, or nullopt on timeout.
 std::optional<std::uint64_t> compact_logs(FaultContext& context, const Nodes& nodes) {
   const auto deadline = Cluster::Clock::now() + kCompactTimeout;
   std::uint64_t last = 0;
@@ -84,8 +84,8 @@ std::optional<std::uint64_t> compact_logs(FaultContext& context, const Nodes& no
   return std::nullopt;
 }
 
-/// The files in which a node keeps a snapshot while it receives and installs it (docs/storage.md),
-/// with the time of their last change.
+/// Maps each file of an incoming snapshot (docs/storage.md) to the time when the file was last
+/// modified.
 using SnapshotFiles = std::map<std::filesystem::path, std::filesystem::file_time_type>;
 SnapshotFiles snapshot_files(const Cluster& cluster, std::uint32_t node) {
   SnapshotFiles files;

@@ -15,8 +15,8 @@
 
 namespace ticketd::jepsen {
 
-/// Can connect only once. The event loop calls the handlers. A pending handler keeps the stream
-/// alive, and gets an error after close().
+/// A stream can connect only once. The event loop calls the handlers. A pending handler keeps the
+/// stream alive, and gets an error after close().
 class Stream : public std::enable_shared_from_this<Stream> {
  public:
   using Done = std::function<void(const Status&)>;
@@ -51,7 +51,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
   void shake_hands(Done done);
   void flush();
 
-  /// Watches the descriptor of `connection_`, but does not own it: `connection_` closes it.
+  /// Watches the descriptor of `connection_`, which owns and closes the descriptor.
   asio::posix::stream_descriptor socket_;
   const std::shared_ptr<const tls::Context> tls_;
   client::Connection connection_;

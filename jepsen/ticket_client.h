@@ -41,8 +41,8 @@ struct Reply {
   std::uint32_t node = 0;
   /// Why the request failed, or why its outcome is unknown. Empty if the type is kOk.
   std::string error;
-  /// True if ticketd never gives such an answer. A single such answer makes the run fail. The type
-  /// is kInfo, because the answer proves nothing.
+  /// True if a correct ticketd would never give this answer, which makes the run fail. The type is
+  /// then kInfo, because the outcome of the request is unknown.
   bool malformed = false;
 };
 
@@ -58,8 +58,8 @@ class TicketClient {
 
   /// Sends the requests to `node` (counted from 1), which may redirect them. Several requests are
   /// pipelined over one connection, and the node must answer them in order. Calls `on_reply` once
-  /// per request by the deadline, not necessarily in order, and never after this object is
-  /// destroyed. `requests` must not be empty, and no earlier request may be pending.
+  /// per request before the deadline, in any order. Destroying this object cancels these calls.
+  /// `requests` must not be empty, and no earlier request may be pending.
   virtual void ask(std::uint32_t node, Requests requests, Clock::time_point deadline,
                    Callback on_reply) = 0;
 

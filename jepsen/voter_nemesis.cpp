@@ -17,8 +17,8 @@ struct Halves {
   Nodes early, late;
 };
 
-/// Makes the leader the voter, and splits the other nodes into two halves. Restarting the voter
-/// then leaves both halves without a leader.
+/// Chooses the leader as the voter under test, and splits the other nodes into two halves.
+/// Restarting the voter then leaves both halves without a leader.
 Halves halves(FaultContext& context) {
   Halves result;
   const Nodes between = leader(context);
@@ -59,8 +59,8 @@ void let_followers_catch_up(FaultContext& context, std::uint32_t leader) {
   context.network->links().set_faults(Cluster::kClientHost, leader, {});
 }
 
-/// Kills and restarts the node. Returns false if it does not start, or had already exited. heal()
-/// reports both.
+/// Kills and restarts the node. Returns false if the node had already exited or does not start.
+/// heal() reports either problem later.
 bool restart(FaultContext& context, std::uint32_t node) {
   if (!context.cluster.running(node)) return false;
   context.cluster.kill(node);
@@ -77,7 +77,7 @@ void start_late_candidates(FaultContext& context, const Halves& parts) {
   links.wait_for_packet(parts.voter, accepts_connection, context.election_timeout);
   std::this_thread::sleep_for(context.election_timeout / 40);
   for (const std::uint32_t node : parts.late) context.cluster.shim(node)->heal();
-  // Give the voter time for a second vote, which it must not grant. Then restore the links from
+  // Give the voter time to cast a second vote, which would be a bug. Then restore the links from
   // `early`, before the leader in that half steps down for lack of a majority.
   links.wait_for_packet(parts.voter, grants_vote, context.election_timeout / 3);
   set_links(context, parts.early, parts.voter, {});
@@ -101,7 +101,7 @@ bool split_vote(FaultContext& context) {
 
 std::string kill_voter(FaultContext& context) {
   if (context.cluster.size() == 1) return "none, because there is no other node";
-  // The harness must be able to read the votes, because it kills the voter as soon as it sends one.
+  // The harness must be able to read the votes, so that it can kill the voter right after a vote.
   const Status readable = context.cluster.set_peer_tls(tls::Mode::kAccept);
   if (!readable.ok()) return "none, because " + readable.error().message;
   const std::uint64_t rounds = context.random.between(2, 4);

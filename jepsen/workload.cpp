@@ -88,8 +88,8 @@ std::optional<WorkloadKind> workload_named(std::string_view name) {
   return std::nullopt;
 }
 
-/// One client. In a history it appears as several processes, one for each request of a pipeline. An
-/// operation of unknown outcome never ends, so a new process replaces the one that sent it.
+/// One client. The history shows it as several processes, one per pipelined request. An operation
+/// with an unknown outcome never ends, so its process is retired and replaced by a new one.
 class Workload::Client {
  public:
   Client(Workload& all, std::size_t number)

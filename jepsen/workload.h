@@ -30,8 +30,8 @@ enum class WorkloadKind : std::uint8_t {
   kSequences,  ///< single tickets and reads of a few named sequences
   kRanges,     ///< ranges with idempotency keys; unknown outcomes are retried at the end
   kRetries,    ///< single tickets with idempotency keys; unknown outcomes are retried immediately
-  /// pipelines that either take tickets and ranges from one named sequence and read it, or take
-  /// tickets from the unnamed sequence; both kinds include invalid requests
+  /// pipelined requests, some of them invalid; a pipeline has either takes and reads of one named
+  /// sequence, or takes of the unnamed sequence
   kPipelines,
 };
 
@@ -67,8 +67,8 @@ class Workload {
 
   Status start();
 
-  /// Lets the clients finish. Then retries all requests that have a key and an unknown outcome, for
-  /// at most `timeout`. Returns how many outcomes are still unknown.
+  /// Lets the clients finish. Then spends at most `timeout` retrying the requests that have an
+  /// idempotency key and an unknown outcome. Returns how many outcomes are still unknown.
   std::size_t finish(std::chrono::milliseconds timeout);
 
   Tally tally() const;
@@ -77,7 +77,7 @@ class Workload {
   /// chosen.
   void cut(double share);
 
-  /// Returns descriptions of answers that ticketd never gives.
+  /// Describes each answer that a correct ticketd would never give.
   std::vector<std::string> malformed() const;
 
  private:

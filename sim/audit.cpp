@@ -135,8 +135,8 @@ void Audit::check_listing(const ticket::Listing& listing, const ticket::QueryRes
           expected.size(), ", or wrong numbers");
 }
 
-// Each unanswered effect needs an earlier request with an unknown outcome. Equal requests are
-// interchangeable, so it is enough to compare the k-th effect with the k-th request.
+// An effect without an answer must come from an earlier request whose outcome is unknown. Equal
+// requests are interchangeable, so it is enough to compare the k-th effect with the k-th request.
 void Audit::finish() const {
   for (const auto& [fields, effects] : unmatched_) {
     if (repeated_.contains(fields)) continue;

@@ -15,7 +15,7 @@
 
 namespace ticketd::sim {
 
-/// A request, together with the circumstances in which the client sent it.
+/// A request, together with how and when the client sent it.
 struct SentRequest {
   ticket::Request request;
   /// Last committed index when the request was sent. The request's effect must come later in the
@@ -43,8 +43,8 @@ class Audit {
   /// the request was never answered.
   void answered(const SentRequest& asked, const ticket::Answer& answer);
   void answered(const SentQuery& asked, const ticket::QueryAnswer& answer) const;
-  /// Call this at the end, when nothing more can be committed. Throws a Violation if an effect in
-  /// the log belongs neither to an answered request nor to one with an unknown outcome. In
+  /// Call this at the end, when nothing more can be committed. Throws a Violation unless every
+  /// effect in the log belongs to a request that was answered or has an unknown outcome. In
   /// particular, a refused request must have no effect.
   void finish() const;
 
@@ -68,9 +68,9 @@ class Audit {
   /// request has an entry here even if it changed nothing.
   std::map<Fields, std::vector<Effect>> unmatched_;
   std::map<Fields, std::vector<raft::Index>> unknown_;
-  /// Requests that were forwarded with an idempotency key, and that succeeded or have an unknown
-  /// outcome. The forwarding member repeats such a request until it knows the outcome, so the log
-  /// may contain it more often than clients sent it.
+  /// Forwarded requests that have an idempotency key and either succeeded or have an unknown
+  /// outcome. The forwarding member retries such a request until the outcome is known, so the log
+  /// may contain more copies of the request than clients sent.
   std::set<Fields> repeated_;
 };
 

@@ -46,8 +46,8 @@ void Clients::sleep(std::uint32_t client, Micros span) {
                            .kind = EventKind::kClient});
 }
 
-/// A client has only one valid event at a time: either the client sends its next request, or it
-/// gives up on the current one. Outdated events are ignored.
+/// Either sends the client's next request or gives up on the current one. Only the client's most
+/// recently scheduled event counts. Older events are ignored.
 void Clients::wake(std::uint32_t number) {
   Client& client = clients_[number];
   const Micros now = simulation_.events.now();
@@ -75,7 +75,7 @@ Process* Clients::choose_process(Client& client) {
 }
 
 /// Sometimes picks a deposed leader that has not stepped down yet. Such a leader must not answer
-/// reads, and only reads that are sent in this short time can detect a violation.
+/// reads, and random reads would rarely reach it in the short time before it steps down.
 Process& Clients::choose_reader(Process& usual) {
   if (!simulation_.plan.faults.has(Fault::kUsurpers)) return usual;
   Process* former = simulation_.former_leader();
@@ -117,7 +117,7 @@ std::uint64_t Clients::begin_attempt(std::uint32_t number, Process& process,
   if (!simulation_.healed() && knobs.give_up_permille > 0 &&
       random_.chance(knobs.give_up_permille, 1'000)) {
     // The time limit is often very short, so that the client keeps sending new requests to an
-    // isolated leader, which appends them all.
+    // isolated leader, and that leader's log grows.
     client.give_up_at =
         simulation_.events.now() + log_uniform(random_, 1'000, knobs.request_timeout);
     sleep(number, client.give_up_at - simulation_.events.now());
@@ -160,8 +160,8 @@ void Clients::reached(const Process& process, std::uint64_t id) {
   attempt.started_local = process.local_now();
 }
 
-/// Handles the request like one of the front ends, some of which forward requests to the leader,
-/// while others redirect the client.
+/// Handles the request as a front end would. Some front ends forward requests to the leader, and
+/// others redirect the client.
 void Clients::at_front_end(Process& process, std::uint64_t id, ticket::Request request) {
   // Only the Redis front end combines equal requests, and it always redirects clients.
   const bool redirects = request.times > 1 || random_.chance(1, 2);
@@ -393,8 +393,8 @@ void Clients::check_deadlines() const {
     const Process& process = simulation_.process(attempt.process);
     const bool reached = attempt.reached || attempt.started >= process.resumed_at();
     if (!reached || process.paused()) continue;
-    // If a node was paused while it waited for a leader, it may send the request again after the
-    // pause, with the full timeout.
+    // A node that was paused while waiting for a leader may resend the request after the pause. The
+    // timeout then starts over.
     const Micros since = std::max(attempt.started, process.resumed_at());
     const bool late =
         now - since > allowed && process.local_now() > attempt.started_local + allowed;

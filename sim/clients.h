@@ -41,7 +41,7 @@ class Clients {
   /// Total number of successful requests.
   std::uint64_t done() const { return done_; }
   bool enough() const { return done_ >= wanted_; }
-  /// From now on each client stops after `more` further successful requests.
+  /// Makes each client stop after another `more` successful requests.
   void require_more(std::uint64_t more);
   bool all_finished() const;
   /// From now on, clients send no new requests and only finish those that they have begun.
@@ -70,7 +70,7 @@ class Clients {
     std::uint64_t attempt = 0;
     /// A request with an idempotency key, retried until its outcome is final.
     std::optional<ticket::Request> keyed;
-    /// A sequence that the client has changed and will read next.
+    /// A sequence that the client has just changed. The client's next request reads it.
     std::optional<std::string> read_back;
     bool failed = false;  // the last request failed, so the client may try another node
     std::uint64_t keys = 0;

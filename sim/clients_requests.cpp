@@ -10,7 +10,7 @@ using ticket::Kind;
 
 namespace {
 
-/// The first of the counts that are each given to only one request, to make its answer unique.
+/// Some requests get a unique count, which makes their answers unique. Such counts start here.
 constexpr std::uint64_t kFirstDistinct = 1'000;
 /// Maximum number of equal requests in a pipeline.
 constexpr std::uint64_t kMaxRepeats = 9;
@@ -59,8 +59,8 @@ ticket::Request Clients::draw_plain_request() {
   return request;
 }
 
-/// Returns a request with an idempotency key that is in use or was used before, mostly with the
-/// same parameters.
+/// Returns a request that reuses the idempotency key of a pending or completed request. Usually the
+/// other parameters are the same too.
 ticket::Request Clients::draw_known_key() {
   const std::optional<ticket::Request>& asked = clients_[random_.below(clients_.size())].keyed;
   ticket::Request request =

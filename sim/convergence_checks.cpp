@@ -11,8 +11,8 @@ namespace ticketd::sim {
 
 namespace {
 
-/// Time allowed for everything that was still in progress when the faults ended: frames delayed by
-/// clogs, operations of hung disks, and a crash during the last write, followed by a restart.
+/// Time allowed for the aftereffects of faults to end: delayed frames arrive, hung disks finish
+/// their operations, and a node that crashed during its last write restarts.
 constexpr Micros kSettleTime = 5'000'000;
 /// Time limit for electing a leader after kSettleTime, in election timeouts. Nodes notice after one
 /// timeout that there is no leader, and split votes may cost further timeouts. The longest wait in
@@ -51,8 +51,8 @@ bool ConvergenceChecks::has_serving_leader() const {
   return has_healthy_leader() && simulation_.leader()->replica().node().ready_to_serve();
 }
 
-/// Waits for a leader that is outside the troubled minority, or that manages to commit in spite of
-/// its trouble.
+/// Waits for a leader that either is outside the troubled minority or commits entries despite its
+/// faults.
 void ConvergenceChecks::await_leader() {
   Micros since = healed_at_;
   for (const auto& process : simulation_.processes()) {
@@ -72,9 +72,9 @@ void ConvergenceChecks::await_leader() {
   fail("no leader serves requests after the end of the faults:", describe_problems());
 }
 
-/// Returns true if the leader is sending a snapshot to a follower. If all other nodes are in
-/// trouble or about to be removed, the leader may be unable to commit anything until that follower
-/// has installed the snapshot.
+/// Returns true if the leader is sending a snapshot to a follower. The leader may need that
+/// follower for a majority, if the other nodes have faults or are about to be removed. Then nothing
+/// is committed until the snapshot is installed.
 bool ConvergenceChecks::is_sending_snapshot() const {
   const Process* leader = simulation_.leader();
   if (leader == nullptr) return false;
@@ -108,7 +108,7 @@ void ConvergenceChecks::await_answers() {
           describe_problems());
 }
 
-/// Returns the extra time that a new node needs to receive the whole log under tiny limits, where
+/// Returns the extra time that a new node needs to receive the whole log. With Fault::kTinyLimits,
 /// each entry may take a round trip and a checkpoint.
 Micros ConvergenceChecks::catch_up_time() const {
   const Knobs& knobs = simulation_.knobs;
@@ -129,8 +129,8 @@ void ConvergenceChecks::await_convergence() {
   }
 }
 
-/// Checks that a healthy leader stays in place. Neither troubled nodes nor removed nodes that
-/// cannot learn of their removal may depose it.
+/// Checks that a healthy leader stays in place. It must not be deposed by troubled nodes, or by
+/// nodes that are unaware of their removal.
 void ConvergenceChecks::await_stable_leader() {
   const Micros now = simulation_.events.now();
   if (now < healed_at_ + kSettleTime) simulation_.run_for(healed_at_ + kSettleTime - now);
@@ -199,8 +199,8 @@ std::string ConvergenceChecks::describe_problems() const {
   return text;
 }
 
-/// Returns true if a process runs this member. An old incarnation has no process, but is excused if
-/// the node's new incarnation was removed, is in the troubled minority, or is refused for good.
+/// Returns true if a process runs this member. Also returns true for an old incarnation of a node
+/// that has been removed, is in the troubled minority, or is permanently unable to join.
 bool ConvergenceChecks::has_process(raft::MemberId member) const {
   const auto& processes = simulation_.processes();
   return std::any_of(processes.begin(), processes.end(), [&](const auto& process) {
@@ -245,8 +245,8 @@ std::string ConvergenceChecks::describe_member_problem(const Process& process) c
   return {};
 }
 
-/// Returns true if this removed node still knows the current address of a member. Otherwise it
-/// cannot learn of its removal.
+/// Returns true if this removed node knows the current address of at least one member. The node
+/// needs such an address to learn of its removal.
 bool ConvergenceChecks::can_learn_of_removal(const Process& process) const {
   const auto& others = simulation_.processes();
   return std::any_of(others.begin(), others.end(), [&](const auto& other) {

@@ -16,8 +16,8 @@ class Simulation;
 /// state and membership. Then each member must answer every kind of request, and the leader must
 /// stay in place.
 ///
-/// Throws a Violation at the first timeout. The minority that stays in trouble is exempt from all
-/// checks.
+/// Throws a Violation at the first timeout. Nodes whose faults never end (see Minority) are exempt
+/// from all checks.
 class ConvergenceChecks {
  public:
   explicit ConvergenceChecks(Simulation& simulation);

@@ -184,8 +184,8 @@ bool SimulatedDisk::perform_or_fail(const store::Executor::Job& job, SimulatedEx
   }
   const bool failed = writes ? !durable_.journal.will_fail() : !engine_.will_fail();
   require(!failed, durable_.member(), " keeps running after an I/O error");
-  // If the failure is still pending, the job did no I/O that could fail. Cancel the failure, so
-  // that it does not hit a later job.
+  // If the injected failure has not triggered, the job did no I/O that could fail. Cancel the
+  // failure, so that it does not hit a later job.
   durable_.journal.fail(SimulatedFile::Failing::kNothing);
   engine_.fail(false);
   return true;
@@ -345,9 +345,9 @@ void SimulatedDisk::note_durable() {
   }
 }
 
-/// The transaction may make the outstanding save durable before the journal does. A checkpoint may
-/// contain a save that is still being written to the journal, and a switch to a snapshot may
-/// contain a save whose write has not begun.
+/// A database transaction may make the outstanding save durable before the journal does. This
+/// happens if a checkpoint includes a save that is still being written to the journal, or if the
+/// switch to a snapshot includes a save that has not reached the journal yet.
 void SimulatedDisk::before_store(const store::Batch& batch) {
   simulation_.statistics.journal_turns += performing_;
   if (!outstanding_) return;
@@ -365,7 +365,7 @@ void SimulatedDisk::before_switch(raft::SnapshotId snapshot_id, const store::Swi
   ++simulation_.statistics.snapshots_installed;
 }
 
-/// Checks whether the finished transaction stored a save that was too large for the journal.
+/// A save that is too large for the journal goes to the database. Checks whether it is there now.
 void SimulatedDisk::after_store() {
   if (outstanding_ && !outstanding_->durable && !journal_.can_hold(outstanding_->save)) {
     (void)recover_and_compare();

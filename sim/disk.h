@@ -49,8 +49,8 @@ class SimulatedDisk : public store::Disk {
   void set_space(bool low, bool full) { engine_.set_space(low, full); }
   /// Simulates a crash of the process. With high durability, this also simulates a power failure,
   /// because nodes with this setting acknowledge only flushed data. Writes in progress may survive
-  /// or be lost. Checks that a restart would find everything that was acknowledged, and nothing
-  /// else except for the save that was in progress.
+  /// or be lost. Checks that a restart would find exactly the acknowledged data, plus possibly the
+  /// save that was in progress.
   void crash(Fate fate);
   /// Like crash(), but any unflushed write may be lost. With medium or low durability, this may
   /// lose acknowledged entries, but term, vote and membership must survive. Do not start a node
@@ -95,16 +95,16 @@ class SimulatedDisk : public store::Disk {
   // --- For SimulatedExecutor ---------------------------------------------------------------------
   /// Draws how long the next job takes.
   Micros duration(SimulatedExecutor::Duty duty);
-  /// Runs the job after the delay, even if the process is paused by then, but not if it has died.
+  /// Runs the job after the delay, unless the process has died. A pause does not delay the job.
   void after(Micros delay, std::function<void()> job);
   void perform(const store::Executor::Job& job);
   /// Like perform(), but makes the job's I/O fail if fail_next_job() was called. Returns false if
-  /// that terminated the process.
+  /// the I/O error terminated the process.
   bool perform_or_fail(const store::Executor::Job& job, SimulatedExecutor::Duty duty);
   /// Runs the callbacks of completed jobs on the event loop, in order.
   void run_callbacks();
-  /// Call this after each job of the thread that writes the journal. If the job wrote the
-  /// outstanding save, the node may acknowledge that save, even if it was not flushed.
+  /// Call this after each job of the journal's thread. Once a job has written the outstanding save,
+  /// the node may acknowledge the save even without a flush.
   void record_written();
 
   // --- For SimulatedEngine, around each transaction ----------------------------------------------
@@ -154,8 +154,8 @@ class SimulatedDisk : public store::Disk {
   store::JournaledDisk disk_;
 
   std::optional<Outstanding> outstanding_;
-  /// Last entry of the previous save, if the node had replaced that entry before the save
-  /// completed.
+  /// Index of the last entry of the previous save. Set only if the node replaced that entry while
+  /// the save was in progress.
   std::optional<raft::Index> replaced_tail_;
   /// Functions that jobs have posted to the event loop.
   std::vector<std::function<void()>> callbacks_;

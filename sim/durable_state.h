@@ -39,16 +39,16 @@ struct SnapshotContent {
   store::AppliedState state;
 };
 
-/// The part of the database whose changes are written to the journal first.
+/// The part of the database that is updated through the journal.
 struct Stored {
   raft::HardState hard_state;
   std::deque<StoredEntry> log;  // starts at DurableState::compacted.index + 1
   store::JournalMark journal_mark;
 };
 
-/// Contents of one disk, in two forms: the log and hard state that the oracle knows to be durable,
-/// and the simulated files and tables. After a restart, the node must recover exactly this log and
-/// hard state from the files and tables.
+/// The contents of one disk, kept in two forms. The first is the log and hard state that the oracle
+/// knows to be durable. The second is the simulated files and tables. After a restart, the node
+/// must recover exactly the first form from the second.
 struct DurableState {
   store::Identity identity;
   /// True if the disk was lost. No node reads it again.
@@ -71,8 +71,8 @@ struct DurableState {
   store::AppliedState applied;
   RecordStore records;
   std::uint64_t generation = 0;
-  /// Records of the previous generation until they are deleted, or of the next one while it is
-  /// being loaded.
+  /// Records of the generation that is not in use: either the previous one, which is yet to be
+  /// deleted, or the next one, which is being loaded.
   RecordStore other_records;
   std::vector<SnapshotFile> files;
 
@@ -111,7 +111,7 @@ struct DurableState {
   void recovered_at_crash(store::Recovered recovered) { recovered_ = std::move(recovered); }
   /// Returns true if the database plus this batch is exactly what the oracle knows to be durable.
   bool matches(const store::Batch& recovered) const;
-  /// A byte of the journal in which to flip a bit. The last record is spared until it is in the
+  /// The position of a journal byte to damage. The last record is not chosen until it is in the
   /// database, because damage to that record would look like an interrupted write.
   struct RotPosition {
     std::uint64_t offset = 0;

@@ -49,9 +49,9 @@ class ElectionChecks {
 
   const raft::Micros leader_timeout_;
   std::vector<ProcessState> states_;  // by process
-  /// By process and candidate: the newest term in which the process received a vote request while
-  /// it had no leader. The process may still grant that vote when it has a leader again, because
-  /// the response may have to wait for the disk.
+  /// Maps a process and a candidate to the newest term in which the candidate's vote request
+  /// arrived while the process had no leader. The response may have to wait for the disk, so it may
+  /// be sent after the process has found a leader again.
   std::map<std::pair<std::uint32_t, raft::MemberId>, raft::Term> may_grant_;
 };
 

@@ -33,8 +33,8 @@ class ListedWalk final : public store::RecordWalk {
   const RecordStore::const_iterator end_;
 };
 
-/// A live view: it always shows the table's newest state, including changes that the write buffer
-/// may still hold as well.
+/// A view that always shows the table's newest state. It may therefore show changes that are also
+/// still in the write buffer.
 class TableView final : public store::StateView {
  public:
   TableView(const DurableState& durable, std::uint64_t generation)

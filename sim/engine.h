@@ -40,9 +40,9 @@ class SimulatedEngine final : public store::Engine {
   /// Terminates the process if fail() was called, like LMDB's engine after an I/O error.
   void fail_if_due();
   void require_room();
-  /// Deletes applied entries from the log, except for the last `tail`. Deletes only entries that an
-  /// earlier transaction stored as applied, because a restart would need the other entries again if
-  /// this transaction were lost. Returns true if any entry was deleted.
+  /// Deletes applied entries from the log, except for the last `tail`. An entry is deleted only if
+  /// an earlier transaction recorded it as applied. Otherwise a restart would need the entry again
+  /// if the current transaction were lost. Returns true if any entry was deleted.
   bool compact(raft::Index stored_before, std::uint64_t tail);
   store::CommitResult committed(bool compacted) const;
 

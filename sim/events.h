@@ -28,8 +28,8 @@ inline constexpr std::uint32_t kNoProcess = 0xffffffff;
 struct Event {
   Micros at = 0;
   std::uint64_t order = 0;
-  /// The process that the event belongs to, if any. The event is dropped if that run of the process
-  /// has ended.
+  /// The process that the event belongs to, if any. The event is dropped if the process has stopped
+  /// or restarted since the event was queued.
   std::uint32_t process = kNoProcess;
   std::uint32_t life = 0;
   std::uint32_t slot = 0;

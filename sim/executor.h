@@ -36,7 +36,7 @@ class SimulatedExecutor final : public store::Executor {
   SimulatedDisk& disk_;
   const Duty duty_;
   std::deque<Job> jobs_;
-  /// Number of alarms that were set. Only the last one fires.
+  /// Counts the alarms that have been set. Only the newest alarm fires.
   std::uint64_t alarms_ = 0;
   bool stopped_ = false;
 };

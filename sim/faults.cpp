@@ -181,9 +181,9 @@ void Faults::depose_leaders() {
   isolate_leader(*leader, random_.between(1, 4));
 }
 
-/// Isolates the leader. Messages to it are lost or delayed, so it may keep leading for a while
-/// although the other nodes have elected a new leader. Then isolates the new leader in the same
-/// way, while the old one returns with the entries that it appended during its isolation.
+/// Isolates the leader. Messages to the leader are lost or delayed, so it may keep leading for a
+/// while after the other nodes have elected a successor. Then isolates the successor in the same
+/// way and reconnects the old leader, whose log may now have entries that no other node has.
 void Faults::isolate_leader(const Process& leader, std::uint64_t leaders) {
   const raft::Options& raft = simulation_.knobs.raft;
   const bool late = random_.chance(1, 2);
@@ -210,8 +210,8 @@ void Faults::isolate_leader(const Process& leader, std::uint64_t leaders) {
   });
 }
 
-/// Delays the answers to the leader's last messages before isolating it. The answers arrive late
-/// and out of order, possibly before the isolated leader hears of its successor.
+/// Delays the answers to the leader's last messages, and then isolates the leader. The answers
+/// arrive late and out of order, possibly before the leader hears of its successor.
 void Faults::delay_answers_then_cut(const Process& leader, const Cuts& cuts) {
   const raft::Options& raft = simulation_.knobs.raft;
   for (const Cut& each : cuts) {
@@ -260,10 +260,10 @@ void Faults::hang() {
   if (process == simulation_.leader() && random_.chance(1, 2)) hang_next_leader(*process, until);
 }
 
-/// As soon as there is a new leader, hangs the disks of all other nodes, so that they do not
-/// acknowledge the leader's first entry. The leader's own disk hangs only after it has written that
-/// entry. From then on the leader has nothing to save, so no pending save reveals that its disk
-/// hangs.
+/// Waits for a new leader, and then hangs the disks of all other nodes, so that they cannot
+/// acknowledge the leader's first entry. Once the leader has written that entry, hangs the leader's
+/// disk too. The leader then has nothing left to save, so it cannot detect the hang by timing a
+/// save.
 void Faults::hang_next_leader(const Process& former, Micros until) {
   constexpr Micros kAgain = 200;
   if (simulation_.healed() || simulation_.events.now() >= until) return;
@@ -331,7 +331,7 @@ void Faults::request_snapshot(std::uint64_t more, Micros interval) {
   });
 }
 
-/// Returns true if the cluster can afford to lose this disk, whatever membership change is pending.
+/// Returns true if the cluster can afford to lose this disk, even during a membership change.
 bool Faults::may_lose_disk(const Process& process) const {
   const raft::MemberId member = process.durable().member();
   return process.state() != Process::State::kJoining && !process.removed() &&

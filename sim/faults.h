@@ -16,8 +16,8 @@ class Faults {
  public:
   explicit Faults(Simulation& simulation);
 
-  /// Returns the maximum duration of a fault. It exceeds every timeout in the checks, so a cluster
-  /// that just waits for the fault to end fails them.
+  /// Returns the maximum duration of a fault. This is longer than every timeout in the checks, so a
+  /// cluster cannot pass the checks by waiting for the fault to end.
   static Micros longest(const Knobs& knobs);
   /// Injects random faults until the simulation heals.
   void begin();

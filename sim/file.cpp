@@ -8,8 +8,8 @@ namespace ticketd::sim {
 
 namespace {
 
-/// Returns the offset in `bytes` of the last sector that changes when `bytes` are written at
-/// `begin`. `before` is the previous content.
+/// Finds the last sector that changes when `bytes` are written at `begin`, and returns its offset
+/// in `bytes`. `before` is the previous content.
 std::uint64_t last_change(std::uint64_t begin, std::string_view before, std::string_view bytes) {
   std::uint64_t last = bytes.size();
   while (last > 0 && before[last - 1] == bytes[last - 1]) --last;

@@ -44,10 +44,10 @@ class SimulatedFile final : public store::BlockFile {
   enum class Failing : std::uint8_t { kNothing, kWrite, kSync };
   void fail(Failing next) { failing_ = next; }
   bool will_fail() const { return failing_ != Failing::kNothing; }
-  /// Simulates a crash. With kDrawn, each unsynced write survives, is lost, or survives in some of
-  /// its sectors, independently of earlier writes. With kTorn, each one survives except for the
-  /// last sector that it changes. kKept and kLost both discard all unsynced writes, so for kKept
-  /// call sync() first.
+  /// Simulates a crash. With kDrawn, each unsynced write independently
+  /// survives, is lost, or is torn. With kTorn, each write loses only the last
+  /// sector that it changes. kKept and kLost both discard all unsynced writes,
+  /// so for kKept call sync() first.
   Crash crash(Random& random, Fate fate = Fate::kDrawn);
   /// Damages a byte that is durable. Requires bit < 8.
   void flip_bit(std::uint64_t offset, unsigned bit);

@@ -12,7 +12,7 @@ namespace {
 
 constexpr Micros kMillisecond = 1'000;
 constexpr Micros kSecond = 1'000'000;
-/// If a cluster that is not open yet has no leader for this long, its members abandon it.
+/// The members abandon a cluster that has not opened yet if it has no leader for this long.
 constexpr Micros kLeaderless = 5 * kSecond;
 constexpr Micros kAskFor = 2 * kSecond;
 constexpr unsigned kMaxHops = 3;
@@ -134,8 +134,8 @@ void Founding::send(Host& from, const raft::Envelope& envelope) {
   if (member == nullptr) {
     member = from.node->committed_configuration().configuration.find(envelope.to);
   }
-  // A node that has just joined has no configuration yet. It replies on the connection of the node
-  // that contacted it.
+  // A node that has just joined has no configuration, and so knows no addresses. It replies on the
+  // incoming connection instead.
   Host* to = member != nullptr ? reach(from, member->addresses.peer) : nullptr;
   if (member == nullptr) {
     for (const auto& other : hosts_) {
@@ -167,8 +167,8 @@ void Founding::arrive(Host& from, Host& to, std::uint64_t cluster, const raft::E
   const bool removed = refused->reason == net::Refused::Reason::kRemoved &&
                        refused->configuration_index.value > envelope.from.incarnation.value;
   if (!removed || !from.node || from.disk.member != envelope.from) return;
-  // The node deletes its data, by itself or with `ticketd drop`, because a newer member has
-  // replaced it in a cluster that may be open.
+  // A newer member has replaced this node, and the cluster may be open. A real node would delete
+  // its data now, or an operator would run `ticketd drop`.
   log(from, "was removed");
   forget(from);
 }

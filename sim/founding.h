@@ -1,10 +1,10 @@
-// Simulates the founding of a cluster by nodes that share a --cluster list. Meanwhile the nodes
-// crash, lose their disks, are partitioned, resolve names to wrong nodes, and are started with
-// other lists.
+// Simulates how nodes that share a --cluster list found a cluster. During this process, nodes
+// crash, lose their disks, are partitioned, resolve names to the wrong hosts, and are started with
+// different lists.
 //
 // Uses the server's Raft core, Hello validation and founding decisions (replica/founding.h). There
-// are no snapshots. Two clusters founded from one list must never both be open, no number may be
-// issued twice, and in the end one cluster must issue numbers.
+// are no snapshots. Checks that each list yields at most one open cluster, that no number is issued
+// twice, and that some cluster issues numbers in the end.
 #pragma once
 
 #include <cstdint>
@@ -59,7 +59,7 @@ class Founding {
     /// How many numbers the cluster has issued, according to the entries that this node has
     /// applied.
     std::uint64_t numbers = 0;
-    /// For each name on the list: the host that it resolves to on this machine, if any.
+    /// The host to which this machine resolves each name on the list, if any.
     std::vector<std::optional<std::uint32_t>> names;
   };
 
@@ -118,7 +118,7 @@ class Founding {
   bool healed_ = false;
   /// For each cluster: the list from which it was founded.
   std::map<std::uint64_t, List> lists_;
-  /// Clusters that have been open, with their lists.
+  /// Maps each cluster that has ever been open to the list from which it was founded.
   std::map<std::uint64_t, List> open_;
   /// The members of each cluster when it opened.
   std::map<std::uint64_t, raft::Configuration> initial_members_;

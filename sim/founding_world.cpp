@@ -98,8 +98,8 @@ void Founding::crash(Host& host) {
   events_.after(away, [this, &host] { start(host); });
 }
 
-/// Loses one disk, or about half of them. At least one member of a cluster that has been open
-/// always survives.
+/// Loses one disk, or about half of the disks. If a cluster has ever been open, at least one of its
+/// members keeps its disk.
 void Founding::lose_disks() {
   const bool many = random_.chance(1, 2);
   for (const auto& host : hosts_) {

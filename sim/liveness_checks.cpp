@@ -13,13 +13,13 @@ namespace {
 
 /// Time to reconnect and catch up after the last fault, in election timeouts.
 constexpr Micros kSettleTimeouts = 5;
-/// Time to answer a request after kSettleTimeouts, in election timeouts. Requests that are refused
-/// temporarily are retried.
+/// Time allowed for answering a request once kSettleTimeouts have passed, in election timeouts.
+/// Temporarily refused requests are retried.
 constexpr Micros kAnswerTimeouts = 10;
 /// How long the cluster may refuse changes after a member has reported low space. Such a report
 /// stays in effect for 10 s.
 constexpr Micros kSpaceReportTimeout = 11'000'000;
-/// Maximum number of lost messages per thousand. If more are lost, no majority counts as connected.
+/// Highest tolerated message loss, in permille. With more loss, no majority counts as connected.
 constexpr unsigned kMaxLoss = 20;
 
 bool is_usable(const Knobs& knobs) {
@@ -88,8 +88,8 @@ void LivenessChecks::note_leader(const Process* leader) {
   leads_since_ = simulation_.events.now();
 }
 
-/// Notes which members lag. A member that returns counts as healthy only after it has caught up,
-/// for which it may need a snapshot.
+/// Records which members lag. A returning member counts as healthy only after it has caught up,
+/// which may take a snapshot.
 void LivenessChecks::note_laggards() {
   const ReferenceLog& reference = simulation_.oracle.reference;
   lagged_at_.resize(simulation_.processes().size());
@@ -108,7 +108,7 @@ std::optional<Micros> LivenessChecks::healthy_since(const Process& process) cons
                    refused_until_});
 }
 
-/// Counts the voters in the newest configuration in the leader's log, as the leader does.
+/// Like the leader itself, takes the voters from the newest configuration in the leader's log.
 std::optional<Micros> LivenessChecks::majority_healthy_since(const Process& leader) const {
   const raft::Configuration& configuration = leader.replica().node().configuration().configuration;
   const std::optional<Micros> own = healthy_since(leader);

@@ -20,7 +20,7 @@ class Simulation;
 /// while other nodes have faults.
 class LivenessChecks {
  public:
-  /// Time limit for a request after the last fault that affected the majority.
+  /// Time limit for a request, counted from the last fault that affected the majority.
   static Micros timeout(const Knobs& knobs);
 
   explicit LivenessChecks(Simulation& simulation);
@@ -34,7 +34,7 @@ class LivenessChecks {
   void space_is_low_until(Micros moment);
 
  private:
-  /// The current leader. leads_since_ is when this class first saw it lead.
+  /// Identifies the current leader. leads_since_ is the time when this leader was first seen.
   struct Leadership {
     std::uint32_t process = 0;
     raft::Term term;
@@ -52,8 +52,8 @@ class LivenessChecks {
   std::optional<Leadership> leadership_;
   Micros leads_since_ = 0;
   Micros refused_until_ = 0;
-  /// committed_ is the commit index at the previous check. lagged_at_ is, for each process, the
-  /// last time that a check found its log behind committed_.
+  /// committed_ is the commit index at the previous check. lagged_at_ holds the last time that each
+  /// process's log was found to be behind committed_.
   raft::Index committed_;
   std::vector<Micros> lagged_at_;
   /// Requests that were sent at asked_at_ and are still pending.

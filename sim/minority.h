@@ -1,4 +1,4 @@
-// Keeps a minority of the nodes in trouble after all others have healed.
+// Gives a minority of the nodes faults that never end. These nodes are called "troubled".
 #pragma once
 
 #include <cstdint>

@@ -128,7 +128,7 @@ bool Network::is_alive(std::uint32_t index, std::uint32_t life) const {
   return process.up() && process.life() == life;
 }
 
-/// Closes the connection of a dead process. The other end notices that only after all frames have
+/// Closes the connection of a dead process. The other end sees the close only after all frames have
 /// arrived, even if the network reorders frames.
 void Network::drain(SessionId id, bool dialer_died) {
   Session& session = *sessions_[id];
@@ -141,8 +141,8 @@ void Network::drain(SessionId id, bool dialer_died) {
   notify_closed(id, !dialer_died, std::max({arrives, sent, path(from, to).clogged_until}));
 }
 
-/// Breaks the connection for the dialer, although its requests still reach the listener. This
-/// happens, for example, if a proxy between them closes the dialer's connection early.
+/// Breaks the connection at the dialer's end, but still delivers the dialer's requests to the
+/// listener. A proxy that closes the dialer's connection early has this effect.
 void Network::abandon(SessionId id) {
   Session& session = *sessions_[id];
   session.abandoned = true;

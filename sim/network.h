@@ -37,8 +37,8 @@ struct Session {
   /// The arrival time of the last frame on each lane. Later frames do not arrive before this time,
   /// unless the network reorders frames.
   Micros last_control = 0, last_bulk = 0, last_answer = 0;
-  /// For each end, the time at which the last frame that it sent will arrive, not counting
-  /// duplicates.
+  /// The arrival time of the last frame that the dialer sent, and of the last frame that the
+  /// listener sent. Duplicates do not count.
   Micros dialer_until = 0, listener_until = 0;
   /// True if one end has died, but the frames that it had sent still arrive.
   bool drains = false;
@@ -72,10 +72,10 @@ class Network {
   void closed_at_dialer(SessionId id);
   /// Returns true if the member has an open connection to the process.
   bool has_connection_from(const Process& listener, raft::MemberId member) const;
-  /// Ends all connections of this run of the process. Frames that were already sent either arrive
-  /// before the other end sees the close, or are lost. This models the kernel, which still sends a
-  /// dead process's data unless unread input makes it reset the connection. Connections of clients
-  /// are always reset.
+  /// Ends all connections of the dead process. Frames that were already sent either arrive before
+  /// the other end sees the close, or are lost. A real kernel does the same: it sends a dead
+  /// process's remaining data, but resets the connection if there is unread input. Client
+  /// connections are always reset.
   void process_died(const Process& process);
   /// Closes the connections of members for which `unwanted` returns true.
   void close_sessions_to(const Process& listener,
@@ -115,8 +115,8 @@ class Network {
   void heal_all();
   bool is_cut(std::uint32_t from, std::uint32_t to) const;
   bool any_cut() const { return cut_paths_ > 0; }
-  /// Returns the time at which the last cut or clog of this link ended or will end. Returns nullopt
-  /// if the link is cut now.
+  /// Returns when the last cut or clog of this link ended, which may be in the future for a clog.
+  /// Returns nullopt if the link is cut now.
   std::optional<Micros> free_since(std::uint32_t from, std::uint32_t to) const;
   void calm_down() { calm_ = true; }
 

@@ -175,8 +175,8 @@ bool Operators::is_permanently_refused(const Process& joiner) const {
   const raft::Member* holder =
       reference.configuration(reference.last()).configuration.find_node(joiner.node_id());
   const store::Identity& identity = joiner.durable().identity;
-  // The token is 0 for initial members and for nodes that are about to retry, so two tokens of 0 do
-  // not identify the same node.
+  // Equal tokens identify the same node, unless they are 0. Initial members and nodes that are
+  // about to retry all have the token 0.
   const bool another =
       holder != nullptr && (identity.join_token == 0 || holder->join_token != identity.join_token);
   return refused_.contains(joiner.index()) && !identity.replace && another;
@@ -266,9 +266,9 @@ void Operators::request_removal(Process& asked, raft::MemberId victim, bool of_a
   simulation_.network.client_call(asked, call, kCallTimeout, [](const auto&) {});
 }
 
-/// Returns true if all members know each other's addresses. Otherwise no node may move: two nodes
-/// that have both moved could only find each other through a third, and a node that lags may know
-/// only addresses that are no longer in use.
+/// Returns true if all members know each other's addresses. A node may change its address only
+/// then. Two nodes that have both moved can find each other only through a third node, and a
+/// lagging node may know only outdated addresses.
 bool Operators::all_reachable() const {
   const ReferenceLog& reference = simulation_.oracle.reference;
   const raft::Configuration& now = reference.configuration(reference.last()).configuration;

@@ -25,7 +25,7 @@ class Operators {
   /// Asks the cluster to admit a node with an empty disk, retries until the node is admitted, and
   /// starts it.
   void join(Process& joiner, bool replace, bool learner = false);
-  /// Decides whether the next node joins as a permanent learner. In most runs none does.
+  /// Decides whether the next node joins as a permanent learner. Most runs have no such nodes.
   bool draw_learner();
   /// Returns true if the node is a permanent learner in the newest committed configuration.
   bool stays_learner(raft::NodeId node) const;
@@ -33,18 +33,18 @@ class Operators {
   bool was_promoted(raft::MemberId member) const { return promoted_.contains(member); }
   /// Starts the process from its disk, or resumes joining if it was not admitted yet.
   void restart(Process& process);
-  /// Call this when the member has lost its disk, and so everything that it acknowledged.
+  /// Call this when the member has lost its disk, including all data that it acknowledged.
   void mark_lost(raft::MemberId member) { lost_.insert(member); }
   bool is_lost(raft::MemberId member) const { return lost_.contains(member); }
-  /// Call this if the member's faults will never end. It then counts as lost.
+  /// Call this if the member's faults will never end. The member then counts as lost.
   void mark_unavailable(raft::MemberId member) { unavailable_.insert(member); }
   /// Chooses the release that a stopped process runs next.
   void choose_release(Process& process);
   /// Upgrades a process whose release cannot read the cluster's log format. Only a process that was
   /// downgraded may get into this state.
   void upgrade_outdated(Process& process);
-  /// Asks the process `asked` to remove the member. With `of_any_incarnation`, the request applies
-  /// to whichever incarnation of the node is a member when it is executed.
+  /// Asks the process `asked` to remove the member. With `of_any_incarnation`, the request removes
+  /// the node's incarnation at the time of execution, which may differ from `victim`.
   void request_removal(Process& asked, raft::MemberId victim, bool of_any_incarnation);
   /// Returns true if a removal was requested recently, so that it may still be applied.
   bool is_removing() const;
@@ -81,7 +81,7 @@ class Operators {
   std::set<raft::MemberId> unavailable_;
   /// Processes that the cluster has refused at least once.
   std::set<std::uint32_t> refused_;
-  /// By node: when its removal was last requested. The request may apply to a later incarnation.
+  /// When each node's removal was last requested. The request may remove a later incarnation.
   std::map<raft::NodeId, Micros> removal_requested_at_;
   std::uint64_t next_node_ = 100;
 };

@@ -124,8 +124,8 @@ void Oracle::changed(std::uint32_t process, ProcessState& state, const View& vie
 }
 
 /// Checks that a node uses the newest configuration in its log, committed or not (thesis 4.1). The
-/// oracle sees only the log on disk, so it checks a node only if its whole log is saved, or if it
-/// leads and its configuration is saved. A leader's log always extends its log on disk.
+/// oracle sees only the log on disk, so it skips nodes with unsaved entries. A leader only appends
+/// to its log, so a leader is skipped only if its configuration is unsaved.
 void Oracle::check_configuration(std::uint32_t process, const ProcessState& state,
                                  const View& view) {
   const DurableState& durable = *durable_states_[process];
@@ -207,9 +207,9 @@ bool Oracle::majority_holds(const raft::Configuration& configuration, Index inde
   return holders >= configuration.quorum_size();
 }
 
-/// Counts the voters in the newest configuration in the log. If that configuration is not
-/// committed, a majority of the previous configuration is accepted too, because the leader may
-/// first have committed entries and then appended the new configuration, all in the same event.
+/// Checks that a majority of the newest configuration has the committed entries on disk. While that
+/// configuration is uncommitted, a majority of the previous one is enough: in a single event, the
+/// leader may have committed entries and then appended the new configuration.
 void Oracle::check_durable_majority(std::uint32_t process, const ProcessState& state,
                                     const View& view,
                                     const std::optional<raft::ConfigurationAt>& before) const {
@@ -247,10 +247,10 @@ void Oracle::catch_up(Index commit, Term term, std::uint32_t process) {
   fail(member(process), " commits ", commit, " of term ", term, ", which is not on any disk");
 }
 
-/// The timestamps of a term start at the replicated time that the leader had applied when it was
-/// elected, and advance with the leader's clock. If the leader had not applied the whole log by
-/// then, the term's first timestamps may be lower than the last timestamp of earlier terms.
-/// TicketModel checks how the state machine handles such timestamps.
+/// A term's timestamps start at the replicated time of the leader's state at its election, and
+/// advance with the leader's clock. A new leader may not have applied the whole log yet, so its
+/// first timestamps may be lower than those of earlier terms. TicketModel checks how the state
+/// machine handles such timestamps.
 void Oracle::check_stamp(Term term, std::uint64_t before_us) {
   const std::uint64_t stamp_us = reference.written_stamp_us();
   if (term_time_.term != term) {
@@ -308,8 +308,8 @@ void Oracle::check_sizes(const raft::Envelope& envelope) const {
   }
 }
 
-/// The leader of a term has all entries that were committed in earlier terms. So a log that matches
-/// the leader's log up to `index` must have those entries too.
+/// A leader has all entries that were committed in earlier terms. A log that matches the leader's
+/// log up to `index` must therefore have those entries too.
 void Oracle::check_acknowledged(const DurableState& durable,
                                 const raft::AppendResponse& response) const {
   const Index index = response.index;

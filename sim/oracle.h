@@ -42,7 +42,7 @@ View view_of(const raft::Node& node);
 /// Each check takes constant time. scan() compares complete disks.
 class Oracle {
  public:
-  /// Returns how far the process's clock has advanced, added up over all runs of the process.
+  /// Returns how far the process's clock has advanced in total, across restarts.
   using ElapsedTime = std::function<raft::Micros(std::uint32_t process)>;
 
   /// `limits`: the options of all nodes. The observer, if any, is notified of saves and snapshots.
@@ -126,8 +126,8 @@ class Oracle {
     raft::Index first;  // the first entry that it appended
     raft::Index last;   // only grows while it leads
     raft::Micros elected_at = 0;  // on the leader's clock
-    /// For each append: the last index after it, and the time on the leader's clock. Committed
-    /// entries are dropped.
+    /// One element per append: the log's new last index, and the time on the leader's clock.
+    /// Elements are dropped once their entries are committed.
     std::deque<std::pair<raft::Index, raft::Micros>> appended;
   };
   /// How replicated time advances in the term of the last committed command.
@@ -176,15 +176,15 @@ class Oracle {
   std::vector<const DurableState*> durable_states_;  // by process
   std::vector<const DurableState*> lost_;            // acknowledgements of lost members still count
   std::vector<ProcessState> states_;                 // by process
-  /// By process: the configurations in the log on its disk, oldest first. Configurations that an
-  /// applied one has superseded may be left out.
+  /// The configurations in each process's log on disk, oldest first. Those that are older than the
+  /// last applied configuration may be left out.
   std::vector<std::vector<raft::ConfigurationAt>> on_disk_;
   std::map<raft::Term, Leader> leaders_;
   TermTime term_time_;
   /// Durable votes: the candidate that each member voted for in each term.
   std::map<std::pair<raft::MemberId, raft::Term>, raft::MemberId> votes_;
-  /// By index: of all entries that nodes have ever held at this index, the one with the newest
-  /// term. The entries with older terms are in others_.
+  /// For each index, newest_ holds the entry with the highest term that any node has ever had
+  /// there. Entries with lower terms are in others_.
   std::vector<KnownEntry> newest_;
   std::map<std::pair<raft::Index, raft::Term>, std::uint64_t> others_;
 };

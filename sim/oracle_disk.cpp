@@ -39,8 +39,8 @@ void Oracle::saving(std::uint32_t process, const raft::Save& save) {
           " on entries that its disk has applied");
   if (first <= durable.last_index()) {
     ++truncations;
-    // Truncating a committed entry is legal if the new entries have a term below the one in which
-    // it was committed. In that case this node's copy was not part of the committing majority.
+    // A node may truncate a committed entry if the new entries are from a term before the term of
+    // the commit. The node then cannot have been part of the majority that committed the entry.
     const bool committed =
         first <= reference.last() && durable.chain_at(first) == reference.chain(first);
     require(!committed || save.entries.front().term < reference.committed_in(first),
@@ -105,8 +105,8 @@ void Oracle::applied(std::uint32_t process, const store::AppliedState& applied) 
   require(index <= durable.last_index(), durable.member(), " applies ", index,
           " with a durable log up to ", durable.last_index());
   state.applied = index;
-  // Check the digest at the end of the event, because only then does the reference log have the
-  // entries that the replica committed in this event.
+  // Check the digest at the end of the event. Until then, the reference log lacks the entries that
+  // the replica committed in this event.
   state.unchecked = {index, applied.position.digest};
 }
 

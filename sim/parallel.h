@@ -11,8 +11,8 @@ namespace ticketd::sim {
 
 /// Returns 0, 1, 2 and so on. No two processes get the same number.
 using NextNumber = std::function<std::uint64_t()>;
-/// Takes numbers until there is nothing left to do, and adds the statistics of its runs to `total`.
-/// Prints a failure itself, and then returns false.
+/// Calls `next` for run numbers until no work is left, and adds the statistics of the runs to
+/// `total`. If a run fails, prints the failure and returns false.
 using Work = std::function<bool(const NextNumber& next, Statistics& total)>;
 
 /// Runs `work` in `processes` child processes at the same time, or in the current process if

@@ -146,9 +146,9 @@ std::string command_line(const Plan& plan) {
 
 namespace {
 
-/// Number of entries to keep in a long log: more than most runs commit. It is limited because each
-/// start reads all configurations in the log, and in some runs the membership changes thousands of
-/// times.
+/// Number of entries to keep in a long log. Most runs commit fewer. A higher number would slow down
+/// runs with thousands of membership changes, because each start reads all configurations in the
+/// log.
 constexpr std::uint64_t kLongTail = 2'000;
 
 /// A leader that has lost its majority keeps leading until the maximum election timeout has passed,
@@ -211,8 +211,8 @@ void draw_disk(const Plan& plan, Knobs& knobs) {
   }
   Random tail = stream(plan.seed, "compaction");
   if (plan.faults.has(Fault::kCompaction)) {
-    // If the leader keeps hardly any log, followers that hold entries of a deposed leader get a
-    // snapshot instead of the entries that would replace them.
+    // With a very short log, the leader must send a snapshot to overwrite the entries that a
+    // follower got from a deposed leader.
     knobs.log_tail = tail.chance(1, 2) ? tail.below(3) : log_uniform(tail, 1, 500);
     knobs.checkpoint_interval = log_uniform(tail, 20'000, 200'000);
     // Make installing a snapshot as slow as with gigabytes of data, so that leaders change in the

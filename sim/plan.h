@@ -17,7 +17,7 @@ namespace ticketd::sim {
 
 using raft::Micros;
 
-/// Kinds of faults and of disturbing requests. Each is on or off for a whole run.
+/// Kinds of faults and disruptive requests. Each kind is on or off for a whole run.
 enum class Fault : unsigned {
   kLoss,        // messages are lost
   kDuplicates,  // messages are repeated much later
@@ -120,14 +120,14 @@ struct Knobs {
   Micros delay_min = 100, delay_max = 100;
   unsigned loss_permille = 0, duplicate_permille = 0, long_delay_permille = 0;
   unsigned damage_permille = 0, break_permille = 0;
-  /// Share of broken connections on which requests still arrive. The dialer may have sent these
-  /// requests again in the meantime.
+  /// Share of broken connections that still deliver their requests. The dialer may have resent
+  /// these requests in the meantime.
   unsigned abandon_permille = 0;
   bool ordered = true;
-  /// Share of connections on which frames still arrive after the process that sent them has died.
+  /// Share of connections that still deliver their frames after the sending process has died.
   unsigned drain_permille = 0;
-  /// If true, nodes notice when a peer closes its last connection. If false, a process that dies
-  /// takes its machine down with it, so that no connection is closed.
+  /// If true, nodes notice when a peer closes its last connection. If false, every crash acts like
+  /// a machine failure, which closes no connections.
   bool reports_disconnects = false;
 
   Micros write_min = 200, write_max = 200;
@@ -148,8 +148,8 @@ struct Knobs {
   std::uint64_t checkpoint_bytes = 64 << 10;
   /// Duration of a checkpoint, as a multiple of the duration of a write.
   unsigned checkpoint_writes = 2;
-  /// Maximum extra delays: for each step of installing a snapshot, for reading uncached records
-  /// right after a start, and for writing a received chunk of a snapshot.
+  /// Maximum extra delays for three operations: each step of installing a snapshot, reading
+  /// uncached records right after a start, and writing a received chunk of a snapshot.
   Micros install_delay_max = 0, uncached_delay_max = 0, stage_delay_max = 0;
 
   Micros turn_delay_max = 0;
@@ -176,7 +176,7 @@ struct Knobs {
   /// If true, the first two nodes have the smallest and the largest possible id. If unset, the seed
   /// decides.
   std::optional<bool> extreme_ids;
-  /// What a node's monotonic clock shows when the node starts, unless Fault::kClocks is on.
+  /// The initial value of a node's monotonic clock. Not used with Fault::kClocks.
   Micros clock_origin = 1'000'000;
   /// Timeout for connecting to a peer. The backoff between attempts is at most half as long. If
   /// unset, it is derived from the election timeout, as in the server.

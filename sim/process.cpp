@@ -14,7 +14,7 @@ namespace ticketd::sim {
 namespace {
 
 constexpr Micros kHour = 3'600'000'000;
-/// Only one start in this many checks `ticketd recover`.
+/// The check of `ticketd recover` runs once per this many starts.
 constexpr std::uint32_t kLivesPerRecoveryCheck = 8;
 
 /// Draws the value of the monotonic clock at a start: small, arbitrary, or shortly before an
@@ -336,8 +336,8 @@ Micros Process::moment_after(Micros span) const {
 void Process::set_alarm(raft::Time when) {
   wanted_ = when;
   const Micros now = simulation_.events.now();
-  // Most calls only postpone the alarm, as after each heartbeat. If the scheduled event is not too
-  // late, keep it. When it fires early, alarm() schedules another one.
+  // Most calls only postpone the alarm, for example after a heartbeat. Keep the scheduled event
+  // unless it would fire too late. If the event fires early, alarm() schedules another one.
   const bool early_enough = armed_ && (*armed_ <= now || clock_.at(*armed_ - 1) < when);
   if (!early_enough) arm(clock_.moment_of(when, now));
 }

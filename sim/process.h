@@ -38,8 +38,8 @@ class Simulation;
 class Clock {
  public:
   raft::Time at(Micros now) const { return raft::Time(origin_ + scaled(now - base_, rate_ppm_)); }
-  /// Returns the first moment, not before `now`, at which this clock shows `time`. If that takes
-  /// more than an hour, returns the moment at which the clock has advanced by an hour.
+  /// Returns the earliest moment, from `now` on, at which this clock shows `time`. Looks ahead by
+  /// at most one hour on this clock, and returns the end of that hour if `time` is later.
   Micros moment_of(raft::Time time, Micros now) const;
   void start(std::uint64_t origin, Micros now, std::int64_t rate_ppm);
   void jump(Micros ahead) { origin_ += ahead; }
@@ -132,7 +132,7 @@ class Process : public replica::Loop {
   // --- Events ------------------------------------------------------------------------------------
   /// Runs the action on this process's event loop: now, or when its pause ends.
   void on_loop(std::function<void()> action);
-  /// Runs the action now, then the turns that it deferred.
+  /// Runs the action now, followed by any event loop turns that the action deferred.
   template <class Action>
   void enter(Action&& action) {
     action();
@@ -185,7 +185,7 @@ class Process : public replica::Loop {
   std::vector<std::function<void()>> running_;
   std::function<void()> turn_handler_;
   std::function<void()> alarm_handler_;
-  /// When the scheduled alarm event is due. If it fires before wanted_, alarm() reschedules it.
+  /// When the scheduled alarm event is due. alarm() reschedules an event that fires before wanted_.
   std::optional<Micros> armed_;
   raft::Time wanted_;
 

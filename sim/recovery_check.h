@@ -6,10 +6,10 @@
 
 namespace ticketd::sim {
 
-/// Plans a new cluster from this disk alone. Throws a Violation unless every sequence resumes after
-/// all entries on the disk, even those that the node does not know are committed. Returns false
-/// without checking anything if the cluster has not committed all these entries, or has removed the
-/// node. Requires that the journal was replayed into the database.
+/// Plans a new cluster from this disk alone. Throws a Violation unless the planned sequences
+/// reflect every entry on the disk, including entries that the node does not know are committed.
+/// Skips the check and returns false if the disk has uncommitted entries or the node was removed.
+/// Requires that the journal was replayed into the database.
 bool check_recovery(const DurableState& durable, const ReferenceLog& reference);
 
 }  // namespace ticketd::sim

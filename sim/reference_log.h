@@ -49,8 +49,8 @@ class ReferenceLog {
   /// Returns the last index that was committed in a term before `term`.
   raft::Index last_before(raft::Term term) const;
 
-  /// Appends the next entry, which a node committed in term `committed_in`, and returns the
-  /// outcomes of its requests. They are valid until the next call.
+  /// Appends the next entry, which a node committed in term `committed_in`. Returns the outcomes of
+  /// the entry's requests. The result is valid until the next call.
   const std::vector<ExecutedRequest>& append(const raft::Entry& entry, std::uint64_t chain,
                                              raft::Term committed_in);
 
@@ -93,7 +93,7 @@ class ReferenceLog {
   std::vector<raft::ConfigurationAt> configurations_;
   TicketModel model_;
   std::uint64_t written_stamp_us_ = 0;
-  /// The newest entry's command after it was applied. Null if it has none.
+  /// The command of the newest entry, already applied. Null if the entry has no command.
   std::unique_ptr<services::Command> command_;
   std::vector<ExecutedRequest> executed_;
 };

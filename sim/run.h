@@ -16,15 +16,15 @@ struct Output {
 };
 
 /// Runs the plan, and adds its statistics to `total`. On failure, prints the reason and a command
-/// that repeats the run, and returns false. After watch_for_aborts() it also prints that command if
-/// the program aborts, hangs in an event, or is stopped by a sanitizer.
+/// that repeats the run, and returns false. If watch_for_aborts() was called, the command is also
+/// printed when the program aborts, hangs in an event, or is stopped by a sanitizer.
 bool run_one(const Plan& plan, const Output& output, Statistics& total);
 
 /// Like run_one(), but runs the simulation in sim/founding.h.
 bool run_founding(std::uint64_t seed, const Output& output);
 
 void watch_for_aborts();
-/// Sets the command that watch_for_aborts() prints.
+/// Sets the command that is printed if the program aborts. See watch_for_aborts().
 void set_reproduction(const std::string& command);
 
 }  // namespace ticketd::sim

@@ -32,8 +32,8 @@ class Simulation;
 /// check a scenario as in any other run.
 ///
 /// The transcript shows roles, votes, truncated entries, snapshots, compactions, configurations,
-/// answers to clients, and the messages that are watched. The disk is simulated, so the header of a
-/// scenario about a disk bug names the tests of store/ that cover the real disk.
+/// answers to clients, and watched messages. Scenarios use a simulated disk. If a scenario is about
+/// a disk bug, its header names the store/ tests that cover the real disk.
 class Scenario : public Observer {
  public:
   Scenario();
@@ -75,7 +75,7 @@ class Scenario : public Observer {
     raft::Index configuration;
     /// Term of the process's last pre-vote, so that repeated attempts are printed once.
     raft::Term pre_vote_term;
-    /// False from a start until the process's first event.
+    /// False until the first event after the process starts.
     bool known = false;
   };
   /// A client's request.
@@ -105,7 +105,7 @@ class Scenario : public Observer {
   void execute(std::size_t line, const std::string& text);
   Simulation& simulation();
   Process& node(const Arguments& arguments, const std::string& name);
-  /// Returns the member's name in the script, or its id, such as "3.1", if it is a former member.
+  /// Returns the member's name in the script. For a former member, returns an id such as "3.1".
   std::string name_of(raft::MemberId member) const;
   static std::string name_of(const Process& process);
   void narrate(const Process& process, ProcessState& state);

@@ -273,8 +273,8 @@ void Scenario::greet(Arguments& arguments) {
 
 namespace {
 
-/// Extracts the reason from "file:line: ENSURE failed: expression (detail)": the detail, or the
-/// expression if there is none.
+/// Parses "file:line: ENSURE failed: expression (detail)". Returns the detail, or the expression if
+/// there is no detail.
 std::string reason_in(const std::string& words) {
   const std::string line = words.substr(0, words.find('\n'));
   const std::size_t open = line.rfind(" (");
@@ -326,9 +326,9 @@ End run_in_child(const std::function<void()>& action) {
 
 }  // namespace
 
-/// Runs the command in a child process and requires that it terminates the node. The child process
-/// is necessary because a failed assertion ends the whole simulator, and because a node that exits
-/// without having been removed counts as a violation.
+/// Runs the command and requires that it terminates the node. Uses a child process, because a
+/// failed assertion would end the whole simulator, and an unexpected exit of a node would count as
+/// a violation.
 void Scenario::stops(Arguments& arguments) {
   const std::string name = arguments.word("a node");
   node(arguments, name);

@@ -15,8 +15,8 @@ constexpr Micros kTimeout = 10'000'000;
 /// another node to start its own.
 constexpr Micros kAttempt = 2'500;
 constexpr Micros kMillisecondsWrap = (Micros{1} << 32) * 1'000;
-/// Timeout for connecting to a peer. It is short, so that only the script decides which nodes are
-/// connected, and not the timing of reconnects.
+/// Timeout for connecting to a peer. It is short, so that the timing of reconnects does not matter,
+/// and the script alone decides which nodes are connected.
 constexpr Micros kDialTimeout = 4'000;
 /// The seed of every scenario. With this seed, the nodes run with --allow-delete.
 constexpr std::uint64_t kSeed = 4;

@@ -14,8 +14,8 @@ namespace {
 
 /// How much longer than its timeout a request may take.
 constexpr Micros kTolerance = 2'000'000;
-/// Fixed labels for the requests of commands that wait for their answer. For `begin`, the script
-/// supplies the label.
+/// Commands that wait for their answer use these labels for their requests. The `begin` command
+/// takes its label from the script.
 constexpr const char* kTake = "take";
 constexpr const char* kAdvance = "advance";
 constexpr const char* kRead = "read";
@@ -83,8 +83,8 @@ void Scenario::ask(Arguments& arguments, const std::string& kind, const std::str
   send_change(process, label, arguments.takes("direct"), std::move(request));
 }
 
-/// A leader passes the request straight to its own replica, so that the request is not forwarded to
-/// the next leader if this one is deposed.
+/// A leader passes the request straight to its own replica. Otherwise the request would be
+/// forwarded to the next leader if the current leader were deposed.
 void Scenario::send_change(Process& process, const std::string& label, bool direct,
                            ticket::Request request) {
   requests_[label] = {process.index(), process.life(),
@@ -128,8 +128,8 @@ void Scenario::note(const std::string& label,
   answers_.emplace_back(label, std::move(answer));
 }
 
-/// Called after each event, because only then does the reference log have the entries that were
-/// committed in the event.
+/// Runs after each event. During an event, the reference log still lacks the entries that the event
+/// commits.
 void Scenario::check_answers() {
   for (const auto& [label, answer] : std::exchange(answers_, {})) {
     PendingRequest& pending = requests_.at(label);

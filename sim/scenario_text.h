@@ -39,8 +39,8 @@ std::string text_of(const raft::Configuration& configuration,
 std::string text_of(const raft::Entry& entry,
                     const std::function<std::string(raft::MemberId)>& name);
 
-/// Parses a message: its kind, its fields as options, and flags as further words. Entries are
-/// INDEX/TERM and become no-ops. A snapshot has one byte.
+/// Parses a message: first its kind, then fields as NAME=VALUE and flags as plain words. Entries
+/// are written INDEX/TERM and become no-ops. Snapshots are one byte long.
 raft::Message message_of(Arguments& arguments);
 
 }  // namespace ticketd::sim

@@ -1,5 +1,5 @@
-// Shrinks a failing run: turns off faults that it does not need, reduces the numbers of nodes,
-// clients and operations, and ends the run as soon as the failure has occurred.
+// Shrinks a failing run: turns off unnecessary faults, reduces the numbers of nodes, clients and
+// operations, and ends the run as soon as the failure has occurred.
 #pragma once
 
 #include <functional>
@@ -20,9 +20,9 @@ struct Failure {
 /// Runs a plan. Returns nullopt if it succeeds.
 using Attempt = std::function<std::optional<Failure>(const Plan&)>;
 
-/// Returns the smallest plan found that fails in the same way as `plan`. `failure` is the failure
-/// of `plan`. Tries up to `seeds` seeds for each smaller plan, because any change of the plan also
-/// alters the course of the run. `on_progress` receives each smaller plan that still fails.
+/// Shrinks `plan`, which fails with `failure`, and returns the smallest plan found that fails in
+/// the same way. Tries up to `seeds` seeds for each smaller plan, because any change to the plan
+/// also alters the course of the run. `on_progress` receives each smaller plan that still fails.
 Plan shrink(Plan plan, const Failure& failure, const Attempt& attempt, unsigned seeds,
             const std::function<void(const Plan&)>& on_progress);
 

@@ -20,8 +20,8 @@ constexpr std::uint64_t kCheckEvery = 256;
 constexpr std::uint64_t kScanEvery = 65'536;
 /// If more events than this happen without any progress in time, the simulation is stuck in a loop.
 constexpr std::uint64_t kMaxEventsPerMoment = 200'000;
-/// A run that has not reached Statistics::kMinOperations when its time is up gets extra time: its
-/// time limit multiplied by this factor.
+/// A run gets extra time if it has not reached Statistics::kMinOperations at its time limit. The
+/// extra time is the limit multiplied by this factor.
 constexpr Micros kExtraTimeFactor = 4;
 /// Maximum time for which faults go on after the clients have reached their target.
 constexpr Micros kExtraFaultTime = 5'000'000;
@@ -249,8 +249,8 @@ void Simulation::run() {
     statistics.too_few_operations += !some();
   }
   statistics.operations_under_faults += clients.done();
-  // A client was just answered, so there is a leader. Let faults go on for a while, so that healing
-  // does not always begin with a working leader.
+  // A client was just answered, so there is a leader. Continue the faults for a while, so that some
+  // runs have no working leader when the faults end.
   if (!plan.faults.empty()) run_for(fault_random.below(kExtraFaultTime));
   heal();
   ConvergenceChecks(*this).run();

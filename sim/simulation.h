@@ -56,12 +56,12 @@ class Simulation {
   /// Returns true if the newest committed configuration contains the process.
   bool is_member(const Process& process) const;
   /// Returns true if the leader and this running process can find each other, directly or through
-  /// other members. For example, they cannot if the process has moved, and all members that it
-  /// knows have moved too. In that case an operator has to help.
+  /// other members. This fails, for example, if the process and all the members that it knows have
+  /// changed their addresses. An operator then has to help.
   bool is_reachable(const Process& process);
   /// Counts one occurrence of this fault in the statistics, along with the process's state.
   void record_fault(Fault fault, const Process& process);
-  /// Ends all faults, except in a troubled minority.
+  /// Ends all faults, except for the permanent ones of Minority.
   void heal();
   bool healed() const { return healed_; }
 

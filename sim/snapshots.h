@@ -13,7 +13,7 @@ namespace ticketd::sim {
 
 class Simulation;
 
-/// Lives as long as one run of the process. DurableState keeps the snapshots that the node made
+/// Lives until the process stops or crashes. DurableState keeps the snapshots that the node made
 /// itself, but not the snapshots that it received. Fault::kBadFiles deletes the node's own
 /// snapshots, and damages received ones.
 class SimulatedSnapshots final : public store::SnapshotFiles {
@@ -53,7 +53,7 @@ class SimulatedSnapshots final : public store::SnapshotFiles {
   std::vector<Made> ordered_;
   std::uint64_t made_ = 0;
   std::uint64_t reads_ = 0;
-  /// Id of the last file that was read, if it was not read to the end.
+  /// Id of the file that was read last. Unset once that file has been read to the end.
   std::optional<std::uint64_t> being_read_;
   std::string staged_;
   raft::SnapshotId staged_mark_;

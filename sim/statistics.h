@@ -26,8 +26,8 @@ enum class Overlap : unsigned {
 
 struct Statistics {
   std::uint64_t seeds = 0;
-  /// Successful requests before the faults ended; runs whose time was up before they reached their
-  /// target; and how many of these runs did not even reach kMinOperations.
+  /// The fields below count requests that succeeded during faults, runs that hit their time limit,
+  /// and runs that hit the limit with fewer than kMinOperations successful requests.
   static constexpr std::uint64_t kMinOperations = 2'000;
   std::uint64_t operations_under_faults = 0, out_of_time = 0, too_few_operations = 0;
   /// Events: frames delivered, disk operations completed, timers fired, and requests sent.
@@ -51,8 +51,8 @@ struct Statistics {
   std::uint64_t flaps = 0;
   std::uint64_t crashes = 0, crashes_in_writes = 0, stops = 0, starts = 0, pauses = 0, jumps = 0,
                 slow_writes = 0, hangs = 0, io_errors = 0, full = 0, wipes = 0;
-  /// Journal: switches to the other half; saves that waited for a checkpoint or bypassed the
-  /// journal; fate of unsynced writes in crashes; flipped bits.
+  /// These count switches between the journal's halves, saves that waited for a checkpoint or
+  /// bypassed the journal, unsynced writes that crashes kept, lost or tore, and flipped bits.
   std::uint64_t journal_turns = 0, saves_held_up = 0, saves_too_large = 0, writes_kept = 0,
                 writes_lost = 0, writes_torn = 0, rot = 0, rot_in_promises = 0, rot_found = 0;
   /// Power cuts with medium or low durability, and how many of them lost acknowledged data.
@@ -69,17 +69,17 @@ struct Statistics {
   std::uint64_t upgrades = 0, outdated_nodes = 0;
   /// Nodes that stayed in trouble after the others had healed, and requests sent by Probes.
   std::uint64_t troubled = 0, probes = 0;
-  /// Checks that a healthy majority serves requests despite faults, and checks of `ticketd
-  /// recover`.
+  /// How often LivenessChecks probed a healthy majority, and how often the check of `ticketd
+  /// recover` ran.
   std::uint64_t liveness_checks = 0, recoveries = 0;
   std::uint64_t snapshot_requests = 0;
   /// Total time from the end of the faults to the first leader, in microseconds.
   std::uint64_t time_to_leader = 0;
   /// Removed nodes that still run at the end, because they cannot reach any member.
   std::uint64_t unaware_of_removal = 0;
-  /// How often a fault hit a node: by role, while down, while saving entries, and while installing
-  /// a snapshot. Message and connection faults are attributed to the sender. Damaged snapshot files
-  /// are not counted, nor are permanent conditions such as short logs.
+  /// How often a fault hit a node, by the node's role and by whether it was down, saving entries or
+  /// installing a snapshot. Message and connection faults are attributed to the sender. Damaged
+  /// snapshot files are not counted, nor are permanent conditions such as short logs.
   struct FaultHits {
     std::array<std::uint64_t, 4> by_role{};
     std::uint64_t down = 0, saving = 0, installing = 0;

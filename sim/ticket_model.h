@@ -66,8 +66,8 @@ class TicketModel {
   Histories histories_;
   /// The first number of each new named sequence.
   std::uint64_t beginning_ = 0;
-  /// The idempotency keys that are remembered, oldest first, and the number of older keys that were
-  /// forgotten.
+  /// remembered_ holds the current idempotency keys, oldest first. forgotten_ counts the older keys
+  /// that have been dropped.
   std::deque<Remembered> remembered_;
   std::uint64_t forgotten_ = 0;
   KeyMap<std::uint64_t> key_positions_;  // by key: how many keys were used before it

@@ -99,8 +99,8 @@ void SimulatedTransport::dial(Link& link) {
   simulation_.network.send(*session, Lane::kControl, hello, false);
 }
 
-/// Schedules the timeout of the current attempt to connect, or the next attempt. Dials even if
-/// there is nothing to send, because the peer may reply that this node was removed.
+/// Schedules the next connection attempt, or the timeout of the current one. A node dials even if
+/// it has nothing to send, because the peer's reply may say that the node was removed.
 void SimulatedTransport::watch(const Link& link) {
   simulation_.events.push_action(
       link.until, process_.index(), process_.life(), [this, peer = link.peer, until = link.until] {

@@ -27,7 +27,7 @@ class SimulatedTransport : public net::Transport {
   void refused(SessionId session, const net::Refused& refused);
   void broke(SessionId session);
   void received(raft::Envelope envelope);
-  /// Call this when a connection from this peer has closed, so that answers sent on it may be lost.
+  /// Call this when a connection from this peer has closed. Answers sent on it may be lost.
   void answers_lost(raft::MemberId peer);
   void ended(raft::MemberId peer);
   void lost(raft::MemberId peer);
@@ -63,7 +63,7 @@ class SimulatedTransport : public net::Transport {
     /// The time at which the peer will count as dead unless it reconnects. Set when its last
     /// connection closes.
     std::optional<Micros> lost_at;
-    /// In state kReady: when the network cut the link, if it is cut.
+    /// When the network cut the link. Set only in state kReady, while the link is cut.
     std::optional<Micros> stalled_since;
     /// Frames to send once the link is ready, at most kMaxBacklog.
     std::vector<Waiting> backlog;

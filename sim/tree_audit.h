@@ -1,5 +1,5 @@
-// Checks the answers that clients of the tree received, with a second, simple implementation of the
-// rules for sessions.
+// Checks the answers that tree clients received, by comparing them with a second, simple
+// implementation of the session rules.
 #pragma once
 
 #include <compare>

@@ -61,8 +61,8 @@ class TreeClients::Connection final : public tree::Client {
   bool closes = false;
   Micros began = 0;
   std::optional<tree::Reader> reader;
-  /// A watch that has not fired. `modified` is the last change of the watched node when the watch
-  /// was set, or 0 if that node did not exist.
+  /// A watch that has not fired. `modified` identifies the znode's last change before the watch was
+  /// set. It is 0 if the znode did not exist.
   struct Watch {
     std::string path;
     tree::Zxid modified = 0;
@@ -144,7 +144,7 @@ void TreeClients::process_died(std::uint32_t process, std::uint32_t life) {
   };
   std::erase_if(lost_, is_there);
   for (Client& client : clients_) {
-    // If the machine has disappeared together with the process, the client notices nothing.
+    // The client notices the process's death only if the machine stays up and closes the socket.
     if (is_there(client.connection) && simulation_.knobs.reports_disconnects) {
       client.connection->over = true;
     }

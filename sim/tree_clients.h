@@ -30,7 +30,7 @@ class TreeClients {
   }
   /// Stops all clients without closing their sessions, which then expire.
   void go_silent();
-  /// Maximum time until the session of a silent client expires while there is a leader.
+  /// Maximum time until a silent client's session expires, provided that there is a leader.
   Micros longest_session() const;
 
  private:

@@ -33,7 +33,7 @@ bool is_monotonic(clockid_t clock) {
   return clock == CLOCK_MONOTONIC || clock == CLOCK_MONOTONIC_COARSE || clock == CLOCK_BOOTTIME;
 }
 
-/// Returns `shown_ns`, or the latest time that any thread has seen if that is later.
+/// Returns the later of `shown_ns` and the latest time that any thread has seen.
 std::int64_t never_decreasing(std::int64_t shown_ns) {
   static std::atomic<std::int64_t> latest_ns{0};
   std::int64_t latest = latest_ns.load();

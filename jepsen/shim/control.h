@@ -7,8 +7,8 @@
 
 namespace ticketd::jepsen::shim {
 
-/// Environment variables of the shim: its own directory, which must be on the same file system as
-/// the data, and the data directory. Both are absolute paths without symbolic links.
+/// These environment variables name the shim's directory and the data directory. Both must be
+/// absolute paths without symbolic links, on the same file system.
 inline constexpr const char* kShimVariable = "TICKETD_SHIM_DIRECTORY";
 inline constexpr const char* kDataVariable = "TICKETD_SHIM_DATA";
 
@@ -24,8 +24,8 @@ inline constexpr Operations kSync = 8;
 /// The call creates, renames or removes a file.
 inline constexpr Operations kName = 16;
 
-/// Faults of the simulated disk. Only one kind of failure can be active at a time. The harness sets
-/// `failing` after the other fields of the failure, and clears it before changing them.
+/// Faults of the simulated disk. Only one kind of failure can be active at a time. To change the
+/// failure, the harness clears `failing`, writes the other fields, and then sets `failing`.
 struct DiskControl {
   /// The operations that fail. The next `passes` such calls still succeed, and then `failures`
   /// calls fail. If `failures` is negative, all later calls fail.
@@ -71,7 +71,7 @@ struct Control {
   ClockControl clock;
 };
 
-/// Returns what the clock shows at this true time.
+/// Returns the simulated clock's reading for the given real time.
 inline std::int64_t shown_time_ns(const ClockSetting& setting, std::int64_t true_ns) {
   constexpr auto kRelaxed = std::memory_order_relaxed;
   const std::int64_t rate_ppm = setting.rate_ppm.load(kRelaxed);

@@ -199,7 +199,7 @@ void note_name(UndoKind kind, ino_t inode, const char* name, const char* other) 
   state().names.add(kind, inode, kept ? 1 : 0, 0, static_cast<std::uint32_t>(size + other_size));
 }
 
-/// Deletes the files that were kept for the records [from, to), because they are no longer needed.
+/// Deletes the removed files that note_name() preserved for the records [from, to).
 void drop_kept(std::uint64_t from, std::uint64_t to) {
   for (std::uint64_t sequence = from; sequence < to; ++sequence) {
     char path[kPathBytes + kNameBytes];

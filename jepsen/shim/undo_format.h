@@ -1,7 +1,7 @@
-// The logs in which the shim records what a power cut may undo. There is one for each file, named
-// after its inode, and one for the names in the data directory. A log consists of a header and
-// records, each padded to 8 bytes. Only the first `used` bytes are valid, because the process may
-// be killed at any point.
+// The logs in which the shim records what a power cut may undo. Each file has a log, named after
+// the file's inode. One more log records changes to the data directory's entries. A log consists of
+// a header and records, each padded to 8 bytes. Only the first `used` bytes are valid, because the
+// process may be killed at any point.
 #pragma once
 
 #include <atomic>

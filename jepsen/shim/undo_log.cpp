@@ -15,7 +15,7 @@ namespace {
 
 /// Size of the mapping and of the sparse file. All unsynced changes must fit.
 constexpr std::uint64_t kLogBytesMax = std::uint64_t{1} << 30;
-/// If a log uses more space than this, the file system gets the space back when the log is cleared.
+/// Clearing a log that is larger than this returns its space to the file system.
 constexpr std::uint64_t kKeptBytes = 1 << 20;
 
 char* bytes_of(UndoHeader* header) { return reinterpret_cast<char*>(header); }

@@ -21,8 +21,8 @@ class UndoLog {
   /// Returns space for the payload of the next record, which add() then appends. Aborts if the log
   /// is full.
   char* reserve(std::uint64_t payload_bytes);
-  /// Appends a record. Its payload is what was written to the buffer returned by reserve(). Returns
-  /// its sequence number.
+  /// Appends a record and returns its sequence number. Write the payload first, into the buffer
+  /// that reserve() returned.
   std::uint64_t add(UndoKind kind, std::uint64_t offset, std::uint64_t length,
                     std::uint64_t old_size, std::uint32_t payload_bytes);
 

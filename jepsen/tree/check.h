@@ -34,8 +34,8 @@ void check_order(const History& history, std::vector<Finding>& findings);
 /// unanswered write must either take effect before its client has reconnected, or not at all.
 void check_data(const History& history, std::vector<Finding>& findings);
 
-/// Checks that nodes exist from their creation to their deletion, and that ephemeral nodes exist as
-/// long as their session.
+/// Checks that znodes exist from their creation to their deletion, and that an ephemeral znode
+/// exists for as long as its session does.
 void check_presence(const History& history, std::vector<Finding>& findings);
 
 /// Checks that sessions survive reconnects and do not expire while their client is active. Also
@@ -46,8 +46,8 @@ void check_sessions(const History& history, std::vector<Finding>& findings);
 /// can keep a correct copy of a subtree by relying on watches alone.
 void check_watches(const History& history, std::vector<Finding>& findings);
 
-/// Checks that each holder of a lock has a higher number than the previous holder, and that no two
-/// clients hold the lock at the same time.
+/// Checks that each holder of a lock has a higher fencing token than the previous holder, and that
+/// no two clients hold the lock at the same time.
 void check_locks(const History& history, std::vector<Finding>& findings);
 
 }  // namespace ticketd::jepsen::tree

@@ -17,7 +17,7 @@ inline constexpr const char* kLocksFolder = "/locks";
 inline constexpr const char* kCopiedFolder = "/copied";
 inline constexpr const char* kSessionsFolder = "/sessions";
 
-/// Creates a request. If it writes data, that data is unique.
+/// Creates a request. Each write request gets unique data.
 Step request(ClientContext& context, Function function, std::string path);
 
 /// Creates the node if it does not exist. Returns false if the session is over.
@@ -56,7 +56,7 @@ asio::awaitable<void> run_lock_client(ClientContext& context, Resources& resourc
 
 // --- Watches: one client writes, the others keep copies ------------------------------------------
 inline constexpr std::uint32_t kCopyClients = 3;
-/// Tells the copying clients when the writer has finished.
+/// Tells the clients that copy the subtree when the client that changes it has finished.
 struct WriterState {
   bool finished = false;
 };
@@ -66,8 +66,8 @@ asio::awaitable<void> run_copy_client(ClientContext& context, const WriterState&
 // --- Sessions: clients that create ephemeral nodes, and then close their session or leave --------
 inline constexpr std::uint32_t kSessionClients = 4;
 asio::awaitable<void> run_session_client(ClientContext& context);
-/// Lists the ephemeral nodes of the session clients repeatedly, until the run has ended and no such
-/// node is left.
+/// Repeatedly lists the ephemeral znodes of the sessions workload. Stops once the run has ended and
+/// all these znodes are gone.
 asio::awaitable<void> run_session_observer(ClientContext& context);
 
 }  // namespace ticketd::jepsen::tree

@@ -45,7 +45,7 @@ class CopyClient {
       if (!unread_.empty() || !unlisted_.empty()) {
         co_await read_one();
       } else if (writer.finished) {
-        // The events of all earlier changes arrive before the answer to the sync.
+        // The sync's answer arrives after the watch events of all earlier changes.
         const Step sync = co_await session_->ask(request(context_, Function::kSync, kCopiedFolder));
         take_events();
         synced = sync.type == EventType::kOk && unread_.empty() && unlisted_.empty();

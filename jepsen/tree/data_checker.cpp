@@ -48,9 +48,9 @@ class Contents {
     }
   }
 
-  /// Checks the gaps in each node's observed versions. Every missing version must be explained by a
-  /// different unanswered write that could still have taken effect at that time. Writes with the
-  /// earliest deadline are matched first.
+  /// Checks the gaps in each znode's observed versions. Each missing version needs its own
+  /// unanswered write to explain it, and that write's deadline must not have passed. Writes with
+  /// the earliest deadline are matched first.
   void check_versions() {
     for (const auto& [path, all] : versions_) {
       const std::vector<std::uint32_t> lost = unseen_writes(path);
@@ -106,8 +106,8 @@ class Contents {
 
   void note(const std::string& path, NodeVersion held) { versions_[path].push_back(held); }
 
-  /// Computes the deadline of each unanswered write. If the write took effect at all, it did so
-  /// before the first answer that its client received after reconnecting.
+  /// Computes the deadline of each unanswered write: the first answer that its client received
+  /// after reconnecting. The write cannot have taken effect later.
   void bound_lost_writes() {
     struct Client {
       std::vector<std::uint32_t> lost;
@@ -152,7 +152,7 @@ class Contents {
     note(step.path, {step.modified, step.created, step.version, at});
   }
 
-  /// Handles a sequential node whose creator got no answer.
+  /// If the step shows a sequential znode whose create was unanswered, marks the create as done.
   void check_sequential(std::uint32_t at) {
     constexpr std::size_t kDigits = 10;
     const Step& step = steps_[at];
@@ -199,7 +199,7 @@ class Contents {
   /// Maps each unanswered write to its deadline, which is the index of a later step. The write
   /// cannot take effect after that step was answered.
   std::unordered_map<std::uint32_t, std::uint32_t> latest_;
-  /// For each write: the zxid with which its data was first seen.
+  /// Maps each write to the zxid at which a client first saw the written data.
   std::unordered_map<std::uint32_t, std::int64_t> changes_;
 };
 

@@ -18,9 +18,9 @@ class FaultTimes {
     kAll,
     /// Faults that can make a client rely on an expired session although ticketd works correctly:
     /// clocks that drift or jump, and links that delay answers to clients. For example, a leader
-    /// whose clock runs at double speed expires sessions after half their timeout, and a follower
-    /// with a slow clock keeps answering for too long after losing the leader. A clock jump can
-    /// make a client seem to have been silent for up to one second.
+    /// whose clock runs at double speed expires sessions after half their timeout. A follower with
+    /// a slow clock keeps answering for too long after losing the leader. A clock jump can add up
+    /// to one second to the time that a client seems to have been silent.
     kTiming,
   };
 
@@ -29,8 +29,8 @@ class FaultTimes {
 
   bool overlaps(std::int64_t from_ns, std::int64_t to_ns) const;
 
-  /// Returns the end of the first period without faults that begins at `from_ns` or later and lasts
-  /// for `calm_ns`.
+  /// Finds the first fault-free period of length `calm_ns` that begins at or after `from_ns`, and
+  /// returns the end of that period.
   std::int64_t calm_until(std::int64_t from_ns, std::int64_t calm_ns) const;
 
  private:

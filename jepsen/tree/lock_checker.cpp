@@ -21,8 +21,8 @@ struct Hold {
   std::uint32_t step = 0;
 };
 
-/// Checks that each holder has a higher number than the previous holder. This must be true even if
-/// clocks are wrong.
+/// Checks that each holder has a higher fencing token than the previous holder. This must be true
+/// even if clocks are wrong.
 void check_numbers(std::vector<Hold>& holds, std::vector<Finding>& findings) {
   std::ranges::sort(holds, {}, [](const Hold& hold) { return std::pair(hold.zxid, hold.number); });
   for (std::size_t at = 1; at < holds.size(); ++at) {
@@ -50,7 +50,7 @@ void check_exclusion(std::vector<Hold>& holds, const FaultTimes& timing_faults,
 void check_locks(const History& history, std::vector<Finding>& findings) {
   const FaultTimes timing_faults(history, FaultTimes::Which::kTiming, kTimeoutNs);
   std::map<std::string, std::vector<Hold>> locks;
-  // Index of each process's current period.
+  // Maps each process to the index of its current Hold.
   std::map<std::uint32_t, std::size_t> held;
   for (std::uint32_t at = 0; at < history.steps.size(); ++at) {
     const Step& step = history.steps[at];

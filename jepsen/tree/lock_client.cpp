@@ -53,7 +53,7 @@ class LockClient {
     co_return made.type == EventType::kOk;
   }
 
-  /// Finds the client's node by its name, after the answer to its creation was lost.
+  /// Searches for the client's znode by name. Used when the answer to the create was lost.
   asio::awaitable<bool> find_node() {
     while (co_await has_session()) {
       const Step list = co_await session_->ask(request(context_, Function::kChildren, lock_));

@@ -25,7 +25,7 @@ struct Watched {
 /// Encodes a request that sets all watches again after a reconnect. The server answers with events
 /// for the changes after `last_zxid`.
 client::Request watch_again(const Watched& watched, std::int64_t last_zxid);
-/// Encodes any other request. Requires that is_request() is true for its function.
+/// Encodes the request of a step. Requires that is_request() is true for the step's function.
 client::Request request(const Step& asked);
 
 /// Stores the answer in the step of its request, and sets the type to kOk or kFail. Returns false

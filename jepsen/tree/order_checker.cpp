@@ -8,7 +8,7 @@ namespace ticketd::jepsen::tree {
 
 namespace {
 
-/// Tracks over time the highest zxid that any client has seen.
+/// Records the highest zxid that any client had seen at each point in time.
 class Seen {
  public:
   struct At {

@@ -10,7 +10,7 @@ namespace ticketd::jepsen::tree {
 
 namespace {
 
-/// A period, in zxids, in which a node certainly existed.
+/// A range of zxids during which a znode certainly existed.
 struct Presence {
   std::int64_t created = 0;
   std::int64_t seen = 0;
@@ -19,8 +19,8 @@ struct Presence {
   std::string path;
 };
 
-/// Finds the periods in which nodes existed. An ephemeral node must exist until its session
-/// receives its last answer, unless a client sends a request to delete the node before then.
+/// Finds the periods in which znodes existed. An ephemeral znode must exist until its session's
+/// last answer, or until a client asks to delete the znode, whichever comes first.
 class Presences {
  public:
   explicit Presences(const std::vector<Step>& steps) : steps_(steps) {
@@ -63,7 +63,7 @@ class Presences {
     if (owned) nodes_of_[step.session].emplace_back(step.path, step.created);
   }
 
-  /// Extends the periods of a session's nodes to its last answer.
+  /// Extends the Presence of each of a session's znodes up to the session's last answer.
   void extend(std::int64_t session, const std::vector<std::uint32_t>& answers) {
     const auto nodes = nodes_of_.find(session);
     if (nodes == nodes_of_.end()) return;

@@ -1,4 +1,4 @@
-// Records what tree clients and faults do.
+// Records the tree clients' steps and the injected faults.
 #pragma once
 
 #include <chrono>
@@ -21,7 +21,7 @@ class Recorder {
   /// Times are relative to `begin`.
   Recorder(const std::filesystem::path& file, Clock::time_point begin);
 
-  /// Sets the time of the step.
+  /// Timestamps and records the step.
   void report(Step step);
   /// Records a fault. `name` is as in jepsen::Event::fault.
   void fault(const std::string& name, const std::string& what);

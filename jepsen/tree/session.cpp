@@ -170,7 +170,7 @@ void Session::put(const std::string& bytes) {
 
 void Session::take_frame(std::string_view frame, std::int64_t server) {
   const auto now = Clock::now();
-  // Ignore a frame that arrives after the client has already had to stop relying on its session.
+  // Ignore the frame if the server was silent for so long that the session may have expired.
   if (stage_ == Stage::kConnected && now - last_received_ > kTrustTime)
     return drop("the server was silent");
   last_received_ = now;

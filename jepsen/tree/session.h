@@ -45,7 +45,7 @@ struct ClientContext {
   /// Tells the clients to finish.
   bool ending = false;
   std::set<Session*> sessions = {};
-  /// Answers that ticketd never gives.
+  /// Answers that a correct ticketd would never give.
   std::vector<std::string> malformed_answers = {};
   Credentials credentials = {};
 };
@@ -77,8 +77,8 @@ class Session : public std::enable_shared_from_this<Session> {
   /// Sends a request and waits for the answer. Without a connection the request fails, and is not
   /// recorded.
   asio::awaitable<Step> ask(Step request);
-  /// Sends a request. Calls `on_answer` with the answer, before handling anything that arrives
-  /// after it.
+  /// Sends a request. Calls `on_answer` with the answer before
+  /// handling any later message.
   void send(Step request, OnAnswer on_answer = {});
   /// Waits until a message has arrived, or the connection has changed.
   asio::awaitable<void> wait_for_change() { return wait(); }
@@ -89,14 +89,14 @@ class Session : public std::enable_shared_from_this<Session> {
 
   /// Returns the time until which the client may rely on its session if it receives nothing more.
   Clock::time_point trusted_until() const { return trusted_until_; }
-  /// Returns how many times the client had to stop relying on its session. lapsed_at() returns when
-  /// this last happened.
+  /// lapse_count() returns how often the client could no longer be sure that its session was alive.
+  /// lapsed_at() returns when this last happened.
   std::uint64_t lapse_count() const { return lapse_count_; }
   Clock::time_point lapsed_at() const { return lapsed_at_; }
 
   /// Breaks the connection. The session continues over a new connection.
   void cut();
-  /// Falls silent for good, without closing the session, which must then expire.
+  /// Stops sending for good, without closing the session. The session must then expire.
   void leave();
   /// Closes the session. Waits for a connection if there is none.
   asio::awaitable<void> close();

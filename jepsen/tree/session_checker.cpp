@@ -12,9 +12,9 @@ namespace {
 
 constexpr std::int64_t kTimeoutNs = std::chrono::nanoseconds(kTimeout).count();
 /// A session must not expire within this time after its client received an answer. An answer
-/// implies that the leader has recently heard from the client: clients ping once per quarter of the
-/// session timeout, and a node answers only if it was in contact with the leader during the last
-/// quarter.
+/// implies that the leader has recently heard from the client. Clients ping four times per session
+/// timeout, and a node answers only if it reached the leader within the last quarter of that
+/// timeout.
 constexpr std::int64_t kAliveNs = kTimeoutNs / 3;
 constexpr std::int64_t kExpiryNs = kTimeoutNs * 3 / 2;
 /// Electing a new leader after a fault takes a while. The new leader then gives each session its
@@ -39,8 +39,8 @@ class EndedSessions {
     end_.emplace(session, End{by_ns, step});
   }
 
-  /// Checks that a list of children that was read after a sync has no node of a session that had
-  /// ended before the sync.
+  /// Checks a list of children that was read after a sync. The list must not contain a znode whose
+  /// session ended before the sync.
   void check_list(const Step& list, std::uint32_t at, std::int64_t synced_ns,
                   std::vector<Finding>& findings) const {
     for (const std::string& name : list.names) {

@@ -51,8 +51,8 @@ enum class Function : std::uint8_t {
   kNodeDeleted,
   kDataChanged,
   kChildrenChanged,
-  // Use of a lock. `path` is the lock's parent node. `created` is the zxid that created the
-  // holder's node, which serves as the fencing token.
+  // The steps of a lock holder. `path` is the lock's parent node. `created` is the fencing token:
+  // the zxid that created the holder's node.
   kHolds,     ///< the client's node is the first one
   kUses,      ///< the client uses a resource that rejects lower numbers than before
   kReleased,  ///< the client stopped using the lock, or relying on it, at `until`

@@ -47,7 +47,7 @@ class Changes {
   ByPath data_, children_;
 };
 
-/// The watches of one client, and the change that each must report next.
+/// Tracks one client's watches, and the next change that each watch must report.
 class Watcher {
  public:
   void watch(bool children, const Step& step, std::uint32_t at, std::int64_t due) {

@@ -38,8 +38,8 @@ class Workload {
   /// Creates the parent nodes, and starts the clients.
   Status start(std::chrono::milliseconds timeout);
 
-  /// Lets all clients finish. Returns what went wrong: clients that did not finish in time, and
-  /// answers that ticketd never gives.
+  /// Lets all clients finish. Returns a message for each problem: clients that did not finish in
+  /// time, and malformed answers.
   std::vector<std::string> finish(std::chrono::milliseconds timeout);
 
   Tally tally() const { return {ok_, failed_, unknown_}; }
