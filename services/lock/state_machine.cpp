@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <variant>
 
 #include "base/check.h"
@@ -117,8 +118,11 @@ class Execution {
     return Verdict::kDone;
   }
 
-  Verdict enqueue(Lock& lock, const Take& take) const {
+  Verdict enqueue(Lock& lock, const Take& take) {
     Waiter waiter{take.owner, take.text, take.ttl_ms, after(take.wait_ms), index_};
+    // The owner may have left the queue since an earlier Take in this batch. Both have the same
+    // index, so an Abandon of the earlier one would undo this one.
+    waiter.has_repeated = !enqueued_.emplace(take.name, take.owner).second;
     const auto place = std::ranges::find(lock.queue, take.owner, &Waiter::owner);
     if (place != lock.queue.end()) {
       waiter.has_repeated = true;
@@ -247,6 +251,8 @@ class Execution {
   std::uint64_t last_number_;
   /// The keys point into batch_.
   std::map<std::string_view, Loaded> loaded_;
+  /// The name and the owner of each Take that had to wait. They point into batch_, too.
+  std::set<std::pair<std::string_view, std::string_view>> enqueued_;
   Effects effects_;
 };
 

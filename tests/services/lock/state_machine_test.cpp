@@ -148,6 +148,15 @@ TEST_CASE("an abandoned take releases the lock only if its owner cannot know tha
   }
 }
 
+TEST_CASE("an abandoned take does not undo a later take in the same entry") {
+  Applied locks;
+  const std::uint64_t number = locks.after(Take{"a", "ann", kTtlMs}).number;
+  const Take take{"a", "bob", kTtlMs, kLong};
+  const std::uint64_t index = locks.apply_all({take, Leave{"a", "bob"}, take}).outcomes[0].index;
+  CHECK(locks.after(Release{"a", "ann", number}).owner == "bob");
+  CHECK(locks.after(Abandon{"a", "bob", index}).owner == "bob");
+}
+
 TEST_CASE("a commit changes nothing if one of its locks has a different holder or expiry") {
   Applied locks;
   const View held = locks.after(Take{"a", "ann", kTtlMs});
