@@ -257,15 +257,17 @@ void Session::respond(std::uint64_t id, Reply reply) {
   if (!connection_->is_open()) {
     return;
   }
-  const bool long_one = std::holds_alternative<QueryReply>(reply) ||
-                        std::holds_alternative<ServiceReply>(reply) ||
+  const bool may_have_changed = std::holds_alternative<ServiceReply>(reply);
+  const bool long_one = may_have_changed || std::holds_alternative<QueryReply>(reply) ||
                         std::holds_alternative<BackupReply>(reply);
   const std::size_t room = kUnreadBytesMax + (long_one ? std::size_t{0} : kShortAnswersReserve);
   if (connection_->send(Response{id, std::move(reply)}, room)) {
     return;
   }
   if (long_one) {
-    return respond(id, ErrorReply{ErrorReply::Code::kBusy, "too many unread responses", ""});
+    // kBusy would claim that the call was not carried out.
+    const auto code = may_have_changed ? ErrorReply::Code::kUnknown : ErrorReply::Code::kBusy;
+    return respond(id, ErrorReply{code, "too many unread responses", ""});
   }
   end("it does not read its responses");
 }

@@ -150,6 +150,27 @@ TEST_CASE("a client that does not read its responses is disconnected") {
   CHECK(batches > 10);
 }
 
+TEST_CASE("a call to a service has an unknown outcome if its reply does not fit into the queue") {
+  asio::io_context loop;
+  TestNode node(loop, 1);
+  node.answer = [](const Call&) { return ServiceReply{std::string(500'000, 'x')}; };
+  BareSocket client = client_of(loop, node);
+  std::string requests;
+  for (std::uint64_t id = 1; id <= 100; ++id) {
+    encode(Frame(Request{id, ServiceCall{1, "change", 0}}), requests);
+  }
+  client.write(requests);
+  std::optional<ErrorReply> error;
+  REQUIRE(run_until(loop, [&] {
+    while (const std::optional<Frame> frame = client.next()) {
+      const auto* failed = std::get_if<ErrorReply>(&std::get<Response>(*frame).reply);
+      if (failed != nullptr) error = *failed;
+    }
+    return error.has_value();
+  }));
+  CHECK(error->code == ErrorReply::Code::kUnknown);
+}
+
 TEST_CASE("a query gets a busy error if its response does not fit into the queue") {
   asio::io_context loop;
   TestNode node(loop, 1);
