@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <utility>
-#include <variant>
 
 #include "base/check.h"
 
@@ -60,21 +59,13 @@ void Draft::remove(std::string_view name) {
   used.step.ttl_ms = 0;
 }
 
-Commit Draft::commit() const {
+Commit Draft::commit(bool has_failed) const {
   Commit commit;
   for (const auto& [name, used] : used_) {
     commit.steps.push_back(used.step);
-    if (has_guessed_) commit.steps.back().action = Step::Action::kKeep;
+    if (has_failed || has_guessed_) commit.steps.back().action = Step::Action::kKeep;
   }
   return commit;
-}
-
-bool is_change(const Request& request) {
-  if (const auto* commit = std::get_if<Commit>(&request)) {
-    return std::ranges::any_of(commit->steps,
-                               [](const Step& step) { return step.action != Step::Action::kKeep; });
-  }
-  return !std::holds_alternative<Show>(request) && !std::holds_alternative<List>(request);
 }
 
 }  // namespace ticketd::lock

@@ -45,8 +45,8 @@ class Draft {
   /// Returns true if the attempt has used a time that this member can only estimate. The attempt
   /// must then be repeated with the leader's time.
   bool has_guessed() const { return has_guessed_; }
-  /// If has_guessed() returns true, the Commit changes nothing.
-  Commit commit() const;
+  /// If the attempt has failed or guessed, the Commit only checks the locks that it has read.
+  Commit commit(bool has_failed = false) const;
 
  private:
   struct Used {
@@ -64,8 +64,5 @@ class Draft {
   std::map<std::string, Used, std::less<>> used_;
   bool has_guessed_ = false;
 };
-
-/// Returns true if the request can change a lock, so that it needs a log entry.
-bool is_change(const Request& request);
 
 }  // namespace ticketd::lock

@@ -232,10 +232,6 @@ std::optional<T> decoded(std::string_view bytes) {
   return reader.in.at_end() ? std::optional(std::move(value)) : std::nullopt;
 }
 
-bool is_read(const Request& request) {
-  return std::holds_alternative<Show>(request) || std::holds_alternative<List>(request);
-}
-
 }  // namespace
 
 Status check_name(std::string_view name) {
@@ -270,7 +266,7 @@ Result<Batch> decode_batch(std::string_view entry) {
   }
   auto batch =
       entry.size() > 1 && entry[1] == kVersion ? decoded<Batch>(entry.substr(2)) : std::nullopt;
-  if (!batch || std::ranges::any_of(batch->requests, is_read)) {
+  if (!batch || !std::ranges::all_of(batch->requests, is_change)) {
     return Error{"a malformed lock command"};
   }
   return *std::move(batch);

@@ -21,7 +21,7 @@ struct Batch {
   std::uint64_t time_us = 0;
   /// The leader's wall clock, in milliseconds since 1970.
   std::uint64_t wall_clock_ms = 0;
-  /// Contains no Show and no List.
+  /// Only requests for which is_change() returns true.
   std::vector<Request> requests;
 };
 

@@ -24,38 +24,57 @@ Answer interrupted(const Wait& wait, std::string why) {
   return Unknown{std::move(why)};
 }
 
+/// Decodes the leader's reply. Callers rely on an outcome having the locks that the request names.
+template <class Proposer>
+Answer answer_to(const Request& request, const services::LeaderReply& reply) {
+  Answer answer = Proposer::to_answer(reply);
+  const auto* outcome = std::get_if<Outcome>(&answer);
+  if (outcome == nullptr || !outcome->locks.empty()) return answer;
+  if (std::holds_alternative<List>(request) && !outcome->more) return answer;
+  return Unknown{"cannot decode the leader's reply"};
+}
+
+/// Returns true if this answer to a repeated change leaves open what an earlier attempt has done.
+/// For example, a lock forgets a release after kReleasesKept others.
+bool is_inconclusive(const Request& request, const Answer& answer) {
+  const auto* outcome = std::get_if<Outcome>(&answer);
+  if (outcome == nullptr) return std::holds_alternative<Refusal>(answer);
+  return outcome->verdict == Verdict::kQueueFull ||
+         (outcome->verdict == Verdict::kRefused && std::holds_alternative<Release>(request));
+}
+
 }  // namespace
 
 // --- Requests ------------------------------------------------------------------------------------
 
 void Locks::ask(const Request& request, Done done) {
-  send(encode(request), is_change(request) ? Retry::kChange : Retry::kRead,
-       host_->now() + host_->timeout(), std::move(done));
+  send(request, false, host_->now() + host_->timeout(), std::move(done));
 }
 
-/// Retries here instead of in Host::ask_leader(), which cannot tell the service's refusals from its
-/// outcomes. A refusal of a retry says nothing about the earlier attempt.
-void Locks::send(std::string request, Retry retry, raft::Time deadline, Done done) {
+/// Repeats a request whose outcome is unknown, unless it is a Commit with changes.
+/// Host::ask_leader() cannot do this, because it does not understand the replies.
+void Locks::send(Request request, bool may_be_done, raft::Time deadline, Done done) {
   if (std::string old = machine_.obstacle(host_->log_format()); !old.empty()) {
     return done(Refusal{Refusal::Why::kBusy, std::move(old)});
   }
-  auto answered = [this, is_open = is_open_, request, retry, deadline,
+  std::string bytes = encode(request);
+  auto answered = [this, is_open = is_open_, request = std::move(request), may_be_done, deadline,
                    done = std::move(done)](const services::LeaderReply& reply) {
-    Answer answer = Proposer::to_answer(reply);
-    const auto* refusal = std::get_if<Refusal>(&answer);
-    if (refusal != nullptr && retry == Retry::kChangeMayBeDone) {
-      return done(Unknown{refusal->message});
+    Answer answer = answer_to<Proposer>(request, reply);
+    if (may_be_done && is_inconclusive(request, answer)) {
+      return done(Unknown{"the leader did not answer the first attempt"});
     }
     const auto* unknown = std::get_if<Unknown>(&answer);
-    if (unknown == nullptr || retry == Retry::kNever) return done(std::move(answer));
-    const bool reads = retry == Retry::kRead;
-    if (*is_open && host_->now() < deadline) {
-      return send(request, reads ? Retry::kRead : Retry::kChangeMayBeDone, deadline, done);
+    if (unknown == nullptr) return done(std::move(answer));
+    const bool changes = is_change(request);
+    const bool may_repeat = !changes || !std::holds_alternative<Commit>(request);
+    if (may_repeat && *is_open && host_->now() < deadline) {
+      return send(request, changes, deadline, done);
     }
-    done(reads ? Refusal{Refusal::Why::kNoLeader, unknown->message} : answer);
+    done(changes ? answer : Refusal{Refusal::Why::kNoLeader, unknown->message});
   };
   const raft::Time now = host_->now();
-  host_->ask_leader(machine_, std::move(request), deadline > now ? deadline - now : 0, false,
+  host_->ask_leader(machine_, std::move(bytes), deadline > now ? deadline - now : 0, false,
                     std::move(answered));
 }
 
@@ -69,12 +88,9 @@ void Locks::attempt(std::function<bool(Draft&)> run, const Outcome& refused, raf
                     Done done) {
   const bool knows_time = host_->leads() && is_loaded_;
   Draft draft(table_, refused, knows_time ? std::optional(host_->time_us()) : std::nullopt);
-  const bool succeeded = run(draft);
-  Commit commit = draft.commit();
-  if (commit.steps.empty()) return done(Outcome{});
   // A failed attempt is checked too, because it may have failed only for an outdated lock.
-  for (Step& step : commit.steps) step.action = succeeded ? step.action : Step::Action::kKeep;
-  const Request request = std::move(commit);
+  Commit commit = draft.commit(!run(draft));
+  if (commit.steps.empty()) return done(Outcome{});
   auto answered = [this, is_open = is_open_, run = std::move(run), deadline,
                    has_guessed = draft.has_guessed(), done = std::move(done)](Answer answer) {
     const auto* outcome = std::get_if<Outcome>(&answer);
@@ -84,8 +100,7 @@ void Locks::attempt(std::function<bool(Draft&)> run, const Outcome& refused, raf
     if (*is_open && host_->now() < deadline) return attempt(run, *outcome, deadline, done);
     done(Refusal{Refusal::Why::kBusy, "other clients kept changing these locks; try again"});
   };
-  send(encode(request), is_change(request) ? Retry::kNever : Retry::kRead, deadline,
-       std::move(answered));
+  send(std::move(commit), false, deadline, std::move(answered));
 }
 
 // --- Long polls ----------------------------------------------------------------------------------
@@ -150,8 +165,10 @@ void Locks::answer_fulfilled(const std::string& name) {
 /// the owner got the lock at the last moment.
 void Locks::end_wait(Wait wait) {
   if (wait.has_left()) {
-    if (!wait.owner.empty()) ask(Abandon{wait.name, wait.owner, wait.index}, [](const Answer&) {});
-    return wait.done(interrupted(wait, "the client closed its side of the connection"));
+    const Done done = std::exchange(wait.done, [](const Answer& /*answer*/) {});
+    done(interrupted(wait, "the client closed its side of the connection"));
+    if (!wait.owner.empty()) abandon(std::move(wait));
+    return;
   }
   if (wait.owner.empty()) return ask(Show{wait.name}, std::move(wait.done));
   ask(Leave{wait.name, wait.owner, wait.index}, [done = std::move(wait.done)](Answer answer) {
@@ -162,6 +179,17 @@ void Locks::end_wait(Wait wait) {
       return done(Unknown{refusal->message});  // the owner is still in the queue
     }
     done(std::move(answer));
+  });
+}
+
+/// If the Abandon fails, the wait goes back into waits_, whose next check brings it here again.
+void Locks::abandon(Wait wait) {
+  wait.has_left = [] { return true; };
+  const Abandon request{wait.name, wait.owner, wait.index};
+  ask(request, [this, is_open = is_open_, wait = std::move(wait)](const Answer& answer) {
+    if (std::holds_alternative<Outcome>(answer) || !*is_open || host_->now() >= wait.until) return;
+    waits_.add(host_->now(), wait);
+    host_->wake();
   });
 }
 
@@ -192,11 +220,23 @@ void Locks::load(std::string after) {
     for (const auto& [key, value] : records) {
       table_.update(summary_of(key.substr(kLockPrefix.size()), decode_lock(value).value()));
     }
-    if (records.size() == range.limit) return load(records.back().key);
-    is_loaded_ = true;
-    for (const std::string& name : waits_.names()) answer_fulfilled(name);
-    host_->wake();
+    records.size() == range.limit ? load(records.back().key) : finish_loading();
   });
+}
+
+/// This member has missed some states of the locks. An owner that does not hold its lock now may
+/// have held it meanwhile, and would then wait for nothing. So its client must repeat the request.
+void Locks::finish_loading() {
+  is_loaded_ = true;
+  for (const std::string& name : waits_.names()) answer_fulfilled(name);
+  for (Wait& wait : waits_.take_all()) {
+    if (wait.owner.empty() || wait.has_left()) {
+      waits_.add(host_->now(), std::move(wait));
+    } else {
+      wait.done(Unknown{"this node had fallen behind the cluster"});
+    }
+  }
+  host_->wake();
 }
 
 void Locks::applied(services::LogPosition place, const services::Command* command) {

@@ -108,11 +108,10 @@ class Locks final : public services::Service {
     raft::Time deadline;
     Done done;
   };
-  /// What to do if a request's outcome is unknown.
-  enum class Retry { kNever, kRead, kChange, kChangeMayBeDone };
 
   // locks.cpp
-  void send(std::string request, Retry retry, raft::Time deadline, Done done);
+  /// `may_be_done` is true if an earlier attempt of this change has an unknown outcome.
+  void send(Request request, bool may_be_done, raft::Time deadline, Done done);
   void attempt(std::function<bool(Draft&)> run, const Outcome& refused, raft::Time deadline,
                Done done);
   /// Sends `request`. If `must_wait` returns true for its outcome, `wait` continues from there.
@@ -120,7 +119,9 @@ class Locks final : public services::Service {
                   bool (*must_wait)(const Wait&, const Outcome&));
   void answer_fulfilled(const std::string& name);
   void end_wait(Wait wait);
+  void abandon(Wait wait);
   void load(std::string after);
+  void finish_loading();
 
   // locks_leader.cpp
   std::optional<services::Refusal> refuse(const Request& request, std::size_t bytes) const;

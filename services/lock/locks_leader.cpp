@@ -16,6 +16,8 @@ namespace {
 constexpr std::size_t kPendingBytesMax = 4 << 20;
 /// Maximum number of reads that wait for a confirmation.
 constexpr std::size_t kReadsMax = 16'384;
+/// Maximum number of Lists among these reads. Their pages are all made in one turn.
+constexpr std::ptrdiff_t kListsMax = 256;
 /// Delay after a Sweep that has failed.
 constexpr raft::Micros kSweepAgain = 100'000;
 
@@ -67,14 +69,20 @@ std::optional<Refusal> Locks::refuse(const Request& request, std::size_t bytes) 
   const auto busy = [](std::string why) { return Refusal{Refusal::Why::kBusy, std::move(why)}; };
   if (auto closed = proposer_.closed()) return closed;
   if (!is_change(request)) {
-    if (reads_.size() >= kReadsMax) return busy("too many pending reads; try again");
+    const bool is_list = std::holds_alternative<List>(request);
+    const auto lists = [](const Read& read) { return std::holds_alternative<List>(read.request); };
+    if (reads_.size() >= kReadsMax ||
+        (is_list && std::ranges::count_if(reads_, lists) >= kListsMax)) {
+      return busy("too many pending reads; try again");
+    }
     return std::nullopt;
   }
   if (pending_bytes_ + bytes > kPendingBytesMax)
     return busy("too many pending requests; try again");
   const std::size_t added = new_locks(request, table_);
   const auto* take = std::get_if<Take>(&request);
-  const bool waits = take != nullptr && take->wait_ms != 0 && added == 0;
+  const Summary* held = take != nullptr ? table_.find(take->name) : nullptr;
+  const bool waits = held != nullptr && take->wait_ms != 0 && held->view.owner != take->owner;
   // Each pending request may add a lock or a waiter, too.
   const std::size_t pending = proposer_.waiting();
   if (added != 0 && table_.held() + pending + added > options_.locks_max) {

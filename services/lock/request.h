@@ -1,6 +1,7 @@
 // The requests of the lock service, and their outcomes. docs/locks.md describes them for users.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -103,8 +104,8 @@ struct List {
 
 // --- Requests that only the cluster itself makes -------------------------------------------------
 
-/// Expires those of the locks whose time is over. Also deletes the records of free locks that were
-/// last released at or before `released_us`.
+/// Removes the holders and waiters of these locks whose time is over. Also deletes the records of
+/// free locks that were last released at or before `released_us`.
 struct Sweep {
   std::vector<std::string> names;
   std::uint64_t released_us = 0;
@@ -121,6 +122,15 @@ struct Revoke {
 /// The position of a type in this list is its code in the log, so add new types at the end.
 using Request =
     std::variant<Take, Renew, Release, Leave, Abandon, Commit, Show, List, Sweep, Resume, Revoke>;
+
+/// Returns true if the request can change a lock, so that it needs a log entry.
+inline bool is_change(const Request& request) {
+  if (const auto* commit = std::get_if<Commit>(&request)) {
+    return std::ranges::any_of(commit->steps,
+                               [](const Step& step) { return step.action != Step::Action::kKeep; });
+  }
+  return !std::holds_alternative<Show>(request) && !std::holds_alternative<List>(request);
+}
 
 // --- Outcomes ------------------------------------------------------------------------------------
 

@@ -65,14 +65,20 @@ class Execution {
   std::uint64_t clock_number() const { return batch_.wall_clock_ms * 1'000; }
   std::uint64_t after(std::uint64_t duration_ms) const { return now_us_ + duration_ms * 1'000; }
 
-  /// Returns the lock, without the holder and the waiters whose time is over.
-  Lock& find(const std::string& name) {
+  /// Returns the lock, without the waiters whose time is over.
+  Lock& load(const std::string& name) {
     const auto [at, is_new] = loaded_.try_emplace(name);
     auto& [stored, lock] = at->second;
     if (!is_new) return lock;
     stored = state_.find(key_of(name));
     if (stored) lock = decode_lock(*stored).value();
     std::erase_if(lock.queue, [this](const Waiter& waiter) { return waiter.until_us <= now_us_; });
+    return lock;
+  }
+
+  /// Like load(), but also expires the holder if its time is over.
+  Lock& find(const std::string& name) {
+    Lock& lock = load(name);
     if (lock.holder && lock.holder->expires_us != 0 && lock.holder->expires_us <= now_us_) {
       ++effects_.expired;
       pass_on(lock);
@@ -219,7 +225,7 @@ class Execution {
 
   Verdict apply(const Revoke& revoke) {
     for (const std::string& name : revoke.names) {
-      Lock& lock = find(name);
+      Lock& lock = load(name);  // find() might give the lock to a waiter
       lock.queue.clear();
       if (lock.holder) lock.holder->is_revoked = true;
     }
@@ -259,8 +265,12 @@ class Execution {
 }  // namespace
 
 Summary summary_of(std::string name, const Lock& lock) {
+  std::uint64_t due_us = lock.holder ? lock.holder->expires_us : 0;
+  for (const Waiter& waiter : lock.queue) {
+    if (due_us == 0 || waiter.until_us < due_us) due_us = waiter.until_us;
+  }
   return {view_of(std::move(name), lock), lock.holder ? lock.holder->only_take : 0,
-          lock.holder || !lock.releases.empty(), lock.released_us};
+          lock.holder || !lock.releases.empty(), lock.released_us, due_us};
 }
 
 void BatchCommand::missing(const services::StateStore& state,

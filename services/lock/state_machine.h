@@ -21,6 +21,8 @@ struct Summary {
   /// True if the lock has a record. A free lock keeps its record while it remembers a release.
   bool has_record = false;
   std::uint64_t released_us = 0;
+  /// Replicated time at which the holder or one of the waiters runs out of time. 0 if none does.
+  std::uint64_t due_us = 0;
 };
 
 Summary summary_of(std::string name, const Lock& lock);

@@ -9,7 +9,7 @@ void Table::update(Summary summary) {
   std::string name = summary.view.name;
   if (summary.view.is_held()) {
     const auto& [key, held] = *held_.emplace(std::move(name), std::move(summary)).first;
-    if (held.view.expires_us != 0) expiring_.emplace(held.view.expires_us, key);
+    if (held.due_us != 0) expiring_.emplace(held.due_us, key);
     waiting_ += held.view.waiting;
   } else if (summary.has_record) {
     const auto& [key, released_us] = *free_.emplace(std::move(name), summary.released_us).first;
@@ -19,7 +19,7 @@ void Table::update(Summary summary) {
 
 void Table::remove(std::string_view name) {
   if (const auto held = held_.find(name); held != held_.end()) {
-    expiring_.erase({held->second.view.expires_us, name});
+    expiring_.erase({held->second.due_us, name});
     waiting_ -= held->second.view.waiting;
     held_.erase(held);
   } else if (const auto free = free_.find(name); free != free_.end()) {
@@ -62,8 +62,8 @@ Sweep Table::sweep(std::uint64_t now_us, std::size_t free_max) const {
   // Records that are due within this time are deleted together, which saves log entries.
   constexpr std::uint64_t kEarlyUs = 1'000'000;
   Sweep sweep;
-  for (const auto& [expires_us, name] : expiring_) {
-    if (expires_us > now_us || sweep.names.size() == kPageMax) break;
+  for (const auto& [due_us, name] : expiring_) {
+    if (due_us > now_us || sweep.names.size() == kPageMax) break;
     sweep.names.emplace_back(name);
   }
   const bool is_full = free_.size() > free_max;

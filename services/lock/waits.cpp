@@ -1,6 +1,8 @@
 #include "services/lock/waits.h"
 
 #include <algorithm>
+#include <limits>
+#include <utility>
 
 namespace ticketd::lock {
 
@@ -9,17 +11,10 @@ namespace {
 /// How often to check whether a waiting client is still connected.
 constexpr raft::Micros kCheckInterval = 1'000'000;
 
-/// `held` is null if the lock is free.
-bool is_fulfilled(const Wait& wait, const Summary* held) {
-  if (wait.owner.empty()) return wait.number != (held == nullptr ? 0 : held->view.number);
-  // If a different Take has won the lock, an Abandon of that Take may still release it.
-  return held->only_take == 0 || held->only_take == wait.index;
-}
-
 }  // namespace
 
 void Waits::add(raft::Time now, Wait wait) {
-  std::pair key(wait.name, wait.owner);
+  std::tuple key(wait.name, wait.owner, wait.number);
   schedule(now, by_lock_.emplace(std::move(key), Held{std::move(wait), {}}));
 }
 
@@ -37,15 +32,21 @@ std::vector<Wait> Waits::take_fulfilled(const std::string& name, const Table& ta
                                         std::uint64_t applied) {
   std::vector<Wait> fulfilled;
   const Summary* held = table.find(name);
-  const auto take_of = [&](const std::string& owner) {
-    for (auto [at, end] = by_lock_.equal_range({name, owner}); at != end;) {
+  // Takes the owner's waits whose Wait::number is at least `least` and below `end`.
+  const auto take_range = [&](const std::string& owner, std::uint64_t least, std::uint64_t end) {
+    const auto last = by_lock_.lower_bound({name, owner, end});
+    for (auto at = by_lock_.lower_bound({name, owner, least}); at != last;) {
       const auto each = at++;
-      const Wait& wait = each->second.wait;
-      if (wait.index <= applied && is_fulfilled(wait, held)) fulfilled.push_back(take(each));
+      const std::uint64_t index = each->second.wait.index;
+      // If a different Take has won the lock, an Abandon of that Take may still release it.
+      const bool is_own = owner.empty() || held->only_take == 0 || held->only_take == index;
+      if (index <= applied && is_own) fulfilled.push_back(take(each));
     }
   };
-  if (held != nullptr) take_of(held->view.owner);
-  take_of("");
+  const std::uint64_t number = held == nullptr ? 0 : held->view.number;
+  if (held != nullptr) take_range(held->view.owner, 0, 1);
+  take_range("", 0, number);
+  take_range("", number + 1, std::numeric_limits<std::uint64_t>::max());
   return fulfilled;
 }
 
@@ -72,7 +73,7 @@ std::vector<Wait> Waits::take_all() {
 std::vector<std::string> Waits::names() const {
   std::vector<std::string> names;
   for (const auto& [key, held] : by_lock_) {
-    if (names.empty() || names.back() != key.first) names.push_back(key.first);
+    if (names.empty() || names.back() != held.wait.name) names.push_back(held.wait.name);
   }
   return names;
 }

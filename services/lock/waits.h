@@ -6,7 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <utility>
+#include <tuple>
 #include <vector>
 
 #include "raft/types.h"
@@ -54,8 +54,8 @@ class Waits {
 
  private:
   struct Held;
-  /// The key is the lock's name and the owner.
-  using ByLock = std::multimap<std::pair<std::string, std::string>, Held>;
+  /// The key is Wait::name, Wait::owner and Wait::number.
+  using ByLock = std::multimap<std::tuple<std::string, std::string, std::uint64_t>, Held>;
   using ByTime = std::multimap<raft::Time, ByLock::iterator>;
   struct Held {
     Wait wait;

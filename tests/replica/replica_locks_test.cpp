@@ -166,6 +166,32 @@ TEST_CASE("a waiter that has disconnected does not keep the lock or its place") 
   CHECK(gone.answer);
 }
 
+TEST_CASE("a waiter that disconnects while its node is cut off leaves the queue afterwards") {
+  Locking cluster;
+  cluster.hold("ann");
+  const std::uint64_t follower = cluster.follower();
+  cluster.enqueue(follower, "bob").is_gone = true;
+  cluster.network.cut(raft::NodeId(follower));
+  cluster.world.run_for(10'000'000);
+  cluster.network.heal();
+  cluster.world.run_for(5'000'000);
+  CHECK(cluster.show().waiting == 0);
+}
+
+TEST_CASE("a waiter is told to ask again if its node has missed the time when it held the lock") {
+  Locking cluster;
+  const std::uint64_t leader = cluster.await_leader();
+  const std::uint64_t follower = cluster.follower();
+  const lock::View first = cluster.hold("ann");
+  Asked& waiting = cluster.enqueue(follower, "bob");
+  cluster.network.cut(raft::NodeId(follower));
+  cluster.release(first);
+  cluster.release(cluster.show());
+  cluster.at(leader).disk->checkpoint(0);
+  cluster.network.heal();
+  CHECK(std::holds_alternative<services::Unknown>(cluster.answer(waiting)));
+}
+
 TEST_CASE("a watch on a lock fires when the holder changes, but not on a renewal") {
   Locking cluster;
   const lock::View first = cluster.hold("ann");
@@ -250,6 +276,7 @@ TEST_CASE("at the limits, new locks and waiters are refused, but holders can ren
     const lock::Answer refused = cluster.answer(cluster.begin(follower, Take{"c", "ann", 1}));
     CHECK(std::get<Refusal>(refused).why == Refusal::Why::kNoSpace);
   }
+  CHECK(cluster.outcome(6 - leader - follower, Take{"a", "ann", 1, 1}).verdict == Verdict::kDone);
   CHECK(cluster.outcome(follower, lock::Renew{"a", "ann", first.number, 1}).verdict ==
         Verdict::kDone);
   cluster.release(first);

@@ -188,6 +188,14 @@ TEST_CASE("after a recovery, numbers exceed those of lost members, and old holde
   CHECK(locks.after(Take{"b", "bob", kTtlMs}).number > lost);
 }
 
+TEST_CASE("a recovery does not give an expired lock to a waiter") {
+  Applied locks;
+  locks.apply_all({Take{"a", "ann", kTtlMs}, Take{"a", "bob", kTtlMs, kLong}});
+  locks.now_us += kTtlUs;
+  locks.recover();
+  CHECK_FALSE(locks.table.view("a").is_held());
+}
+
 TEST_CASE("a backup that is restored twice issues larger numbers the second time") {
   for (const bool has_locks : {false, true}) {
     std::uint64_t last = 0;
@@ -221,7 +229,10 @@ TEST_CASE("a command names all records that it reads") {
   Applied locks;
   locks.records.uncached = {"n", "la", "lb", "lc", "ld"};
   std::vector<std::string> keys;
-  BatchCommand({0, 0, {Take{"a", "ann", 1}, Commit{{{"b"}}}, Sweep{{"c", "cached"}}}})
+  BatchCommand(
+      {0,
+       0,
+       {Take{"a", "ann", 1}, Commit{{{"b", 0, 0, Step::Action::kRemove}}}, Sweep{{"c", "cached"}}}})
       .missing(locks.state, keys);
   CHECK(keys == std::vector<std::string>{"n", "la", "lb", "lc"});
 }

@@ -49,6 +49,15 @@ TEST_CASE("sweeps expire locks on time, and later delete the records of released
   CHECK_FALSE(locks.table.next_sweep_us(10));
 }
 
+TEST_CASE("a sweep removes a waiter whose member never ends the wait") {
+  Applied locks;
+  locks.apply_all({Take{"a", "ann", kTtlMsMax}, Take{"a", "bob", 1, 5}});
+  CHECK(locks.table.next_sweep_us(10) == locks.now_us + 5'000);
+  locks.now_us += 5'000;
+  locks.apply(locks.table.sweep(locks.now_us, 10));
+  CHECK(locks.table.waiting() == 0);
+}
+
 TEST_CASE("a draft reads its own changes, and its commit has the same effect") {
   Applied locks;
   const View held = locks.after(Take{"a", "ann", 5});
@@ -80,8 +89,7 @@ TEST_CASE(
   first.put("a", "ann", first.remaining_ms("a").value());
   CHECK(first.has_guessed());
   CHECK_FALSE(is_change(first.commit()));
-  locks.now_us += 2'000;
-  const Outcome checked = locks.apply(first.commit());
+  const Outcome checked{.locks = {locks.table.view("a")}, .time_us = locks.now_us + 2'000};
   Draft second(locks.table, checked, std::nullopt);
   CHECK(second.remaining_ms("a") == 3);
   CHECK_FALSE(second.has_guessed());
