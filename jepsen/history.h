@@ -12,7 +12,7 @@
 
 namespace ticketd::jepsen {
 
-/// Return time of an operation whose outcome is unknown.
+/// An operation whose outcome is unknown ends at this time.
 inline constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
 
 enum class Outcome : std::uint8_t {

@@ -24,7 +24,7 @@ class Pipeline {
   /// Adds a reply that is complete already.
   void push_written(std::string bytes);
 
-  /// The place of the first request, and the place after the last one.
+  /// The index of the first request, and the index after the last one.
   std::uint64_t begin() const { return ring_.end() - ring_.size(); }
   std::uint64_t end() const { return ring_.end(); }
 

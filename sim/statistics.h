@@ -60,7 +60,7 @@ struct Statistics {
   std::uint64_t compactions = 0, fetches = 0, snapshots_made = 0, snapshots_installed = 0,
                 branches_replaced = 0, bad_snapshots = 0;
   std::uint64_t joins = 0, removals = 0, removed = 0, moves = 0, transfers = 0;
-  /// Joins as a permanent learner, and promotions of such learners.
+  /// How many nodes joined as permanent learners, and how many of them were promoted.
   std::uint64_t learners = 0, promotions = 0;
   /// Answered writes to the tree, and expired sessions.
   std::uint64_t tree_writes = 0, tree_expired = 0;

@@ -52,8 +52,8 @@ class Connection final : public serve::Protocol, private tree::Client {
     ~Owner() = default;
   };
 
-  /// `connection` owns this object. If `owner` is destroyed before this object, it must close the
-  /// connection first.
+  /// `connection` owns this object. `owner` must outlive this object, or else close the
+  /// connection before it is destroyed.
   Connection(serve::Connection& connection, Owner& owner);
   ~Connection() override;
 

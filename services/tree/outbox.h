@@ -48,7 +48,7 @@ class Outbox {
   std::uint64_t add(std::string operation);
   /// Call this when the operation has been applied, or must not be sent any more.
   void drop(std::uint64_t number) { waiting_.erase(number); }
-  /// Removes the operation and returns true if it has not been sent to the current leader yet. An
+  /// If the operation has not been sent to the current leader yet, removes it and returns true. An
   /// operation that was sent is kept, because it may still be applied.
   bool take_back(std::uint64_t number) { return number > sent_ && waiting_.erase(number) > 0; }
   /// Call this when no client is waiting for the operation any more. The operation is dropped once

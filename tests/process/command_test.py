@@ -77,7 +77,7 @@ class ClientCommands(ProcessTest):
         self.assertEqual(f"{last + 4}-{last + 13}\n", answer.out)
         self.assertEqual(last + 14, ticket(self.cluster[3]))
 
-    def test_the_next_command_refuses_an_invalid_count(self):
+    def test_ticketd_next_refuses_an_invalid_count(self):
         for count in ("0", "-1", "x", "1000001"):
             self.assert_exit(2, self.cluster[1].ticketd("next", "--count", count))
 

@@ -41,7 +41,7 @@ TEST_CASE("if all members have reached the same TLS step, the next step is shown
         "require on all members, with ticketd-00000001; the next step is safe");
 }
 
-TEST_CASE("a member that blocks the next TLS step is named with the reason") {
+TEST_CASE("the status says which member blocks the next TLS step, and why") {
   const std::string wait = "the next step is not safe yet: ";
   const net::TlsReport accepts = at(Mode::kAccept);
   CHECK(tls_steps(members({accepts, accepts, at(Mode::kOff)})) ==

@@ -234,7 +234,7 @@ TEST_CASE_FIXTURE(Fixture, "if the limit is 0 idempotency keys, every key is ref
 }
 
 TEST_CASE_FIXTURE(Fixture,
-                  "an idempotency key whose expiry time would exceed the maximum never expires") {
+                  "an idempotency key never expires if its expiry time would overflow") {
   apply(take("a", {1}, "1"), 5, {.age_us = kMax, .keys = 2});
   CHECK(apply(take("a", {1}, "2"), kMax - 1, {.age_us = 1, .keys = 2}) == numbers(1, 1));
   CHECK(counters().keys() == 2);
