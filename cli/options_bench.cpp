@@ -45,6 +45,12 @@ void check_together(Values& values) {
   if (is_redis) require("count", "sequence", values);
 }
 
+void check_locks(Values& values) {
+  constexpr Option kOthers[] = {"pipeline", "rate",   "sequence", "keys",  "count",
+                                "command",  "method", "body",     "expect"};
+  for (const Option other : kOthers) exclude("locks", other, values);
+}
+
 bool is_word(const std::string& text) {
   return std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c <= '~'; });
 }
@@ -77,6 +83,7 @@ BenchCommand bench_command(Values& values) {
   BenchCommand& command = values.fields.bench;
   load::Options& load = command.load;
   load::Work& work = load.work;
+  check_locks(values);
   if (given.has("zookeeper")) {
     check_zookeeper(work.command, values);
     work.protocol = load::Protocol::kZookeeper;

@@ -114,6 +114,7 @@ void Generator::drop(Client& client, Outcome outcome, Nanos at) {
   }
   client.waiting.clear();
   client.opening = 0;
+  client.is_paused = false;
   client.connection.close();
   client.state = ClientState::kClosed;
   ++closed_;
@@ -167,7 +168,11 @@ void Generator::ask(Client& client, Nanos due, Nanos at) {
   if (phase_ != Phase::kFinding && due >= warm_at_) {
     ++asked_;
   }
-  writer_.append_to(client.connection.unsent());
+  if (client.locker) {
+    client.locker->take(client.connection.unsent());
+  } else {
+    writer_.append_to(client.connection.unsent());
+  }
   client.waiting.push_back(due);
 }
 
@@ -222,7 +227,9 @@ void Generator::on_bytes(Client& client) {
   if (!take_replies(client, at)) {
     return;
   }
-  if (client.state == ClientState::kOpen) {
+  if (client.state == ClientState::kOpen && client.locker && !client.waiting.empty()) {
+    flush(client, at);  // sends the next request of the cycle
+  } else if (client.state == ClientState::kOpen) {
     fill(client, at);
   } else if (client.waiting.empty()) {
     close_drained(client, at);
@@ -239,13 +246,15 @@ bool Generator::take_replies(Client& client, Nanos at) {
     if (parsed == client::Parsed::kNeedMore) {
       return true;
     }
-    if (parsed == client::Parsed::kMalformed || client.waiting.empty()) {
+    if (parsed == client::Parsed::kMalformed || client.waiting.empty() || client.is_paused) {
       tally_.note_failure(bytes);
       lose(client, Outcome::kUnexpected, at);
       return false;
     }
     client.connection.take(reply.bytes);
-    take_reply(client, reply, at);
+    if (!client.locker || client.opening != 0 || !continue_cycle(client, reply)) {
+      take_reply(client, reply, at);
+    }
     if (reply.close) {
       drop(client, Outcome::kBroken, at);
       return false;

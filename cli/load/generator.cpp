@@ -44,6 +44,7 @@ Status make_room_for_descriptors(std::uint64_t clients) {
 Result<Report> generate(const Options& options, const Watch& watch) {
   ENSURE(options.clients >= 1 && options.clients <= kClientsMax);
   ENSURE(options.pipeline >= 1 && options.pipeline <= kPipelineMax);
+  ENSURE(options.work.locks == 0 || (options.pipeline == 1 && options.rate == 0));
   ENSURE(options.time != 0 || options.requests != 0);
   if (Status room = make_room_for_descriptors(options.clients); !room) {
     return room.error();
@@ -76,6 +77,9 @@ Generator::Generator(const Options& options, Watch watch, Nodes nodes, int epoll
       closed_(options.clients),
       never_open_(options.clients) {
   asked_clients_.reserve(options.clients);
+  if (options.work.locks != 0) {
+    assign_locks();
+  }
 }
 
 Result<Report> Generator::run() {
@@ -106,6 +110,7 @@ void Generator::turn() {
     send_what_is_due(at);
   }
   wait();
+  release_locks();
 }
 
 // --- Phases --------------------------------------------------------------------------------------
@@ -199,6 +204,8 @@ void Generator::tick(Nanos at) {
     if (waits && at > client.heard_at + timeout) {
       tally_.note_failure("no answer from " + nodes_.at(client.node).name + " in time");
       lose(client, Outcome::kTimedOut, at);
+    } else if (client.is_paused) {
+      resume(client, at);
     }
   }
   if (at >= next_progress_ && watch_) {

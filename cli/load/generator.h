@@ -3,11 +3,13 @@
 
 #include <deque>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
+#include "cli/load/locker.h"
 #include "cli/load/nodes.h"
 #include "cli/load/options.h"
 #include "cli/load/request.h"
@@ -21,8 +23,8 @@ namespace ticketd::load {
 using Watch = std::function<void(const Progress&)>;
 
 /// Runs the benchmark. Fails if a host name cannot be resolved, if there are too few file
-/// descriptors, if no node ever answers, or if the ticket numbers on a connection do not increase.
-/// All other errors are counted in the report.
+/// descriptors, or if no node ever answers. Also fails if ticket or lock numbers do not increase,
+/// or if a lock has two holders. All other errors are counted in the report.
 Result<Report> generate(const Options& options, const Watch& watch);
 
 /// Sends requests to a cluster or any other server at a given rate, and measures the answers.
@@ -48,6 +50,14 @@ class Generator {
   enum class Phase : std::uint8_t { kFinding, kWarmingUp, kMeasuring, kEnding, kEnded };
   enum class ClientState : std::uint8_t { kClosed, kConnecting, kOpen, kDraining };
 
+  struct Lock {
+    std::string name;
+    /// True from the reply that grants the lock until its holder sends the release.
+    bool is_held = false;
+    /// The number of the last holder.
+    std::uint64_t number = 0;
+  };
+
   struct Client {
     client::Connection connection;
     /// The due times of pending requests. Replies arrive in the same order.
@@ -67,6 +77,11 @@ class Generator {
     Nanos heard_at = 0;
     /// The last ticket that this client has received.
     std::optional<std::uint64_t> ticket;
+    /// Both are null unless the load takes locks. `lock` points into locks_.
+    std::unique_ptr<Locker> locker;
+    Lock* lock = nullptr;
+    /// True if the lock was busy, and the client waits for the next tick.
+    bool is_paused = false;
   };
 
   // Defined in generator.cpp: the event loop and the phases of a run.
@@ -107,6 +122,13 @@ class Generator {
   void drop(Client& client, Outcome outcome, Nanos at);
   void close_drained(Client& client, Nanos at);
 
+  // Defined in cycles.cpp: functions that take and release locks.
+  void assign_locks();
+  bool continue_cycle(Client& client, Reply& reply);
+  void hold(Client& client);
+  void release_locks();
+  void resume(Client& client, Nanos at);
+
   const Options options_;
   const Watch watch_;
   Nodes nodes_;
@@ -118,6 +140,9 @@ class Generator {
   const std::vector<std::string> opening_;
   const Work opening_work_;
   Tally tally_;
+  std::vector<Lock> locks_;
+  /// The clients that got their lock in this turn.
+  std::vector<Client*> holders_;
 
   Phase phase_ = Phase::kFinding;
   /// True if nodes_.current() has answered. While this is false, only one client searches for a

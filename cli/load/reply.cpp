@@ -47,6 +47,7 @@ Parsed take_http(const Work& work, std::string_view& input, Reply& reply) {
   client::HttpAnswer answer;
   const Parsed parsed = take_http_answer(input, answer);
   if (parsed == Parsed::kWhole) {
+    reply.body = answer.body;
     reply.close = answer.close;
     reply.outcome = outcome_of_http(work, answer, reply);
   }
@@ -90,13 +91,13 @@ Parsed take_redis(const Work& work, std::string_view& input, Reply& reply) {
   client::RedisReply said;
   const Parsed parsed = take_redis_reply(input, said);
   if (parsed != Parsed::kWhole) return parsed;
-  const std::string_view whole = begin.substr(0, begin.size() - input.size());
+  reply.body = begin.substr(0, begin.size() - input.size());
   if (said.type == '-') {
     reply.outcome = outcome_of_error(said.text, reply);
   } else if (work.takes_tickets()) {
     reply.outcome = outcome_of(read_tickets(work, said, reply));
   } else {
-    reply.outcome = outcome_of(whole.find(work.expect) != std::string_view::npos);
+    reply.outcome = outcome_of(reply.body.find(work.expect) != std::string_view::npos);
   }
   return parsed;
 }
@@ -110,6 +111,7 @@ Parsed take_zookeeper(std::string_view& input, Reply& reply) {
   if (parsed != Parsed::kWhole) return parsed;
   const auto header = client::read_header(frame);
   if (!header) return Parsed::kMalformed;
+  reply.body = frame;
   const bool is_answer = header->xid == kZookeeperXid;
   const auto response = is_answer ? std::nullopt : client::read_connect_response(frame);
   const bool is_done = is_answer ? header->code == client::kOk : response && !response->is_expired;

@@ -44,6 +44,8 @@ struct Reply {
   std::string_view leader{};
   /// The text of the reply, for error messages. Not meaningful if the outcome is kDone.
   std::string_view text{};
+  /// The body of an HTTP response, a whole Redis reply, or the content of a ZooKeeper frame.
+  std::string_view body{};
   /// True if the server closes the connection after this reply.
   bool close = false;
   /// Length of the reply.

@@ -35,7 +35,10 @@ struct Work {
   /// Text that a good answer must contain. Empty accepts everything except errors.
   std::string expect;
 
-  bool takes_tickets() const { return command.empty() && target.empty(); }
+  /// If not 0, each client takes and releases one of this many locks instead (see Locker).
+  std::uint64_t locks = 0;
+
+  bool takes_tickets() const { return command.empty() && target.empty() && locks == 0; }
 };
 
 inline constexpr std::uint64_t kKeysMax = 100'000'000;

@@ -71,6 +71,9 @@ TEST_CASE("the bench command refuses invalid options and invalid combinations of
       {"--body x", "--body needs --target"},
       {"--expect x", "--expect needs --target"},
       {"--target / --count 2", "--target cannot be combined with --count"},
+      {"--locks 0", "--locks"},
+      {"--locks 1 --pipeline 2", "--locks cannot be combined with --pipeline"},
+      {"--locks 1 --rate 2", "--locks cannot be combined with --rate"},
       {"-o xml", "--output"},
   };
   for (const auto& [line, expected] : lines) {

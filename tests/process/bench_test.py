@@ -2,11 +2,14 @@
 """`ticketd bench` against real clusters: it finds the leader, counts correctly, and survives
 failovers."""
 
+import http.server
+import itertools
 import json
 import shutil
 import signal
 import subprocess
 import tempfile
+import threading
 import unittest
 
 import isolation
@@ -24,7 +27,7 @@ class Loads(ProcessTest):
     def setUpClass(cls):
         cls.cluster = Cluster()
         cls.addClassCleanup(close_cleanly, cls.cluster)
-        cls.cluster.begin(3)
+        cls.cluster.begin(3, zookeeper=True)
 
     def measure(self, *arguments):
         return json.loads(self.assert_exit(0, bench(*arguments)).out)
@@ -73,6 +76,15 @@ class Loads(ProcessTest):
                                   100, "--expect", "no such words", "--request_timeout", 1000),
                          "no answer from .*openapi")
 
+    def test_bench_takes_and_releases_locks(self):
+        leader = self.cluster.leader()
+        zookeeper = host_and_port(leader.host, leader.zookeeper_port)
+        for server in (("--http", leader.http), ("--zookeeper", zookeeper)):
+            for locks in (1, 4):
+                found = self.measure(*server, "--locks", locks, "--clients", 4, "--requests", 20)
+                self.assertEqual(20, found["operations"])
+                self.assertEqual({0}, set(found["failures"].values()))
+
     def test_bench_prints_results_to_stdout_and_progress_to_stderr(self):
         answer = self.assert_exit(0, ticketd("bench", "--http", self.cluster[1].http, "--time",
                                              1.5, "--warmup", 0))
@@ -116,6 +128,45 @@ class Failures(ProcessTest):
     def test_bench_reports_why_a_connection_failed(self):
         dead = host_and_port("127.0.0.1", isolation.free_port())
         self.assert_exit(1, bench("--http", dead, "--request_timeout", 500), "Connection refused")
+
+
+class FaultyLocks(ProcessTest):
+    def serve(self, numbers, release_statuses):
+        """Starts a server that grants every lock at once. Returns its address."""
+        class Handler(http.server.BaseHTTPRequestHandler):
+            protocol_version = "HTTP/1.1"
+
+            def answer(self, status, body):
+                self.wfile.write(
+                    f"HTTP/1.1 {status} X\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+
+            def do_POST(self):  # pylint: disable=invalid-name
+                self.answer(200, str(next(numbers)))
+
+            def do_DELETE(self):  # pylint: disable=invalid-name
+                self.answer(next(release_statuses), "")
+
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        server.handle_error = lambda *_: None  # bench resets its connections when it fails
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        return host_and_port(*server.server_address)
+
+    def test_bench_fails_if_a_lock_has_two_holders(self):
+        server = self.serve(itertools.repeat(7), itertools.repeat(200))
+        self.assert_exit(1, bench("--http", server, "--locks", 1, "--clients", 4, "--time", 50),
+                         "two clients held the lock bench-")
+
+    def test_bench_fails_if_the_numbers_of_a_lock_decrease(self):
+        server = self.serve(itertools.count(9, -1), itertools.repeat(200))
+        self.assert_exit(1, bench("--http", server, "--locks", 1), "8 came after 9")
+
+    def test_bench_counts_a_cycle_as_failed_if_the_lock_was_lost(self):
+        server = self.serve(itertools.count(1), itertools.cycle([200, 409]))
+        answer = self.assert_exit(0, bench("--http", server, "--locks", 1, "--requests", 10))
+        found = json.loads(answer.out)
+        self.assertEqual((5, 5), (found["operations"], found["failures"]["refused"]))
 
 
 @unittest.skipUnless(shutil.which("redis-server"), "redis-server is not installed")

@@ -1,0 +1,95 @@
+// The functions of Generator that take and release locks. A whole cycle counts as one request: it
+// has one entry in Client::waiting, and one outcome.
+#include <random>
+
+#include "base/digest.h"
+#include "cli/load/generator.h"
+
+namespace ticketd::load {
+namespace {
+
+/// Returns 32 random hexadecimal digits, which is the length of a UUID in lock libraries.
+std::string random_name(std::random_device& random) {
+  std::string bytes(16, '\0');
+  for (char& byte : bytes) byte = static_cast<char>(random());
+  return hexadecimal(bytes);
+}
+
+}  // namespace
+
+/// Each run uses new names, so that it never waits for a lock that an aborted run has left behind.
+void Generator::assign_locks() {
+  std::random_device random;
+  const std::string prefix = "bench-" + random_name(random).substr(0, 8) + "-";
+  locks_.resize(options_.work.locks);
+  for (std::size_t i = 0; i < clients_.size(); ++i) {
+    const std::size_t index = i % locks_.size();
+    Lock& lock = locks_[index];
+    lock.name = prefix + std::to_string(index);
+    clients_[i].lock = &lock;
+    clients_[i].locker =
+        make_locker(options_.work, {nodes_.at(0).name, lock.name, random_name(random)});
+  }
+}
+
+/// Returns true if the cycle continues. Otherwise stores the cycle's outcome in `reply`.
+bool Generator::continue_cycle(Client& client, Reply& reply) {
+  switch (client.locker->on_reply(reply, client.connection.unsent())) {
+    case Locker::Step::kPending:
+      break;
+    case Locker::Step::kBusy:
+      client.is_paused = true;
+      break;
+    case Locker::Step::kHeld:
+      hold(client);
+      break;
+    case Locker::Step::kReleased:
+      return false;
+    case Locker::Step::kFailed:
+      if (reply.outcome == Outcome::kDone) reply.outcome = Outcome::kUnexpected;
+      return false;
+  }
+  return true;
+}
+
+void Generator::hold(Client& client) {
+  Lock& lock = *client.lock;
+  const std::uint64_t number = client.locker->number();
+  if (lock.is_held) {
+    fault_ = Error{"two clients held the lock " + lock.name + " at the same time"};
+  } else if (number < lock.number) {
+    fault_ = Error{"the numbers of the lock " + lock.name + " do not increase: " +
+                   std::to_string(number) + " came after " + std::to_string(lock.number)};
+  }
+  lock.is_held = true;
+  lock.number = number;
+  holders_.push_back(&client);
+}
+
+/// Called after all replies of a turn were read. If a holder released its lock at once, hold()
+/// could never see a second holder.
+void Generator::release_locks() {
+  for (Client* client : holders_) {
+    client->lock->is_held = false;
+    if (client->state == ClientState::kOpen) {
+      client->locker->release(client->connection.unsent());
+      flush(*client, now());
+    }
+  }
+  holders_.clear();
+}
+
+/// Tries a busy lock again, once per tick. Clients that tried without a pause would slow down the
+/// holder. When the time is over, the client gives up and its cycle does not count, because waiting
+/// for one holder per tick would lower the measured rate.
+void Generator::resume(Client& client, Nanos at) {
+  client.is_paused = false;
+  if (phase_ == Phase::kEnding && options_.requests == 0) {
+    client.waiting.clear();
+    return;
+  }
+  client.locker->take(client.connection.unsent());
+  flush(client, at);
+}
+
+}  // namespace ticketd::load

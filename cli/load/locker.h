@@ -1,0 +1,60 @@
+// The requests with which a client takes and releases a lock, for each kind of server.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "cli/load/reply.h"
+#include "cli/load/work.h"
+
+namespace ticketd::load {
+
+/// Encodes the requests of one client for one lock, and interprets their replies. It does no I/O:
+/// each function appends at most one request to `out`. The Generator owns one for each client, and
+/// calls take(), on_reply() until kHeld, release(), and on_reply() until kReleased. After a failure
+/// it begins again with take().
+class Locker {
+ public:
+  enum class Step : std::uint8_t {
+    /// More replies will follow.
+    kPending,
+    /// Another client holds the lock, and the server has no queue. Call take() again later.
+    kBusy,
+    kHeld,
+    kReleased,
+    /// The reply is an error, or does not match the request.
+    kFailed,
+  };
+
+  virtual ~Locker() = default;
+
+  virtual void take(std::string& out) = 0;
+  virtual void release(std::string& out) = 0;
+  virtual Step on_reply(const Reply& reply, std::string& out) = 0;
+
+  /// After kHeld, returns the holder's number, which must never decrease from holder to holder.
+  /// Returns 0 if the server has no such numbers.
+  std::uint64_t number() const { return number_; }
+
+ protected:
+  /// Returns kHeld and stores the number, or returns kFailed if `digits` is not a number.
+  Step held_with(std::string_view digits);
+
+ private:
+  std::uint64_t number_ = 0;
+};
+
+struct LockNames {
+  /// HOST:PORT for the Host header.
+  std::string host;
+  /// `lock` and `owner` must not need escaping in a URL or in a ZooKeeper path.
+  std::string lock;
+  std::string owner;
+};
+
+/// Returns the Locker for the protocol of `work`. Over HTTP, a Work::target selects etcd.
+std::unique_ptr<Locker> make_locker(const Work& work, const LockNames& names);
+
+}  // namespace ticketd::load
