@@ -6,6 +6,7 @@ ticketd_library(jepsen
           node_status.cpp peer_frames.cpp power_cut.cpp process.cpp recorder.cpp redis_answer.cpp
           report_charts.cpp report_data.cpp report_page.cpp requests.cpp router.cpp run.cpp run_facts.cpp security.cpp snapshot_nemesis.cpp state_set.cpp stream.cpp
           voter_nemesis.cpp workload.cpp
+          lock/check.cpp lock/http_client.cpp lock/workload.cpp
           tree/check.cpp tree/clients.cpp tree/copy_client.cpp tree/data_checker.cpp tree/fault_times.cpp tree/history.cpp
           tree/lock_checker.cpp tree/lock_client.cpp tree/message.cpp
           tree/order_checker.cpp tree/order_client.cpp tree/presence_checker.cpp

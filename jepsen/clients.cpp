@@ -11,6 +11,7 @@ namespace {
 
 constexpr const char* kHistory = "history.edn";
 constexpr const char* kTreeHistory = "tree.edn";
+constexpr const char* kLockHistory = "locks.edn";
 
 }  // namespace
 
@@ -29,6 +30,11 @@ Clients::Clients(const RunOptions& options, const Cluster& cluster, std::functio
                 cluster.credentials());
           },
           enter, recorder_) {
+  if (options.locks) {
+    lock_recorder_.emplace(directory_ / kLockHistory, recorder_.begin(), lock::kTitle);
+    locks_.emplace(cluster.http_addresses(), cluster.credentials(), options.seed, enter,
+                   *lock_recorder_);
+  }
   if (options.tree.empty()) return;
   tree_recorder_.emplace(directory_ / kTreeHistory, recorder_.begin());
   tree_.emplace(options.tree, cluster.zookeeper_addresses(), cluster.credentials(), options.seed,
@@ -39,13 +45,15 @@ Status Clients::start(std::chrono::milliseconds timeout) {
   if (tree_) {
     if (Status started = tree_->start(timeout); !started.ok()) return started;
   }
+  if (locks_) {
+    if (Status started = locks_->start(); !started.ok()) return started;
+  }
   return tickets_.start();
 }
 
 Tally Clients::tally() const {
   Tally all = tickets_.tally();
-  if (tree_) {
-    const Tally more = tree_->tally();
+  for (const Tally more : {tree_ ? tree_->tally() : Tally{}, locks_ ? locks_->tally() : Tally{}}) {
     all.ok += more.ok;
     all.failed += more.failed;
     all.unknown += more.unknown;
@@ -56,19 +64,24 @@ Tally Clients::tally() const {
 void Clients::cut(double share) {
   tickets_.cut(share);
   if (tree_) tree_->cut(share);
+  if (locks_) locks_->cut(share);
 }
 
 void Clients::fault(const std::string& name, const std::string& what) {
   recorder_.fault(name, what);
   if (tree_recorder_) tree_recorder_->fault(name, what);
+  if (lock_recorder_) lock_recorder_->fault(name, what);
 }
 
 void Clients::flush() {
   recorder_.flush();
   if (tree_recorder_) tree_recorder_->flush();
+  if (lock_recorder_) lock_recorder_->flush();
 }
 
 std::vector<std::string> Clients::finish(std::chrono::milliseconds timeout) {
+  // The lock clients finish at the same time as the others, so that the run takes no longer.
+  if (locks_) locks_->wind_down();
   std::vector<std::string> wrong;
   const std::size_t left = tickets_.finish(timeout);
   if (left > 0) {
@@ -78,8 +91,12 @@ std::vector<std::string> Clients::finish(std::chrono::milliseconds timeout) {
   for (const std::string& answer : tickets_.malformed()) {
     wrong.push_back("ticketd never gives this answer: " + answer);
   }
-  if (!tree_) return wrong;
-  for (std::string& each : tree_->finish(timeout)) wrong.push_back(std::move(each));
+  if (tree_) {
+    for (std::string& each : tree_->finish(timeout)) wrong.push_back(std::move(each));
+  }
+  if (locks_) {
+    for (std::string& each : locks_->finish(timeout)) wrong.push_back(std::move(each));
+  }
   return wrong;
 }
 
@@ -88,6 +105,13 @@ Status Clients::check_histories(RunResult& result) {
   if (!history.ok()) return history.error();
   result.history = std::move(*history);
   result.verdict = check(result.history);
+  if (locks_) {
+    if (Status closed = lock_recorder_->close(); !closed.ok()) return closed;
+    auto locks = tree::read_history(directory_ / kLockHistory, lock::kTitle);
+    if (!locks.ok()) return locks.error();
+    result.locks = std::move(*locks);
+    result.lock_verdict = lock::check(result.locks);
+  }
   if (!tree_) return {};
   if (Status closed = tree_recorder_->close(); !closed.ok()) return closed;
   auto tree = tree::read_history(directory_ / kTreeHistory);

@@ -9,6 +9,7 @@
 
 #include "base/result.h"
 #include "jepsen/cluster.h"
+#include "jepsen/lock/workload.h"
 #include "jepsen/recorder.h"
 #include "jepsen/run.h"
 #include "jepsen/tree/recorder.h"
@@ -47,6 +48,8 @@ class Clients {
   Workload tickets_;
   std::optional<tree::Recorder> tree_recorder_;
   std::optional<tree::Workload> tree_;
+  std::optional<tree::Recorder> lock_recorder_;
+  std::optional<lock::Workload> locks_;
 };
 
 }  // namespace ticketd::jepsen

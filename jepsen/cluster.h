@@ -34,6 +34,8 @@ struct ClusterOptions {
   bool tls = false;
   /// True if nodes have an access file, so that clients need a token.
   bool access = false;
+  /// True if the access file lets clients use locks. Releases without locks refuse such a file.
+  bool locks = false;
   /// Options of every node, such as {"--election-timeout", "500"}.
   std::vector<std::string> options;
   /// Environment variables of every node, as NAME=VALUE.

@@ -33,7 +33,8 @@ constexpr int kPassed = 0, kFailed = 1, kUsage = 2;
 constexpr std::size_t kFailuresMax = 50;
 
 constexpr const char* kAllWorkloads =
-    "tickets,sequences,ranges,retries,pipelines,tree-order,tree-locks,tree-watches,tree-sessions";
+    "tickets,sequences,ranges,retries,pipelines,tree-order,tree-locks,tree-watches,tree-sessions,"
+    "locks";
 
 struct RunArguments {
   RunOptions options;
@@ -73,11 +74,17 @@ void print_tree_result(const tree::History& history, const tree::Verdict& verdic
   std::printf("%s", describe(history, verdict).c_str());
 }
 
-int run_tree_check(const Arguments& arguments) {
-  const auto history = tree::read_history(arguments.file);
+/// Checks a history of tree clients or of lock clients.
+int run_step_check(const Arguments& arguments, std::string_view title) {
+  const auto history = tree::read_history(arguments.file, title);
   if (!history.ok()) {
     std::fprintf(stderr, "%s\n", history.error().message.c_str());
     return kUsage;
+  }
+  if (title == lock::kTitle) {
+    const lock::Verdict verdict = lock::check(*history);
+    std::printf("%s", describe(*history, verdict).c_str());
+    return verdict.good() ? kPassed : kFailed;
   }
   const tree::Verdict verdict = tree::check(*history);
   print_tree_result(*history, verdict);
@@ -85,7 +92,9 @@ int run_tree_check(const Arguments& arguments) {
 }
 
 int run_check(const Arguments& arguments) {
-  if (tree::is_history(arguments.file)) return run_tree_check(arguments);
+  for (const std::string_view title : {tree::kTitle, lock::kTitle}) {
+    if (tree::is_history(arguments.file, title)) return run_step_check(arguments, title);
+  }
   const auto began = SteadyClock::now();
   const auto history = read_history(arguments.file);
   if (!history.ok()) {
@@ -155,6 +164,8 @@ Status choose_workloads(RunArguments& arguments) {
       arguments.options.workload.kinds.push_back(*kind);
     } else if (const auto of_tree = tree::kind_named(name)) {
       arguments.options.tree.push_back(*of_tree);
+    } else if (name == "locks") {
+      arguments.options.locks = true;
     } else {
       return Error{"unknown workload " + name + "; choose from: " + kAllWorkloads};
     }
@@ -230,6 +241,8 @@ void print_result(const RunResult& result) {
   }
   std::printf("%s", describe(result.history, verdict).c_str());
   if (result.tree_verdict.requests > 0) print_tree_result(result.tree, result.tree_verdict);
+  const lock::Verdict& locks = result.lock_verdict;
+  if (locks.requests > 0) std::printf("%s", describe(result.locks, locks).c_str());
   for (const std::string& failure : result.failures) std::printf("FAILED: %s\n", failure.c_str());
 }
 
@@ -260,10 +273,11 @@ RunFacts facts_of(const RunArguments& arguments, const RunResult& result) {
   facts.command = arguments.command;
   facts.election_timeout = options.election_timeout;
   facts.failures = result.failures;
-  for (const Finding& finding : result.tree_verdict.findings) {
-    if (facts.failures.size() == kFailuresMax) break;
-    facts.failures.push_back("the tree: " + finding.what);
-  }
+  const auto add = [&facts](const std::string& failure) {
+    if (facts.failures.size() < kFailuresMax) facts.failures.push_back(failure);
+  };
+  for (const Finding& finding : result.tree_verdict.findings) add("the tree: " + finding.what);
+  for (const Finding& finding : result.lock_verdict.findings) add("the locks: " + finding.what);
   return facts;
 }
 
@@ -372,7 +386,8 @@ void describe_run(CLI::App& command, RunArguments& arguments) {
 }
 
 void describe_check(CLI::App& command, Arguments& arguments) {
-  command.add_option("FILE", arguments.file, "The history: history.edn or tree.edn")->required();
+  command.add_option("FILE", arguments.file, "The history: history.edn, tree.edn or locks.edn")
+      ->required();
   command.add_flag("--both", arguments.check.both,
                    "Also run the general checker on every sequence");
   command

@@ -131,6 +131,7 @@ ClusterOptions cluster_options(const RunOptions& options) {
   result.zookeeper = !options.tree.empty();
   result.tls = options.tls;
   result.access = options.access;
+  result.locks = options.locks;
   const auto timeout_ms = options.election_timeout.count();
   result.options = {
       "--election-timeout", std::to_string(timeout_ms), "--heartbeat",

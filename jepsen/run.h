@@ -10,6 +10,7 @@
 #include "base/result.h"
 #include "jepsen/check.h"
 #include "jepsen/history.h"
+#include "jepsen/lock/check.h"
 #include "jepsen/nemesis.h"
 #include "jepsen/tree/check.h"
 #include "jepsen/tree/kind.h"
@@ -31,6 +32,8 @@ struct RunOptions {
   ClientProtocol protocol = ClientProtocol::kBoth;
   /// Workloads of the tree clients, in addition to `workload`. Empty for none.
   std::vector<tree::Kind> tree;
+  /// True if lock clients run as well.
+  bool locks = false;
   /// Faults to inject. Empty for a run without faults.
   std::vector<const Nemesis*> nemeses;
   /// If true, the faults are injected in the given order instead of at random. Each fault is
@@ -52,11 +55,15 @@ struct RunResult {
   /// Empty without tree clients.
   tree::History tree;
   tree::Verdict tree_verdict;
+  /// Empty without lock clients.
+  lock::History locks;
+  lock::Verdict lock_verdict;
   /// Failures that the verdicts do not cover, such as a slow recovery.
   std::vector<std::string> failures;
 
   bool good() const {
-    return verdict.decision == Decision::kValid && tree_verdict.good() && failures.empty();
+    return verdict.decision == Decision::kValid && tree_verdict.good() && lock_verdict.good() &&
+           failures.empty();
   }
 };
 

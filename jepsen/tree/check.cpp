@@ -25,16 +25,21 @@ Verdict check(const History& history) {
 }
 
 std::string describe(const History& history, const Verdict& verdict) {
+  return (verdict.good() ? "the tree: valid\n" : "the tree: VIOLATED\n") +
+         describe(history, verdict.findings);
+}
+
+std::string describe(const History& history, const std::vector<Finding>& findings) {
   constexpr std::size_t kShownMax = 50;
-  std::string text = verdict.good() ? "the tree: valid\n" : "the tree: VIOLATED\n";
-  for (std::size_t at = 0; at < std::min(kShownMax, verdict.findings.size()); ++at) {
-    text += "- " + verdict.findings[at].what + "\n";
-    for (const std::uint32_t step : verdict.findings[at].operations) {
+  std::string text;
+  for (std::size_t at = 0; at < std::min(kShownMax, findings.size()); ++at) {
+    text += "- " + findings[at].what + "\n";
+    for (const std::uint32_t step : findings[at].operations) {
       text += "    " + describe(history.steps[step]) + "\n";
     }
   }
-  if (verdict.findings.size() > kShownMax) {
-    text += "- ... and " + std::to_string(verdict.findings.size() - kShownMax) + " more findings\n";
+  if (findings.size() > kShownMax) {
+    text += "- ... and " + std::to_string(findings.size() - kShownMax) + " more findings\n";
   }
   return text;
 }

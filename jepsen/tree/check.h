@@ -23,6 +23,8 @@ Verdict check(const History& history);
 
 /// Returns several lines: the decision, then each finding with its steps.
 std::string describe(const History& history, const Verdict& verdict);
+/// Returns only the lines of the findings.
+std::string describe(const History& history, const std::vector<Finding>& findings);
 
 // --- Individual checks, each in its own file. They add to `findings` -----------------------------
 

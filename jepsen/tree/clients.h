@@ -4,9 +4,9 @@
 
 #include <asio/awaitable.hpp>
 #include <cstdint>
-#include <map>
 #include <string>
 
+#include "jepsen/resources.h"
 #include "jepsen/tree/session.h"
 
 namespace ticketd::jepsen::tree {
@@ -36,21 +36,6 @@ asio::awaitable<void> run_order_client(ClientContext& context, std::uint32_t num
 inline constexpr std::uint32_t kLockClients = 6;
 inline constexpr std::uint32_t kLockCount = 2;
 std::string lock_folder(std::uint32_t lock);
-
-/// The resources that the locks protect. A resource rejects a fencing token (`number`) that is
-/// lower than the highest token it has accepted.
-class Resources {
- public:
-  bool use(const std::string& lock, std::int64_t number) {
-    std::int64_t& highest = highest_[lock];
-    if (number < highest) return false;
-    highest = number;
-    return true;
-  }
-
- private:
-  std::map<std::string, std::int64_t> highest_;
-};
 asio::awaitable<void> run_lock_client(ClientContext& context, Resources& resources,
                                       std::uint32_t number);
 

@@ -29,6 +29,7 @@ FaultTimes::FaultTimes(const History& history, Which which, std::int64_t after_n
   faults.faults = history.faults;
   for (const FaultWindow& window : fault_windows(faults)) {
     if (which == Which::kTiming && !disturbs_timing(window.fault)) continue;
+    if (which == Which::kClocks && !window.fault.starts_with("clock-")) continue;
     intervals_.push_back(
         {window.begin_ns, window.end_ns == kNever ? kNever : window.end_ns + after_ns});
   }

@@ -22,6 +22,8 @@ class FaultTimes {
     /// a slow clock keeps answering for too long after losing the leader. A clock jump can add up
     /// to one second to the time that a client seems to have been silent.
     kTiming,
+    /// Clocks that drift or jump.
+    kClocks,
   };
 
   /// Each interval ends `after_ns` after all nodes are voters again.

@@ -70,10 +70,10 @@ class Builder {
   std::uint32_t line_ = 1;  // line 1 is the title
 };
 
-Result<History> read(std::istream& in, const std::string& name) {
+Result<History> read(std::istream& in, const std::string& name, std::string_view title) {
   std::string line;
-  if (!std::getline(in, line) || line != kTitle)
-    return Error{name + ":1: not a history of tree clients"};
+  if (!std::getline(in, line) || line != title)
+    return Error{name + ":1: not a history of " + (title == kTitle ? "tree" : "lock") + " clients"};
   Builder builder;
   for (std::uint64_t number = 2; std::getline(in, line); ++number) {
     const Status added =
@@ -86,21 +86,21 @@ Result<History> read(std::istream& in, const std::string& name) {
 
 }  // namespace
 
-bool is_history(const std::filesystem::path& path) {
+bool is_history(const std::filesystem::path& path, std::string_view title) {
   std::ifstream file(path);
   std::string line;
-  return std::getline(file, line) && line == kTitle;
+  return std::getline(file, line) && line == title;
 }
 
-Result<History> read_history(const std::filesystem::path& path) {
+Result<History> read_history(const std::filesystem::path& path, std::string_view title) {
   std::ifstream file(path);
   if (!file) return Error{"cannot open " + path.string()};
-  return read(file, path.string());
+  return read(file, path.string(), title);
 }
 
 Result<History> parse_history(std::string_view text, const std::string& name) {
   std::istringstream in{std::string(text)};
-  return read(in, name);
+  return read(in, name, kTitle);
 }
 
 }  // namespace ticketd::jepsen::tree

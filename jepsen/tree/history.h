@@ -21,11 +21,11 @@ struct History {
   std::vector<FaultEvent> faults;
 };
 
-/// Returns true if the file begins with kTitle.
-bool is_history(const std::filesystem::path& path);
+/// Returns true if the file begins with `title`.
+bool is_history(const std::filesystem::path& path, std::string_view title = kTitle);
 
 /// Errors begin with PATH:LINE.
-Result<History> read_history(const std::filesystem::path& path);
+Result<History> read_history(const std::filesystem::path& path, std::string_view title = kTitle);
 
 /// Like read_history(), for text in memory. Errors begin with `name`:LINE.
 Result<History> parse_history(std::string_view text, const std::string& name);

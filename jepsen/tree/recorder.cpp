@@ -2,13 +2,12 @@
 
 #include <utility>
 
-#include "jepsen/tree/history.h"
-
 namespace ticketd::jepsen::tree {
 
-Recorder::Recorder(const std::filesystem::path& file, Clock::time_point begin)
+Recorder::Recorder(const std::filesystem::path& file, Clock::time_point begin,
+                   std::string_view title)
     : begin_(begin), path_(file), file_(file, std::ios::trunc) {
-  file_ << kTitle << '\n';
+  file_ << title << '\n';
 }
 
 void Recorder::report(Step step) {

@@ -1,4 +1,4 @@
-// Records the tree clients' steps and the injected faults.
+// Records the steps of the tree clients or the lock clients, and the injected faults.
 #pragma once
 
 #include <chrono>
@@ -7,9 +7,10 @@
 #include <fstream>
 #include <mutex>
 #include <string>
+#include <string_view>
 
 #include "base/result.h"
-#include "jepsen/tree/step.h"
+#include "jepsen/tree/history.h"
 
 namespace ticketd::jepsen::tree {
 
@@ -18,8 +19,9 @@ class Recorder {
  public:
   using Clock = std::chrono::steady_clock;
 
-  /// Times are relative to `begin`.
-  Recorder(const std::filesystem::path& file, Clock::time_point begin);
+  /// Times are relative to `begin`. `title` is the first line of the file.
+  Recorder(const std::filesystem::path& file, Clock::time_point begin,
+           std::string_view title = kTitle);
 
   /// Timestamps and records the step.
   void report(Step step);

@@ -16,10 +16,11 @@ namespace {
 // In the order of the enumerators.
 constexpr std::string_view kTypes[] = {"invoke", "ok", "fail", "info"};
 constexpr std::string_view kFunctions[] = {
-    "create", "delete",       "set",          "get",          "exists",           "children",
-    "sync",   "watch-again",  "close",        "connected",    "disconnected",     "expired",
-    "left",   "node-created", "node-deleted", "data-changed", "children-changed", "holds",
-    "uses",   "released",     "copied",       "found"};
+    "create",   "delete",       "set",          "get",          "exists",
+    "children", "sync",         "watch-again",  "close",        "take",
+    "renew",    "release",      "connected",    "disconnected", "expired",
+    "left",     "node-created", "node-deleted", "data-changed", "children-changed",
+    "holds",    "uses",         "released",     "copied",       "found"};
 static_assert(std::size(kFunctions) == static_cast<std::size_t>(Function::kFound) + 1);
 
 struct Number {
@@ -27,19 +28,11 @@ struct Number {
   std::int64_t Step::*value;
 };
 constexpr Number kNumbers[] = {
-    {"data", &Step::data},
-    {"expected", &Step::expected},
-    {"watch", &Step::watch},
-    {"ephemeral", &Step::ephemeral},
-    {"sequential", &Step::sequential},
-    {"zxid", &Step::zxid},
-    {"created", &Step::created},
-    {"modified", &Step::modified},
-    {"version", &Step::version},
-    {"session", &Step::session},
-    {"node", &Step::node},
-    {"until", &Step::until_ns},
-    {"time", &Step::time_ns},
+    {"data", &Step::data},           {"expected", &Step::expected},     {"watch", &Step::watch},
+    {"ephemeral", &Step::ephemeral}, {"sequential", &Step::sequential}, {"zxid", &Step::zxid},
+    {"created", &Step::created},     {"modified", &Step::modified},     {"version", &Step::version},
+    {"number", &Step::number},       {"session", &Step::session},       {"node", &Step::node},
+    {"until", &Step::until_ns},      {"time", &Step::time_ns},
 };
 
 constexpr auto kNumberMax =

@@ -41,6 +41,10 @@ enum class Function : std::uint8_t {
   kSync,
   kWatchAgain,  ///< the client sets its watches again on a new connection
   kClose,
+  // Requests of lock clients (jepsen/lock/history.h).
+  kTake,
+  kRenew,
+  kRelease,
   // Connection events.
   kConnected,
   kDisconnected,
@@ -61,7 +65,7 @@ enum class Function : std::uint8_t {
   kFound,   ///< from reading all nodes after a sync
 };
 
-constexpr bool is_request(Function function) { return function <= Function::kClose; }
+constexpr bool is_request(Function function) { return function <= Function::kRelease; }
 
 /// Stands for a missing value. All other values are at least 0.
 inline constexpr std::int64_t kNone = -1;
@@ -90,6 +94,9 @@ struct Step {
   /// data.
   std::int64_t created = kNone, modified = kNone, version = kNone;
   std::vector<std::string> names;
+
+  /// The fencing number of a lock client.
+  std::int64_t number = kNone;
 
   std::int64_t session = kNone, node = kNone;
   std::int64_t until_ns = kNone;

@@ -76,6 +76,19 @@ class Command(unittest.TestCase):
         self.assertEqual(2, code)
         self.assertIn("history.edn:2: ", err)
 
+    def test_check_recognizes_a_lock_history_by_its_first_line(self):
+        title = "; what clients of the locks did\n"
+        takes = [f'{{:process {at}, :type :invoke, :f :take, :path "a", :time {at}000000000}}\n'
+                 f'{{:process {at}, :type :ok, :f :take, :path "a", :number {number},'
+                 f' :time {at}000000001}}\n' for at, number in ((1, 7), (4, 9), (7, 8))]
+        code, out, _ = self.check(title, *takes[:2])
+        self.assertEqual(0, code, out)
+        self.assertIn("2 lock requests: 0 failed, 0 unknown", out)
+        code, out, _ = self.check(title, *takes)
+        self.assertEqual(1, code)
+        self.assertIn("the locks: VIOLATED\n- the numbers of a lock do not grow", out)
+        self.assertIn("(line 7)", out)
+
     def test_a_report_can_be_written_from_a_recorded_history(self):
         with tempfile.TemporaryDirectory() as directory:
             path = Path(directory) / "history.edn"

@@ -50,6 +50,10 @@ class RunTest(unittest.TestCase):
                                       capture_output=True, text=True, timeout=60, check=False)
         self.assertEqual(0, checked_tree.returncode, checked_tree.stdout)
         self.assertIn(checked_tree.stdout, out)
+        checked_locks = subprocess.run([PROGRAM, "check", directory / "locks.edn"],
+                                       capture_output=True, text=True, timeout=60, check=False)
+        self.assertIn("the locks: valid", checked_locks.stdout)
+        self.assertIn(checked_locks.stdout, out)
         page = (directory / "report.html").read_text(encoding="utf-8")
         self.assertIn("<strong>VALID</strong>", page)
         self.assertIn(f"VALID: {directory / 'report.html'}", out)

@@ -1,0 +1,215 @@
+// A number is *outdated* once an answer has shown that it no longer holds its lock: a larger number
+// was granted, or the number was released or refused. Most checks compare that moment with the
+// requests for the number. A request that is sent later must not succeed, and the moment must not
+// come while the holder may still rely on the lock.
+#include "jepsen/lock/check.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+
+#include "jepsen/tree/check.h"
+#include "jepsen/tree/fault_times.h"
+
+namespace ticketd::jepsen::lock {
+
+namespace {
+
+constexpr std::int64_t kTrustNs = std::chrono::nanoseconds(kTrustTime).count();
+
+bool is_ok(const Step& step, Function function) {
+  return step.function == function && step.type == EventType::kOk;
+}
+
+/// Returns true if the answer says that the client holds the lock.
+bool confirms(const Step& step) {
+  return is_ok(step, Function::kTake) || is_ok(step, Function::kRenew);
+}
+
+bool was_not_done(const Step& step) {
+  return step.type == EventType::kFail && step.error != kRefused;
+}
+
+/// Returns the number below which the step shows all numbers of its lock to be outdated, or 0.
+std::int64_t outdates_below(const Step& step) {
+  if (confirms(step)) return step.number;
+  const bool ends = is_ok(step, Function::kRelease) ||
+                    (step.function != Function::kTake && step.error == kRefused);
+  return ends ? step.number + 1 : 0;
+}
+
+/// Checks the steps of one lock. They are indices in History::steps, in the order of their answers.
+class LockChecker {
+ public:
+  LockChecker(const History& history, const tree::FaultTimes& clock_faults, Verdict& verdict)
+      : history_(history), clock_faults_(clock_faults), verdict_(verdict) {}
+
+  void run(const std::vector<std::uint32_t>& steps) {
+    for (const std::uint32_t at : steps) note(at);
+    for (const std::uint32_t at : steps) check_order(at);
+    for (const auto& [number, hold] : holds_) check_exclusion(number, hold);
+    count_handovers();
+    check_service(steps);
+  }
+
+ private:
+  /// The life of one number.
+  struct Hold {
+    /// The successful takes and renewals.
+    std::vector<std::uint32_t> confirmations;
+    /// When the first release was sent that may have taken effect.
+    std::int64_t released_ns = kNever;
+    /// The first write that the resource rejected.
+    std::optional<std::uint32_t> rejection;
+  };
+
+  const Step& step(std::uint32_t at) const { return history_.steps[at]; }
+
+  void note(std::uint32_t at) {
+    const Step& here = step(at);
+    const std::int64_t below = outdates_below(here);
+    if (below > (outdated_.empty() ? 0 : outdated_.rbegin()->first)) outdated_[below] = at;
+    if (here.number == tree::kNone) return;
+    Hold& hold = holds_[here.number];
+    if (confirms(here)) {
+      hold.confirmations.push_back(at);
+    } else if (here.function == Function::kRelease && !was_not_done(here)) {
+      hold.released_ns = std::min(hold.released_ns, here.invoked_ns);
+    } else if (here.function == Function::kUses && here.type == EventType::kFail) {
+      ++verdict_.rejected;
+      if (!hold.rejection) hold.rejection = at;
+    }
+  }
+
+  /// Returns the first step that shows the number to be outdated.
+  std::optional<std::uint32_t> outdated_by(std::int64_t number) const {
+    const auto found = outdated_.upper_bound(number);
+    return found == outdated_.end() ? std::nullopt : std::optional(found->second);
+  }
+
+  /// Checks that an outdated number has no success. This must be true even if clocks are wrong.
+  void check_order(std::uint32_t at) {
+    const Step& here = step(at);
+    const bool releases = is_ok(here, Function::kRelease);
+    if (!releases && !confirms(here)) return;
+    // A repeated release gets the answer of the first one.
+    const std::int64_t sent_ns = releases ? holds_.at(here.number).released_ns : here.invoked_ns;
+    const auto outdated = outdated_by(here.number);
+    if (!outdated || step(*outdated).time_ns >= sent_ns) return;
+    const char* const what = releases ? "a release succeeds with an outdated number"
+                             : here.function == Function::kRenew
+                                 ? "a renewal succeeds with an outdated number"
+                                 : "the numbers of a lock do not grow";
+    verdict_.findings.push_back({what, {*outdated, at}});
+  }
+
+  /// Checks that the lock is not lost while its holder may rely on it.
+  void check_exclusion(std::int64_t number, const Hold& hold) {
+    const auto report_if_trusted = [&](std::uint32_t at, const char* what) {
+      if (const auto reason = trusted_at(hold, step(at).time_ns)) {
+        verdict_.findings.push_back({what, {*reason, at}});
+      }
+    };
+    if (const auto outdated = outdated_by(number)) {
+      report_if_trusted(*outdated, confirms(step(*outdated))
+                                       ? "two clients hold a lock at the same time"
+                                       : "a lock is lost before its time to live is over");
+    }
+    if (hold.rejection) {
+      report_if_trusted(*hold.rejection, "the resource rejects a holder that has not stalled");
+    }
+  }
+
+  /// Returns a request that lets the holder rely on the lock at `time_ns`, if there is one. A
+  /// request does not count if a node's clock was wrong between the request and that time.
+  std::optional<std::uint32_t> trusted_at(const Hold& hold, std::int64_t time_ns) const {
+    if (time_ns >= hold.released_ns) return std::nullopt;
+    for (const std::uint32_t at : hold.confirmations) {
+      const std::int64_t sent_ns = step(at).invoked_ns;
+      const bool covers = sent_ns <= time_ns && time_ns - sent_ns < kTrustNs;
+      if (covers && !clock_faults_.overlaps(sent_ns, time_ns)) return at;
+    }
+    return std::nullopt;
+  }
+
+  void count_handovers() {
+    std::optional<std::uint32_t> previous;
+    for (const auto& [number, hold] : holds_) {
+      if (hold.confirmations.empty()) continue;
+      const std::uint32_t owner = step(hold.confirmations.front()).process;
+      if (previous && *previous != owner) ++verdict_.handovers;
+      previous = owner;
+    }
+  }
+
+  /// Each client takes its lock once more at the end of the run, so this needs no time limit.
+  void check_service(const std::vector<std::uint32_t>& steps) {
+    const std::int64_t calm_ns = history_.faults.empty() ? 0 : history_.faults.back().time_ns;
+    const bool served = std::ranges::any_of(steps, [&](std::uint32_t at) {
+      return is_ok(step(at), Function::kTake) && step(at).invoked_ns >= calm_ns;
+    });
+    if (served) return;
+    verdict_.findings.push_back({"nobody gets a lock after the last fault", {steps.back()}});
+  }
+
+  const History& history_;
+  const tree::FaultTimes& clock_faults_;
+  Verdict& verdict_;
+  std::map<std::int64_t, Hold> holds_;
+  /// For some numbers, the first step that shows all smaller numbers to be outdated. Larger numbers
+  /// have later steps.
+  std::map<std::int64_t, std::uint32_t> outdated_;
+};
+
+/// All locks share one counter, so this compares the numbers of different locks too.
+void check_owners(const History& history, std::vector<Finding>& findings) {
+  std::map<std::int64_t, std::uint32_t> first_take;
+  for (std::uint32_t at = 0; at < history.steps.size(); ++at) {
+    const Step& step = history.steps[at];
+    if (!is_ok(step, Function::kTake)) continue;
+    const std::uint32_t first = first_take.try_emplace(step.number, at).first->second;
+    if (history.steps[first].process != step.process) {
+      findings.push_back({"one number has two owners", {first, at}});
+    }
+  }
+}
+
+}  // namespace
+
+Verdict check(const History& history) {
+  Verdict verdict;
+  std::map<std::string, std::vector<std::uint32_t>> locks;
+  for (std::uint32_t at = 0; at < history.steps.size(); ++at) {
+    const Step& step = history.steps[at];
+    locks[step.path].push_back(at);
+    if (!is_request(step.function)) continue;
+    ++verdict.requests;
+    if (was_not_done(step)) ++verdict.failed;
+    if (step.type == EventType::kInfo) ++verdict.unknown;
+  }
+  // A node that is joining may not know the log format yet, so one such answer proves nothing.
+  verdict.is_supported =
+      std::ranges::any_of(history.steps, confirms) ||
+      std::ranges::none_of(history.steps, [](const Step& s) { return s.error == kUnsupported; });
+  if (!verdict.is_supported) return verdict;
+
+  check_owners(history, verdict.findings);
+  const tree::FaultTimes clock_faults(history, tree::FaultTimes::Which::kClocks, 0);
+  for (const auto& [name, steps] : locks) LockChecker(history, clock_faults, verdict).run(steps);
+  if (verdict.handovers == 0) {
+    verdict.findings.push_back({"no lock changed hands, so the run proves nothing", {}});
+  }
+  return verdict;
+}
+
+std::string describe(const History& history, const Verdict& verdict) {
+  if (!verdict.is_supported) return "the locks: not checked, because this cluster has none\n";
+  return std::to_string(verdict.requests) + " lock requests: " + std::to_string(verdict.failed) +
+         " failed, " + std::to_string(verdict.unknown) + " unknown; locks changed hands " +
+         std::to_string(verdict.handovers) + " times; " + std::to_string(verdict.rejected) +
+         " writes with an old number were rejected\n" +
+         (verdict.good() ? "the locks: valid\n" : "the locks: VIOLATED\n") +
+         tree::describe(history, verdict.findings);
+}
+
+}  // namespace ticketd::jepsen::lock

@@ -1,0 +1,38 @@
+// What lock clients record. They use the same format as the tree clients (jepsen/tree/step.h):
+//
+//   {:process 2, :type :invoke, :f :take, :path "long", :node 1, :time 1200}
+//   {:process 2, :type :ok, :f :take, :path "long", :number 17, :node 1, :time 3400}
+//   {:process 2, :type :fail, :f :uses, :path "long", :number 17, :time 3000000000}
+//   {:process 2, :type :invoke, :f :renew, :path "long", :number 17, :node 3, :time 3000001000}
+//   {:process 2, :type :fail, :f :renew, :path "long", :error "refused", :number 17, :node 3,
+//    :time 3000002000}                                                             (on one line)
+//
+// The path is the name of the lock. Each process uses the same owner for the whole run.
+#pragma once
+
+#include <chrono>
+#include <string_view>
+
+#include "jepsen/tree/history.h"
+
+namespace ticketd::jepsen::lock {
+
+using Function = tree::Function;
+using History = tree::History;
+using Step = tree::Step;
+
+/// First line of the file.
+inline constexpr std::string_view kTitle = "; what clients of the locks did";
+
+/// Time to live in all requests.
+inline constexpr std::chrono::milliseconds kTtl{2000};
+/// A client relies on its lock for this long after sending a successful request. docs/locks.md
+/// recommends the margin of a tenth.
+inline constexpr std::chrono::milliseconds kTrustTime = kTtl * 9 / 10;
+
+/// The error of a 409: the client does not hold the lock. Other errors say nothing about the lock.
+inline constexpr std::string_view kRefused = "refused";
+/// The error of a node whose release or log format has no locks.
+inline constexpr std::string_view kUnsupported = "unsupported";
+
+}  // namespace ticketd::jepsen::lock

@@ -1,0 +1,221 @@
+#include "jepsen/lock/workload.h"
+
+#include <thread>
+#include <utility>
+
+#include "jepsen/lock/http_client.h"
+
+namespace ticketd::jepsen::lock {
+
+/// How the clients use one lock.
+struct Usage {
+  const char* lock;
+  std::uint64_t hold_ms_max;
+  /// A holder stalls in one of this many turns.
+  std::uint64_t turns_per_stall;
+};
+
+namespace {
+
+using Clock = HttpClient::Clock;
+using std::chrono::milliseconds;
+
+/// One lock is held across faults, and needs renewals. The other one changes hands often.
+constexpr Usage kUsages[] = {{"long", 4000, 4}, {"short", 100, 40}};
+constexpr std::uint32_t kClientsPerLock = 3;
+/// A holder renews its lock when it can rely on it for less than this.
+constexpr milliseconds kRenewalMargin = kTrustTime * 3 / 4;
+constexpr std::size_t kMalformedMax = 10;
+
+}  // namespace
+
+/// Follows docs/locks.md, except that it sometimes stalls, and sometimes sends an old number.
+class Workload::Client {
+ public:
+  Client(Workload& all, std::uint32_t process, const Usage& usage,
+         const std::vector<Address>& nodes, const Credentials& credentials)
+      : all_(all),
+        process_(process),
+        usage_(usage),
+        nodes_(nodes.size()),
+        random_(all.random_.next()),
+        http_(nodes, credentials) {}
+
+  void run() {
+    while (all_.stage_ != Stage::kAbandoned) {
+      const bool is_last = all_.stage_ == Stage::kEnding;
+      const Step taken = ask(Function::kTake, tree::kNone);
+      if (taken.type == EventType::kOk) {
+        all_.has_granted_ = true;
+        const std::int64_t previous = std::exchange(number_, taken.number);
+        if (previous != tree::kNone && random_.chance(1, 4)) send_delayed(previous);
+        hold();
+        release();
+        if (is_last) return;
+      } else if (is_last && taken.error == kUnsupported && !all_.has_granted_) {
+        return;
+      }
+      pause(20, 200);
+    }
+  }
+
+  void cut() { http_.cut(); }
+
+ private:
+  /// Writes to the resource for a random time, but only while the client can rely on the lock.
+  void hold() {
+    const auto end = Clock::now() + milliseconds(random_.between(1, usage_.hold_ms_max));
+    bool will_stall = random_.chance(1, usage_.turns_per_stall);
+    do {
+      const bool is_due = Clock::now() + kRenewalMargin > trusted_until_;
+      if (is_due && ask(Function::kRenew, number_).error == kRefused) return;
+      if (Clock::now() < trusted_until_) {
+        if (std::exchange(will_stall, false)) return stall();
+        write();
+      }
+      pause(10, 100);
+    } while (Clock::now() < end && all_.stage_ == Stage::kRunning);
+  }
+
+  /// Acts like a process that is paused between looking at its clock and writing. The renewal
+  /// afterwards may arrive just before or after the lock expires.
+  void stall() {
+    const auto end = trusted_until_ + milliseconds(random_.between(100, 1000));
+    while (Clock::now() < end && all_.stage_ == Stage::kRunning) pause(10, 50);
+    write();
+    ask(Function::kRenew, number_);
+  }
+
+  /// Sends a request of the previous turn, as if the network had delayed it until now. The owner
+  /// matches, so only the number protects the lock.
+  void send_delayed(std::int64_t number) {
+    ask(random_.chance(1, 2) ? Function::kRenew : Function::kRelease, number);
+  }
+
+  /// Repeats the release until it is answered. Otherwise the next take could return the same
+  /// number, and the release could take effect after that.
+  void release() {
+    while (all_.stage_ != Stage::kAbandoned) {
+      const Step released = ask(Function::kRelease, number_);
+      if (released.type == EventType::kOk || released.error == kRefused) return;
+      pause(20, 200);
+    }
+  }
+
+  void write() {
+    Step step = make_step(Function::kUses, number_);
+    const std::lock_guard guard(all_.mutex_);
+    step.type = all_.resources_.use(step.path, number_) ? EventType::kOk : EventType::kFail;
+    all_.recorder_.report(std::move(step));
+  }
+
+  /// Sends a request to a random node, records it, and returns its outcome.
+  Step ask(Function function, std::int64_t number) {
+    const bool waits = function == Function::kTake && random_.chance(3, 4);
+    const milliseconds wait(waits ? random_.between(50, 3000) : 0);
+    // With a short timeout, the next request may overtake this one.
+    const milliseconds timeout(random_.between(200, 3000));
+    Step step = make_step(function, number);
+    step.type = EventType::kInvoke;
+    step.node = static_cast<std::int64_t>(random_.between(1, nodes_));
+    const auto sent = Clock::now();
+    all_.recorder_.report(step);
+    const Status understood = http_.ask(step, wait, sent + wait + timeout);
+    all_.recorder_.report(step);
+
+    const bool is_ok = step.type == EventType::kOk;
+    if (is_ok && function != Function::kRelease) trusted_until_ = sent + kTrustTime;
+    ++(is_ok || step.error == kRefused ? all_.ok_
+       : step.type == EventType::kFail ? all_.failed_
+                                       : all_.unknown_);
+    if (!understood) {
+      const std::lock_guard guard(all_.mutex_);
+      if (all_.malformed_.size() < kMalformedMax) {
+        all_.malformed_.push_back(understood.error().message);
+      }
+    }
+    return step;
+  }
+
+  Step make_step(Function function, std::int64_t number) const {
+    Step step;
+    step.process = process_;
+    step.function = function;
+    step.path = usage_.lock;
+    step.number = number;
+    return step;
+  }
+
+  void pause(std::uint64_t least_ms, std::uint64_t most_ms) {
+    std::this_thread::sleep_for(milliseconds(random_.between(least_ms, most_ms)));
+  }
+
+  Workload& all_;
+  const std::uint32_t process_;
+  const Usage& usage_;
+  const std::size_t nodes_;
+  Random random_;
+  HttpClient http_;
+  /// The number of the last successful take.
+  std::int64_t number_ = tree::kNone;
+  Clock::time_point trusted_until_;
+};
+
+Workload::Workload(const std::vector<Address>& nodes, const Credentials& credentials,
+                   std::uint64_t seed, std::function<Status()> prepare, tree::Recorder& recorder)
+    : prepare_(std::move(prepare)), recorder_(recorder), random_(seed) {
+  for (const Usage& usage : kUsages) {
+    for (std::uint32_t count = 0; count < kClientsPerLock; ++count) {
+      const auto process = static_cast<std::uint32_t>(clients_.size());
+      clients_.push_back(std::make_unique<Client>(*this, process, usage, nodes, credentials));
+    }
+  }
+}
+
+Workload::~Workload() { abandon(); }
+
+Status Workload::start() {
+  for (const auto& client : clients_) {
+    std::promise<Status> prepared;
+    auto result = prepared.get_future();
+    threads_.push_back(
+        std::async(std::launch::async, [this, &client, prepared = std::move(prepared)]() mutable {
+          const Status done = prepare_();
+          prepared.set_value(done);
+          if (done) client->run();
+        }));
+    if (Status done = result.get(); !done) return done;
+  }
+  return {};
+}
+
+std::vector<std::string> Workload::finish(std::chrono::milliseconds timeout) {
+  const auto deadline = Clock::now() + timeout;
+  std::size_t left = 0;
+  for (const auto& thread : threads_) {
+    if (thread.wait_until(deadline) != std::future_status::ready) ++left;
+  }
+  abandon();
+  std::vector<std::string> wrong;
+  if (left > 0) wrong.push_back(std::to_string(left) + " lock clients did not finish in time");
+  for (const std::string& answer : malformed_) {
+    wrong.push_back("ticketd never gives this answer: " + answer);
+  }
+  return wrong;
+}
+
+void Workload::abandon() {
+  stage_ = Stage::kAbandoned;
+  for (const auto& client : clients_) client->cut();
+  threads_.clear();  // the destructor of each future waits for its thread
+}
+
+void Workload::cut(double share) {
+  constexpr std::uint64_t kParts = 1'000'000;
+  const auto part = static_cast<std::uint64_t>(share * static_cast<double>(kParts));
+  for (const auto& client : clients_) {
+    if (random_.chance(part, kParts)) client->cut();
+  }
+}
+
+}  // namespace ticketd::jepsen::lock

@@ -1,0 +1,267 @@
+// Each check of lock histories catches its violation, and accepts correct histories.
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <string>
+
+#include "jepsen/fault_window.h"
+#include "jepsen/lock/check.h"
+#include "jepsen/lock/http_client.h"
+
+namespace ticketd::jepsen::lock {
+namespace {
+
+constexpr std::int64_t kMs = 1'000'000;
+constexpr std::uint32_t kAlice = 0, kBob = 1;
+
+/// Builds histories of one lock. Times are in milliseconds, and a request takes 10 of them.
+class LockHistory {
+ public:
+  /// Adds a successful request. Returns it, so that tests can change it.
+  Step& add(std::uint32_t process, Function function, std::int64_t number, std::int64_t sent_ms) {
+    Step& step = history_.steps.emplace_back();
+    step.process = process;
+    step.type = EventType::kOk;
+    step.function = function;
+    step.path = "lock";
+    step.number = number;
+    step.invoked_ns = sent_ms * kMs;
+    step.time_ns = (sent_ms + 10) * kMs;
+    return step;
+  }
+  Step& take(std::uint32_t process, std::int64_t number, std::int64_t sent_ms) {
+    return add(process, Function::kTake, number, sent_ms);
+  }
+  Step& renew(std::uint32_t process, std::int64_t number, std::int64_t sent_ms) {
+    return add(process, Function::kRenew, number, sent_ms);
+  }
+  Step& release(std::uint32_t process, std::int64_t number, std::int64_t sent_ms) {
+    return add(process, Function::kRelease, number, sent_ms);
+  }
+
+  void fault(const std::string& name, std::int64_t from_ms, std::int64_t to_ms) {
+    history_.faults.push_back({from_ms * kMs, std::string(kBeginFault) + name, ""});
+    history_.faults.push_back({to_ms * kMs, std::string(kEndFault) + name, ""});
+  }
+
+  Verdict verdict() {
+    std::ranges::stable_sort(history_.steps, {}, &Step::time_ns);
+    return check(history_);
+  }
+  /// Returns the texts of all findings, or "" if the history is correct.
+  std::string findings() {
+    std::string found;
+    for (const Finding& finding : verdict().findings) {
+      found += (found.empty() ? "" : "; ") + finding.what;
+    }
+    return found;
+  }
+
+ private:
+  History history_;
+};
+
+void fail(Step& step, std::string_view error) {
+  step.type = EventType::kFail;
+  step.error = error;
+}
+
+// --- Numbers -------------------------------------------------------------------------------------
+
+TEST_CASE("the lock checker accepts holders that take turns, and counts their requests") {
+  LockHistory history;
+  history.take(kAlice, 5, 0);
+  history.take(kAlice, 5, 20);  // a repeated request
+  fail(history.take(kBob, tree::kNone, 40), kRefused);
+  fail(history.take(kBob, tree::kNone, 60), "503 no leader");
+  history.take(kBob, 7, 80).time_ns = 305 * kMs;  // waits, and is answered before the release
+  history.renew(kAlice, 5, 100).type = EventType::kInfo;
+  history.release(kAlice, 5, 300);
+  fail(history.renew(kAlice, 5, 400), kRefused);
+  CHECK(history.findings() == "");
+  const Verdict verdict = history.verdict();
+  CHECK(verdict.requests == 8);
+  CHECK(verdict.failed == 1);
+  CHECK(verdict.unknown == 1);
+  CHECK(verdict.handovers == 1);
+}
+
+TEST_CASE("the lock checker finds a smaller number after a larger one, even with wrong clocks") {
+  LockHistory history;
+  history.fault("clock-jump", 0, 5000);
+  history.take(kAlice, 7, 0);
+  history.take(kBob, 5, 5000);
+  CHECK(history.findings() == "the numbers of a lock do not grow");
+}
+
+TEST_CASE("the lock checker finds a number that is granted again after its release") {
+  LockHistory history;
+  history.take(kBob, 4, 0);
+  history.take(kAlice, 5, 3000);
+  history.release(kAlice, 5, 3100);
+  history.take(kAlice, 5, 3200);
+  CHECK(history.findings() == "the numbers of a lock do not grow");
+}
+
+TEST_CASE("the lock checker accepts two grants whose answers arrive in reverse order") {
+  LockHistory history;
+  history.take(kAlice, 5, 0).time_ns = 4000 * kMs;
+  history.take(kBob, 7, 3000);
+  CHECK(history.findings() == "");
+}
+
+TEST_CASE("the lock checker finds a number with two owners, also across locks") {
+  LockHistory history;
+  history.take(kAlice, 5, 0);
+  history.take(kBob, 7, 3000);
+  SUBCASE("one lock") { history.take(2, 7, 6000); }
+  SUBCASE("two locks") { history.take(2, 7, 6000).path = "other"; }
+  CHECK(history.findings() == "one number has two owners");
+}
+
+TEST_CASE("the lock checker finds a renewal that succeeds after the lock was lost") {
+  LockHistory history;
+  history.take(kAlice, 5, 0);
+  history.renew(kAlice, 5, 4000);
+  SUBCASE("to the next holder") { history.take(kBob, 7, 3000); }
+  SUBCASE("according to an earlier renewal") {
+    fail(history.renew(kAlice, 5, 3000), kRefused);
+    history.take(kBob, 7, 9000);
+  }
+  CHECK(history.findings() == "a renewal succeeds with an outdated number");
+}
+
+TEST_CASE("the lock checker accepts the release of an older number only if it is repeated") {
+  LockHistory history;
+  history.take(kAlice, 5, 0);
+  history.take(kBob, 7, 3000);
+  history.release(kAlice, 5, 4000);
+  std::string expected = "a release succeeds with an outdated number";
+  SUBCASE("the first release") {}
+  SUBCASE("after a release that was not done") { fail(history.release(kAlice, 5, 100), "503"); }
+  SUBCASE("after a release with an unknown outcome") {
+    history.release(kAlice, 5, 100).type = EventType::kInfo;
+    expected = "";
+  }
+  CHECK(history.findings() == expected);
+}
+
+// --- Exclusion -----------------------------------------------------------------------------------
+
+TEST_CASE("the lock checker lets a holder rely on its lock from the sending of its last renewal") {
+  LockHistory history;
+  history.take(kAlice, 5, 0);
+  history.renew(kAlice, 5, 1000).time_ns = 2500 * kMs;
+  const std::int64_t trusted_ms = 1000 + kTrustTime.count();
+  SUBCASE("the next holder comes too early") {
+    history.take(kBob, 7, trusted_ms - 11);
+    CHECK(history.findings() == "two clients hold a lock at the same time");
+  }
+  SUBCASE("the next holder comes in time") {
+    history.take(kBob, 7, trusted_ms - 10);
+    CHECK(history.findings() == "");
+  }
+}
+
+TEST_CASE("the lock checker allows two holders only if a clock was wrong since the last renewal") {
+  LockHistory history;
+  history.take(kAlice, 5, 0);
+  history.renew(kAlice, 5, 1000);
+  history.take(kBob, 7, 1500);
+  std::string expected = "two clients hold a lock at the same time";
+  SUBCASE("slow links") { history.fault("slow-links", 1100, 1200); }
+  SUBCASE("a wrong clock before the renewal") { history.fault("clock-drift", 100, 900); }
+  SUBCASE("a wrong clock after the renewal") {
+    history.fault("clock-drift", 1100, 1200);
+    expected = "";
+  }
+  CHECK(history.findings() == expected);
+}
+
+TEST_CASE("the lock checker finds a renewal that is refused within the time to live") {
+  LockHistory history;
+  history.take(kAlice, 5, 0);
+  fail(history.renew(kAlice, 5, 500), kRefused);
+  history.take(kBob, 7, 3000);
+  CHECK(history.findings() == "a lock is lost before its time to live is over");
+}
+
+TEST_CASE("the lock checker lets the resource reject only a holder that has stalled") {
+  LockHistory history;
+  history.take(kAlice, 5, 0);
+  history.take(kBob, 7, 3000);
+  fail(history.add(kAlice, Function::kUses, 5, 3100), "");
+  CHECK(history.findings() == "");
+  CHECK(history.verdict().rejected == 1);
+  fail(history.add(kBob, Function::kUses, 7, 3200), "");
+  CHECK(history.findings() == "the resource rejects a holder that has not stalled");
+}
+
+// --- Service -------------------------------------------------------------------------------------
+
+TEST_CASE("the lock checker requires that each lock is taken after the last fault") {
+  LockHistory history;
+  history.take(kAlice, 5, 0);
+  history.take(kBob, 7, 3000);
+  history.fault("kill", 4000, 5000);
+  history.take(2, 8, 6000).path = "other";
+  CHECK(history.findings() == "nobody gets a lock after the last fault");
+  history.take(kAlice, 9, 6000);
+  CHECK(history.findings() == "");
+}
+
+TEST_CASE("the lock checker rejects a run in which no lock changed hands") {
+  LockHistory history;
+  CHECK(history.findings() == "no lock changed hands, so the run proves nothing");
+  history.take(kAlice, 5, 0);
+  history.take(kAlice, 7, 3000);
+  CHECK(history.findings() == "no lock changed hands, so the run proves nothing");
+}
+
+TEST_CASE("the lock checker skips a cluster without locks, but not one that has got them since") {
+  LockHistory history;
+  fail(history.take(kAlice, tree::kNone, 0), kUnsupported);
+  CHECK(history.findings() == "");
+  CHECK_FALSE(history.verdict().is_supported);
+  history.take(kAlice, 7, 1000);
+  history.take(kBob, 5, 5000);
+  CHECK(history.findings() == "the numbers of a lock do not grow");
+}
+
+// --- Answers -------------------------------------------------------------------------------------
+
+/// Returns the outcome of a request with the number 5, such as "fail refused".
+std::string outcome(Function function, unsigned status, std::string_view body) {
+  Step step;
+  step.function = function;
+  step.number = 5;
+  if (!interpret({.status = status, .body = body}, step)) return "malformed";
+  if (step.type == EventType::kOk) return "ok " + std::to_string(step.number);
+  return (step.type == EventType::kFail ? "fail " : "unknown ") + step.error;
+}
+
+TEST_CASE("a lock client tells success, refusal, failure and an unknown outcome apart") {
+  CHECK(outcome(Function::kTake, 200, "1798224000123001") == "ok 1798224000123001");
+  CHECK(outcome(Function::kRenew, 200, "5") == "ok 5");
+  CHECK(outcome(Function::kRelease, 200, "Done: lock is free\n") == "ok 5");
+  CHECK(outcome(Function::kRenew, 409, "Not renewed") == "fail refused");
+  CHECK(outcome(Function::kTake, 503, "no leader") == "fail 503 no leader");
+  CHECK(outcome(Function::kTake, 507, "full") == "fail 507 full");
+  CHECK(outcome(Function::kTake, 504, "late") == "unknown 504 late");
+}
+
+TEST_CASE("a lock client recognizes a release or a log format without locks") {
+  CHECK(outcome(Function::kTake, 404, "") == "fail unsupported");
+  CHECK(outcome(Function::kTake, 503, "this needs a newer log format") == "fail unsupported");
+}
+
+TEST_CASE("a lock client reports answers that ticketd never gives") {
+  CHECK(outcome(Function::kTake, 200, "yes") == "malformed");
+  CHECK(outcome(Function::kTake, 200, "0") == "malformed");
+  CHECK(outcome(Function::kRenew, 200, "6") == "malformed");
+  CHECK(outcome(Function::kTake, 403, "") == "malformed");
+  CHECK(outcome(Function::kTake, 307, "") == "malformed");
+}
+
+}  // namespace
+}  // namespace ticketd::jepsen::lock
