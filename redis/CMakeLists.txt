@@ -3,8 +3,11 @@ ticketd_library(redis
     commands.cpp
     connection.cpp
     connection_calls.cpp
+    connection_locks.cpp
     connection_transaction.cpp
     inline_words.cpp
+    interpreter.cpp
+    lock_commands.cpp
     parser.cpp
     pipeline.cpp
     replies_client.cpp
@@ -15,6 +18,7 @@ ticketd_library(redis
     replies_ticket.cpp
     reply.cpp
     requests.cpp
+    scripts.cpp
     server.cpp
     transaction.cpp
-  LINKS access base metrics serve services ticket Asio::Asio)
+  LINKS access base lock metrics serve services ticket Asio::Asio LuaCxx::LuaCxx)

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <limits>
 
 namespace ticketd::redis {
@@ -15,6 +16,7 @@ using Keys = Command::Keys;
 constexpr std::nullopt_t kNothing = std::nullopt;
 constexpr access::Permission kTake = access::Permission::kTake;
 constexpr access::Permission kRead = access::Permission::kRead;
+constexpr access::Permission kLock = access::Permission::kLock;
 constexpr access::Permission kObserve = access::Permission::kObserve;
 constexpr access::Permission kAdmin = access::Permission::kAdmin;
 
@@ -22,6 +24,21 @@ constexpr auto kCommands = std::to_array<Command>({
     {CommandId::kTicket, "TICKET", kTake, 1, 6, "write denyoom fast", take_ticket, Keys::kFirst},
     {CommandId::kTicketGet, "TICKET.GET", kRead, 2, 2, "readonly fast", read_last, Keys::kFirst},
     {CommandId::kTicketMget, "TICKET.MGET", kRead, 2, kAny, "readonly fast", read_each, Keys::kAll},
+    {CommandId::kSet, "SET", kLock, 3, kAny, "write denyoom", nullptr, Keys::kFirst},
+    {CommandId::kSetNx, "SETNX", kLock, 3, 3, "write denyoom fast", nullptr, Keys::kFirst},
+    {CommandId::kGet, "GET", kLock, 2, 2, "readonly fast", nullptr, Keys::kFirst},
+    {CommandId::kExists, "EXISTS", kLock, 2, kAny, "readonly fast", nullptr, Keys::kAll},
+    {CommandId::kDel, "DEL", kLock, 2, kAny, "write", nullptr, Keys::kAll},
+    {CommandId::kPexpire, "PEXPIRE", kLock, 3, 3, "write fast", nullptr, Keys::kFirst},
+    {CommandId::kExpire, "EXPIRE", kLock, 3, 3, "write fast", nullptr, Keys::kFirst},
+    {CommandId::kPttl, "PTTL", kLock, 2, 2, "readonly fast", nullptr, Keys::kFirst},
+    {CommandId::kTtl, "TTL", kLock, 2, 2, "readonly fast", nullptr, Keys::kFirst},
+    {CommandId::kLockNumber, "LOCK.NUMBER", kLock, 3, 3, "readonly fast", nullptr, Keys::kFirst},
+    {CommandId::kSrem, "SREM", kLock, 3, kAny, "write fast", nullptr, Keys::kFirst},
+    {CommandId::kEval, "EVAL", kLock, 3, kAny, "noscript movablekeys", nullptr, Keys::kCounted},
+    {CommandId::kEvalSha, "EVALSHA", kLock, 3, kAny, "noscript movablekeys", nullptr,
+     Keys::kCounted},
+    {CommandId::kScript, "SCRIPT", kNothing, 2, kAny, "noscript"},
     {CommandId::kMulti, "MULTI", kNothing, 1, 1, "noscript loading stale fast"},
     {CommandId::kExec, "EXEC", kNothing, 1, 1, "noscript loading stale"},
     {CommandId::kDiscard, "DISCARD", kNothing, 1, 1, "noscript loading stale fast"},
@@ -69,6 +86,8 @@ std::span<const Command> commands() { return kCommands; }
 
 std::optional<access::Permission> needed(const Command& command, Arguments arguments) {
   const auto asks = [&](std::string_view word) { return has_subcommand(arguments, word); };
+  // A script without keys needs the permission only for the locks that it uses.
+  if (command.keys == Keys::kCounted && keys_of(command, arguments).empty()) return std::nullopt;
   const bool tells = command.id == CommandId::kClient    ? asks("LIST")
                      : command.id == CommandId::kCluster ? asks("MYID")
                                                          : false;
@@ -82,12 +101,36 @@ bool is_for_clients(const Command& command, Arguments arguments) {
       return asks("SLOTS") || asks("SHARDS") || asks("NODES") || asks("INFO");
     case CommandId::kClient:
       return asks("ID") || asks("INFO");
+    case CommandId::kEval:
+    case CommandId::kEvalSha:
+    case CommandId::kScript:
     case CommandId::kConfig:
     case CommandId::kTime:
       return true;
     default:
       return false;
   }
+}
+
+bool is_lock_command(const Command& command) {
+  return command.needs == kLock && command.keys != Keys::kCounted;
+}
+
+Arguments keys_of(const Command& command, Arguments arguments) {
+  if (command.keys == Keys::kNone || arguments.size() == 1) return {};
+  if (command.keys == Keys::kFirst) return arguments.subspan(1, 1);
+  if (command.keys == Keys::kAll) return arguments.subspan(1);
+  const Arguments rest = arguments.subspan(3);
+  const std::int64_t count = parse_integer(arguments[2]).value_or(0);
+  return count < 0 || count > std::ssize(rest) ? Arguments()
+                                               : rest.first(static_cast<std::size_t>(count));
+}
+
+std::optional<std::int64_t> parse_integer(std::string_view text) {
+  std::int64_t value = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  return value;
 }
 
 const Command* find_command(std::string_view name) {

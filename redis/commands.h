@@ -16,6 +16,20 @@ enum class CommandId : std::uint8_t {
   kTicket,
   kTicketGet,
   kTicketMget,
+  kSet,
+  kSetNx,
+  kGet,
+  kExists,
+  kDel,
+  kPexpire,
+  kExpire,
+  kPttl,
+  kTtl,
+  kLockNumber,
+  kSrem,
+  kEval,
+  kEvalSha,
+  kScript,
   kMulti,
   kExec,
   kDiscard,
@@ -60,10 +74,10 @@ struct Command {
   std::size_t most = 1;
   /// Flags for the reply to COMMAND, separated by spaces.
   std::string_view flags;
-  /// Parses a command that needs the service or the cluster. Null if the command is answered
-  /// immediately.
+  /// Parses a command that needs the ticket service or the cluster. Null for all other commands.
   ParseCommand* parse = nullptr;
-  enum class Keys : std::uint8_t { kNone, kFirst, kAll };
+  /// With kCounted, the second argument is the number of keys that follow it.
+  enum class Keys : std::uint8_t { kNone, kFirst, kAll, kCounted };
   /// Which arguments are keys.
   Keys keys = Keys::kNone;
 };
@@ -74,9 +88,19 @@ std::span<const Command> commands();
 /// Returns the permission that the command, or its subcommand, requires.
 std::optional<access::Permission> needed(const Command& command, Arguments arguments);
 
-/// Returns true if the command reveals information about the nodes. A client may use such a command
-/// if it has at least one permission of any kind.
+/// Returns true if the command reveals information about the nodes, or loads a script. Such a
+/// command is refused only to clients that have no permissions at all.
 bool is_for_clients(const Command& command, Arguments arguments);
+
+/// Returns true for the commands that run_lock_command() carries out.
+bool is_lock_command(const Command& command);
+
+/// Returns the keys among the arguments, or no keys if their count is invalid. Requires that the
+/// number of arguments was checked.
+Arguments keys_of(const Command& command, Arguments arguments);
+
+/// Returns nullopt unless the text is a decimal integer.
+std::optional<std::int64_t> parse_integer(std::string_view text);
 
 /// Finds a command by its name, ignoring case. Returns nullptr if there is no such command.
 const Command* find_command(std::string_view name);

@@ -50,13 +50,13 @@ void Connection::begin(Arguments arguments, std::string_view& input) {
   connection_.note_request();
   owner_.count_commands(1);
   const Command* command = find_command(arguments.front());
-  if (command == nullptr) {
-    if (is_http(arguments)) {
-      reply_error("ERR Protocol error: this port does not speak HTTP");
-      return connection_.end_input();
-    }
-    return refuse(unknown_command(arguments.front()));
+  const bool may_be_http =
+      command == nullptr || (command->id == CommandId::kGet && arguments.size() > command->most);
+  if (may_be_http && is_http(arguments)) {
+    reply_error("ERR Protocol error: this port does not speak HTTP");
+    return connection_.end_input();
   }
+  if (command == nullptr) return refuse(unknown_command(arguments.front()));
   if (arguments.size() < command->least || arguments.size() > command->most) {
     return refuse(kWrongArguments);
   }
@@ -80,6 +80,8 @@ void Connection::carry_out(const Command& command, Arguments arguments, std::str
     }
     return ask(std::move(*asked));
   }
+  if (is_lock_command(command)) return ask_locks(arguments);
+  if (command.keys == Command::Keys::kCounted) return ask_script(command, arguments);
   reply_at_once(command, arguments);
 }
 
@@ -104,9 +106,9 @@ std::optional<access::Refusal> Connection::authorize(const Command& command, Arg
   // An access file takes precedence over --redis-admin.
   const bool by_option = owner_.options().remote_admin && !principal_.has_access_file();
   if (id == access::Permission::kAdmin && by_option) return std::nullopt;
-  if (command.keys == Command::Keys::kNone || arguments.size() == 1) return principal_.authorize(*id);
-  const std::size_t keys = command.keys == Command::Keys::kAll ? arguments.size() - 1 : 1;
-  for (const std::string_view key : arguments.subspan(1, keys)) {
+  const Arguments keys = keys_of(command, arguments);
+  if (keys.empty()) return principal_.authorize(*id);
+  for (const std::string_view key : keys) {
     if (auto refusal = principal_.authorize(*id, {key})) return refusal;
   }
   return std::nullopt;
@@ -178,6 +180,8 @@ void Connection::reply_at_once(const Command& command, Arguments arguments) {
     case CommandId::kConfig:
       return with(
           [&](ReplyWriter& writer) { reply_config(arguments, owner_.surroundings(), writer); });
+    case CommandId::kScript:
+      return with([&](ReplyWriter& writer) { owner_.scripts().reply_script(arguments, writer); });
     case CommandId::kSelect:
       return with([&](ReplyWriter& writer) { reply_select(arguments, writer); });
     case CommandId::kReadOnly:  // accepted, but reads always go to the leader

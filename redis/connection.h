@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,8 +19,10 @@
 #include "redis/operations.h"
 #include "redis/parser.h"
 #include "redis/pipeline.h"
+#include "redis/scripts.h"
 #include "redis/session.h"
 #include "redis/transaction.h"
+#include "services/lock/request.h"
 #include "services/ticket/service.h"
 
 namespace ticketd::redis {
@@ -29,13 +32,16 @@ namespace ticketd::redis {
 ///
 /// Commands take effect in the order in which they were sent. Consecutive writes run in parallel,
 /// and so do consecutive reads. But a read waits for all earlier writes, and a write waits for all
-/// earlier reads.
+/// earlier reads. A command for locks runs alone.
 class Connection final : public serve::Protocol, private Clients {
  public:
   /// The interface that a connection uses to call its server.
   class Owner {
    public:
     virtual ticket::Service& service() = 0;
+    /// See lock::Locks::transact().
+    virtual void transact(std::function<bool(lock::Draft&)> attempt, lock::Done done) = 0;
+    virtual Scripts& scripts() = 0;
     virtual Surroundings surroundings() = 0;
     virtual const Options& options() const = 0;
     /// Returns the number of a new connection, starting at 1.
@@ -123,6 +129,12 @@ class Connection final : public serve::Protocol, private Clients {
   template <class Write>
   void answer(std::uint64_t place, Write write);
 
+  // connection_locks.cpp
+  void ask_locks(Arguments arguments);
+  void ask_script(const Command& command, Arguments arguments);
+  void ask_locks(LockCall call);
+  void transact(std::uint64_t place, const std::shared_ptr<LockCall>& call);
+
   // connection_transaction.cpp
   bool is_queued(const Command& command) const;
   void queue(const Command& command, Arguments arguments);
@@ -149,7 +161,8 @@ class Connection final : public serve::Protocol, private Clients {
   std::uint64_t next_to_ask_ = 0;
   /// True while ask_next() runs. Its loop also handles requests that are added in the meantime.
   bool asking_ = false;
-  /// Numbers of pending changes and reads. Both are nonzero at once only during find_leader().
+  /// Numbers of pending changes and reads. Both are nonzero at once only during find_leader() and
+  /// transact().
   std::size_t changes_ = 0;
   std::size_t reads_ = 0;
 };

@@ -21,8 +21,9 @@ bool Connection::has_to_ask() {
   while (next_to_ask_ < pipeline_.end() && !pipeline_.is_asked(next_to_ask_)) {
     ++next_to_ask_;
   }
-  return next_to_ask_ < pipeline_.end() &&
-         (pipeline_.reads(next_to_ask_) ? changes_ == 0 : reads_ == 0);
+  if (next_to_ask_ == pipeline_.end()) return false;
+  if (pipeline_.locks(next_to_ask_)) return changes_ == 0 && reads_ == 0;
+  return pipeline_.reads(next_to_ask_) ? changes_ == 0 : reads_ == 0;
 }
 
 /// Passes requests to the service until the next one has to wait. Uses a loop instead of recursion,
@@ -38,6 +39,9 @@ void Connection::hand_over(std::uint64_t place) {
   ParsedCommand asked = pipeline_.take_asked(place);
   const auto* exec = std::get_if<Exec>(&asked.what);
   if (exec != nullptr && exec->transaction->spoiled()) return discard(place);
+  if (const auto* locking = std::get_if<Locking>(&asked.what)) {
+    return transact(place, locking->call);
+  }
   if (const auto* view = std::get_if<ClusterView>(&asked.what)) {
     return find_leader([this, place, view = *view](const services::Leader&) {
       answer(place, [&](ReplyWriter& writer) {

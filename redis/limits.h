@@ -1,6 +1,7 @@
 // Limits for the input of clients.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 
 namespace ticketd::redis {
@@ -20,5 +21,24 @@ struct TransactionLimits {
   /// Total size of all arguments.
   std::size_t bytes = 256 * 1024;
 };
+
+// --- Scripts -------------------------------------------------------------------------------------
+
+/// Maximum size of the source. Lua's compiler cannot be interrupted, and may take quadratic time.
+inline constexpr std::size_t kScriptBytesMax = 8 * 1024;
+/// Maximum number of scripts in the cache of a node.
+inline constexpr std::size_t kScriptsMax = 500;
+/// Maximum memory that one run allocates, including its garbage.
+inline constexpr std::size_t kScriptMemoryBytesMax = 1024 * 1024;
+/// Maximum number of arguments of redis.call(), including the name of the command.
+inline constexpr int kScriptCallArgumentsMax = 128;
+inline constexpr std::size_t kScriptReplyBytesMax = 32 * 1024;
+/// Maximum number of nested arrays in a reply.
+inline constexpr int kScriptReplyDepthMax = 8;
+/// The first part of each run, which counts toward neither of the following limits.
+inline constexpr std::chrono::microseconds kScriptTimeFree{100};
+/// Maximum processor time of one run, and of all runs in one second.
+inline constexpr std::chrono::milliseconds kScriptTimeMax{5};
+inline constexpr std::chrono::milliseconds kScriptTimePerSecondMax{100};
 
 }  // namespace ticketd::redis

@@ -32,6 +32,10 @@ class Pipeline {
   bool is_asked(std::uint64_t place) { return ring_.at(place).state == Slot::State::kAsked; }
   /// Returns true if the request only reads. Requires is_asked().
   bool reads(std::uint64_t place) { return only_reads(ring_.at(place).asked); }
+  /// Returns true if the request uses locks. Requires is_asked().
+  bool locks(std::uint64_t place) {
+    return std::holds_alternative<Locking>(ring_.at(place).asked.what);
+  }
   /// Moves the request out of the queue, to pass it to the service. Requires is_asked().
   ParsedCommand take_asked(std::uint64_t place);
   Protocol protocol(std::uint64_t place) { return ring_.at(place).protocol; }

@@ -21,6 +21,7 @@ namespace ticketd::redis {
 
 inline constexpr std::string_view kWrongArguments = "ERR wrong number of arguments";
 inline constexpr std::string_view kNoLeader = "CLUSTERDOWN No Raft leader";
+inline constexpr std::string_view kNoScript = "NOSCRIPT No matching script. Please use EVAL.";
 inline constexpr std::uint16_t kSlots = 16'384;
 
 /// Returns "ERR unknown command 'x'". Truncates a long name.

@@ -129,7 +129,9 @@ std::vector<std::string_view> words(std::string_view text) {
 /// subcommands.
 void reply_command_info(const Command& command, ReplyWriter& reply) {
   const auto least = static_cast<std::int64_t>(command.least);
-  const std::int64_t first_key = command.keys == Command::Keys::kNone ? 0 : 1;
+  const bool is_fixed =
+      command.keys == Command::Keys::kFirst || command.keys == Command::Keys::kAll;
+  const std::int64_t first_key = is_fixed ? 1 : 0;
   reply.array(10);
   reply.bulk(lower(command.name));
   reply.integer(command.least == command.most ? least : -least);
@@ -178,11 +180,10 @@ void reply_keys_of(Arguments arguments, ReplyWriter& reply) {
   if (arguments.size() < command->least || arguments.size() > command->most) {
     return reply.error("ERR Invalid number of arguments specified for command");
   }
-  if (command->keys == Command::Keys::kNone || arguments.size() == 1) {
+  const Arguments keys = keys_of(*command, arguments);
+  if (keys.empty()) {
     return reply.error("ERR The command has no key arguments");
   }
-  const bool all = command->keys == Command::Keys::kAll;
-  const Arguments keys = arguments.subspan(1, all ? arguments.size() - 1 : 1);
   reply.array(keys.size());
   for (const std::string_view key : keys) {
     reply.bulk(key);

@@ -140,6 +140,7 @@ std::size_t bytes_at_most(const ParsedCommand& asked) {
   if (const auto* exec = std::get_if<Exec>(&asked.what)) {
     return exec->transaction->reply_bytes_at_most();
   }
+  if (const auto* locking = std::get_if<Locking>(&asked.what)) return locking->bytes;
   const bool cluster = std::holds_alternative<ClusterView>(asked.what);
   return cluster ? kClusterBytes : kReplyBytes + ticket::kMaxNameBytes;
 }

@@ -47,8 +47,18 @@ struct Exec {
   std::shared_ptr<Transaction> transaction;
 };
 
+struct LockCall;
+
+/// A command for locks, or a script.
+struct Locking {
+  std::shared_ptr<LockCall> call;
+  /// See bytes_at_most().
+  std::size_t bytes = 0;
+};
+
 struct ParsedCommand {
-  std::variant<ticket::Request, ticket::Query, ClusterView, AddVoter, RemoveServer, Queued, Exec>
+  std::variant<ticket::Request, ticket::Query, ClusterView, AddVoter, RemoveServer, Queued, Exec,
+               Locking>
       what;
   Shape shape = Shape::kSimple;
 };

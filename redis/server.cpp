@@ -1,5 +1,6 @@
 #include "redis/server.h"
 
+#include <asio/post.hpp>
 #include <map>
 #include <utility>
 
@@ -12,18 +13,32 @@ Result<std::unique_ptr<Server>> Server::open(asio::io_context& loop, Options opt
   if (!inside) {
     return std::move(inside).error();
   }
-  return std::unique_ptr<Server>(new Server(std::move(*inside), std::move(options)));
+  return std::unique_ptr<Server>(new Server(loop, std::move(*inside), std::move(options)));
 }
 
-Server::Server(std::shared_ptr<Inside> inside, Options options)
+Server::Server(asio::io_context& loop, std::shared_ptr<Inside> inside, Options options)
     : serve::Server(std::move(inside), {metrics::Operation::kTake, metrics::Operation::kRead}),
+      loop_(loop),
       options_(std::move(options)) {}
 
-void Server::start(ticket::Service& service, Operations& operations) {
+void Server::start(ticket::Service& service, Operations& operations, Transact transact) {
   ENSURE(service_ == nullptr);
   service_ = &service;
   operations_ = &operations;
+  transact_ = std::move(transact);
   serve::Server::start();
+}
+
+/// A script that uses no lock is answered immediately. Its answer is delayed to the next turn of
+/// the event loop, because a pipeline of such scripts could otherwise hold up the heartbeats.
+void Server::transact(std::function<bool(lock::Draft&)> attempt, lock::Done done) {
+  const auto has_returned = std::make_shared<bool>(false);
+  transact_(std::move(attempt),
+            [&loop = loop_, has_returned, done = std::move(done)](lock::Answer answer) {
+              if (*has_returned) return done(std::move(answer));
+              asio::post(loop, [done, answer = std::move(answer)] { done(answer); });
+            });
+  *has_returned = true;
 }
 
 std::unique_ptr<serve::Protocol> Server::speak(serve::Connection& connection) {

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -21,20 +22,25 @@ namespace ticketd::redis {
 /// Serves Redis clients on one port. Owns their connections. Use only on the event loop's thread.
 class Server final : public serve::Server, public Connection::Owner {
  public:
+  /// Calls lock::Locks::transact().
+  using Transact = std::function<void(std::function<bool(lock::Draft&)>, lock::Done)>;
+
   /// Starts to listen (see serve::Server::listen()).
   static Result<std::unique_ptr<Server>> open(asio::io_context& loop, Options options);
 
-  /// Starts to serve. Call this once. `service` and `operations` must stay valid until the server
-  /// is destroyed or close() has called back.
-  void start(ticket::Service& service, Operations& operations);
+  /// Starts to serve. Call this once. The arguments must stay valid until the server is destroyed
+  /// or close() has called back.
+  void start(ticket::Service& service, Operations& operations, Transact transact);
 
  private:
-  Server(std::shared_ptr<Inside> inside, Options options);
+  Server(asio::io_context& loop, std::shared_ptr<Inside> inside, Options options);
 
   std::unique_ptr<serve::Protocol> speak(serve::Connection& connection) override;
 
   // --- Connection::Owner -------------------------------------------------------------------------
   ticket::Service& service() override { return *service_; }
+  void transact(std::function<bool(lock::Draft&)> attempt, lock::Done done) override;
+  Scripts& scripts() override { return scripts_; }
   Surroundings surroundings() override;
   const Options& options() const override { return options_; }
   std::uint64_t count_connection() override { return ++counters_.connections; }
@@ -44,10 +50,13 @@ class Server final : public serve::Server, public Connection::Owner {
   }
   std::string describe_all() override;
 
+  asio::io_context& loop_;
   const Options options_;
   const std::chrono::steady_clock::time_point opened_ = std::chrono::steady_clock::now();
   ticket::Service* service_ = nullptr;
   Operations* operations_ = nullptr;
+  Transact transact_;
+  Scripts scripts_;
   Counters counters_;
 };
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <utility>
 
 #include "http/locks.h"
@@ -147,7 +148,10 @@ void FrontEnds::start(replica::LocalMember& member, replica::Services& services)
   std::vector<http::Route> routes = http::ticket_routes(member.tickets(), http_->options());
   for (http::Route& route : http::lock_routes(services.locks)) routes.push_back(std::move(route));
   http_->start(std::move(routes));
-  if (redis_) redis_->start(member.tickets(), redis_operations_.emplace(replica));
+  if (redis_) {
+    redis_->start(member.tickets(), redis_operations_.emplace(replica),
+                  std::bind_front(&lock::Locks::transact, &services.locks));
+  }
   if (zookeeper_) zookeeper_->start(services.tree, [&replica] { return zookeeper_role(replica); });
 }
 

@@ -31,6 +31,11 @@ ROUTES = {
 }
 COMMANDS = {
     "TICKET": "take", "TICKET a": "take", "TICKET.GET a": "read", "TICKET.MGET a b": "read",
+    "SET a b": "lock", "SETNX a b": "lock", "GET a": "lock", "EXISTS a": "lock", "DEL a": "lock",
+    "PEXPIRE a 1": "lock", "EXPIRE a 1": "lock", "PTTL a": "lock", "TTL a": "lock",
+    "LOCK.NUMBER a b": "lock", "SREM a b": "lock", "EVAL return 1 a": "lock",
+    "EVALSHA x 1 a": "lock", "EVAL redis.call('get','a') 0": "lock", "SCRIPT LOAD return": ANY,
+    "SCRIPT EXISTS x": ANY,
     "MULTI": None, "EXEC": None, "DISCARD": None, "WATCH a": None, "UNWATCH": None,
     "PING": None, "ECHO a": None, "QUIT": None, "RESET": None, "HELLO": ANY, "AUTH a": None,
     "INFO": None, "ROLE": "observe", "DBSIZE": "observe", "LATENCY LATEST": "observe",
@@ -66,7 +71,8 @@ class EveryRequest(ProcessTest):
     def setUpClass(cls):
         cls.cluster = Cluster()
         cls.addClassCleanup(close_cleanly, cls.cluster)
-        cls.users = Users(cls.cluster.directory / "access", **{name: name for name in PERMISSIONS})
+        cls.users = Users(cls.cluster.directory / "access", jobs="lock:job*",
+                          **{name: name for name in PERMISSIONS})
         cls.node = cls.cluster.add(1, "--access", cls.users.file, "--allow-delete", redis=True,
                                    zookeeper=True).start()
 
@@ -126,6 +132,17 @@ class EveryRequest(ProcessTest):
             return word not in ("NOAUTH", "NOPERM")
 
         self.check(COMMANDS, ask)
+
+    def test_redis_commands_and_scripts_require_the_permission_for_each_lock(self):
+        take = "for _, name in ipairs(ARGV) do redis.call('set', name, 'x') end return 1"
+        with redis_client.Connection((self.node.host, self.node.redis_port)) as connection:
+            self.assertRegex(str(connection.ask("EVAL", "return 1", 0)), "^NOAUTH ")
+            connection.ask("AUTH", "jobs", self.users.secrets["jobs"])
+            self.assertEqual(1, connection.ask("EVAL", take, 0, "job1"))
+            for words in (("DEL", "job1", "other"), ("EVAL", take, 2, "job2", "other", "job2"),
+                          ("EVAL", take, 1, "job2", "job2", "other")):
+                self.assertEqual("NOPERM user jobs may not lock other", str(connection.ask(*words)))
+            self.assertEqual([b"x", None], [connection.ask("GET", f"job{i}") for i in (1, 2)])
 
     def test_zookeeper_requests_require_their_permission(self):
         source = (ROOT / "zookeeper/jute/op.h").read_text("utf-8")

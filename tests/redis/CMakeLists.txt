@@ -3,16 +3,18 @@ ticketd_test(redis
     commands_test.cpp
     documentation_test.cpp
     inline_words_test.cpp
+    interpreter_test.cpp
     parser_test.cpp
     reply_test.cpp
     server_access_test.cpp
     server_cluster_test.cpp
     server_commands_test.cpp
     server_limits_test.cpp
+    server_locks_test.cpp
     server_monitoring_test.cpp
     server_pipelining_test.cpp
     server_tickets_test.cpp
     server_transactions_test.cpp
-  LINKS redis serve ticket rapidcheck::rapidcheck)
+  LINKS redis lock serve ticket rapidcheck::rapidcheck)
 target_compile_definitions(
   test_redis PRIVATE TICKETD_REDIS_PAGE="${PROJECT_SOURCE_DIR}/docs/redis-api.md")

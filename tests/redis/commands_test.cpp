@@ -14,7 +14,7 @@ TEST_CASE("the names of commands are not case-sensitive") {
     CHECK(find_command(name)->id == CommandId::kTicket);
   }
   CHECK(find_command("raft.removeserver")->id == CommandId::kRaftRemoveServer);
-  for (const char* name : {"", "TICKE", "TICKETS", "TICKET ", "GET"}) {
+  for (const char* name : {"", "TICKE", "TICKETS", "TICKET ", "HGET"}) {
     CHECK(find_command(name) == nullptr);
   }
 }

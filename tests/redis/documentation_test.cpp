@@ -65,7 +65,7 @@ TEST_CASE("docs/redis-api.md lists exactly the program's commands") {
 TEST_CASE("docs/redis-api.md has the errors that clients recognize") {
   const std::string text = page();
   for (const std::string_view words :
-       {kWrongArguments, kNoLeader, std::string_view("MOVED SLOT HOST:PORT"),
+       {kWrongArguments, kNoLeader, kNoScript, std::string_view("MOVED SLOT HOST:PORT"),
         std::string_view("UNKNOWN outcome unknown: "), std::string_view("NOPERM "),
         std::string_view("NOAUTH "), std::string_view("ERR max number of clients reached"),
         std::string_view("ERR unknown command 'x'"), std::string_view("ERR Protocol error: ")}) {
@@ -90,6 +90,17 @@ TEST_CASE("docs/redis-api.md lists every limit with its value") {
         bytes(options.transaction.bytes) + ", keys to read " + bytes(ticket::kMaxLookupBytes));
   CHECK(limit(text, "numbers in one request") == std::to_string(ticket::kMaxCount));
   CHECK(limit(text, "an idempotency token") == bytes(ticket::kMaxKeyBytes));
+  CHECK(limit(text, "a script") == bytes(kScriptBytesMax));
+  CHECK(limit(text, "cached scripts on a node") == std::to_string(kScriptsMax));
+  CHECK(limit(text, "memory of a script") == bytes(kScriptMemoryBytesMax));
+  CHECK(limit(text, "arguments of `redis.call`") == std::to_string(kScriptCallArgumentsMax));
+  CHECK(limit(text, "the reply of a script") ==
+        bytes(kScriptReplyBytesMax) + ", " + std::to_string(kScriptReplyDepthMax) + " levels");
+  CHECK(limit(text, "processor time of a script") ==
+        std::to_string(kScriptTimeMax.count()) + " ms");
+  CHECK(limit(text, "processor time of all scripts on a node, after the first " +
+                        std::to_string(kScriptTimeFree.count()) + " µs of each") ==
+        std::to_string(kScriptTimePerSecondMax.count()) + " ms per second");
   CHECK(limit(text, "time to receive a request") == seconds(limits.request_time));
   CHECK(limit(text, "time without a request") == "never");
   CHECK(limits.idle_time.count() == 0);

@@ -99,7 +99,7 @@ struct ServerFixture {
     Result<std::unique_ptr<Server>> opened = Server::open(loop, std::move(options));
     REQUIRE(opened.ok());
     server = std::move(*opened);
-    server->start(service, operations);
+    server->start(service, operations, transact);
   }
   /// Starts the server with these limits for its connections.
   void start_limited(const serve::Limits& limits) {
@@ -127,6 +127,8 @@ struct ServerFixture {
   asio::io_context loop{1};
   FakeService service;
   FakeOperations operations{service};
+  /// Tests that use locks set this before start().
+  Server::Transact transact;
   std::unique_ptr<Server> server;
 };
 

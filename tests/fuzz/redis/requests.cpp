@@ -15,9 +15,13 @@
 #include "base/check.h"
 #include "base/utf8.h"
 #include "redis/commands.h"
+#include "redis/interpreter.h"
+#include "redis/lock_commands.h"
 #include "redis/parser.h"
 #include "redis/replies.h"
 #include "redis/transaction.h"
+#include "services/lock/draft.h"
+#include "services/lock/encoding.h"
 
 namespace ticketd::redis {
 namespace {
@@ -61,6 +65,7 @@ std::string describe(const AddVoter& change) { return describe_change(change); }
 std::string describe(const RemoveServer& change) { return describe_change(change); }
 std::string describe(const Queued&) { UNREACHABLE("asked for between MULTI and EXEC"); }
 std::string describe(const Exec&) { UNREACHABLE("asked for by EXEC alone"); }
+std::string describe(const Locking&) { UNREACHABLE("asked for by the connection alone"); }
 std::string describe(ClusterView) { UNREACHABLE("asked for by CLUSTER alone"); }
 
 std::string understood(const Command& command, Arguments arguments) {
@@ -109,6 +114,28 @@ void check_in_transaction(const Command& command, Arguments arguments) {
   ENSURE(transaction.spoiled() == out.empty());
 }
 
+/// Runs a command for locks, or the script of an EVAL. The leader must accept its changes.
+void check_with_locks(const Command& command, Arguments arguments) {
+  static Interpreter interpreter;
+  access::Guard guard;
+  access::Principal principal(guard, "127.0.0.1");
+  const lock::Table table;
+  const lock::Outcome none;
+  lock::Draft draft(table, none, 0);
+  const auto call = [&](Arguments words) { return run_lock_command(words, draft, principal); };
+  if (command.id != CommandId::kEval) {
+    const bool has_failed = !call(arguments);
+    ENSURE(!has_failed || !lock::is_change(draft.commit()));
+  } else if (const auto bytecode = interpreter.compile(arguments[1])) {
+    const Arguments keys = keys_of(command, arguments);
+    const Arguments values = arguments.subspan(3 + keys.size());
+    const auto reply = interpreter.run(*bytecode, keys, values, call, Protocol::kResp2);
+    ENSURE(!reply || reply->ends_with("\r\n"));
+  }
+  const lock::Commit commit = draft.commit();
+  ENSURE(commit.steps.empty() || lock::decode_request(lock::encode(lock::Request(commit))));
+}
+
 /// Describes a request and its result. Includes the replies that depend only on the arguments.
 std::string describe(Arguments arguments) {
   ENSURE(!arguments.empty() && arguments.size() <= kLimits.arguments);
@@ -140,6 +167,7 @@ std::string describe(Arguments arguments) {
     reply_slowlog(arguments, writer);
   }
   check_in_transaction(*command, arguments);
+  if (command->needs == access::Permission::kLock) check_with_locks(*command, arguments);
   return all + out + understood(*command, arguments);
 }
 

@@ -1,0 +1,124 @@
+// Commands for locks, and scripts. Each one is a transaction of the lock service. Every node can
+// run those, so clients are never redirected.
+#include <utility>
+#include <variant>
+
+#include "base/check.h"
+#include "redis/connection.h"
+#include "redis/lock_commands.h"
+#include "redis/replies.h"
+
+namespace ticketd::redis {
+
+/// A command or a script, from its arrival until it is answered.
+struct LockCall {
+  /// The command with its name, or the KEYS of a script followed by its ARGV.
+  std::vector<std::string> words;
+  /// The client's identity when the request arrived. A pipelined AUTH may change it later.
+  access::Principal principal;
+  /// Null for a command.
+  Scripts::Bytecode script{};
+  std::size_t script_keys = 0;
+  /// The encoded reply of the last attempt.
+  Result<std::string> reply = std::string();
+};
+
+namespace {
+
+Result<std::string> attempt_call(LockCall& call, lock::Draft& draft, Interpreter& interpreter,
+                                 Protocol protocol) {
+  const std::vector<std::string_view> views(call.words.begin(), call.words.end());
+  const Arguments all(views);
+  const auto run = [&](Arguments command) {
+    return run_lock_command(command, draft, call.principal);
+  };
+  if (call.script != nullptr) {
+    return interpreter.run(*call.script, all.first(call.script_keys), all.subspan(call.script_keys),
+                           run, protocol);
+  }
+  const Result<LockReply> value = run(all);
+  if (!value) return value.error();
+  std::string bytes;
+  ReplyWriter writer(bytes, protocol);
+  reply_lock(*value, writer);
+  return bytes;
+}
+
+/// Returns the error reply for a transaction that has no outcome.
+std::string lock_failure(const lock::Answer& answer) {
+  if (const auto* unknown = std::get_if<services::Unknown>(&answer)) {
+    return "UNKNOWN outcome unknown: " + unknown->message +
+           ". The request may still take effect. Use GET to see who holds the lock.";
+  }
+  const auto& refused = std::get<services::Refusal>(answer);
+  switch (refused.why) {
+    case services::Refusal::Why::kNoLeader:
+      return std::string(kNoLeader);
+    case services::Refusal::Why::kBusy:
+      return "TRYAGAIN " + refused.message;
+    case services::Refusal::Why::kNoSpace:
+      return "NOSPACE " + refused.message;
+  }
+  UNREACHABLE("unknown reason");
+}
+
+}  // namespace
+
+void Connection::ask_locks(Arguments arguments) {
+  ask_locks(LockCall{{arguments.begin(), arguments.end()}, principal_});
+}
+
+void Connection::ask_script(const Command& command, Arguments arguments) {
+  const auto keys = static_cast<std::int64_t>(keys_of(command, arguments).size());
+  if (parse_integer(arguments[2]) != keys) {
+    return reply_error("ERR the number of keys must be a whole number from 0 to " +
+                       std::to_string(arguments.size() - 3));
+  }
+  Scripts& scripts = owner_.scripts();
+  auto script =
+      command.id == CommandId::kEval ? scripts.load(arguments[1]) : scripts.find(arguments[1]);
+  if (!script) return reply_error(script.error().message);
+  ask_locks(LockCall{{arguments.begin() + 3, arguments.end()},
+                     principal_,
+                     *std::move(script),
+                     static_cast<std::size_t>(keys)});
+}
+
+void Connection::ask_locks(LockCall call) {
+  constexpr std::size_t kCommandReplyBytes = 1024;
+  std::size_t bytes =
+      call.script != nullptr ? call.script->size() + kScriptReplyBytesMax : kCommandReplyBytes;
+  for (const std::string& word : call.words) bytes += sizeof(std::string) + word.size();
+  ask(ParsedCommand{Locking{std::make_shared<LockCall>(std::move(call)), bytes}});
+}
+
+/// Counts as both a read and a change, so that later requests wait. The transaction may need
+/// several attempts, and they could otherwise overtake it.
+void Connection::transact(std::uint64_t place, const std::shared_ptr<LockCall>& call) {
+  call_begun();
+  ++reads_;
+  ++changes_;
+  auto attempt = [this, place, call](lock::Draft& draft) {
+    if (!serving()) return false;  // the server and its interpreter may be gone
+    call->reply =
+        attempt_call(*call, draft, owner_.scripts().interpreter(), pipeline_.protocol(place));
+    return call->reply.ok();
+  };
+  owner_.transact(std::move(attempt), [this, place, call](const lock::Answer& outcome) {
+    --reads_;
+    --changes_;
+    if (serving()) {
+      if (!std::holds_alternative<lock::Outcome>(outcome))
+        call->reply = Error{lock_failure(outcome)};
+      if (call->reply) {
+        pipeline_.answer_written(place, *std::move(call->reply));
+      } else {
+        answer(place, [&](ReplyWriter& writer) { writer.error(call->reply.error().message); });
+      }
+      ask_next();
+    }
+    call_ended();
+  });
+}
+
+}  // namespace ticketd::redis

@@ -1,0 +1,377 @@
+// Lua is compiled as C++, so its errors are exceptions, and functions that it calls may have
+// objects with destructors.
+#include "redis/interpreter.h"
+
+#include <array>
+#include <cmath>
+#include <cstdio>
+#include <cstdlib>
+#include <lua5.1/lua.hpp>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/check.h"
+#include "redis/limits.h"
+#include "redis/script_timer.h"
+
+namespace ticketd::redis {
+
+namespace {
+
+/// Builds everything that scripts can reach. Returns their environment, and the table behind it.
+///
+/// The timer cannot interrupt a C function. So scripts get only C functions whose time is linear in
+/// the memory that they use. unpack and table.insert are written in Lua, because the originals
+/// overflow or loop with extreme indexes. Without rawset, setmetatable and getfenv, scripts cannot
+/// get around read_only().
+constexpr std::string_view kSandbox = R"lua(
+local call, protected_call = ...
+
+local function read_only(prefix, fields)
+  setmetatable(fields, {__index = function(_, name)
+    error(prefix .. tostring(name) .. " is not available in scripts", 2)
+  end})
+  return setmetatable({}, {__index = fields, __newindex = function(_, name)
+    error("scripts cannot set " .. prefix .. tostring(name) .. ": use a local variable", 2)
+  end})
+end
+
+local function unpack(list, first, last)
+  first, last = first or 1, last or #list
+  if first <= last then return list[first], unpack(list, first + 1, last) end
+end
+
+local function insert(list, ...)
+  local at, value = ...
+  if select("#", ...) == 1 then at, value = #list + 1, at end
+  for i = #list, at, -1 do list[i + 1] = list[i] end
+  list[at] = value
+end
+
+local globals = {
+  assert = assert, error = error, ipairs = ipairs, next = next, pairs = pairs, pcall = pcall,
+  select = select, tonumber = tonumber, tostring = tostring, type = type, unpack = unpack,
+  math = read_only("math.", {
+    abs = math.abs, ceil = math.ceil, floor = math.floor, max = math.max, min = math.min}),
+  string = read_only("string.", {
+    len = string.len, lower = string.lower, sub = string.sub, upper = string.upper}),
+  table = read_only("table.", {insert = insert}),
+  redis = read_only("redis.", {
+    call = call, pcall = protected_call,
+    error_reply = function(text) return {err = text} end,
+    status_reply = function(text) return {ok = text} end}),
+}
+getmetatable("").__index = globals.string
+return read_only("", globals), globals
+)lua";
+
+/// Positions of the results of kSandbox, which stay on the stack of the Lua state.
+constexpr int kEnvironmentAt = 1;
+constexpr int kGlobalsAt = 2;
+/// The garbage collector runs between scripts, after they have left this much garbage.
+constexpr std::size_t kGarbageBytesMax = std::size_t{256} * 1024;
+/// Longer error messages of scripts are truncated.
+constexpr std::size_t kScriptErrorBytesMax = 512;
+
+/// Requires a string or a number. The result is valid while that value is on the stack.
+std::string_view string_at(lua_State* lua, int index) {
+  std::size_t size = 0;
+  const char* bytes = lua_tolstring(lua, index, &size);
+  return {bytes, size};
+}
+
+void push_string(lua_State* lua, std::string_view text) {
+  lua_pushlstring(lua, text.empty() ? "" : text.data(), text.size());
+}
+
+/// Pushes {ok = text} or {err = text}.
+void push_tagged(lua_State* lua, const char* tag, std::string_view text) {
+  lua_createtable(lua, 0, 1);
+  push_string(lua, text);
+  lua_setfield(lua, -2, tag);
+}
+
+void push_lock_reply(lua_State* lua, const LockReply& reply) {
+  if (const auto* integer = std::get_if<std::int64_t>(&reply)) {
+    return lua_pushnumber(lua, static_cast<lua_Number>(*integer));
+  }
+  if (const auto* bytes = std::get_if<std::string>(&reply)) return push_string(lua, *bytes);
+  std::holds_alternative<Okay>(reply) ? push_tagged(lua, "ok", "OK") : lua_pushboolean(lua, 0);
+}
+
+/// Returns the text if the top of the stack is like the result of push_tagged().
+std::optional<std::string> tagged_text(lua_State* lua, const char* tag) {
+  if (lua_type(lua, -1) != LUA_TTABLE) return std::nullopt;
+  lua_pushstring(lua, tag);
+  lua_rawget(lua, -2);
+  std::optional<std::string> text;
+  if (lua_type(lua, -1) == LUA_TSTRING) text = string_at(lua, -1).substr(0, kScriptErrorBytesMax);
+  lua_pop(lua, 1);
+  return text;
+}
+
+/// Returns the error reply for the error value at the top of the stack.
+Error raised_error(lua_State* lua) {
+  if (auto text = tagged_text(lua, "err")) return {*std::move(text)};
+  if (lua_isstring(lua, -1) == 0) return {"ERR the script raised an error without a message"};
+  return {"ERR " + std::string(string_at(lua, -1).substr(0, kScriptErrorBytesMax))};
+}
+
+/// Converts a script's result into a reply, by the rules of Redis. Never runs Lua code.
+class ResultWriter {
+ public:
+  ResultWriter(lua_State* lua, Protocol protocol) : lua_(lua), writer_(bytes_, protocol) {}
+
+  Result<std::string> write_top() {
+    if (auto text = tagged_text(lua_, "err")) return Error{*std::move(text)};
+    // Each level needs a slot for its element, and the innermost one needs another for a tag.
+    ENSURE(lua_checkstack(lua_, kScriptReplyDepthMax + 2) != 0);
+    if (auto written = write(0); !written) return written.error();
+    return std::move(bytes_);
+  }
+
+ private:
+  Status write(int depth) {
+    const int type = lua_type(lua_, -1);
+    if (type == LUA_TNUMBER) {
+      const lua_Number value = lua_tonumber(lua_, -1);
+      if (!(std::abs(value) < 0x1p63))
+        return Error{"ERR the script returned a number out of range"};
+      writer_.integer(static_cast<std::int64_t>(value));
+    } else if (type == LUA_TSTRING) {
+      writer_.bulk(string_at(lua_, -1));
+    } else if (type != LUA_TTABLE) {
+      type == LUA_TBOOLEAN&& lua_toboolean(lua_, -1) != 0 ? writer_.integer(1) : writer_.null();
+    } else if (const auto error = tagged_text(lua_, "err")) {
+      writer_.error(*error);
+    } else if (const auto status = tagged_text(lua_, "ok")) {
+      writer_.simple(*status);
+    } else if (auto written = write_array(depth + 1); !written) {
+      return written;
+    }
+    if (bytes_.size() <= kScriptReplyBytesMax) return {};
+    return Error{"ERR the reply of the script is too long (limit: " +
+                 std::to_string(kScriptReplyBytesMax) + " bytes)"};
+  }
+
+  /// The array ends before the first nil.
+  Status write_array(int depth) {
+    if (depth > kScriptReplyDepthMax) {
+      return Error{"ERR the reply of the script has too many nested arrays (limit: " +
+                   std::to_string(kScriptReplyDepthMax) + ")"};
+    }
+    int size = 0;
+    while (has_element(size + 1)) ++size;
+    writer_.array(static_cast<std::size_t>(size));
+    for (int i = 1; i <= size; ++i) {
+      lua_rawgeti(lua_, -1, i);
+      if (auto written = write(depth); !written) return written;
+      lua_pop(lua_, 1);
+    }
+    return {};
+  }
+
+  bool has_element(int index) {
+    lua_rawgeti(lua_, -1, index);
+    const bool found = lua_type(lua_, -1) != LUA_TNIL;
+    lua_pop(lua_, 1);
+    return found;
+  }
+
+  lua_State* const lua_;
+  std::string bytes_;
+  ReplyWriter writer_;
+};
+
+}  // namespace
+
+class Interpreter::State {
+ public:
+  State() : lua_(lua_newstate(allocate, this)) {
+    ENSURE(lua_ != nullptr);
+    for (const lua_CFunction open : {luaopen_base, luaopen_math, luaopen_string}) {
+      lua_pushcfunction(lua_, open);
+      lua_call(lua_, 0, 0);
+    }
+    ENSURE_EQ(luaL_loadbuffer(lua_, kSandbox.data(), kSandbox.size(), "=sandbox"), 0);
+    lua_pushcfunction(lua_, redis_call<true>);
+    lua_pushcfunction(lua_, redis_call<false>);
+    lua_call(lua_, 2, 2);
+    // One instruction can be slow, such as a comparison of long strings. So check before each one.
+    lua_sethook(lua_, before_instruction, LUA_MASKCOUNT, 1);
+    collect();
+  }
+  ~State() { lua_close(lua_); }
+  State(const State&) = delete;
+  State& operator=(const State&) = delete;
+
+  Result<std::string> compile(std::string_view source) {
+    clean_up();
+    if (luaL_loadbuffer(lua_, source.data(), source.size(), "=script") != 0) {
+      return raised_error(lua_);
+    }
+    const auto append = [](lua_State*, const void* bytes, std::size_t size, void* out) {
+      static_cast<std::string*>(out)->append(static_cast<const char*>(bytes), size);
+      return 0;
+    };
+    std::string bytecode;
+    lua_dump(lua_, append, &bytecode);
+    return bytecode;
+  }
+
+  Result<std::string> run(std::string_view bytecode, Arguments keys, Arguments values,
+                          const Call& call, Protocol protocol) {
+    clean_up();
+    set_list("KEYS", keys);
+    set_list("ARGV", values);
+    if (luaL_loadbuffer(lua_, bytecode.data(), bytecode.size(), "=script") != 0) {
+      return raised_error(lua_);
+    }
+    lua_pushvalue(lua_, kEnvironmentAt);
+    lua_setfenv(lua_, -2);
+
+    running_.emplace(Running{call, used_bytes_ + kScriptMemoryBytesMax});
+    timer_.start();
+    const int status = lua_pcall(lua_, 0, 1, 0);
+    std::optional<Error> exceeded = std::move(running_->exceeded);
+    running_.reset();
+
+    if (exceeded) return *std::move(exceeded);
+    if (status != 0) return raised_error(lua_);
+    return ResultWriter(lua_, protocol).write_top();
+  }
+
+ private:
+  struct Running {
+    const Call& call;
+    /// The limit for used_bytes_.
+    std::size_t bytes_max;
+    /// Set when the script exceeds a limit. All further instructions fail, so pcall cannot help it.
+    std::optional<Error> exceeded{};
+  };
+
+  static State& of(lua_State* lua) {
+    void* state = nullptr;
+    lua_getallocf(lua, &state);
+    return *static_cast<State*>(state);
+  }
+
+  /// Refuses memory only while a script runs. Elsewhere, Lua could not report the error.
+  static void* allocate(void* state, void* block, std::size_t old_size, std::size_t size) {
+    State& self = *static_cast<State*>(state);
+    const std::size_t used_bytes = self.used_bytes_ - old_size + size;
+    if (self.running_ && size > old_size && used_bytes > self.running_->bytes_max) {
+      self.running_->exceeded = {"ERR the script used too much memory (limit: " +
+                                 std::to_string(kScriptMemoryBytesMax) + " bytes)"};
+      return nullptr;
+    }
+    self.used_bytes_ = used_bytes;
+    if (size == 0) {
+      std::free(block);
+      return nullptr;
+    }
+    void* resized = std::realloc(block, size);
+    ENSURE_MSG(resized != nullptr, "out of memory");
+    return resized;
+  }
+
+  static void before_instruction(lua_State* lua, lua_Debug* /*where*/) {
+    State& self = of(lua);
+    std::optional<Error>& exceeded = self.running_->exceeded;
+    if (!exceeded) {
+      const ScriptTimer::Verdict verdict = self.timer_.check();
+      if (verdict == ScriptTimer::Verdict::kGoOn) return;
+      exceeded = {verdict == ScriptTimer::Verdict::kScriptTooSlow
+                      ? "ERR the script ran too long (limit: " +
+                            std::to_string(kScriptTimeMax.count()) + " ms)"
+                      : "TRYAGAIN slow scripts have used up this node's time for scripts"};
+    }
+    lua_pushnil(lua);
+    lua_error(lua);
+  }
+
+  /// redis.call() raises an error, and redis.pcall() returns it.
+  template <bool kRaises>
+  static int redis_call(lua_State* lua) {
+    const Result<LockReply> reply = of(lua).call_with_stack();
+    reply ? push_lock_reply(lua, *reply) : push_tagged(lua, "err", reply.error().message);
+    return kRaises && !reply ? lua_error(lua) : 1;
+  }
+
+  Result<LockReply> call_with_stack() {
+    const int count = lua_gettop(lua_);
+    if (count == 0 || count > kScriptCallArgumentsMax) {
+      return Error{"ERR redis.call takes 1 to " + std::to_string(kScriptCallArgumentsMax) +
+                   " arguments"};
+    }
+    std::vector<std::string_view> arguments;
+    arguments.reserve(static_cast<std::size_t>(count));
+    for (int i = 1; i <= count; ++i) {
+      if (lua_type(lua_, i) == LUA_TNUMBER) {  // Lua's own conversion keeps only 14 digits
+        std::array<char, 32> digits{};
+        std::snprintf(digits.data(), digits.size(), "%.17g", lua_tonumber(lua_, i));
+        lua_pushstring(lua_, digits.data());
+        lua_replace(lua_, i);
+      } else if (lua_type(lua_, i) != LUA_TSTRING) {
+        return Error{"ERR the arguments of redis.call must be strings or numbers"};
+      }
+      arguments.push_back(string_at(lua_, i));
+    }
+    return running_->call(arguments);
+  }
+
+  void set_list(const char* name, Arguments items) {
+    lua_pushstring(lua_, name);
+    lua_createtable(lua_, static_cast<int>(items.size()), 0);
+    int index = 0;
+    for (const std::string_view item : items) {
+      push_string(lua_, item);
+      lua_rawseti(lua_, -2, ++index);
+    }
+    lua_rawset(lua_, kGlobalsAt);
+  }
+
+  /// Drops the values that the last call has left on the stack.
+  void clean_up() {
+    lua_settop(lua_, kGlobalsAt);
+    if (used_bytes_ > live_bytes_ + kGarbageBytesMax) collect();
+  }
+
+  /// Leaves the collector stopped. So garbage counts toward a script's memory, and the collector
+  /// never runs inside the parser, where Lua 5.1 can free a string that is still in use.
+  void collect() {
+    lua_gc(lua_, LUA_GCCOLLECT, 0);
+    lua_gc(lua_, LUA_GCSTOP, 0);
+    live_bytes_ = used_bytes_;
+  }
+
+  std::size_t used_bytes_ = 0;
+  /// used_bytes_ after the last collection.
+  std::size_t live_bytes_ = 0;
+  std::optional<Running> running_;
+  ScriptTimer timer_;
+  /// Declared last, because its allocator uses the other members.
+  lua_State* const lua_;
+};
+
+Interpreter::Interpreter() : state_(std::make_unique<State>()) {}
+Interpreter::~Interpreter() = default;
+
+Result<std::string> Interpreter::compile(std::string_view source) {
+  if (source.size() > kScriptBytesMax) {
+    return Error{"ERR the script has " + std::to_string(source.size()) + " bytes: the limit is " +
+                 std::to_string(kScriptBytesMax)};
+  }
+  if (source.starts_with(LUA_SIGNATURE[0])) {
+    return Error{"ERR bytecode is not accepted: send the source of the script"};
+  }
+  return state_->compile(source);
+}
+
+Result<std::string> Interpreter::run(std::string_view bytecode, Arguments keys, Arguments values,
+                                     const Call& call, Protocol protocol) {
+  return state_->run(bytecode, keys, values, call, protocol);
+}
+
+}  // namespace ticketd::redis

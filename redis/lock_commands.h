@@ -1,0 +1,32 @@
+// The commands for locks, such as GET, SET and DEL. A key is a lock, and its value is the owner.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <variant>
+
+#include "access/principal.h"
+#include "base/result.h"
+#include "redis/parser.h"
+#include "redis/reply.h"
+
+namespace ticketd::lock {
+class Draft;
+}
+
+namespace ticketd::redis {
+
+/// The simple string "OK".
+struct Okay {};
+/// A null, "OK", an integer, or a bulk string.
+using LockReply = std::variant<std::monostate, Okay, std::int64_t, std::string>;
+
+/// Carries out a command of a client or of its script, if `principal` may use all of its keys.
+/// Requires at least one argument. On error, the command has changed nothing, and the message is
+/// the complete error reply.
+Result<LockReply> run_lock_command(Arguments arguments, lock::Draft& draft,
+                                   access::Principal& principal);
+
+void reply_lock(const LockReply& value, ReplyWriter& reply);
+
+}  // namespace ticketd::redis

@@ -1,0 +1,55 @@
+#include "redis/scripts.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/digest.h"
+#include "redis/commands.h"
+#include "redis/limits.h"
+#include "redis/replies.h"
+
+namespace ticketd::redis {
+
+Scripts::Bytecode Scripts::use(const std::string& raw_digest) {
+  const auto found = cache_.find(raw_digest);
+  if (found == cache_.end()) return nullptr;
+  found->second.used = ++uses_;
+  return found->second.bytecode;
+}
+
+Result<Scripts::Bytecode> Scripts::load(std::string_view source) {
+  std::string raw_digest = sha1(source);
+  if (Bytecode known = use(raw_digest)) return known;
+  auto compiled = interpreter_.compile(source);
+  if (!compiled) return compiled.error();
+  if (cache_.size() == kScriptsMax) {
+    const auto last_use = [](const auto& entry) { return entry.second.used; };
+    cache_.erase(std::ranges::min_element(cache_, {}, last_use));
+  }
+  Bytecode bytecode = std::make_shared<const std::string>(*std::move(compiled));
+  cache_.emplace(std::move(raw_digest), Cached{bytecode, ++uses_});
+  return bytecode;
+}
+
+Result<Scripts::Bytecode> Scripts::find(std::string_view digest) {
+  if (Bytecode known = use(from_hexadecimal(digest).value_or(""))) return known;
+  return Error{std::string(kNoScript)};
+}
+
+void Scripts::reply_script(Arguments arguments, ReplyWriter& reply) {
+  const bool loads = equals_ignoring_case(arguments[1], "LOAD");
+  if (!loads && !equals_ignoring_case(arguments[1], "EXISTS")) {
+    return reply.error(unknown_subcommand(arguments[1]));
+  }
+  const Arguments rest = arguments.subspan(2);
+  if (rest.empty() || (loads && rest.size() > 1)) return reply.error(kWrongArguments);
+  if (loads) {
+    const auto loaded = load(rest[0]);
+    if (!loaded) return reply.error(loaded.error().message);
+    return reply.bulk(ticketd::hexadecimal(sha1(rest[0])));
+  }
+  reply.array(rest.size());
+  for (const std::string_view digest : rest) reply.integer(find(digest) ? 1 : 0);
+}
+
+}  // namespace ticketd::redis

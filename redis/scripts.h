@@ -1,0 +1,51 @@
+// The scripts that a node has compiled, and the command SCRIPT.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "redis/interpreter.h"
+#include "redis/parser.h"
+#include "redis/reply.h"
+
+namespace ticketd::redis {
+
+/// Caches the kScriptsMax most recently used scripts by their SHA-1. The cache is not replicated:
+/// after NOSCRIPT, clients send the script again. Owned by the Server, and shared by its
+/// connections. Use only on the event loop's thread.
+class Scripts {
+ public:
+  /// Shared, so that a pending request keeps a script that the cache has dropped.
+  using Bytecode = std::shared_ptr<const std::string>;
+
+  /// Compiles and caches a script, unless it is cached already. On error, the message of this
+  /// function and of find() is the complete error reply.
+  Result<Bytecode> load(std::string_view source);
+  /// `digest` has 40 hexadecimal digits.
+  Result<Bytecode> find(std::string_view digest);
+  /// Replies to SCRIPT LOAD and SCRIPT EXISTS.
+  void reply_script(Arguments arguments, ReplyWriter& reply);
+
+  Interpreter& interpreter() { return interpreter_; }
+
+ private:
+  struct Cached {
+    Bytecode bytecode;
+    /// The value of uses_ at the last use.
+    std::uint64_t used = 0;
+  };
+
+  /// Returns null if the script is not cached.
+  Bytecode use(const std::string& raw_digest);
+
+  Interpreter interpreter_;
+  /// The keys are raw digests.
+  std::map<std::string, Cached> cache_;
+  std::uint64_t uses_ = 0;
+};
+
+}  // namespace ticketd::redis

@@ -1,0 +1,162 @@
+#include "redis/interpreter.h"
+
+#include <doctest/doctest.h>
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace ticketd::redis {
+namespace {
+
+const std::string kTooSlow = "ERR the script ran too long (limit: 5 ms)";
+const std::string kTooLarge = "ERR the script used too much memory (limit: 1048576 bytes)";
+
+/// An interpreter whose redis.call() records its arguments, and returns `answer`.
+struct Sandbox {
+  /// Returns the reply, or the text of the error.
+  std::string run(const std::string& source, Protocol protocol = Protocol::kResp2) {
+    const Result<std::string> bytecode = interpreter.compile(source);
+    if (!bytecode) return bytecode.error().message;
+    const auto call = [this](Arguments arguments) {
+      called.assign(arguments.begin(), arguments.end());
+      return answer;
+    };
+    const Result<std::string> reply = interpreter.run(*bytecode, keys, values, call, protocol);
+    return reply ? *reply : reply.error().message;
+  }
+
+  Interpreter interpreter;
+  std::vector<std::string_view> keys{"a", "b"};
+  std::vector<std::string_view> values{std::string_view("x\0y", 3), ""};
+  std::vector<std::string> called;
+  Result<LockReply> answer = LockReply();
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(Sandbox, "the result of a script becomes a reply by the rules of Redis") {
+  CHECK(run("") == "$-1\r\n");
+  CHECK(run("return false", Protocol::kResp3) == "_\r\n");
+  CHECK(run("return true") == ":1\r\n");
+  CHECK(run("return -3.9") == ":-3\r\n");
+  CHECK(run("return {KEYS, #ARGV[1], ARGV[2], false, nil, 7}") ==
+        "*4\r\n*2\r\n$1\r\na\r\n$1\r\nb\r\n:3\r\n$0\r\n\r\n$-1\r\n");
+  CHECK(run("return redis.status_reply('a\\r\\nb')") == "+a  b\r\n");
+  CHECK(run("return {redis.error_reply('NO x'), type}") == "*2\r\n-NO x\r\n$-1\r\n");
+  CHECK(run("return redis.error_reply('NO x')") == "NO x");
+  CHECK(run("return 0/0") == "ERR the script returned a number out of range");
+  CHECK(run("return 2^63") == "ERR the script returned a number out of range");
+}
+
+TEST_CASE_FIXTURE(Sandbox, "redis.call passes strings and exact numbers, and converts the reply") {
+  CHECK(run("return redis.call('x', 1798224000123001, 1.5, unpack(KEYS)) == false") == ":1\r\n");
+  CHECK(called == std::vector<std::string>{"x", "1798224000123001", "1.5", "a", "b"});
+  answer = LockReply(Okay{});
+  CHECK(run("return redis.call('x').ok") == "$2\r\nOK\r\n");
+  answer = LockReply(std::int64_t{1798224000123001});
+  CHECK(run("return redis.call('x') + 1") == ":1798224000123002\r\n");
+  CHECK(run("redis.call('x', nil)").starts_with("ERR the arguments of redis.call must be"));
+  CHECK(run("redis.call()") == "ERR redis.call takes 1 to 128 arguments");
+  CHECK(run("redis.call(unpack({}, 1, 129))") == "ERR redis.call takes 1 to 128 arguments");
+}
+
+TEST_CASE_FIXTURE(Sandbox, "redis.call raises the error of a command, and redis.pcall returns it") {
+  answer = Error{"NOPERM no"};
+  CHECK(run("redis.call('x') return 1") == "NOPERM no");
+  CHECK(run("return redis.pcall('x').err") == "$9\r\nNOPERM no\r\n");
+  CHECK(run("return (pcall(redis.call, 'x'))") == "$-1\r\n");
+}
+
+TEST_CASE_FIXTURE(Sandbox, "the error of a script has its line") {
+  CHECK(run("\nreturn +").starts_with("ERR script:2: "));
+  CHECK(run("\n\nerror('mine')") == "ERR script:3: mine");
+  CHECK(run("error()") == "ERR the script raised an error without a message");
+  CHECK(run("error('" + std::string(1000, 'x') + "')").size() == 516);
+}
+
+TEST_CASE_FIXTURE(Sandbox, "table.insert appends or inserts") {
+  CHECK(run("local t = {1} table.insert(t, 3) table.insert(t, 2, 2) return t") ==
+        "*3\r\n:1\r\n:2\r\n:3\r\n");
+}
+
+TEST_CASE_FIXTURE(Sandbox, "scripts cannot reach functions that leave the sandbox or run long") {
+  for (const std::string name :
+       {"_G",         "os",          "io",           "debug",        "require",        "load",
+        "loadstring", "dofile",      "print",        "coroutine",    "collectgarbage", "newproxy",
+        "getfenv",    "setfenv",     "getmetatable", "setmetatable", "rawset",         "xpcall",
+        "string.rep", "string.find", "string.dump",  "table.sort"}) {
+    CHECK(run("return " + name) == "ERR script:1: " + name + " is not available in scripts");
+  }
+  CHECK(run("return ('a'):gsub('a', 'b')").ends_with("string.gsub is not available in scripts"));
+  CHECK(run("return ('abc'):sub(2):upper()") == "$2\r\nBC\r\n");
+  CHECK(run(*interpreter.compile("return 1")).starts_with("ERR bytecode is not accepted"));
+}
+
+TEST_CASE_FIXTURE(Sandbox, "a script leaves nothing behind for the next one") {
+  for (const char* source : {"x = 1", "type = nil", "KEYS = {}", "redis.call = 1", "math.x = 1",
+                             "string.sub = nil", "table.insert(table, 1)"}) {
+    CAPTURE(source);
+    CHECK(run(source).find("scripts cannot set ") != std::string::npos);
+  }
+  CHECK(run("KEYS.x = 1 ARGV[1] = nil return KEYS.x") == ":1\r\n");
+  CHECK(run("return {KEYS.x == nil, #ARGV[1]}") == "*2\r\n:1\r\n:3\r\n");
+}
+
+TEST_CASE("a script that runs too long fails, even if it catches the error") {
+  for (const char* source : {
+           "while true do end",
+           "local function f() while true do end end while true do pcall(f) end",
+           "return pcall(function() while true do end end)",
+           "local function f() pcall(f) pcall(f) end f()",
+           "local s = '\\0' for i = 1, 17 do s = s .. s end while s <= s do end",
+           "table.insert({}, -2^31, 1)",
+       }) {
+    CAPTURE(source);
+    Sandbox sandbox;
+    CHECK(sandbox.run(source) == kTooSlow);
+    CHECK(sandbox.run("return 1") == ":1\r\n");
+  }
+}
+
+TEST_CASE_FIXTURE(Sandbox, "slow scripts share a limit, which does not affect fast ones") {
+  std::string reply = kTooSlow;
+  for (int i = 0; i < 1'000 && reply == kTooSlow; ++i) reply = run("while true do end");
+  CHECK(reply.starts_with("TRYAGAIN slow scripts"));
+  // A fast script is slow if the process is preempted, so it gets several chances.
+  for (int i = 0; i < 10 && reply != ":1\r\n"; ++i) reply = run("return 1");
+  CHECK(reply == ":1\r\n");
+}
+
+TEST_CASE("a script that uses too much memory fails, even if it catches the error") {
+  // One large allocation, so that the time limit cannot come first on a slow machine.
+  std::string grow = "local s = 'x' for i = 1, 14 do s = s .. s end s = s";
+  for (int i = 0; i < 64; ++i) grow += " .. s";
+  CHECK(Sandbox().run(grow) == kTooLarge);
+  CHECK(Sandbox().run("return pcall(function() " + grow + " end)") == kTooLarge);
+  for (const char* source :
+       {"local function f() return 1 + f() end f()", "return unpack({}, -2^31, 2^31 - 1)"}) {
+    const std::string reply = Sandbox().run(source);
+    CHECK((reply == kTooLarge || reply == kTooSlow));
+  }
+}
+
+TEST_CASE_FIXTURE(Sandbox, "the garbage of earlier scripts does not count toward the limit") {
+  for (int i = 0; i < 20; ++i) {
+    REQUIRE(run("local s = '" + std::to_string(10 + i) +
+                "' for i = 1, 15 do s = s .. s end return #s") == ":65536\r\n");
+  }
+}
+
+TEST_CASE_FIXTURE(Sandbox, "the sizes of a script and of its reply are limited") {
+  CHECK(run(std::string(8192, ' ')) == "$-1\r\n");
+  CHECK(run(std::string(8193, ' ')) == "ERR the script has 8193 bytes: the limit is 8192");
+  CHECK(run("return " + std::string(4000, '(')).find("too many syntax levels") !=
+        std::string::npos);
+  CHECK(run("return {{{{{{{{}}}}}}}}").ends_with("*0\r\n"));
+  CHECK(run("local t = {} t[1] = t return t").ends_with("nested arrays (limit: 8)"));
+  CHECK(run("local t = 1 for i = 1, 8 do t = {t, t, t, t, t, t, t, t, t} end return t") ==
+        "ERR the reply of the script is too long (limit: 32768 bytes)");
+}
+
+}  // namespace ticketd::redis

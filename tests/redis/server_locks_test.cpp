@@ -1,0 +1,256 @@
+// Commands for locks and scripts, on the real state machine of the lock service.
+#include <doctest/doctest.h>
+
+#include <deque>
+
+#include "access/file.h"
+#include "access/token.h"
+#include "base/digest.h"
+#include "services/lock/draft.h"
+#include "tests/redis/server_fixture.h"
+#include "tests/services/lock/applied.h"
+
+namespace ticketd::redis {
+namespace {
+
+const std::string kFree = "$-1\r\n";
+const std::string kHeldByAnn = "$3\r\nann\r\n";
+
+/// A server whose transactions complete immediately, unless `hold` is set.
+struct LockServer : ServerFixture {
+  struct Pending {
+    std::function<bool(lock::Draft&)> attempt;
+    lock::Done done;
+  };
+
+  LockServer() {
+    transact = [this](std::function<bool(lock::Draft&)> attempt, lock::Done done) {
+      ++transactions;
+      pending.push_back({std::move(attempt), std::move(done)});
+      if (!hold) finish();
+    };
+    Options options;
+    options.guard = guard;
+    start(std::move(options));
+  }
+
+  /// Runs the oldest transaction, and returns its changes without applying them.
+  std::optional<lock::Commit> attempt() {
+    const lock::Outcome none;
+    lock::Draft draft(locks.table, none, locks.now_us);
+    return pending.front().attempt(draft) ? std::optional(draft.commit()) : std::nullopt;
+  }
+  void finish() {
+    const std::optional<lock::Commit> commit = attempt();
+    const bool changes = commit && lock::is_change(*commit);
+    end_with(changes ? locks.apply(*commit) : lock::Outcome{});
+  }
+  void end_with(lock::Answer answer) {
+    const lock::Done done = std::move(pending.front().done);
+    pending.pop_front();
+    done(std::move(answer));
+  }
+  /// Sends requests, and waits until a transaction has begun.
+  std::unique_ptr<Client> begin(const std::string& requests) {
+    hold = true;
+    auto client = connect();
+    client->send(requests);
+    REQUIRE(until([this] { return !pending.empty(); }));
+    return client;
+  }
+  /// Adds a user with these permissions, and returns the request that authenticates it.
+  std::string only_user(const std::string& grants) const {
+    const std::string token = access::new_token();
+    const std::string line = access::line_for("web", token);
+    guard->install(*access::parse_rules(line.substr(0, line.find("take")) + grants, "f"));
+    return "AUTH " + token + "\r\n";
+  }
+
+  const std::shared_ptr<access::Guard> guard = std::make_shared<access::Guard>();
+  lock::Applied locks;
+  bool hold = false;
+  std::size_t transactions = 0;
+  std::deque<Pending> pending;
+};
+
+std::string digest_of(const std::string& script) { return hexadecimal(sha1(script)); }
+
+}  // namespace
+
+TEST_CASE_FIXTURE(LockServer, "SET takes a free lock, and never one with a different token") {
+  CHECK(exchange("SET a ann XX\r\nSET a ann nx px 5000\r\nSET a ann NX\r\nSETNX a bob\r\n") ==
+        kFree + "+OK\r\n" + kFree + ":0\r\n");
+  CHECK(exchange("SET a bob\r\n").starts_with("-ERR the lock a is held with a different token"));
+  CHECK(exchange("SET a bob XX\r\n").starts_with("-ERR the lock a is held with a different token"));
+  CHECK(exchange("GET a\r\nEXISTS a b a\r\nDEL a b a\r\nSETNX a bob\r\n") ==
+        kHeldByAnn + ":2\r\n:1\r\n:1\r\n");
+  CHECK(exchange("HELLO 3\r\nGET b\r\nEVAL 'return nil' 0\r\n").ends_with("\r\n_\r\n_\r\n"));
+}
+
+TEST_CASE_FIXTURE(LockServer, "commands set and show the time to live of a lock") {
+  CHECK(exchange("PTTL a\r\nPEXPIRE a 10\r\nSET a ann\r\nTTL a\r\n") ==
+        ":-2\r\n:0\r\n+OK\r\n:-1\r\n");
+  CHECK(exchange("SET a ann EX 7\r\nPTTL a\r\nPEXPIRE a 1500\r\nTTL a\r\nEXPIRE a 9\r\n") ==
+        "+OK\r\n:7000\r\n:1\r\n:2\r\n:1\r\n");
+  locks.now_us += 4'000'000;
+  CHECK(exchange("PTTL a\r\nPEXPIRE a -1\r\nGET a\r\n") == ":5000\r\n:1\r\n" + kFree);
+}
+
+TEST_CASE_FIXTURE(LockServer, "invalid names, tokens, times and options take no lock") {
+  const std::string too_long(256, 'x');
+  std::string many_names;
+  for (int i = 0; i <= 100; ++i) many_names += ", " + std::to_string(i);
+  const std::pair<std::string, std::string> cases[] = {
+      {"SET '' ann", "the name of a lock must be 1 to 255"},
+      {"SET " + too_long + " ann", "the name of a lock must be 1 to 255"},
+      {"SET \"\\xff\" ann", "the name of a lock must be UTF-8"},
+      {"SET a ''", "the token of a lock must be 1 to 255"},
+      {"SETNX a " + too_long, "the token of a lock must be 1 to 255"},
+      {"SET a ann PX 0", "invalid expire time"},
+      {"SET a ann PX 2592000001", "invalid expire time"},
+      {"EXPIRE a 9223372036854775807", "invalid expire time"},
+      {"SET a ann PX 1.5", "value is not an integer"},
+      {"SET a ann PX", "syntax error"},
+      {"SET a ann NX XX", "syntax error"},
+      {"SET a ann PX 1 EX 1", "syntax error"},
+      {"SET a ann KEEPTTL", "syntax error"},
+      {"EVAL '' 2 a", "the number of keys must be a whole number from 0 to 1"},
+      {"EVAL '' -1", "the number of keys"},
+      {"EVAL '' x", "the number of keys"},
+      {"EVAL \"redis.call('set', 'a')\" 0", "wrong number of arguments"},
+      {"EVAL \"redis.call('ticket')\" 0", "unknown command 'ticket': scripts can only"},
+      {"EVAL \"redis.call('eval', '', 0)\" 0", "unknown command 'eval': scripts can only"},
+      {"EVAL \"redis.call('del'" + many_names + ")\" 0", "a script may use at most 100 locks"},
+  };
+  for (const auto& [request, error] : cases) {
+    CHECK(exchange(request + "\r\n").substr(0, 5 + error.size()) == "-ERR " + error);
+  }
+  CHECK(locks.table.held() == 0);
+}
+
+TEST_CASE_FIXTURE(LockServer, "LOCK.NUMBER gives the holder a number, which a renewal keeps") {
+  CHECK(exchange("SET a ann\r\nLOCK.NUMBER a ann\r\nLOCK.NUMBER a bob\r\nLOCK.NUMBER b ann\r\n") ==
+        "+OK\r\n:7001\r\n" + kFree + kFree);
+  CHECK(exchange("SET a ann PX 50\r\nLOCK.NUMBER a ann\r\n") == "+OK\r\n:7001\r\n");
+  CHECK(exchange("DEL a\r\nSET a ann\r\nLOCK.NUMBER a ann\r\n") == ":1\r\n+OK\r\n:7002\r\n");
+  CHECK(exchange("EVAL \"redis.call('set', 'b', 1) redis.call('lock.number', 'b', 1)\" 0\r\n")
+            .starts_with("-ERR the lock gets its number when the script ends"));
+}
+
+TEST_CASE_FIXTURE(LockServer, "SREM finds no member, and does not change a lock") {
+  CHECK(exchange("SET a ann\r\nSREM b x\r\nSREM a ann\r\nGET a\r\n") ==
+        "+OK\r\n:0\r\n-WRONGTYPE the key is a lock, not a set\r\n" + kHeldByAnn);
+}
+
+TEST_CASE_FIXTURE(LockServer, "a script sees its own changes, and has no effect if it fails") {
+  const std::string take = "EVAL \"redis.call('set', KEYS[1], ARGV[1]) ";
+  for (const std::string end : {"error('x')", "return {err = 'x'}", "while 1 do end"}) {
+    CHECK(exchange(take + end + "\" 1 a ann\r\n").starts_with("-"));
+    CHECK(locks.table.held() == 0);
+  }
+  CHECK(exchange(take + "return redis.call('get', KEYS[1])\" 1 a ann\r\n") == kHeldByAnn);
+  CHECK(exchange("EVAL \"redis.pcall('del', 'a', '')\" 0\r\nGET a\r\n") == kFree + kHeldByAnn);
+}
+
+TEST_CASE_FIXTURE(LockServer, "EVALSHA runs a script that SCRIPT LOAD or EVAL has cached") {
+  const std::string one = "e0e1f9fabfc9d4800c877a703b823ac0578ff8db";
+  const std::string two = digest_of("return 2");
+  CHECK(exchange("EVALSHA " + one + " 0\r\n").starts_with("-NOSCRIPT "));
+  CHECK(exchange("SCRIPT LOAD 'return 1'\r\nEVALSHA " + one + " 0\r\n") ==
+        "$40\r\n" + one + "\r\n:1\r\n");
+  CHECK(exchange("SCRIPT EXISTS " + two + " E0E1" + one.substr(4) + " x\r\n") ==
+        "*3\r\n:0\r\n:1\r\n:0\r\n");
+  CHECK(exchange("EVAL 'return 2' 0\r\nEVALSHA " + two + " 0\r\n") == ":2\r\n:2\r\n");
+  CHECK(exchange("SCRIPT LOAD +\r\n").starts_with("-ERR script:1: "));
+  CHECK(exchange("SCRIPT LOAD\r\nSCRIPT LOAD a b\r\nSCRIPT KILL\r\n") ==
+        repeated("-ERR wrong number of arguments\r\n", 2) + "-ERR unknown subcommand 'KILL'\r\n");
+}
+
+TEST_CASE("a full cache drops the script that was not used for the longest time") {
+  Scripts scripts;
+  const auto source = [](std::size_t i) { return "return " + std::to_string(i); };
+  for (std::size_t i = 0; i < kScriptsMax; ++i) REQUIRE(scripts.load(source(i)).ok());
+  CHECK(scripts.find(digest_of(source(0))).ok());
+  CHECK(scripts.load(source(kScriptsMax)).ok());
+  CHECK(scripts.find(digest_of(source(0))).ok());
+  CHECK_FALSE(scripts.find(digest_of(source(1))).ok());
+}
+
+TEST_CASE_FIXTURE(LockServer, "the client gets only the reply of the last attempt") {
+  auto client = begin("SETNX a bob\r\nPING\r\n");
+  CHECK(attempt());
+  locks.apply(lock::Take{"a", "ann", 1'000});
+  finish();
+  REQUIRE(client->wait_for("+PONG\r\n"));
+  CHECK(client->received == ":0\r\n+PONG\r\n");
+}
+
+TEST_CASE_FIXTURE(LockServer, "a command for locks overlaps with no other request") {
+  service.hold = hold = true;
+  auto client = connect();
+  client->send("TICKET\r\nSET a ann\r\nGET a\r\nTICKET\r\n");
+  REQUIRE(until([this] { return service.waiting.size() == 1; }));
+  CHECK(pending.empty());
+  service.answer_all();
+  for (int i = 0; i < 2; ++i) {
+    REQUIRE(pending.size() == 1);
+    CHECK(service.waiting.empty());
+    finish();
+  }
+  CHECK(service.waiting.size() == 1);
+  CHECK(client->wait_for("+OK\r\n" + kHeldByAnn));
+}
+
+TEST_CASE_FIXTURE(LockServer, "the event loop gets a turn between the scripts of a pipeline") {
+  auto client = begin(repeated("EVAL 'return 1' 0\r\n", 4));
+  hold = false;
+  transactions = 0;
+  finish();
+  CHECK(transactions == 1);
+  CHECK(client->wait_for(repeated(":1\r\n", 4)));
+}
+
+TEST_CASE_FIXTURE(LockServer, "an error says whether a command for locks may have taken effect") {
+  using Why = services::Refusal::Why;
+  auto client = begin(repeated("SET a ann\r\n", 4));
+  for (const lock::Answer& answer : {lock::Answer(services::Refusal{Why::kNoLeader, "w"}),
+                                     lock::Answer(services::Refusal{Why::kBusy, "x"}),
+                                     lock::Answer(services::Refusal{Why::kNoSpace, "y"}),
+                                     lock::Answer(services::Unknown{"z"})}) {
+    CHECK(attempt());
+    end_with(answer);
+  }
+  REQUIRE(client->wait_for("holds the lock.\r\n"));
+  CHECK(client->starts_with(
+      "-CLUSTERDOWN No Raft leader\r\n-TRYAGAIN x\r\n-NOSPACE y\r\n-UNKNOWN outcome unknown: z."));
+}
+
+TEST_CASE_FIXTURE(LockServer, "a script is not run again after the server has closed") {
+  auto client = begin("EVAL \"redis.call('set', 'a', 'ann')\" 0\r\n");
+  server.reset();
+  finish();
+  CHECK(locks.table.held() == 0);
+}
+
+TEST_CASE_FIXTURE(LockServer, "commands for locks are refused in a transaction") {
+  CHECK(exchange("MULTI\r\nSET a ann\r\nEXEC\r\n")
+            .starts_with("+OK\r\n-ERR SET is not allowed in a transaction\r\n-EXECABORT"));
+  CHECK(locks.table.held() == 0);
+}
+
+TEST_CASE_FIXTURE(LockServer, "COMMAND has the keys of a script, for cluster clients") {
+  CHECK(exchange("COMMAND INFO EVAL\r\n").find("+movablekeys\r\n:0\r\n:0\r\n:0\r\n") !=
+        std::string::npos);
+  CHECK(exchange("COMMAND GETKEYS EVALSHA x 2 a b c\r\n") == "*2\r\n$1\r\na\r\n$1\r\nb\r\n");
+  CHECK(exchange("COMMAND GETKEYS EVAL x 2 a\r\n") == "-ERR The command has no key arguments\r\n");
+}
+
+TEST_CASE_FIXTURE(LockServer, "a script runs as the user who sent it, despite a pipelined RESET") {
+  auto client = begin(only_user("lock:a") + "EVAL \"return redis.call('setnx', 'a', 1)\" 0\r\n" +
+                      "RESET\r\n");
+  finish();
+  REQUIRE(client->wait_for("+RESET\r\n"));
+  CHECK(client->received == "+OK\r\n:1\r\n+RESET\r\n");
+}
+
+}  // namespace ticketd::redis
