@@ -110,13 +110,14 @@ std::variant<ParsedRequest, Response> take_numbers(const Request& request, std::
                       : count->has_value() ? Shape::kRange
                                            : Shape::kNumber;
   return ParsedRequest{.what = ticket::Request{.kind = ticket::Kind::kTake,
-                                       .sequence = std::move(*sequence),
-                                       .value = count->value_or(1),
-                                       .key = std::move(*once)},
-               .shape = shape};
+                                               .sequence = std::move(*sequence),
+                                               .value = count->value_or(1),
+                                               .key = std::move(*once)},
+                       .shape = shape};
 }
 
-std::variant<ParsedRequest, Response> advance_sequence(const Request& request, std::string_view key) {
+std::variant<ParsedRequest, Response> advance_sequence(const Request& request,
+                                                       std::string_view key) {
   auto sequence = sequence_of(key);
   if (!sequence) return bad_request(sequence.error());
   auto once = idempotency_key_of(request);
@@ -124,19 +125,20 @@ std::variant<ParsedRequest, Response> advance_sequence(const Request& request, s
   const auto last = number_in(request.body);
   if (!last) return bad_request(last.error());
   return ParsedRequest{.what = ticket::Request{.kind = ticket::Kind::kAdvance,
-                                       .sequence = std::move(*sequence),
-                                       .value = *last,
-                                       .key = std::move(*once)}};
+                                               .sequence = std::move(*sequence),
+                                               .value = *last,
+                                               .key = std::move(*once)}};
 }
 
-std::variant<ParsedRequest, Response> remove_sequence(const Request& /*request*/, std::string_view key) {
+std::variant<ParsedRequest, Response> remove_sequence(const Request& /*request*/,
+                                                      std::string_view key) {
   auto sequence = sequence_of(key);
   if (!sequence) return bad_request(sequence.error());
   return ParsedRequest{.what = ticket::Request{.kind = ticket::Kind::kRemove,
-                                       .sequence = std::move(*sequence),
-                                       .value = 0,
-                                       .key = {}},
-               .shape = Shape::kRemoved};
+                                               .sequence = std::move(*sequence),
+                                               .value = 0,
+                                               .key = {}},
+                       .shape = Shape::kRemoved};
 }
 
 std::variant<ParsedRequest, Response> read_sequence(const Request& request, std::string_view key) {
@@ -151,7 +153,7 @@ std::variant<ParsedRequest, Response> read_sequence(const Request& request, std:
     return bad_request(Error{"at_least must be a whole number from 0 to 18446744073709551615"});
   }
   return ParsedRequest{.what = ticket::Read{ticket::Lookup{{std::move(*sequence)}}, *stale, wanted},
-               .shape = Shape::kLast};
+                       .shape = Shape::kLast};
 }
 
 namespace {
@@ -187,7 +189,8 @@ Result<std::vector<std::string>> keys_in(std::string_view fields) {
 
 }  // namespace
 
-std::variant<ParsedRequest, Response> look_up_sequences(const Request& request, std::string_view /*key*/) {
+std::variant<ParsedRequest, Response> look_up_sequences(const Request& request,
+                                                        std::string_view /*key*/) {
   if (!request.body.empty() && !request.form) {
     return not_a_form();
   }
@@ -201,7 +204,7 @@ std::variant<ParsedRequest, Response> look_up_sequences(const Request& request, 
   const auto strings = wants_strings(fields);
   if (!strings) return bad_request(strings.error());
   return ParsedRequest{.what = ticket::Read{ticket::Lookup{std::move(*keys)}, *stale},
-               .shape = *strings ? Shape::kLookupOfStrings : Shape::kLookup};
+                       .shape = *strings ? Shape::kLookupOfStrings : Shape::kLookup};
 }
 
 namespace {
@@ -235,13 +238,14 @@ std::variant<ticket::Listing, Response> read_listing(std::string_view query) {
                          .limit = limit->value_or(ticket::Listing().limit)};
 }
 
-std::variant<ParsedRequest, Response> list_sequences(const Request& request, std::string_view /*key*/) {
+std::variant<ParsedRequest, Response> list_sequences(const Request& request,
+                                                     std::string_view /*key*/) {
   auto listing = read_listing(request.query());
   if (auto* refused = std::get_if<Response>(&listing)) return std::move(*refused);
   const auto stale = is_stale(request.query());
   if (!stale) return bad_request(stale.error());
   return ParsedRequest{.what = ticket::Read{std::get<ticket::Listing>(std::move(listing)), *stale},
-               .shape = Shape::kPage};
+                       .shape = Shape::kPage};
 }
 
 std::size_t bytes_at_most(const ParsedRequest& asked) {
