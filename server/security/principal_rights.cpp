@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "access/principal.h"
+#include "services/lock/encoding.h"
 #include "services/ticket/command.h"
 #include "services/ticket/import.h"
 
@@ -90,8 +91,14 @@ class PrincipalRights final : public net::Rights {
     return std::nullopt;
   }
   /// The only ServiceCall of the ticket service is an import, which requires the permission to
-  /// advance each sequence. Calls to all other services require the admin permission.
+  /// advance each sequence. Calls to services other than tickets and locks require the admin
+  /// permission.
   Refused authorize(const net::ServiceCall& call) {
+    if (call.service == lock::kServiceNumber) {
+      const auto request = lock::decode_request(call.request);
+      if (!request) return needs(Permission::kAdmin);
+      return std::visit([this](const auto& each) { return authorize_lock(each); }, *request);
+    }
     const auto moves = call.service == ticket::kCommandType
                            ? ticket::decode_import(call.request)
                            : Result<std::vector<ticket::Request>>(Error{"the import was rejected"});
@@ -108,6 +115,26 @@ class PrincipalRights final : public net::Rights {
   template <class Other>
   Refused authorize(const Other&) {
     return needs(Permission::kAdmin);
+  }
+
+  Refused authorize_lock(const lock::List& list) {
+    return needs(Permission::kLock, {list.prefix, true});
+  }
+  Refused authorize_lock(const lock::Commit& commit) {
+    if (commit.steps.empty()) return needs(Permission::kLock);
+    for (const lock::Step& step : commit.steps) {
+      if (auto refusal = needs(Permission::kLock, {step.name})) return refusal;
+    }
+    return std::nullopt;
+  }
+  /// The remaining requests of clients name one lock. The others are internal to the cluster.
+  template <class Request>
+  Refused authorize_lock(const Request& request) {
+    if constexpr (requires { request.name; }) {
+      return needs(Permission::kLock, {request.name});
+    } else {
+      return needs(Permission::kAdmin);
+    }
   }
 
   const std::shared_ptr<access::Guard> guard_;

@@ -12,6 +12,7 @@
 
 #include "access/file.h"
 #include "access/token.h"
+#include "services/lock/encoding.h"
 #include "services/ticket/command.h"
 #include "services/ticket/import.h"
 
@@ -46,6 +47,10 @@ net::Call import_of(const std::vector<ticket::Move>& moves) {
   return net::ServiceCall{ticket::kCommandType, ticket::encode_import(moves), 0};
 }
 
+net::Call call_of(const lock::Request& request) {
+  return net::ServiceCall{lock::kServiceNumber, lock::encode(request), 0};
+}
+
 const std::vector<std::pair<Permission, net::Call>>& calls() {
   static const std::vector<std::pair<Permission, net::Call>> kCalls{
       {Permission::kTake, change(ticket::Kind::kTake)},
@@ -54,6 +59,10 @@ const std::vector<std::pair<Permission, net::Call>>& calls() {
       {Permission::kDelete, change(ticket::Kind::kRemove)},
       {Permission::kRead, net::QueryCall{ticket::Lookup{{"a", ""}}, false, 0}},
       {Permission::kRead, net::QueryCall{ticket::Listing{"", "", 1}, true, 0}},
+      {Permission::kLock, call_of(lock::Take{"a", "me", 1})},
+      {Permission::kLock, call_of(lock::Commit{})},
+      {Permission::kAdmin, call_of(lock::Revoke{{"a"}})},
+      {Permission::kAdmin, net::ServiceCall{lock::kServiceNumber, "no request", 0}},
       {Permission::kObserve, net::StatusCall{}},
       {Permission::kObserve, net::OverviewCall{}},
       {Permission::kAdmin, net::MembersCall{}},
@@ -93,6 +102,21 @@ TEST_CASE("a permission applies only to the sequences that it names") {
   CHECK(user.ask(import_of({{"a", 7}})) == "may");
   CHECK(user.ask(import_of({{"a", 7}, {"b", 8}})) != "may");
   CHECK(user.ask(net::QueryCall{ticket::Lookup{{"a", "b"}}, false, 0}) != "may");
+}
+
+TEST_CASE("the permission for locks applies only to the locks that it names") {
+  const User user("lock:a*,b");
+  for (const std::string name : {"ab", "c"}) {
+    for (const lock::Request& request : std::vector<lock::Request>{
+             lock::Take{name, "me", 1}, lock::Renew{name, "me", 1, 1}, lock::Release{name, "me", 1},
+             lock::Leave{name, "me"}, lock::Abandon{name, "me"}, lock::Show{name},
+             lock::List{name, ""}, lock::Commit{{{"b"}, {name}}}}) {
+      CAPTURE(request.index());
+      CHECK((user.ask(call_of(request)) == "may") == (name == "ab"));
+    }
+  }
+  CHECK(user.ask(call_of(lock::Show{"b"})) == "may");
+  CHECK(user.ask(call_of(lock::List{"b", ""})) != "may");
 }
 
 TEST_CASE("a caller over TLS needs a valid token, and new access rules apply immediately") {
