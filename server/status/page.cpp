@@ -9,6 +9,7 @@
 #include "server/status/chart.h"
 #include "server/status/health.h"
 #include "server/status/html.h"
+#include "server/status/locks.h"
 #include "server/status/words.h"
 
 namespace ticketd::status {
@@ -272,6 +273,7 @@ std::string html_of(const Page& page) {
       << node_line(page.view, page.now_s) << notes(page.view, page.now_s) << members(page.view)
       << "<section id=\"traffic\" data-live><h2>The last 15 minutes</h2>"
       << charts(page.steps, last_minute(page.view)) << "</section>" << space(page.view.node)
+      << locks_html(page.view.node, page.now_s)
       << (page.listing.limit == 0 ? Html() : sequences(page))
       << "</main><footer id=\"time\" data-live>As of " << time_of_day(page.now_s)
       << ". For programs: <a href=\"metrics\">metrics</a>, <a href=\"openapi.json\">API "

@@ -9,6 +9,7 @@
 #include "base/times.h"
 #include "server/status/attention.h"
 #include "server/status/health.h"
+#include "server/status/locks.h"
 #include "server/status/tls_steps.h"
 #include "server/status/words.h"
 
@@ -240,6 +241,7 @@ std::string status_json(const StatusView& view) {
   json["tree"] = {{"nodes", node.tree_nodes},
                   {"sessions", node.tree_sessions},
                   {"data_bytes", node.tree_data_bytes}};
+  json["locks"] = locks_json(node);
   json["space"] = space_json(node);
   json["disk"] = disk_json(node);
   const std::uint64_t last_backup = last_backup_s(node);
@@ -396,7 +398,17 @@ std::string header(const StatusView& view) {
     lines.push_back({"tree", number(node.tree_nodes) + " nodes, " + number(node.tree_sessions) +
                                  " sessions, " + mebibytes(node.tree_data_bytes) + " of data"});
   }
+  if (node.locks_held > 0) lines.push_back({"locks", locks_summary(node)});
   return table(lines, 2);
+}
+
+std::string locks_text(const net::StatusReply& node) {
+  if (node.locks.empty()) return "";
+  const std::vector<Line> lines = lock_cells(node);
+  const std::string text = "\n" + table(lines, lines.front().size());
+  if (node.locks_held <= node.locks.size()) return text;
+  return text + "and " + number(node.locks_held - node.locks.size()) +
+         " more; GET /lock lists all\n";
 }
 
 std::string note(const StatusView& view) {
@@ -421,7 +433,7 @@ std::string status_text(const StatusView& view) {
       if (!cell.heading.empty()) line.push_back(std::move(cell.text));
     }
   }
-  return header(view) + "\n" + table(lines, kTextColumns) + note(view);
+  return header(view) + "\n" + table(lines, kTextColumns) + locks_text(view.node) + note(view);
 }
 
 }  // namespace ticketd::status

@@ -1,0 +1,80 @@
+#include "server/status/locks.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "base/escaped.h"
+#include "base/times.h"
+#include "server/status/words.h"
+
+namespace ticketd::status {
+
+namespace {
+
+/// Maximum size of the table on the page, because names, owners and texts may be long.
+constexpr std::size_t kLockRowsBytes = 8'000;
+
+Html lock_row(const net::HeldLock& lock, std::uint64_t now_s) {
+  Html out;
+  out << "<tr><th scope=\"row\"><bdi>" << visible(lock.name)
+      << "</bdi></th><td data-is=\"Owner\"><bdi>" << visible(lock.owner)
+      << "</bdi></td><td data-is=\"Text\"><bdi>" << visible(lock.text)
+      << "</bdi></td><td class=\"n\" data-is=\"Number\">" << lock.number
+      << "</td><td class=\"n\" data-is=\"Held for\">"
+      << span(now_s - std::min(now_s, lock.since_ms / 1'000))
+      << "</td><td class=\"n\" data-is=\"Waiting\">" << lock.waiting << "</td></tr>";
+  return out;
+}
+
+}  // namespace
+
+std::string locks_summary(const net::StatusReply& node) {
+  return number(node.locks_held) + " held, " + number(node.lock_waiters) + " waiting";
+}
+
+std::vector<std::vector<std::string>> lock_cells(const net::StatusReply& node) {
+  std::vector<std::vector<std::string>> rows{
+      {"LOCK", "OWNER", "NUMBER", "SINCE", "WAITING", "TEXT"}};
+  for (const net::HeldLock& lock : node.locks) {
+    rows.push_back({escaped(lock.name), escaped(lock.owner), number(lock.number),
+                    utc(lock.since_ms / 1'000), number(lock.waiting), escaped(lock.text)});
+  }
+  return rows;
+}
+
+nlohmann::ordered_json locks_json(const net::StatusReply& node) {
+  auto first = nlohmann::ordered_json::array();
+  for (const net::HeldLock& lock : node.locks) {
+    first.push_back({{"name", lock.name},
+                     {"number", number(lock.number)},
+                     {"owner", lock.owner},
+                     {"text", lock.text},
+                     {"since", utc(lock.since_ms / 1'000)},
+                     {"waiting", lock.waiting}});
+  }
+  return {{"held", node.locks_held}, {"waiting", node.lock_waiters}, {"first", std::move(first)}};
+}
+
+Html locks_html(const net::StatusReply& node, std::uint64_t now_s) {
+  Html out;
+  out << "<div id=\"locks\" data-live>";
+  if (node.locks_held > 0) {
+    Html rows;
+    std::size_t shown = 0;
+    while (shown < node.locks.size() && rows.size() < kLockRowsBytes) {
+      rows << lock_row(node.locks[shown++], now_s);
+    }
+    // The class of the members' table makes the rows wrap on a narrow screen.
+    out << "<section><h2>Locks</h2><table class=\"members\"><thead><tr><th scope=\"col\">Lock</th>"
+           "<th scope=\"col\">Owner</th><th scope=\"col\">Text</th>"
+           "<th scope=\"col\" class=\"n\">Number</th><th scope=\"col\" class=\"n\">Held for</th>"
+           "<th scope=\"col\" class=\"n\">Waiting</th></tr></thead><tbody>"
+        << rows << "</tbody></table><p class=\"soft\">" << locks_summary(node) << ".";
+    if (shown < node.locks_held) out << " <a href=\"lock\">List the locks</a>";
+    out << "</p></section>";
+  }
+  out << "</div>";
+  return out;
+}
+
+}  // namespace ticketd::status

@@ -1,0 +1,67 @@
+// The held locks in the status.
+#include <doctest/doctest.h>
+
+#include <nlohmann/json.hpp>
+
+#include "server/status/page.h"
+#include "tests/server/status/views.h"
+
+namespace ticketd::status {
+namespace {
+
+Page page_with(const std::vector<net::HeldLock>& locks, std::uint64_t held) {
+  Page page;
+  page.now_s = testing::kNow;
+  page.view = testing::healthy();
+  page.view.node.locks = locks;
+  page.view.node.locks_held = held;
+  for (const net::HeldLock& lock : locks) page.view.node.lock_waiters += lock.waiting;
+  return page;
+}
+
+bool contains(const std::string& text, const std::string& part) {
+  return text.find(part) != std::string::npos;
+}
+
+TEST_CASE("without held locks, the page has only a placeholder and the text has nothing") {
+  const Page page = page_with({}, 0);
+  CHECK(contains(html_of(page), "<div id=\"locks\" data-live></div>"));
+  CHECK_FALSE(contains(status_text(page.view), "lock"));
+  CHECK(nlohmann::json::parse(status_json(page.view))["locks"].dump() ==
+        R"({"first":[],"held":0,"waiting":0})");
+}
+
+TEST_CASE("the status shows held locks, and says how many are left out") {
+  const Page page = page_with({{"deploy", "ann", "v2", 17, (testing::kNow - 300) * 1'000, 2}}, 4);
+  const std::string text = status_text(page.view);
+  CHECK(contains(text, "\nlocks    4 held, 2 waiting\n"));
+  CHECK(text.ends_with(R"(
+LOCK    OWNER  NUMBER  SINCE                 WAITING  TEXT
+deploy  ann    17      2025-12-20T07:25:15Z  2        v2
+and 3 more; GET /lock lists all
+)"));
+  CHECK(nlohmann::json::parse(status_json(page.view))["locks"].dump() ==
+        R"({"first":[{"name":"deploy","number":"17","owner":"ann",)"
+        R"("since":"2025-12-20T07:25:15Z","text":"v2","waiting":2}],"held":4,"waiting":2})");
+  CHECK(contains(html_of(page), "data-is=\"Held for\">5 min<"));
+  CHECK(contains(html_of(page), "4 held, 2 waiting. <a href=\"lock\">"));
+}
+
+TEST_CASE("names, owners and texts of locks cannot control a browser or a terminal") {
+  const std::string hostile = "<img>\x1b[2J";
+  const Page page = page_with({{hostile, hostile + "\xff", hostile, 1, 0, 0}}, 1);
+  CHECK_FALSE(contains(html_of(page), "<img>"));
+  CHECK_FALSE(contains(status_text(page.view), "\x1b"));
+  CHECK(nlohmann::json::parse(status_json(page.view))["locks"]["first"][0]["name"] == hostile);
+}
+
+TEST_CASE("long names of locks do not make the page large") {
+  const std::string quotes(255, '"');
+  const net::HeldLock lock{quotes, quotes, quotes, 1, 0, 0};
+  const Page page = page_with(std::vector(net::kLocksShownMax, lock), net::kLocksShownMax);
+  CHECK(html_of(page).size() < html_of(page_with({}, 0)).size() + 12'000);
+  CHECK(contains(html_of(page), "<a href=\"lock\">"));
+}
+
+}  // namespace
+}  // namespace ticketd::status
