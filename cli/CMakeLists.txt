@@ -2,8 +2,8 @@
 ticketd_library(cli_options
   SOURCES command_table.cpp completions.cpp config_file.cpp generated.cpp given.cpp man_pages.cpp
           node_commands.cpp option_table.cpp option_values.cpp options.cpp options_bench.cpp
-          options_copy.cpp options_node.cpp sources.cpp values.cpp
-  LINKS hosts access ticket base)
+          options_copy.cpp options_lock.cpp options_node.cpp sources.cpp values.cpp
+  LINKS hosts access ticket lock base)
 
 # All but main() is a library, so that tests can link it.
 ticketd_library(cli
@@ -12,7 +12,8 @@ ticketd_library(cli
           commands_restore.cpp commands_run.cpp commands_sequences.cpp commands_stopped.cpp console.cpp daemon.cpp
           installed_service.cpp local_node.cpp log_format.cpp member_snapshot.cpp membership.cpp movements.cpp
           node_log.cpp number_list.cpp pid_file.cpp progress.cpp proof.cpp reload.cpp
-  LINKS cli_options copy load server status http net tls store raft services ticket base spdlog::spdlog nlohmann_json::nlohmann_json)
+          commands_lock.cpp job.cpp lock_client.cpp watchdog.cpp
+  LINKS cli_options copy load server status http net tls store raft services ticket lock base spdlog::spdlog nlohmann_json::nlohmann_json)
 
 # Each build asks git for the version. The program's own version() goes before that of base, so that a new
 # commit compiles one file and links one program; tests see the project's version.

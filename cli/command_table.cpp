@@ -161,6 +161,19 @@ command fails and names it.
 
   ticketd upgrade
 )"},
+    {CommandName::kLock, "lock", "NAME -- COMMAND ...", "run a command while holding a lock",
+     R"(Waits for the lock NAME, runs COMMAND, and releases the lock when the command's process
+group has ended. The variable TICKETD_LOCK_NUMBER has a number that is larger than those of all
+earlier holders. The lock is renewed in the background. If it is lost or cannot be renewed, the
+process group gets SIGTERM, and SIGKILL before the lock expires.
+
+The exit code is that of the command, or 128 + N if it died of signal N. Otherwise it is 75 if the
+lock was not taken, 76 if it was lost, 125 after an error such as an unreachable cluster, 126 if
+the command cannot be executed, and 127 if it was not found.
+
+  ticketd lock deploy -- ./deploy.sh production
+  ticketd lock nightly --no-wait --hold 10m --quiet -- /usr/local/bin/send-invoices
+)"},
     {CommandName::kBench, "bench", "", "load a cluster and measure it",
      R"(Takes tickets from the leader over many connections, and prints the throughput and the
 latency. After a failover it continues with the new leader. The tickets are used up. Progress goes

@@ -25,6 +25,7 @@ enum class CommandName : std::uint8_t {
   kRemove,
   kTransfer,
   kUpgrade,
+  kLock,
   kBench,
   kCopyTree,
   kToken,
@@ -44,7 +45,7 @@ inline constexpr CommandSet kNodeCommands =
 inline constexpr CommandSet kClientCommands =
     only(CommandName::kNext, CommandName::kGet, CommandName::kList, CommandName::kStatus,
          CommandName::kRemove, CommandName::kTransfer, CommandName::kUpgrade, CommandName::kBackup,
-         CommandName::kExport, CommandName::kImport);
+         CommandName::kExport, CommandName::kImport, CommandName::kLock);
 
 /// These commands act on the installed service's node unless an option selects another node.
 /// `leave` is excluded, because it destroys data without asking for confirmation.

@@ -60,16 +60,17 @@ struct Runner {
   int as_member(Then then) const {
     return with(server::read_peer_security(security), then);
   }
+  void suggest_key() const {
+    if (keyed_file.empty()) return;
+    print_note("To try the cluster key of the node on this machine, add --config " + keyed_file);
+  }
   template <class Command>
   int ask(const Command& command, std::chrono::milliseconds time,
           int (*carry_out)(const Command&, RpcClient&)) const {
     return secured([&](net::Security read) {
       PeerRpcClient rpc(time, std::move(read));
       const int code = carry_out(command, rpc);
-      if (rpc.was_barred() && !keyed_file.empty()) {
-        print_note("To try the cluster key of the node on this machine, add --config " +
-                   keyed_file);
-      }
+      if (rpc.was_barred()) suggest_key();
       return code;
     });
   }
@@ -133,6 +134,9 @@ struct Runner {
     return ask(command, change_time(command.target.timeout), transfer);
   }
   int operator()(const UpgradeCommand& command) const { return ask(command, upgrade); }
+  int operator()(const LockCommand& command) const {
+    return run_with_lock(command, read_security(security, given_token), [this] { suggest_key(); });
+  }
 };
 
 std::string describe(const std::exception& fault) {

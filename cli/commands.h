@@ -1,11 +1,18 @@
 // The commands. Each prints its result and its errors, and returns the exit code.
 #pragma once
 
+#include <functional>
+
 #include "cli/options.h"
 #include "cli/reload.h"
 #include "cli/rpc_client.h"
 
 namespace ticketd::cli {
+
+/// Exit codes of `ticketd lock`. Few programs use them, so they stand out from the command's own.
+inline constexpr int kExitNotTaken = 75;
+inline constexpr int kExitLockLost = 76;
+inline constexpr int kExitLockError = 125;
 
 /// `read_again` is called on SIGHUP to parse the options again.
 int run(const RunCommand& command, const ReadAgain& read_again);
@@ -26,6 +33,9 @@ int live(const LiveCommand& command);
 int remove(const RemoveCommand& command, RpcClient& rpc);
 int transfer(const TransferCommand& command, RpcClient& rpc);
 int upgrade(const UpgradeCommand& command, RpcClient& rpc);
+/// Calls `on_barred` after an error that a missing or wrong key has caused.
+int run_with_lock(const LockCommand& command, const Result<net::Security>& security,
+                  const std::function<void()>& on_barred);
 int bench(const BenchCommand& command);
 int copy_tree(const CopyTreeCommand& command);
 

@@ -114,6 +114,14 @@ _ticketd() {
     *) command=${COMP_WORDS[i]}; break ;;
     esac
   done
+  # The words after `lock NAME --` are another command.
+  for ((; i < COMP_CWORD; ++i)); do
+    [[ $command == lock && ${COMP_WORDS[i]} == -- ]] || continue
+    if ((i + 1 == COMP_CWORD)); then action=command; else action=file; fi
+    compopt -o filenames
+    mapfile -t COMPREPLY < <(compgen -A "$action" -- "$word")
+    return
+  done
   case $before in
 )" + bash_values();
   out += "    " +
@@ -149,8 +157,21 @@ complete -F _ticketd ticketd
 }
 
 std::string zsh_completion() {
-  std::string out =
-      "#compdef ticketd\n\nlocal command word\nlocal -a options commands\ncommands=(\n";
+  std::string out = R"zsh(#compdef ticketd
+
+# The words after `lock NAME --` are another command.
+local dashes=${words[(i)--]}
+if (( ${words[(i)lock]} < dashes && dashes < CURRENT )); then
+  shift $dashes words
+  (( CURRENT -= dashes ))
+  _normal
+  return
+fi
+
+local command word
+local -a options commands
+commands=(
+)zsh";
   for (const CommandRow& command : command_rows()) {
     if (*command.word == 0) continue;
     out += "  '" + std::string(command.word) + ":" + replaced(command.text, "'", "'\\''") + "'\n";
@@ -173,7 +194,10 @@ std::string zsh_completion() {
 }
 
 std::string fish_completion() {
-  std::string out = "complete -c ticketd -f\n";
+  std::string out = R"fish(complete -c ticketd -f
+complete -c ticketd -n '__fish_seen_subcommand_from lock; and contains -- -- (commandline -opc)' \
+  -a '(complete -C (commandline -cp | string replace -r -- "^.*? -- " ""))'
+)fish";
   for (const CommandRow& command : command_rows()) {
     if (*command.word == 0) continue;
     out += "complete -c ticketd -n __fish_use_subcommand -a " + std::string(command.word) + " -d " +

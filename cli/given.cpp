@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "base/escaped.h"
 #include "cli/values.h"
 
 namespace ticketd::cli {
@@ -37,6 +38,10 @@ class Reader {
   Result<Given> read() {
     for (at_ = 0; at_ < arguments_.size(); ++at_) {
       const std::string& argument = arguments_[at_];
+      if (argument == "--" && is_lock()) {
+        while (++at_ < arguments_.size()) given_.program.push_back(arguments_[at_]);
+        break;
+      }
       if (argument == "--") {
         // Arguments after "--" are not options, even if they begin with a dash. But if "--" comes
         // before the command, it affects only the next argument.
@@ -45,6 +50,9 @@ class Reader {
         continue;
       }
       if (argument.size() < 2 || argument.front() != '-') {
+        if (is_lock() && words_.size() == 2) {
+          return Error{"put -- before the command: ticketd lock NAME -- " + escaped(argument)};
+        }
         words_.push_back(argument);
         continue;
       }
@@ -56,6 +64,8 @@ class Reader {
   }
 
  private:
+  bool is_lock() const { return !words_.empty() && words_[0] == row_of(CommandName::kLock).word; }
+
   Status read_long(const std::string& argument) {
     const std::size_t equals = argument.find('=');
     const std::string name = argument.substr(0, equals);
@@ -141,6 +151,9 @@ std::string command_list(CommandSet commands) {
 }
 
 Status check_uses(const Given& given) {
+  if (given.command == CommandName::kLock && given.has("ttl")) {
+    return Error{"--ttl is only valid with 'copy-tree'; did you mean --time-to-live?"};
+  }
   for (const OptionRow& row : kOptions) {
     if (given.has(row) && (row.commands & only(given.command)) == 0) {
       return Error{spelled(row) + " is only valid with " + command_list(row.commands)};

@@ -80,6 +80,7 @@ file that --config names (raft_port = 9001). The command line goes before both, 
 before the file. `ticketd config` shows what comes from where.
 
 Exit codes: 0 ok, 1 error, 2 wrong usage, 3 this node was removed from its cluster.
+`ticketd lock` has its own.
 
 Three nodes on one machine:
   ticketd start --id 1 -P store1

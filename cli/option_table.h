@@ -4,100 +4,17 @@
 #pragma once
 
 #include <algorithm>
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
-#include <limits>
-#include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
-#include <vector>
 
 #include "cli/command_table.h"
-#include "cli/options.h"
+#include "cli/option_row.h"
 #include "net/serve/limits.h"
 
 namespace ticketd::cli {
-
-/// Where an option may be set, and when a change takes effect.
-enum class Scope : std::uint8_t {
-  /// Only on the command line, because it applies to a single run of a command.
-  kCommandLine,
-  /// On the command line or in the environment. The configuration file is only for node options.
-  kEnvironment,
-  /// Also in the environment and the configuration file, because it describes a node. A change
-  /// takes effect when the node is restarted.
-  kSetting,
-  /// Like kSetting, but a running node applies changes after SIGHUP.
-  kReloaded,
-};
-
-/// The parsed values of all options. Each command uses the fields that it needs.
-struct Fields {
-  server::NodeOptions node;
-  server::Begin begin;
-  RunCommand run;
-  LogOptions log;
-  TokenOptions token;
-  std::vector<std::string> peers;
-  RestoreCommand restore;
-  NextCommand next;
-  ListCommand list;
-  BenchCommand bench;
-  CopyTreeCommand copy;
-  LogOptions::Format output = LogOptions::Format::kText;
-};
-
-/// Points to the field for an option's value. The field's type determines how the text is parsed
-/// (Values::read()).
-using Field =
-    std::variant<bool*, std::string*, std::vector<std::string>*, std::uint16_t*, std::uint64_t*,
-                 std::chrono::seconds*, std::chrono::milliseconds*, std::optional<std::uint16_t>*,
-                 std::optional<std::uint64_t>*, std::optional<Address>*, Durability*,
-                 http::RedirectMode*, server::Tls*, LogOptions::Level*, LogOptions::Format*>;
-
-/// The values that an option accepts.
-struct Accepted {
-  /// The field for the value. Null if the command parses the text itself.
-  Field (*field)(Fields&) = nullptr;
-  /// Lower and upper limit of a number or a time, in the unit that the user types. If the option
-  /// accepts fractions of a second, the limits are in nanoseconds.
-  std::uint64_t least = 0;
-  std::uint64_t most = std::numeric_limits<std::uint64_t>::max();
-  /// The field's value is the typed number times `unit`. For example, `unit` is 1000 if the user
-  /// types seconds and the field has milliseconds.
-  std::uint64_t unit = 1;
-  /// The allowed values, separated by spaces. Null if any text is allowed.
-  const char* choices = nullptr;
-  /// True if the option may be repeated, to give it several values.
-  bool repeats = false;
-};
-
-/// A section of the help, with the properties that all of its options share.
-struct OptionGroup {
-  const char* group;
-  Scope scope;
-  /// The commands that accept these options. Every command accepts the options of a node, so that
-  /// one configuration file works for all commands.
-  CommandSet commands;
-};
-
-struct OptionRow : OptionGroup {
-  /// The long name without dashes. Words are separated by '_'.
-  const char* name;
-  /// The one-letter name, or 0.
-  char letter;
-  /// Placeholder for the value in the help. Null for a flag.
-  const char* value;
-  /// The default, as shown in the help, or null.
-  const char* fallback;
-  Accepted accepts;
-  const char* text;
-};
-
-constexpr bool is_setting(const OptionRow& row) { return row.scope >= Scope::kSetting; }
 
 namespace rows {
 
@@ -118,6 +35,8 @@ inline constexpr OptionGroup kReloadedNode = node(Scope::kReloaded);
 inline constexpr OptionGroup kSecurity{"Security (accepted by every command)", Scope::kReloaded,
                                        kEveryCommand};
 inline constexpr OptionGroup kProcess{"Process", Scope::kSetting, kEveryCommand};
+inline constexpr OptionGroup kLocking{"Running a command with a lock", Scope::kCommandLine,
+                                      only(kLock)};
 inline constexpr OptionGroup kBenchmark{"Benchmark", Scope::kCommandLine, only(kBench)};
 inline constexpr OptionGroup kCopying{"Copying a tree", Scope::kCommandLine, only(kCopyTree)};
 
@@ -296,6 +215,19 @@ inline constexpr OptionRow kOptions[] = {
      "print only whether the cluster is healthy, and exit with 1 if not"},
     {client(only(kStatus)), "live", 0, nullptr, nullptr, kNoField,
      "check only that the node responds, like GET /livez, and exit with 1 if not. Needs no key"},
+    {kLocking, "no_wait", 0, nullptr, nullptr, kNoField, "exit with 75 if the lock is held"},
+    {kLocking, "wait", 0, "TIME", nullptr, kNoField,
+     "exit with 75 if the lock is still held after this time [no limit]"},
+    {kLocking, "hold", 0, "TIME", "0", FIELD(lock.hold),
+     "keep the lock for at least this long, even if the command ends sooner, so that a machine "
+     "whose clock is late does not run the same job again"},
+    {kLocking, "time_to_live", 0, "TIME", "30s", FIELD(lock.ttl, .least = 1),
+     "the lock expires this long after its last renewal. The command survives an outage of the "
+     "cluster for half of this time"},
+    {kLocking, "text", 0, "TEXT", nullptr, FIELD(lock.text),
+     "text that others see while the lock is held, such as an address"},
+    {kLocking, "quiet", 0, nullptr, nullptr, FIELD(lock.quiet),
+     "print nothing if somebody else holds the lock"},
     {kBenchmark, "http", 0, "HOST:PORT", nullptr, FIELD(bench.load.nodes, .repeats = true),
      "HTTP address of a node; may be repeated, or a list separated by commas [127.0.0.1:8000]"},
     {kBenchmark, "redis", 0, "HOST:PORT", nullptr, FIELD(bench.load.nodes, .repeats = true),

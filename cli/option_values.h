@@ -67,8 +67,9 @@ void check_node(Values& values);
 /// Checks the files whose names are given in the options of a node.
 void check_files(const Surroundings& surroundings, Values& values);
 
-/// These functions parse the options of a single command (options_bench.cpp, options_copy.cpp).
+/// Each of these functions parses the options of one command, in a file options_*.cpp.
 BenchCommand bench_command(Values& values);
 CopyTreeCommand copy_tree_command(Values& values);
+LockCommand lock_command(Values& values, Target target);
 
 }  // namespace ticketd::cli

@@ -222,6 +222,8 @@ Command command_of(Values& values) {
       return TransferCommand{target(values), node_argument(values)};
     case CommandName::kUpgrade:
       return UpgradeCommand{target(values)};
+    case CommandName::kLock:
+      return lock_command(values, target(values));
     case CommandName::kBench:
       return bench_command(values);
     case CommandName::kCopyTree:

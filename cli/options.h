@@ -187,6 +187,20 @@ struct UpgradeCommand {
   Target target;
 };
 
+struct LockCommand {
+  Target target;
+  std::string name;
+  /// The program to run, and its arguments. Not empty.
+  std::vector<std::string> words;
+  /// Unset to wait without a limit.
+  std::optional<std::chrono::seconds> wait;
+  std::chrono::seconds ttl{};
+  /// Minimum time to keep the lock.
+  std::chrono::seconds hold{};
+  std::string text;
+  bool quiet = false;
+};
+
 struct BenchCommand {
   /// All options except `stop`, `tls` and the token.
   load::Options load;
@@ -234,7 +248,7 @@ using Command =
                  BackupCommand, VerifyBackupCommand, RestoreCommand, ExportCommand, ImportCommand,
                  NextCommand, GetCommand, ListCommand, StatusCommand, LiveCommand, RemoveCommand,
                  TransferCommand, UpgradeCommand, BenchCommand, CopyTreeCommand, TokenCommand,
-                 HelpCommand, VersionCommand, ConfigCommand, KeyCommand>;
+                 HelpCommand, VersionCommand, ConfigCommand, KeyCommand, LockCommand>;
 
 /// The token with which the user of a client command authenticates, instead of a cluster key.
 struct TokenOptions {

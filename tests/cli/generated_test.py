@@ -101,6 +101,9 @@ class Generated(unittest.TestCase):
                                 ("ticketd -p 1 --durability m\t", "[-p][1][--durability][medium]"),
                                 ("ticketd status --output=j\t", "[status][--output=json]"),
                                 ("ticketd --path dat\t", "[--path][data directory"),
+                                ("ticketd lock a --no-w\t", "[lock][a][--no-wait]"),
+                                ("ticketd lock a -- whoam\t", "[a][--][whoami]"),
+                                ("ticketd lock a -- cat data.\t", "[--][cat][data.conf]"),
                                 ("ticketd --config data.\t", "[--config][data.conf]")):
             with self.subTest(typed):
                 self.assertIn(expected, shell.type(typed))
@@ -134,6 +137,7 @@ class Generated(unittest.TestCase):
                                 ("ticketd next --cou", ["--count"]),
                                 ("ticketd status --cou", []),
                                 ("ticketd --durability ", ["high", "low", "medium"]),
+                                ("ticketd lock a -- whoam", ["whoami"]),
                                 ("ticketd --path dat", ["data/"])):
             done = subprocess.run(
                 ["fish", "--no-config", "-c", f"source {file}; complete -C '{typed}'"],

@@ -72,9 +72,10 @@ TEST_CASE("the default of every option is a valid value") {
                                 : row == Option("method")  ? "bench --target /"
                                 : row == Option("subtree") ? "copy-tree --from a:1 --to b:2"
                                 : row.commands == only(CommandName::kBench) ? "bench --sequence k"
+                                : row.commands == only(CommandName::kLock)  ? "lock a"
                                                                             : "start --id 1";
     CAPTURE(option);
-    CHECK(parse(command + option).ok());
+    CHECK(parse(command + option + (command == "lock a" ? " -- true" : "")).ok());
   }
 }
 

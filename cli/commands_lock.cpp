@@ -1,0 +1,293 @@
+// lock: runs a command while holding a lock.
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <climits>
+#include <condition_variable>
+#include <cstring>
+#include <mutex>
+#include <random>
+#include <thread>
+
+#include "base/escaped.h"
+#include "base/hex.h"
+#include "base/times.h"
+#include "cli/commands.h"
+#include "cli/console.h"
+#include "cli/job.h"
+#include "cli/local_node.h"
+#include "cli/lock_client.h"
+#include "cli/values.h"
+
+namespace ticketd::cli {
+namespace {
+
+using lock::Verdict;
+
+/// Upper bound for the time between renewals, so that a lost lock is noticed soon.
+constexpr std::chrono::seconds kRenewalIntervalMax{10};
+/// A waiter polls the lock after a tenth of the time that it has waited, within these bounds.
+constexpr std::chrono::milliseconds kPollIntervalMin{10};
+constexpr std::chrono::milliseconds kPollIntervalMax{500};
+
+/// The times that follow from the time to live.
+struct Lease {
+  BootClock::duration ttl;
+
+  BootClock::duration interval() const {
+    return std::min<BootClock::duration>(ttl / 6, kRenewalIntervalMax);
+  }
+  /// `sent` is when the last successful renewal was sent. The last tenth of the time to live is a
+  /// margin for a leader whose clock runs faster.
+  Watchdog::Deadlines deadlines(BootClock::time_point sent) const {
+    return {sent + ttl / 3 * 2, sent + ttl / 10 * 9};
+  }
+};
+
+std::uint64_t whole_ms(BootClock::duration time) {
+  return static_cast<std::uint64_t>(time / std::chrono::milliseconds(1));
+}
+
+/// Returns HOST:PID:RANDOM. Containers may have the same host name and process id.
+std::string new_owner() {
+  std::array<char, HOST_NAME_MAX + 1> host{};
+  ::gethostname(host.data(), HOST_NAME_MAX);
+  std::random_device random;
+  return std::string(host.data()) + ":" + std::to_string(::getpid()) + ":" +
+         hex(std::uint64_t{random()} << 32 | random());
+}
+
+std::string holder_text(const lock::View& view) {
+  if (!view.is_held()) return escaped(view.name) + " is free now";
+  return escaped(view.name) + " is held by " + escaped(view.owner) + " since " +
+         utc(view.since_ms / 1'000) + (view.text.empty() ? "" : ": " + escaped(view.text));
+}
+
+/// Renews the lock on its own thread, so that a slow member does not delay signals for the command.
+/// The client must not be used by another thread until finish() has returned.
+class Renewer {
+ public:
+  Renewer(LockClient& client, lock::Renew renew, Lease lease, BootClock::time_point sent,
+          const Watchdog& watchdog)
+      : client_(client),
+        renew_(std::move(renew)),
+        lease_(lease),
+        watchdog_(watchdog),
+        thread_([this, sent] { keep_renewing(sent); }) {}
+  ~Renewer() { finish(); }
+
+  /// Stops renewing. Returns why the last renewal has failed, or an empty string.
+  std::string finish() {
+    {
+      const std::lock_guard guard(mutex_);
+      is_finished_ = true;
+    }
+    finished_.notify_one();
+    if (thread_.joinable()) thread_.join();
+    return failure_;
+  }
+
+ private:
+  /// Returns false if there is no reason to renew any more.
+  bool sleep(BootClock::duration time) {
+    std::unique_lock guard(mutex_);
+    return !finished_.wait_for(guard, time, [this] { return is_finished_; }) &&
+           !watchdog_.has_fired();
+  }
+
+  void keep_renewing(BootClock::time_point sent) {
+    const LockClient::Pause pause = [this](BootClock::duration time) { return sleep(time); };
+    for (auto due = sent + lease_.interval(); sleep(due - BootClock::now());) {
+      const Watchdog::Deadlines deadlines = lease_.deadlines(sent);
+      const auto answer = client_.ask(renew_, deadlines.terminate, pause);
+      const BootClock::time_point now = BootClock::now();
+      if (!answer) {
+        failure_ = answer.error().message;
+        due = now + lease_.interval();
+        continue;
+      }
+      if (answer->verdict != Verdict::kDone) {
+        failure_ = "the cluster refused to renew it, and " + holder_text(answer->view);
+        return watchdog_.set({now, std::min(deadlines.kill, now + lease_.interval())});
+      }
+      if (watchdog_.has_fired()) return;
+      failure_.clear();
+      sent = answer->sent;
+      due = sent + lease_.interval();
+      watchdog_.set(lease_.deadlines(sent));
+      client_.learn_members();
+    }
+  }
+
+  LockClient& client_;
+  const lock::Renew renew_;
+  const Lease lease_;
+  const Watchdog& watchdog_;
+  std::string failure_;
+  std::mutex mutex_;
+  std::condition_variable finished_;
+  bool is_finished_ = false;
+  std::thread thread_;
+};
+
+/// One run of `ticketd lock`: waits for the lock, runs the command, and gives the lock back.
+class LockedRun {
+ public:
+  LockedRun(const LockCommand& command, LockClient& client)
+      : command_(command), client_(client), lease_{command.ttl} {}
+
+  int carry_out() {
+    const Result<LockClient::Answer> answer = acquire();
+    if (signal_ == 0) signal_ = interrupts_.wait({});
+    if (answer && answer->verdict == Verdict::kDone && signal_ == 0) return run_command(*answer);
+    const int signal = signal_;
+    withdraw();
+    if (signal != 0) Interrupts::die_of(signal);
+    if (!answer) {
+      print_error("cannot take the lock " + escaped(command_.name) + ": " + answer.error().message);
+      return kExitLockError;
+    }
+    if (answer->verdict == Verdict::kQueueFull) {
+      print_error("not taken: the queue of " + escaped(command_.name) +
+                  " is full (limit: " + std::to_string(lock::kQueueMax) + ")");
+    } else if (!command_.quiet) {
+      print_error("not taken: " + holder_text(answer->view));
+    }
+    return kExitNotTaken;
+  }
+
+ private:
+  /// Sleeps, and returns false if a signal arrives.
+  bool sleep(BootClock::duration time) {
+    signal_ = interrupts_.wait(time);
+    return signal_ == 0;
+  }
+
+  Result<LockClient::Answer> ask(const lock::Request& request) {
+    return client_.ask(request, BootClock::now() + command_.target.timeout,
+                       [this](BootClock::duration time) { return sleep(time); });
+  }
+
+  /// Returns a renewal with the verdict kDone if the lock was taken, and otherwise the last answer.
+  Result<LockClient::Answer> acquire() {
+    const BootClock::time_point began = BootClock::now();
+    const auto end = command_.wait ? began + *command_.wait : BootClock::time_point::max();
+    // Ask for a place in the queue for one time to live only, so that a dead waiter loses it.
+    const std::uint64_t wait_ms =
+        end == began ? 0 : std::min(whole_ms(lease_.ttl), lock::kWaitMsMax);
+    const lock::Take take{command_.name, owner_, whole_ms(lease_.ttl), wait_ms, command_.text};
+    bool has_queued = false;
+    while (true) {
+      Result<LockClient::Answer> answer = ask(take);
+      if (answer) client_.learn_members();
+      if (answer && answer->verdict == Verdict::kDone) {
+        // The lock may have been granted long ago. The renewal also applies --hold.
+        answer = ask(lock::Renew{command_.name, owner_, answer->view.number,
+                                 whole_ms(std::max(command_.ttl, command_.hold))});
+        if (answer && answer->verdict == Verdict::kRefused) continue;
+      }
+      if (answer && answer->verdict != Verdict::kQueued) return answer;
+      // A waiter outlasts an outage of the cluster, but the first request reports it.
+      if (!answer && (!has_queued || client_.is_rejected())) return answer;
+      if (signal_ != 0 || BootClock::now() >= end) return answer;
+      if (!answer) continue;
+      if (!std::exchange(has_queued, true) && !command_.quiet) {
+        print_error("waiting: " + holder_text(answer->view));
+      }
+      wait_for_turn(began, std::min(end, answer->sent + lease_.interval()));
+      if (signal_ != 0) return answer;
+    }
+  }
+
+  /// Polls with reads, which need no log entry. Returns when the Take should be repeated.
+  void wait_for_turn(BootClock::time_point began, BootClock::time_point until) {
+    while (true) {
+      const BootClock::time_point now = BootClock::now();
+      const auto interval =
+          std::clamp<BootClock::duration>((now - began) / 10, kPollIntervalMin, kPollIntervalMax);
+      if (!sleep(std::min(interval, until - now)) || BootClock::now() >= until) return;
+      const Result<LockClient::Answer> shown = ask(lock::Show{command_.name});
+      if (!shown || !shown->view.is_held() || shown->view.owner == owner_) return;
+    }
+  }
+
+  /// Leaves the queue, and releases the lock if it was granted in the meantime.
+  void withdraw() {
+    if (!client_.may_have_acted()) return;
+    const Result<LockClient::Answer> left = ask(lock::Leave{command_.name, owner_});
+    if (left && left->verdict == Verdict::kRefused) release(left->view.number);
+  }
+
+  void release(std::uint64_t number) {
+    const Result<LockClient::Answer> released = ask(lock::Release{command_.name, owner_, number});
+    if (released) return;
+    print_error("the lock " + escaped(command_.name) +
+                " was not released, and will expire: " + released.error().message);
+  }
+
+  int run_command(const LockClient::Answer& held) {
+    const std::uint64_t number = held.view.number;
+    std::optional<Job> job(std::in_place, interrupts_);
+    const Status started =
+        job->start(command_.words,
+                   {"TICKETD_LOCK_NAME=" + command_.name, "TICKETD_LOCK_OWNER=" + owner_,
+                    "TICKETD_LOCK_NUMBER=" + std::to_string(number)},
+                   lease_.deadlines(held.sent));
+    if (!started) {
+      job.reset();
+      print_error(started.error().message);
+      release(number);
+      return kExitLockError;
+    }
+    Renewer renewer(client_, {command_.name, owner_, number, whole_ms(lease_.ttl)}, lease_,
+                    held.sent, job->watchdog());
+    const Job::Ending ending = job->wait();
+    const bool is_lost = job->watchdog().has_fired();
+    const int exec_error = job->exec_error();
+    const std::string failure = renewer.finish();
+    job.reset();
+
+    if (exec_error != 0) {
+      print_error("cannot run " + in_quotes(command_.words.front()) + ": " +
+                  std::strerror(exec_error));
+    } else if (is_lost) {
+      print_error("lost the lock " + escaped(command_.name) + ", and ended the command: " +
+                  (failure.empty() ? "this process was paused for too long, or its watchdog died"
+                                   : failure));
+    }
+    if (exec_error != 0 || BootClock::now() >= held.sent + command_.hold) release(number);
+    if (is_lost) return kExitLockLost;
+    // Pass Ctrl-C on to the script that has started this process.
+    if (ending.by_keyboard) ::kill(0, SIGINT);
+    if (ending.died_of_sigint) Interrupts::die_of(SIGINT);
+    return ending.code;
+  }
+
+  const LockCommand& command_;
+  LockClient& client_;
+  const Lease lease_;
+  const std::string owner_ = new_owner();
+  const Interrupts interrupts_;
+  /// The signal that has interrupted the last sleep, or 0.
+  int signal_ = 0;
+};
+
+}  // namespace
+
+int run_with_lock(const LockCommand& command, const Result<net::Security>& security,
+                  const std::function<void()>& on_barred) {
+  const Result<Addresses> contacts = security ? contacts_of(command.target) : security.error();
+  if (!contacts) {
+    print_error(contacts.error().message);
+    return kExitLockError;
+  }
+  // Leave time to try other members, both for a single request and before the lock is lost.
+  const BootClock::duration timeout = command.target.timeout;
+  LockClient client(*contacts, *security, std::min(timeout / 2, Lease{command.ttl}.ttl / 5));
+  const int code = LockedRun(command, client).carry_out();
+  if (client.was_barred() && !client.may_have_acted()) on_barred();
+  return code;
+}
+
+}  // namespace ticketd::cli

@@ -1,0 +1,216 @@
+#include "cli/job.h"
+
+#include <fcntl.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <initializer_list>
+#include <string_view>
+
+namespace ticketd::cli {
+namespace {
+
+// Exit codes, as in a shell.
+constexpr int kExitNotExecutable = 126;
+constexpr int kExitNotFound = 127;
+constexpr int kExitBySignal = 128;
+
+/// Interval of the check for an empty group. No signal reports that a process has left its group.
+constexpr std::chrono::milliseconds kGroupCheck{100};
+
+void mask_signals(int how, std::initializer_list<int> signals) {
+  sigset_t set;
+  ::sigemptyset(&set);
+  for (const int signal : signals) ::sigaddset(&set, signal);
+  ::pthread_sigmask(how, &set, nullptr);
+}
+
+/// Adds the variables of this process that `variables` does not define.
+void inherit_environment(std::vector<std::string>& variables) {
+  const std::vector<std::string> own = variables;
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const auto overrides = [entry](std::string_view variable) {
+      return std::string_view(*entry).starts_with(variable.substr(0, variable.find('=') + 1));
+    };
+    if (std::ranges::none_of(own, overrides)) variables.emplace_back(*entry);
+  }
+}
+
+std::vector<char*> null_terminated(std::vector<std::string>& texts) {
+  std::vector<char*> pointers(texts.size() + 1);
+  std::ranges::transform(texts, pointers.begin(), [](std::string& text) { return text.data(); });
+  return pointers;
+}
+
+}  // namespace
+
+// --- Interrupts ----------------------------------------------------------------------------------
+
+Interrupts::Interrupts() {
+  ::sigemptyset(&signals_);
+  for (const int signal : {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2}) {
+    struct sigaction action {};
+    ::sigaction(signal, nullptr, &action);
+    if (action.sa_handler != SIG_IGN) ::sigaddset(&signals_, signal);
+  }
+  ::pthread_sigmask(SIG_BLOCK, &signals_, &original_mask_);
+  // Block SIGCHLD now, so that no thread can take it from Job::wait(). A closed standard error must
+  // not end this process.
+  mask_signals(SIG_BLOCK, {SIGCHLD, SIGCONT, SIGPIPE});
+  std::signal(SIGCHLD, SIG_DFL);  // the kernel discards exit codes if SIGCHLD is ignored
+}
+
+int Interrupts::wait(BootClock::duration time) const {
+  const timespec timeout = to_timespec(std::max(time, BootClock::duration(0)));
+  return std::max(::sigtimedwait(&signals_, nullptr, &timeout), 0);
+}
+
+void Interrupts::die_of(int signal) {
+  if (signal != SIGQUIT) {  // SIGQUIT would dump core
+    mask_signals(SIG_UNBLOCK, {signal});
+    ::raise(signal);
+  }
+  ::_exit(kExitBySignal + signal);
+}
+
+// --- Starting and ending -------------------------------------------------------------------------
+
+Job::~Job() {
+  if (group_ > 0) {
+    ::kill(-group_, SIGKILL);
+    take_terminal_back();
+  }
+  if (terminal_ >= 0) ::close(terminal_);
+}
+
+Status Job::start(std::vector<std::string> words, std::vector<std::string> variables,
+                  const Watchdog::Deadlines& deadlines) {
+  const auto failure = [](int error) {
+    return Error{std::string("cannot start a process: ") + std::strerror(error)};
+  };
+  inherit_environment(variables);
+  const std::vector<char*> arguments = null_terminated(words);
+  const std::vector<char*> environment = null_terminated(variables);
+  // With SIGTTOU blocked, this process may take the terminal back from the background.
+  mask_signals(SIG_BLOCK, {SIGTSTP, SIGTTOU});
+  // Adopt the command's orphans, so that the end of each one is noticed and no zombie remains.
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+  terminal_ = ::open("/dev/tty", O_RDWR | O_CLOEXEC);
+  // In a pipeline, another process such as a pager may need the terminal. The command then gets it
+  // only when it tries to use it.
+  wants_terminal_ = ::isatty(STDIN_FILENO) != 0 && ::isatty(STDOUT_FILENO) != 0;
+
+  std::array<int, 2> ends{};
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) return failure(errno);
+  group_ = ::fork();
+  if (group_ == 0) {
+    ::close(ends[0]);
+    execute(arguments.data(), environment.data(), ends[1]);
+  }
+  Status status = group_ < 0 ? Status(failure(errno)) : Status();
+  ::close(ends[1]);
+  if (status) {
+    ::setpgid(group_, group_);
+    status = watchdog_.start(group_, deadlines);
+  }
+  // The child waits for a byte, so that the command never runs without the watchdog.
+  if (status && !watchdog_.has_fired()) {
+    resume();
+    ::send(ends[0], "!", 1, MSG_NOSIGNAL);
+    ::recv(ends[0], &exec_error_, sizeof exec_error_, MSG_WAITALL);
+  }
+  ::shutdown(ends[0], SHUT_RDWR);  // close() is not enough, because the watchdog has a copy
+  ::close(ends[0]);
+  return status;
+}
+
+/// Runs after fork(), so it may only make system calls.
+void Job::execute(char* const* words, char* const* environment, int socket) const {
+  // This covers the case that the watchdog is killed together with its parent.
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  char go = 0;
+  if (::recv(socket, &go, 1, 0) != 1) ::_exit(kExitNotExecutable);
+  ::sigprocmask(SIG_SETMASK, &interrupts_.original_mask_, nullptr);
+  ::execvpe(words[0], words, environment);
+  const int error = errno;
+  ::send(socket, &error, sizeof error, MSG_NOSIGNAL);
+  ::_exit(error == ENOENT ? kExitNotFound : kExitNotExecutable);
+}
+
+Job::Ending Job::wait() {
+  sigset_t awaited = interrupts_.signals_;
+  for (const int signal : {SIGCHLD, SIGCONT, SIGTSTP}) ::sigaddset(&awaited, signal);
+  const timespec check = to_timespec(kGroupCheck);
+  while (true) {
+    reap();
+    if (ending_ && ::kill(-group_, 0) != 0 && errno == ESRCH) {
+      take_terminal_back();
+      group_ = 0;
+      return *ending_;
+    }
+    const int signal = ::sigtimedwait(&awaited, nullptr, ending_ ? &check : nullptr);
+    if (signal == SIGCONT) {
+      resume();
+    } else if (signal > 0 && signal != SIGCHLD) {
+      has_forwarded_sigint_ = has_forwarded_sigint_ || signal == SIGINT;
+      ::kill(-group_, signal);
+      if (signal != SIGTSTP) ::kill(-group_, SIGCONT);  // a stopped process cannot handle it
+    }
+  }
+}
+
+void Job::reap() {
+  int status = 0;
+  for (pid_t child = 0; (child = ::waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0;) {
+    if (WIFSTOPPED(status)) {
+      if (::getpgid(child) == group_) on_stop(WSTOPSIG(status));
+    } else if (watchdog_.note_exit(child)) {
+      ::kill(-group_, SIGKILL);
+    } else if (child == group_ && WIFEXITED(status)) {
+      ending_ = Ending{WEXITSTATUS(status)};
+    } else if (child == group_) {
+      const bool is_sigint = WTERMSIG(status) == SIGINT;
+      ending_ = Ending{kExitBySignal + WTERMSIG(status), is_sigint,
+                       is_sigint && !has_forwarded_sigint_ && is_foreground(group_)};
+    }
+  }
+}
+
+// --- The terminal --------------------------------------------------------------------------------
+
+/// If the terminal has stopped the command, stops this process's group too, so that the shell shows
+/// its prompt. The lock is not renewed until the shell continues the job.
+void Job::on_stop(int signal) {
+  if (terminal_ < 0 || (signal == SIGSTOP && !is_foreground(group_))) return;
+  const bool needs_terminal = signal == SIGTTIN || signal == SIGTTOU;
+  wants_terminal_ = wants_terminal_ || needs_terminal;
+  if (needs_terminal && is_foreground(::getpgrp())) return resume();
+  take_terminal_back();
+  ::kill(0, SIGTSTP);
+  mask_signals(SIG_UNBLOCK, {SIGTSTP});  // the process stops here
+  mask_signals(SIG_BLOCK, {SIGTSTP});
+  // Without a shell that could continue this process, the kernel ignores SIGTSTP, and no SIGCONT
+  // follows. A command that needs the terminal would only stop again.
+  if (!needs_terminal) resume();
+}
+
+void Job::resume() {
+  if (wants_terminal_ && is_foreground(::getpgrp())) ::tcsetpgrp(terminal_, group_);
+  if (!watchdog_.has_fired()) ::kill(-group_, SIGCONT);
+}
+
+bool Job::is_foreground(pid_t group) const {
+  return terminal_ >= 0 && ::tcgetpgrp(terminal_) == group;
+}
+
+void Job::take_terminal_back() const {
+  if (is_foreground(group_)) ::tcsetpgrp(terminal_, ::getpgrp());
+}
+
+}  // namespace ticketd::cli

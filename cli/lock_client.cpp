@@ -1,0 +1,120 @@
+#include "cli/lock_client.h"
+
+#include <algorithm>
+#include <span>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "cli/rpc_client.h"
+#include "net/exchange.h"
+#include "services/lock/encoding.h"
+#include "services/proposer.h"
+
+namespace ticketd::cli {
+namespace {
+
+/// Pause after as many failed attempts as there are members.
+constexpr std::chrono::milliseconds kBetweenRounds{50};
+
+/// The part of a service's traits that services::Proposer::to_answer() needs.
+struct LockReplies {
+  using Request = lock::Request;
+  using Outcome = lock::Outcome;
+  using Answer = lock::Answer;
+  static Answer done(std::span<const Outcome> run) { return run.front(); }
+  static Answer refused(services::Refusal refusal) { return refusal; }
+  static Answer unknown(std::string message) { return services::Unknown{std::move(message)}; }
+  static std::optional<Outcome> decode_outcome(std::string_view bytes) {
+    return lock::decode_outcome(bytes);
+  }
+};
+
+Result<lock::Outcome> lock_outcome(const Result<net::Reply>& reply) {
+  const auto served = expect<net::ServiceReply>(reply);
+  if (!served) return served.error();
+  lock::Answer answer = services::Proposer<LockReplies>::to_answer(served->reply);
+  if (const auto* refusal = std::get_if<services::Refusal>(&answer)) return Error{refusal->message};
+  auto* outcome = std::get_if<lock::Outcome>(&answer);
+  if (outcome != nullptr && outcome->locks.size() == 1) return std::move(*outcome);
+  return Error{"unexpected reply from the leader; check that it runs the same version"};
+}
+
+}  // namespace
+
+LockClient::LockClient(std::vector<std::string> members, net::Security security,
+                       BootClock::duration patience)
+    : members_(std::move(members)),
+      security_(std::move(security)),
+      patience_(patience),
+      // A token may lack the permission for the status, and the node would count a denied request.
+      learns_members_(security_.token.empty() || members_.size() == 1) {}
+
+Result<LockClient::Answer> LockClient::ask(const lock::Request& request,
+                                           BootClock::time_point deadline, const Pause& pause) {
+  const auto timeout_us = static_cast<std::uint64_t>(patience_ / std::chrono::microseconds(1));
+  const net::Call service_call =
+      net::ServiceCall{lock::kServiceNumber, lock::encode(request), timeout_us};
+  // A member's own reason says more than the failure to reach another member.
+  std::string reason;
+  bool is_from_member = false;
+  for (std::size_t attempts = 1;; ++attempts) {
+    const BootClock::time_point sent = BootClock::now();
+    const Result<net::Reply> reply = call(service_call, deadline);
+    Result<lock::Outcome> outcome = lock_outcome(reply);
+    const auto* error = reply ? std::get_if<net::ErrorReply>(&*reply) : nullptr;
+    may_have_acted_ =
+        may_have_acted_ || outcome || (error && error->code == net::ErrorReply::Code::kUnknown);
+    is_rejected_ = barred_calls_ >= members_.size() ||
+                   (error && (error->code == net::ErrorReply::Code::kForbidden ||
+                              error->code == net::ErrorReply::Code::kRefused));
+    if (outcome) return Answer{outcome->verdict, std::move(outcome->locks.front()), sent};
+    if (is_rejected_) return outcome.error();
+
+    const bool is_redirect = error != nullptr && !error->leader_peer_address.empty();
+    const bool is_cut_short = !reason.empty() && BootClock::now() >= deadline;
+    const bool is_refusal = (reply && !is_redirect) || barred_calls_ > 0;
+    if (!is_cut_short && (is_refusal || !is_from_member)) {
+      reason = outcome.error().message;
+      is_from_member = is_refusal;
+    }
+    current_ =
+        is_redirect ? position_of(error->leader_peer_address) : (current_ + 1) % members_.size();
+    const bool ends_round = attempts % members_.size() == 0;
+    if (!pause(kBetweenRounds * (ends_round ? 1 : 0)) || BootClock::now() >= deadline) {
+      return Error{"no leader accepted the request in time; last: " + reason};
+    }
+  }
+}
+
+void LockClient::learn_members() {
+  if (!learns_members_ || learned_from_ == current_) return;
+  const Result<net::Reply> reply = call(net::StatusCall{}, BootClock::now() + patience_ / 2);
+  learns_members_ = !is_forbidden(reply);
+  const auto* status = reply ? std::get_if<net::StatusReply>(&*reply) : nullptr;
+  if (status == nullptr) return;
+  learned_from_ = current_;
+  for (const net::MemberView& view : status->members) position_of(view.member.addresses.peer);
+}
+
+Result<net::Reply> LockClient::call(const net::Call& call, BootClock::time_point deadline) {
+  const BootClock::duration left = deadline - BootClock::now();
+  const net::Clock::time_point now = net::Clock::now();
+  // A node that hangs does not answer the handshake, which needs no disk. Give up on it sooner.
+  net::Outcome outcome =
+      net::ask(members_[current_], call, cluster_id_, now + std::min(left, patience_ / 2),
+               now + std::min(left, patience_), security_);
+  if (!cluster_id_) cluster_id_ = outcome.cluster_id;
+  barred_calls_ = outcome.barred ? barred_calls_ + 1 : 0;
+  was_barred_ = was_barred_ || outcome.barred;
+  may_have_acted_ = may_have_acted_ || outcome.may_be_done;
+  return std::move(outcome.reply);
+}
+
+std::size_t LockClient::position_of(const std::string& address) {
+  const auto at = static_cast<std::size_t>(std::ranges::find(members_, address) - members_.begin());
+  if (at == members_.size()) members_.push_back(address);
+  return at;
+}
+
+}  // namespace ticketd::cli

@@ -1,0 +1,77 @@
+// Sends the requests of `ticketd lock` to the leader.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "cli/boot_clock.h"
+#include "net/call.h"
+#include "net/security.h"
+#include "services/lock/request.h"
+
+namespace ticketd::cli {
+
+/// A client of the lock service on the peer port. Unlike net::Client, it repeats requests whose
+/// outcome is unknown, which is safe for locks. It also remembers the leader and the other members,
+/// because it may outlive the node that the user has named. Not thread-safe.
+class LockClient {
+ public:
+  /// Sleeps between two attempts. Returns false to give up.
+  using Pause = std::function<bool(BootClock::duration)>;
+
+  struct Answer {
+    lock::Verdict verdict;
+    lock::View view;
+    /// The time just before the successful attempt was sent.
+    BootClock::time_point sent;
+  };
+
+  /// `patience` is the time after which a member that does not reply is given up for the next one.
+  LockClient(std::vector<std::string> members, net::Security security,
+             BootClock::duration patience);
+
+  /// Repeats a request for one lock until the leader answers it. Fails at the deadline, or earlier
+  /// if is_rejected().
+  Result<Answer> ask(const lock::Request& request, BootClock::time_point deadline,
+                     const Pause& pause);
+  /// Asks the leader for the addresses of the members, unless this leader was asked before. Call
+  /// this after a successful ask().
+  void learn_members();
+
+  /// Returns true if the last ask() failed for a reason that a retry cannot fix, such as a missing
+  /// permission.
+  bool is_rejected() const { return is_rejected_; }
+  /// Returns true if a member refused the connection because the key is missing or wrong.
+  bool was_barred() const { return was_barred_; }
+  /// Returns true if any request may have been carried out.
+  bool may_have_acted() const { return may_have_acted_; }
+
+ private:
+  /// Calls the current member once.
+  Result<net::Reply> call(const net::Call& call, BootClock::time_point deadline);
+  /// Returns the position of the address in members_, after adding it if necessary.
+  std::size_t position_of(const std::string& address);
+
+  std::vector<std::string> members_;
+  const net::Security security_;
+  const BootClock::duration patience_;
+  /// False if the status is not worth asking for, or if this user may not see it.
+  bool learns_members_;
+  /// Position of the member to ask next. After an answer, that member is the leader.
+  std::size_t current_ = 0;
+  std::optional<std::size_t> learned_from_;
+  /// The cluster of the first member that has answered. Nodes of other clusters get no requests.
+  std::optional<std::uint64_t> cluster_id_;
+  /// Number of consecutive calls that were barred.
+  std::size_t barred_calls_ = 0;
+  bool is_rejected_ = false;
+  bool was_barred_ = false;
+  bool may_have_acted_ = false;
+};
+
+}  // namespace ticketd::cli

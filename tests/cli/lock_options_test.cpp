@@ -1,0 +1,56 @@
+// The command line of `ticketd lock`.
+#include <doctest/doctest.h>
+
+#include "tests/cli/parsed.h"
+
+namespace ticketd::cli {
+namespace {
+
+using std::chrono::seconds;
+
+TEST_CASE("all words after '--' belong to the command that runs with the lock") {
+  const auto command = parsed<LockCommand>("--peer a:1 lock nightly -- ls --help -- -v");
+  CHECK(command.name == "nightly");
+  CHECK(command.words == std::vector<std::string>{"ls", "--help", "--", "-v"});
+  CHECK(command.target.peers == std::vector<std::string>{"a:1"});
+  CHECK(command.ttl == seconds(30));
+  CHECK(command.hold == seconds(0));
+  CHECK_FALSE(command.wait);
+}
+
+TEST_CASE("the options of lock may come before or after the name") {
+  const auto command =
+      parsed<LockCommand>("lock --wait 2m --hold 1h a --time-to-live 30d --text t --quiet -- b");
+  CHECK(command.wait == seconds(120));
+  CHECK(command.hold == seconds(3'600));
+  CHECK(command.ttl == seconds(2'592'000));
+  CHECK(command.text == "t");
+  CHECK(command.quiet);
+  CHECK(parsed<LockCommand>("lock a --no-wait -- b").wait == seconds(0));
+}
+
+TEST_CASE("a wrong command line of lock is refused with advice") {
+  const std::string too_long(256, 'x');
+  for (const auto& row : std::vector<std::pair<std::string, std::string>>{
+           {"lock a", "needs a name and a command"},
+           {"lock a --", "needs a name and a command"},
+           {"lock -- rm file", "needs a name and a command"},
+           {"lock a ls -l", "put -- before the command"},
+           {"lock " + too_long + " -- b", "1 to 255 bytes"},
+           {"lock \xff -- b", "must be UTF-8"},
+           {"lock a --text \xff -- b", "--text: must be UTF-8"},
+           {"lock a --text " + too_long + " -- b", "at most 255 bytes"},
+           {"lock a --ttl 5 -- b", "did you mean --time-to-live?"},
+           {"lock a --time-to-live 0 -- b", "--time-to-live: must be"},
+           {"lock a --time-to-live 31d -- b", "--time-to-live: must be at most 30d"},
+           {"lock a --hold 31d -- b", "--hold: must be at most 30d"},
+           {"lock a --wait soon -- b", "--wait: must be"},
+           {"lock a --wait 1 --no-wait -- b", "cannot be combined"}}) {
+    const std::string message = fault(row.first);
+    CAPTURE(message);
+    CHECK(message.find(row.second) != std::string::npos);
+  }
+}
+
+}  // namespace
+}  // namespace ticketd::cli
