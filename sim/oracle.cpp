@@ -266,6 +266,8 @@ void Oracle::check_stamp(Term term, std::uint64_t before_us) {
           term_time_.began_us, " us, ", since_elected, " us ago on its clock");
   require(stamp_us >= term_time_.last_us, "entry ", reference.last(), " of ", leader.member,
           " has timestamp ", stamp_us, " us after one of ", term_time_.last_us, " us");
+  // A leader whose clock is behind the entries of earlier terms moves it forward to their time.
+  if (term_time_.last_us < term_time_.began_us) term_time_.ahead_us.reset();
   term_time_.last_us = stamp_us;
   check_clock_rate(stamp_us);
 }
