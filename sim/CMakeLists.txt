@@ -2,14 +2,16 @@
 ticketd_library(sim
   SOURCES audit.cpp clients.cpp clients_requests.cpp command.cpp convergence_checks.cpp disk.cpp
           durable_state.cpp election_checks.cpp engine.cpp events.cpp executor.cpp faults.cpp
-          file.cpp founding.cpp founding_world.cpp liveness_checks.cpp minority.cpp network.cpp
+          file.cpp founding.cpp founding_world.cpp liveness_checks.cpp lock_audit.cpp
+          lock_calls.cpp lock_checks.cpp lock_clients.cpp lock_model.cpp minority.cpp network.cpp
           operators.cpp oracle.cpp oracle_disk.cpp parallel.cpp partition.cpp plan.cpp probes.cpp
           process.cpp recovery_check.cpp reference_log.cpp run.cpp scenario.cpp scenario_expect.cpp
           scenario_messages.cpp scenario_nodes.cpp scenario_requests.cpp scenario_run.cpp
           scenario_script.cpp scenario_text.cpp shrink.cpp simulation.cpp snapshots.cpp
           statistics.cpp ticket_model.cpp transport.cpp tree_audit.cpp tree_clients.cpp
-  LINKS replica net store ticket tree services raft base CLI11::CLI11 spdlog::spdlog
-  APART audit.cpp founding_world.cpp ticket_model.cpp simulation.cpp statistics.cpp tree_clients.cpp)
+  LINKS replica net store ticket tree lock services raft base CLI11::CLI11 spdlog::spdlog
+  APART audit.cpp founding_world.cpp lock_checks.cpp lock_clients.cpp ticket_model.cpp
+        simulation.cpp statistics.cpp tree_clients.cpp)
 
 ticketd_executable(ticketd-sim SOURCES main.cpp LINKS sim)
 # The simulator allocates constantly, so it uses jemalloc like ticketd. The sanitizers have their own

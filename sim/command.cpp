@@ -118,6 +118,9 @@ void describe_options(CLI::App& app, Given& given) {
   app.add_option("--tree-clients", given.overrides.tree_clients,
                  "Number of clients of the tree service")
       ->check(CLI::Range(0, 100));
+  app.add_option("--lock-clients", given.overrides.lock_clients,
+                 "Number of clients of the lock service")
+      ->check(CLI::Range(0, 100));
   app.add_option("--operations,--steps", given.overrides.operations,
                  "End the faults after this many successful requests");
   app.add_option("--time-ms", given.overrides.time_ms,

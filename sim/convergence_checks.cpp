@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "replica/replica.h"
+#include "sim/lock_checks.h"
 #include "sim/probes.h"
 #include "sim/simulation.h"
 #include "sim/violation.h"
@@ -38,6 +39,7 @@ void ConvergenceChecks::run() {
   await_answers();
   await_convergence();
   Probes(simulation_).run();
+  check_locks_after_faults(simulation_);
   await_stable_leader();
   check_isolated_successor();
 }
@@ -98,6 +100,7 @@ void ConvergenceChecks::await_answers() {
   clients.stop_new_requests();
   require(simulation_.run_until([&] { return !clients.has_pending(); }, kAnswerTimeout),
           "a request was not answered after the end of the faults");
+  simulation_.lock_clients.go_silent();
   simulation_.tree_clients.go_silent();
   const TreeAudit& tree = simulation_.oracle.tree;
   require(simulation_.run_until([&] { return tree.sessions() == 0; },

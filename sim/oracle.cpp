@@ -39,6 +39,7 @@ const DurableState* Oracle::durable_state_of(MemberId member) const {
 void Oracle::append(const StoredEntry& stored, Term committed_in) {
   audit.committed(reference.append(stored.entry, stored.chain, committed_in));
   if (reference.tree_entry() != nullptr) tree.committed(*reference.tree_entry());
+  locks.committed();
 }
 
 void Oracle::bootstrapped(const DurableState& durable) {

@@ -12,6 +12,7 @@
 #include "raft/node.h"
 #include "sim/audit.h"
 #include "sim/durable_state.h"
+#include "sim/lock_audit.h"
 #include "sim/observer.h"
 #include "sim/reference_log.h"
 #include "sim/tree_audit.h"
@@ -48,6 +49,7 @@ class Oracle {
   /// `limits`: the options of all nodes. The observer, if any, is notified of saves and snapshots.
   Oracle(raft::Options limits, ElapsedTime elapsed, Observer* observer = nullptr)
       : audit(reference),
+        locks(reference),
         limits_(std::move(limits)),
         elapsed_(std::move(elapsed)),
         observer_(observer) {}
@@ -97,6 +99,7 @@ class Oracle {
   ReferenceLog reference;
   Audit audit;
   TreeAudit tree;
+  LockAudit locks;
   std::uint64_t elections = 0;
   std::uint64_t truncations = 0;
   /// How often Overlap::kProposedTwice and Overlap::kElectedInChange occurred.

@@ -102,6 +102,8 @@ Plan draw_plan(std::uint64_t seed, const Overrides& overrides) {
   plan.operations = log_uniform(random, 2'000, 8'000);
   Random tree = stream(seed, "tree");
   plan.tree_clients = static_cast<unsigned>(tree.chance(1, 2) ? tree.between(1, 6) : 0);
+  Random locks = stream(seed, "locks");
+  plan.lock_clients = static_cast<unsigned>(locks.chance(1, 4) ? locks.between(2, 6) : 0);
   Random group = stream(seed, "company");
   if (group.chance(1, 3)) plan.faults = draw_fault_group(group);
   plan.calm = overrides.calm;
@@ -112,6 +114,7 @@ Plan draw_plan(std::uint64_t seed, const Overrides& overrides) {
     plan.clients = 1;
     plan.sequences = 1;
     plan.tree_clients = 0;
+    plan.lock_clients = 0;
   }
   if (overrides.faults) plan.faults = *overrides.faults;
   for (std::size_t i = 0; i < kFaults; ++i) {
@@ -124,6 +127,7 @@ Plan draw_plan(std::uint64_t seed, const Overrides& overrides) {
   plan.clients = overrides.clients.value_or(plan.clients);
   plan.sequences = overrides.sequences.value_or(plan.sequences);
   plan.tree_clients = overrides.tree_clients.value_or(plan.tree_clients);
+  plan.lock_clients = overrides.lock_clients.value_or(plan.lock_clients);
   plan.operations = overrides.operations.value_or(plan.operations);
   plan.time_ms = overrides.time_ms.value_or(plan.time_ms);
   return plan;
@@ -138,8 +142,8 @@ std::string command_line(const Plan& plan) {
   return line + " --faults " + plan.faults.names() + option("nodes", plan.voters) +
          option("learners", plan.learners) + option("clients", plan.clients) +
          option("sequences", plan.sequences) +
-         option("tree-clients", plan.tree_clients) + option("operations", plan.operations) +
-         option("time-ms", plan.time_ms);
+         option("tree-clients", plan.tree_clients) + option("lock-clients", plan.lock_clients) +
+         option("operations", plan.operations) + option("time-ms", plan.time_ms);
 }
 
 // --- Knobs: one random stream per fault, so that disabling one does not change the others -------

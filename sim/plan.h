@@ -84,6 +84,7 @@ struct Plan {
   unsigned clients = 4;
   unsigned sequences = 4;
   unsigned tree_clients = 0;
+  unsigned lock_clients = 0;
   /// The faults end after this many successful requests, or after time_ms.
   std::uint64_t operations = 2'000;
   /// Time limit for reaching `operations`, in virtual time. Only clusters in which hardly anything
@@ -97,7 +98,7 @@ struct Plan {
 struct Overrides {
   std::optional<FaultSet> faults;
   FaultSet without;
-  std::optional<unsigned> voters, learners, clients, sequences, tree_clients;
+  std::optional<unsigned> voters, learners, clients, sequences, tree_clients, lock_clients;
   std::optional<std::uint64_t> operations, time_ms;
   bool calm = false;
 };

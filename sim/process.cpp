@@ -38,6 +38,17 @@ std::uint64_t draw_origin(Random& random) {
   }
 }
 
+/// Draws limits that are small enough to be reached in some runs.
+lock::Options lock_options(std::uint64_t seed) {
+  Random random = stream(seed, "limits of locks");
+  lock::Options options;
+  if (random.chance(1, 2)) options.records_at_once = random.between(1, 4);
+  // The clients may hold four locks forever.
+  if (random.chance(1, 4)) options.locks_max = random.between(6, 12);
+  if (random.chance(1, 8)) options.waits_max = random.between(1, 3);
+  return options;
+}
+
 }  // namespace
 
 // --- Clock ---------------------------------------------------------------------------------------
@@ -149,6 +160,7 @@ ticket::Service& Process::tickets() { return member_->tickets(); }
 ticket::Issuer& Process::issuer() { return services_->tickets; }
 
 tree::Tree& Process::tree() { return services_->tree; }
+lock::Locks& Process::locks() { return services_->locks; }
 
 void Process::make_member() {
   replica::ReplicaOptions options;
@@ -171,6 +183,8 @@ void Process::make_member() {
     return random.next();
   };
   service_options.tree.wall_clock_ms = [this] { return 1 + local_now().value / 1'000; };
+  service_options.locks = lock_options(simulation_.plan.seed);
+  service_options.locks.wall_clock_ms = service_options.tree.wall_clock_ms;
   replica::ReplicaCallbacks callbacks;
   callbacks.ended = [this](replica::End why, const std::string& message) { ended(why, message); };
   services_ = std::make_unique<replica::Services>(service_options);
@@ -194,6 +208,7 @@ void Process::take_down() {
   alarm_handler_ = nullptr;
   simulation_.clients.process_died(index_, life);
   simulation_.tree_clients.process_died(index_, life);
+  simulation_.lock_clients.calls.process_ended(*this, false);
   if (simulation_.observer != nullptr) simulation_.observer->on_down(*this, life);
 }
 
@@ -231,6 +246,7 @@ void Process::stop() {
         transport_->close();
         disk_->close();
         simulation_.clients.check_answers();
+        simulation_.lock_clients.calls.process_ended(*this, true);
         simulation_.log(*this, "stops");
         take_down();
         if (simulation_.healed()) {
@@ -253,6 +269,7 @@ void Process::ended(replica::End why, const std::string& message) {
     replica().close();
     transport_->close();
     simulation_.clients.check_answers();
+    simulation_.lock_clients.calls.process_ended(*this, true);
     ++simulation_.statistics.removed;
     removed_ = true;
     take_down();
@@ -272,6 +289,7 @@ void Process::jump_clock(Micros ahead) {
   if (!up()) return;
   simulation_.log(*this, "sees its clock jump ahead by ", ahead, " us");
   clock_.jump(ahead);
+  simulation_.lock_clients.clock_jumped(ahead);
   // Count the jump as a pause, because the process had no chance to act on the timeouts that the
   // clock skipped.
   resumed_at_ = std::max(resumed_at_, simulation_.events.now());
@@ -319,6 +337,7 @@ void Process::after_event() {
   simulation_.oracle.observed(index_, replica().node());
   simulation_.clients.check_answers();
   simulation_.tree_clients.check_answers();
+  simulation_.lock_clients.check_answers();
   if (simulation_.observer != nullptr) simulation_.observer->after_event(*this);
 }
 

@@ -13,6 +13,10 @@
 #include "sim/disk.h"
 #include "sim/durable_state.h"
 
+namespace ticketd::lock {
+class Locks;
+}  // namespace ticketd::lock
+
 namespace ticketd::replica {
 class LocalMember;
 class Replica;
@@ -99,6 +103,7 @@ class Process : public replica::Loop {
   /// Answers requests on this node only, without forwarding them.
   ticket::Issuer& issuer();
   tree::Tree& tree();
+  lock::Locks& locks();
 
   // --- Start and stop ----------------------------------------------------------------------------
   /// Starts from the disk, unless recovery finds it damaged. Requires a stopped process with an

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "replica/recovery.h"
+#include "sim/lock_checks.h"
 #include "sim/violation.h"
 
 namespace ticketd::sim {
@@ -68,6 +69,8 @@ bool check_recovery(const DurableState& durable, const ReferenceLog& reference) 
           " could not be recovered: ", plan.ok() ? "" : plan.error().message);
   require(plan->sequences == sequences_at(reference.model(), last), durable.member(),
           " would be recovered with different numbers than in its log up to ", last);
+  services::StateStore recovered(records, {last, plan->last_term, plan->stamp_us});
+  check_lock_recovery(recovered, reference.locks());
   return true;
 }
 

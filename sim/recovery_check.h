@@ -9,7 +9,7 @@ namespace ticketd::sim {
 /// Plans a new cluster from this disk alone. Throws a Violation unless the planned sequences
 /// reflect every entry on the disk, including entries that the node does not know are committed.
 /// Skips the check and returns false if the disk has uncommitted entries or the node was removed.
-/// Requires that the journal was replayed into the database.
+/// Also runs check_lock_recovery(). Requires that the journal was replayed into the database.
 bool check_recovery(const DurableState& durable, const ReferenceLog& reference);
 
 }  // namespace ticketd::sim

@@ -56,6 +56,7 @@ const std::vector<ExecutedRequest>& ReferenceLog::append(const raft::Entry& entr
                                                          std::uint64_t chain,
                                                          raft::Term committed_in) {
   executed_.clear();
+  lock_requests_.clear();
   require(entry.index == last() + 1, "the reference log continues at ", entry.index, " after ",
           last());
   require(entry.term >= entries_.back().term, "entry ", entry.index, " is committed with term ",
@@ -110,6 +111,27 @@ void ReferenceLog::apply(const raft::Entry& entry) {
     check(entry, *tickets);
   } else {
     model_.advance_time(written_stamp_us_);
+  }
+  if (const auto* locks = dynamic_cast<const lock::BatchCommand*>(command_.get())) {
+    check_locks(entry, locks->effects().outcomes);
+  }
+}
+
+void ReferenceLog::check_locks(const raft::Entry& entry,
+                               const std::vector<lock::Outcome>& outcomes) {
+  const raft::LogFormat log_format = configurations_.back().configuration.log_format();
+  require(log_format >= lock::StateMachine().first_log_format(), "entry ", entry.index,
+          " belongs to the lock service, but the log has format ", log_format);
+  lock::Batch batch = lock::decode_batch(entry.payload.view()).value();
+  require(outcomes.size() == batch.requests.size(), "entry ", entry.index, " has ",
+          batch.requests.size(), " lock requests and ", outcomes.size(), " outcomes");
+  for (std::size_t i = 0; i < outcomes.size(); ++i) {
+    const lock::Outcome& outcome = outcomes[i];
+    require(outcome.index == entry.index.value && outcome.time_us == model_.stamp_us(), "entry ",
+            entry.index, " at ", model_.stamp_us(), " us has an outcome as of entry ",
+            outcome.index, " at ", outcome.time_us, " us");
+    locks_.apply(batch.requests[i], outcome);
+    lock_requests_.emplace_back(std::move(batch.requests[i]), outcome);
   }
 }
 

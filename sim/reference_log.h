@@ -6,12 +6,14 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "raft/configuration.h"
 #include "raft/entry.h"
 #include "services/ticket/state_machine.h"
 #include "services/tree/state_machine.h"
+#include "sim/lock_model.h"
 #include "sim/records.h"
 #include "sim/ticket_model.h"
 
@@ -28,7 +30,7 @@ struct ExecutedRequest {
 };
 
 /// Applies every committed entry to its own copy of the replicated state, and compares the outcomes
-/// with TicketModel. All replicas must have the same entries and the same state.
+/// with TicketModel and LockModel. All replicas must have the same entries and the same state.
 class ReferenceLog {
  public:
   ReferenceLog();
@@ -62,6 +64,12 @@ class ReferenceLog {
   }
   /// The history of every sequence, according to the model.
   const TicketModel& model() const { return model_; }
+  /// The history of every lock, according to the model.
+  const LockModel& locks() const { return locks_; }
+  /// Returns the lock requests of the newest entry, each with its outcome.
+  const std::vector<std::pair<lock::Request, lock::Outcome>>& lock_requests() const {
+    return lock_requests_;
+  }
 
  private:
   struct EntryInfo {
@@ -85,6 +93,7 @@ class ReferenceLog {
 
   void apply(const raft::Entry& entry);
   void check(const raft::Entry& entry, const ticket::BatchCommand& command);
+  void check_locks(const raft::Entry& entry, const std::vector<lock::Outcome>& outcomes);
   void check_configuration_step(const raft::ConfigurationAt& next) const;
 
   Records state_;
@@ -92,10 +101,12 @@ class ReferenceLog {
   std::vector<EntryInfo> entries_;  // by index; [0] is the empty log
   std::vector<raft::ConfigurationAt> configurations_;
   TicketModel model_;
+  LockModel locks_;
   std::uint64_t written_stamp_us_ = 0;
   /// The command of the newest entry, already applied. Null if the entry has no command.
   std::unique_ptr<services::Command> command_;
   std::vector<ExecutedRequest> executed_;
+  std::vector<std::pair<lock::Request, lock::Outcome>> lock_requests_;
 };
 
 }  // namespace ticketd::sim

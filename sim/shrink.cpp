@@ -99,6 +99,7 @@ class Shrinker {
     bool any = reduce(&Plan::learners, 0U);
     any = reduce(&Plan::voters, 1U) || any;
     any = reduce(&Plan::clients, 1U) || any;
+    any = reduce(&Plan::lock_clients, 0U) || any;
     any = reduce(&Plan::sequences, 1U) || any;
     return reduce(&Plan::operations, std::uint64_t{10}) || any;
   }

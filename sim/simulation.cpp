@@ -8,6 +8,7 @@
 
 #include "replica/replica.h"
 #include "sim/convergence_checks.h"
+#include "sim/lock_checks.h"
 #include "sim/violation.h"
 #include "store/durable.h"
 
@@ -48,6 +49,7 @@ Simulation::Simulation(const Plan& the_plan, const Knobs& the_knobs, Observer* t
       network(*this),
       clients(*this),
       tree_clients(*this),
+      lock_clients(*this),
       operators(*this),
       faults(*this),
       minority(*this),
@@ -127,9 +129,11 @@ void Simulation::step() {
   ++steps_;
   if (steps_ % kCheckEvery == 0) {
     clients.check_deadlines();
+    lock_clients.calls.check_deadlines();
     const auto& process = processes_[(steps_ / kCheckEvery) % processes_.size()];
     if (process->up()) process->replica().check_invariants();
     if (process->up()) check_leader(*process);
+    if (process->up()) check_lock_table(*this, *process);
     check_hung_leader(*process);
   }
   if (steps_ % kScanEvery == 0) oracle.scan();
@@ -234,6 +238,7 @@ bool Simulation::run_until(const std::function<bool()>& condition, Micros span,
 void Simulation::run() {
   clients.begin();
   tree_clients.begin();
+  lock_clients.begin();
   faults.begin();
   operators.begin();
   liveness.begin();
@@ -262,6 +267,9 @@ void Simulation::run() {
   statistics.simulated += events.now();
   statistics.elections += oracle.elections;
   statistics.commits += oracle.reference.last().value;
+  statistics.locks_granted += oracle.reference.locks().granted;
+  statistics.locks_served += oracle.reference.locks().served;
+  statistics.locks_expired += oracle.reference.locks().expired;
   statistics.truncations += oracle.truncations;
   statistics.branches_replaced += oracle.branches_replaced;
   statistics.overlaps[static_cast<std::size_t>(Overlap::kProposedTwice)] += oracle.proposed_twice;

@@ -14,6 +14,7 @@
 #include "sim/events.h"
 #include "sim/faults.h"
 #include "sim/liveness_checks.h"
+#include "sim/lock_clients.h"
 #include "sim/minority.h"
 #include "sim/network.h"
 #include "sim/observer.h"
@@ -95,6 +96,7 @@ class Simulation {
   Network network;
   Clients clients;
   TreeClients tree_clients;
+  LockClients lock_clients;
   Operators operators;
   Faults faults;
   Minority minority;

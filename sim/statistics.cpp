@@ -112,6 +112,11 @@ std::string Statistics::describe(double seconds, double processor) const {
       number(unaware_of_removal), number(moves), number(transfers));
   text.line("writes to the tree %llu  sessions expired %llu", number(tree_writes),
             number(tree_expired));
+  text.line("lock requests answered %llu  refused %llu  unknown %llu", number(lock_outcomes),
+            number(lock_refused), number(lock_unknown));
+  text.line("  holders %llu (from a queue %llu, expired %llu)  writes %llu  fenced off %llu",
+            number(locks_granted), number(locks_served), number(locks_expired), number(lock_writes),
+            number(lock_writes_fenced));
   text.line("log format upgrades %llu  nodes downgraded too late %llu", number(upgrades),
             number(outdated_nodes));
   text.line("liveness checks %llu  recovery checks %llu", number(liveness_checks),

@@ -64,6 +64,12 @@ struct Statistics {
   std::uint64_t learners = 0, promotions = 0;
   /// Answered writes to the tree, and expired sessions.
   std::uint64_t tree_writes = 0, tree_expired = 0;
+  /// Answers to lock requests, by kind.
+  std::uint64_t lock_outcomes = 0, lock_refused = 0, lock_unknown = 0;
+  /// New holders of locks, holders that came from a queue, and expired locks.
+  std::uint64_t locks_granted = 0, locks_served = 0, locks_expired = 0;
+  /// Writes of holders that the resource accepted, and that it rejected for their old numbers.
+  std::uint64_t lock_writes = 0, lock_writes_fenced = 0;
   /// Activations of a new log format, and members that could not read it because they had been
   /// downgraded.
   std::uint64_t upgrades = 0, outdated_nodes = 0;

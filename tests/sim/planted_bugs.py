@@ -13,12 +13,12 @@ Usage: planted_bugs.py list
 import sys
 from pathlib import Path
 
-from bugs import founding, lock_routes, node, raft, tree
+from bugs import founding, lock, lock_routes, node, raft, tree
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 
-# BUGS are the bugs that the simulator finds. ALL_BUGS adds those in the front end.
-BUGS = raft.BUGS + node.BUGS + tree.BUGS + founding.BUGS
+# BUGS are the bugs that the simulator finds. ALL_BUGS adds those in the front ends.
+BUGS = raft.BUGS + node.BUGS + tree.BUGS + lock.BUGS + founding.BUGS
 ALL_BUGS = BUGS + tree.FRONT_END_BUGS + lock_routes.FRONT_END_BUGS
 
 

@@ -1,0 +1,50 @@
+// Compares what the clients of locks have sent and received with the log.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "services/lock/request.h"
+#include "sim/records.h"
+#include "sim/reference_log.h"
+
+namespace ticketd::sim {
+
+/// Every function throws a Violation if a check fails. Requests with the same content cannot be
+/// told apart in the log, so they are checked together. Owned by the Oracle.
+class LockAudit {
+ public:
+  explicit LockAudit(const ReferenceLog& reference) : reference_(reference) {}
+
+  /// Checks that clients have sent the requests of the reference log's newest entry, and were not
+  /// told that nothing was done.
+  void committed();
+  /// Call this when a member receives the request.
+  void sent(const lock::Request& request);
+  /// Call this when a request that was passed to sent() is known to have no effect.
+  void not_done(const lock::Request& request);
+  /// Checks that the outcome is true. `committed` is the last index that was committed when the
+  /// member received the request.
+  void answered(const lock::Request& request, std::uint64_t committed,
+                const lock::Outcome& outcome) const;
+
+ private:
+  struct Change {
+    /// Number of copies that clients have sent, minus the copies that were not done.
+    std::uint64_t possible = 0;
+    /// One for each time that the request was carried out.
+    std::vector<lock::Outcome> outcomes;
+  };
+
+  static void check_count(const lock::Request& request, const Change& change);
+  void check_change(const lock::Request& request, std::uint64_t committed,
+                    const lock::Outcome& outcome) const;
+  void check_read(const lock::Request& request, const lock::Outcome& outcome) const;
+
+  const ReferenceLog& reference_;
+  /// The key is the encoded request.
+  KeyMap<Change> changes_;
+};
+
+}  // namespace ticketd::sim

@@ -1,0 +1,69 @@
+// Carries the requests of simulated clients to the lock service of a member, and its answers back.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "services/lock/draft.h"
+#include "services/lock/request.h"
+#include "sim/plan.h"
+
+namespace ticketd::sim {
+
+class Process;
+class Simulation;
+
+/// One request of a client.
+struct LockCall {
+  /// For a transaction, the Commit of its latest attempt.
+  lock::Request request;
+  /// If not 0, `request` is a Show that waits for this long while the lock has `watched_number`.
+  std::uint64_t watch_ms = 0;
+  std::uint64_t watched_number = 0;
+  /// Set for a transaction. See lock::Locks::transact().
+  std::function<bool(lock::Draft&)> attempt{};
+  /// Receives the answer after it has been checked. Null if the client has given up.
+  lock::Done done{};
+  /// True if the client has closed its connection.
+  bool has_left = false;
+
+  // Set by LockCalls.
+  Process* process = nullptr;
+  /// When the member received the request, which a pause may delay.
+  std::optional<Micros> received_at{};
+  /// The member's clock and the last committed index at that moment.
+  raft::Time received_local{};
+  std::uint64_t committed = 0;
+  std::optional<lock::Answer> answer{};
+};
+
+/// Plays the part of a front end. Checks that each call is answered exactly once and in time, and
+/// passes the answers to the LockAudit. Owned by LockClients.
+class LockCalls {
+ public:
+  explicit LockCalls(Simulation& simulation) : simulation_(simulation) {}
+
+  /// Requires a running process.
+  void send(Process& process, const std::shared_ptr<LockCall>& call);
+  /// Checks and delivers the answers that were given during the event that just ended. Returns
+  /// false if there were none.
+  bool deliver_answers();
+  void check_deadlines() const;
+  /// Ends the calls at this process with an unknown outcome. If the process was shut down cleanly,
+  /// checks that it has answered all calls that it received.
+  void process_ended(const Process& process, bool is_clean);
+
+ private:
+  void receive(const std::shared_ptr<LockCall>& call);
+  bool run_attempt(LockCall& call, lock::Draft& draft);
+  void check_answer(const LockCall& call) const;
+
+  Simulation& simulation_;
+  /// The calls that have no answer yet, and the calls whose answer was not delivered yet.
+  std::vector<std::shared_ptr<LockCall>> open_, answered_;
+};
+
+}  // namespace ticketd::sim

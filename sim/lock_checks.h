@@ -1,0 +1,27 @@
+// Checks of the locks on the members, during faults and after them.
+#pragma once
+
+#include "services/state_store.h"
+
+namespace ticketd::sim {
+
+class LockModel;
+class Process;
+class Simulation;
+
+// All functions throw a Violation if a check fails.
+
+/// Checks that each lock in the member's table matches the log at its applied index. The table
+/// may lack locks, because the member may still be loading it.
+void check_lock_table(const Simulation& simulation, Process& process);
+
+/// Call this when the cluster has converged after the faults, and the clients are silent. Checks
+/// that a waiter at each member is served, that all locks with a time to live expire, and that the
+/// table of each member equals its records.
+void check_locks_after_faults(Simulation& simulation);
+
+/// Applies the lock entries of a recovery to `state`, which may lack the end of the log in `model`.
+/// Checks that no old number is confirmed or issued again, and that no old waiter is left.
+void check_lock_recovery(services::StateStore& state, const LockModel& model);
+
+}  // namespace ticketd::sim

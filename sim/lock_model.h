@@ -1,0 +1,82 @@
+// A second, simple implementation of the rules for locks.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "services/lock/request.h"
+
+namespace ticketd::sim {
+
+/// Predicts the outcome of every committed lock request, and keeps the history of every lock. A
+/// lock has one holder until its time is over or the holder gives it up. Then the lock passes to
+/// the first waiter. So an outcome with a second holder, or with a waiter that is served
+/// out of order, differs from the prediction. Owned by the ReferenceLog.
+class LockModel {
+ public:
+  /// Applies the request at the outcome's index and time. Throws a Violation if the outcome is
+  /// wrong, or if a new holder's number is not larger than all earlier numbers.
+  void apply(const lock::Request& request, const lock::Outcome& outcome);
+
+  /// Returns the lock as it was after the entry at `index`.
+  lock::View view(const std::string& name, std::uint64_t index) const;
+  /// Returns true if the lock had this state after the entry at `index`, or after one of the
+  /// requests in that entry.
+  bool had(const lock::View& view, std::uint64_t index) const;
+  /// Returns the locks that were held after the entry at `index`, ordered by name.
+  std::vector<lock::View> held(std::uint64_t index) const;
+  /// Returns the largest number that any holder has received, or 0.
+  std::uint64_t last_number() const { return last_number_; }
+
+  /// Number of new holders, of holders that came from a queue, and of holders whose time ran out.
+  std::uint64_t granted = 0, served = 0, expired = 0;
+
+ private:
+  struct Owner {
+    std::string name;
+    std::string text;
+    /// The index of the Take that an Abandon may undo, or 0.
+    std::uint64_t only_take = 0;
+  };
+  struct Waiter {
+    Owner owner;
+    std::uint64_t ttl_ms = 0, until_us = 0, take_index = 0;
+  };
+  struct Lock {
+    Owner holder;
+    /// 0 if the lock is free.
+    std::uint64_t number = 0;
+    std::uint64_t expires_us = 0;
+    std::vector<Waiter> queue;
+    /// The index of the last Take that each owner has waited with.
+    std::map<std::string, std::uint64_t> queued_at;
+    std::set<std::pair<std::string, std::uint64_t>> released;
+    /// Each state of the lock, with the index of the entry that led to it.
+    std::vector<std::pair<std::uint64_t, lock::View>> history;
+  };
+
+  Lock& find(const std::string& name);
+  void grant(Lock& lock, Owner owner);
+  void extend(Lock& lock, std::uint64_t ttl_ms) const;
+  void pass_on(Lock& lock);
+  lock::Verdict predict(const lock::Take& take);
+  lock::Verdict predict(const lock::Renew& renew);
+  lock::Verdict predict(const lock::Release& release, lock::Verdict actual);
+  lock::Verdict predict(const lock::Leave& leave);
+  lock::Verdict predict(const lock::Abandon& abandon);
+  lock::Verdict predict(const lock::Commit& commit);
+  void compare(const lock::View& actual, std::uint64_t number_before);
+
+  std::map<std::string, Lock> locks_;
+  std::uint64_t last_number_ = 0;
+  /// The index and the replicated time of the request that is being applied.
+  std::uint64_t index_ = 0, now_us_ = 0;
+};
+
+std::string text_of(const lock::View& view);
+
+}  // namespace ticketd::sim
