@@ -40,9 +40,15 @@ void SimulatedTransport::later(std::function<void()> action) {
 }
 
 void SimulatedTransport::fail(std::vector<Pending> pending) {
-  for (Pending& each : pending) {
-    later([done = std::move(each.done)] { done(net::CallFailure::kNoReply); });
-  }
+  for (Pending& each : pending) fail_later(std::move(each.done), net::CallFailure::kNoReply);
+}
+
+void SimulatedTransport::fail_later(std::function<void(net::CallResult)> done,
+                                    net::CallFailure why) {
+  failed_.emplace(++last_failed_, [done = std::move(done), why] { done(why); });
+  later([this, id = last_failed_] {
+    if (const auto failed = failed_.extract(id)) failed.mapped()();
+  });
 }
 
 // --- Peers ---------------------------------------------------------------------------------------
@@ -281,7 +287,7 @@ void SimulatedTransport::call(raft::MemberId to, net::Call call, raft::Micros ti
                               std::function<void(net::CallResult)> done) {
   Link* link = find(to);
   if (link == nullptr || closed_ || link->state != Link::State::kReady) {
-    return later([done = std::move(done)] { done(net::CallFailure::kNotSent); });
+    return fail_later(std::move(done), net::CallFailure::kNotSent);
   }
   simulation_.statistics.forwarded += !std::holds_alternative<net::StatusCall>(call);
   if (const auto* change = std::get_if<net::ChangeCall>(&call);
@@ -325,6 +331,7 @@ void SimulatedTransport::close() {
       pending.done(net::CallFailure::kNoReply);
     }
   }
+  while (!failed_.empty()) failed_.extract(failed_.begin()).mapped()();
 }
 
 }  // namespace ticketd::sim

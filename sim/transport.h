@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -82,6 +83,7 @@ class SimulatedTransport : public net::Transport {
   void attempt_failed(Link& link);
   bool is_stalled(Link& link);
   void fail(std::vector<Pending> pending);
+  void fail_later(std::function<void(net::CallResult)> done, net::CallFailure why);
   void later(std::function<void()> action);
 
   Simulation& simulation_;
@@ -89,6 +91,9 @@ class SimulatedTransport : public net::Transport {
   net::TransportEvents* events_ = nullptr;
   std::optional<net::Hello> self_;
   std::vector<Link> links_;
+  /// The callbacks of failed calls, until their event runs or close() calls them.
+  std::map<std::uint64_t, std::function<void()>> failed_;
+  std::uint64_t last_failed_ = 0;
   std::uint64_t last_call_ = 0;
   /// The highest number used in a net::CallId so far.
   std::uint64_t last_number_ = 0;
