@@ -28,6 +28,9 @@ struct TransactionLimits {
 inline constexpr std::size_t kScriptBytesMax = 8 * 1024;
 /// Maximum number of scripts in the cache of a node.
 inline constexpr std::size_t kScriptsMax = 500;
+/// Number of scripts of kScriptBytesMax that a node compiles per second. Lua may need time that is
+/// quadratic in the size, so a script of half the size counts as a quarter.
+inline constexpr std::size_t kLargestScriptsPerSecond = 8;
 /// Maximum memory that one run allocates, including its garbage.
 inline constexpr std::size_t kScriptMemoryBytesMax = 1024 * 1024;
 /// Maximum number of arguments of redis.call(), including the name of the command.

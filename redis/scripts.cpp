@@ -17,9 +17,21 @@ Scripts::Bytecode Scripts::use(const std::string& raw_digest) {
   return found->second.bytecode;
 }
 
+bool Scripts::may_compile(std::size_t bytes) {
+  const auto now = std::chrono::steady_clock::now();
+  if (now >= second_ends_) {
+    second_ends_ = now + std::chrono::seconds(1);
+    compiled_ = 0;
+  }
+  if (compiled_ >= kLargestScriptsPerSecond * kScriptBytesMax * kScriptBytesMax) return false;
+  if (bytes <= kScriptBytesMax) compiled_ += bytes * bytes;  // larger ones are refused anyway
+  return true;
+}
+
 Result<Scripts::Bytecode> Scripts::load(std::string_view source) {
   std::string raw_digest = sha1(source);
   if (Bytecode known = use(raw_digest)) return known;
+  if (!may_compile(source.size())) return Error{"TRYAGAIN too many new scripts in this second"};
   auto compiled = interpreter_.compile(source);
   if (!compiled) return compiled.error();
   if (cache_.size() == kScriptsMax) {

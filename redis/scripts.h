@@ -1,6 +1,8 @@
 // The scripts that a node has compiled, and the command SCRIPT.
 #pragma once
 
+#include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -42,7 +44,13 @@ class Scripts {
   /// Returns null if the script is not cached.
   Bytecode use(const std::string& raw_digest);
 
+  /// Returns false if the compiler has done too much work in the current second.
+  bool may_compile(std::size_t bytes);
+
   Interpreter interpreter_;
+  std::chrono::steady_clock::time_point second_ends_;
+  /// Sum of the squared sizes of the scripts that were compiled in the current second.
+  std::size_t compiled_ = 0;
   /// The keys are raw digests.
   std::map<std::string, Cached> cache_;
   std::uint64_t uses_ = 0;

@@ -166,6 +166,19 @@ TEST_CASE_FIXTURE(LockServer, "EVALSHA runs a script that SCRIPT LOAD or EVAL ha
         repeated("-ERR wrong number of arguments\r\n", 2) + "-ERR unknown subcommand 'KILL'\r\n");
 }
 
+TEST_CASE("a flood of large new scripts is refused, but cached scripts still load") {
+  Scripts scripts;
+  const auto source = [](std::size_t i) {
+    std::string text = "return " + std::to_string(i);
+    return text.append(kScriptBytesMax - text.size(), ' ');
+  };
+  std::size_t loaded = 0;
+  while (loaded < 1'000 && scripts.load(source(loaded)).ok()) ++loaded;
+  CHECK(loaded >= kLargestScriptsPerSecond);
+  CHECK(loaded < 1'000);
+  CHECK(scripts.load(source(0)).ok());
+}
+
 TEST_CASE("a full cache drops the script that was not used for the longest time") {
   Scripts scripts;
   const auto source = [](std::size_t i) { return "return " + std::to_string(i); };
