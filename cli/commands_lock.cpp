@@ -231,7 +231,7 @@ class LockedRun {
     std::optional<Job> job(std::in_place, interrupts_);
     const Status started =
         job->start(command_.words,
-                   {"TICKETD_LOCK_NAME=" + command_.name, "TICKETD_LOCK_OWNER=" + owner_,
+                   {"TICKETD_LOCK_OWNER=" + owner_, "TICKETD_LOCK_NAME=" + command_.name,
                     "TICKETD_LOCK_NUMBER=" + std::to_string(number)},
                    lease_.deadlines(held.sent));
     if (!started) {
@@ -245,6 +245,7 @@ class LockedRun {
     const Job::Ending ending = job->wait();
     const bool is_lost = job->watchdog().has_fired();
     const int exec_error = job->exec_error();
+    const bool has_run = job->has_run();
     const std::string failure = renewer.finish();
     job.reset();
 
@@ -256,7 +257,7 @@ class LockedRun {
                   (failure.empty() ? "this process was paused for too long, or its watchdog died"
                                    : failure));
     }
-    if (exec_error != 0 || BootClock::now() >= held.sent + command_.hold) release(number);
+    if (!has_run || BootClock::now() >= held.sent + command_.hold) release(number);
     if (is_lost) return kExitLockLost;
     // Pass Ctrl-C on to the script that has started this process.
     if (ending.by_keyboard) ::kill(0, SIGINT);

@@ -21,7 +21,8 @@ constexpr int kExitNotExecutable = 126;
 constexpr int kExitNotFound = 127;
 constexpr int kExitBySignal = 128;
 
-/// Interval of the check for an empty group. No signal reports that a process has left its group.
+/// Interval of the check for remaining processes. No signal reports that a process has left the
+/// job.
 constexpr std::chrono::milliseconds kGroupCheck{100};
 
 void mask_signals(int how, std::initializer_list<int> signals) {
@@ -83,7 +84,7 @@ void Interrupts::die_of(int signal) {
 
 Job::~Job() {
   if (group_ > 0) {
-    ::kill(-group_, SIGKILL);
+    processes_.signal(SIGKILL);
     take_terminal_back();
   }
   if (terminal_ >= 0) ::close(terminal_);
@@ -117,13 +118,15 @@ Status Job::start(std::vector<std::string> words, std::vector<std::string> varia
   ::close(ends[1]);
   if (status) {
     ::setpgid(group_, group_);
-    status = watchdog_.start(group_, deadlines);
+    processes_ = {group_, ::getsid(0), variables.front()};
+    status = watchdog_.start(processes_, deadlines);
   }
   // The child waits for a byte, so that the command never runs without the watchdog.
   if (status && !watchdog_.has_fired()) {
     resume();
     ::send(ends[0], "!", 1, MSG_NOSIGNAL);
     ::recv(ends[0], &exec_error_, sizeof exec_error_, MSG_WAITALL);
+    has_run_ = exec_error_ == 0;
   }
   ::shutdown(ends[0], SHUT_RDWR);  // close() is not enough, because the watchdog has a copy
   ::close(ends[0]);
@@ -149,7 +152,7 @@ Job::Ending Job::wait() {
   const timespec check = to_timespec(kGroupCheck);
   while (true) {
     reap();
-    if (ending_ && ::kill(-group_, 0) != 0 && errno == ESRCH) {
+    if (ending_ && !processes_.signal(0)) {
       take_terminal_back();
       group_ = 0;
       return *ending_;
@@ -159,8 +162,8 @@ Job::Ending Job::wait() {
       resume();
     } else if (signal > 0 && signal != SIGCHLD) {
       has_forwarded_sigint_ = has_forwarded_sigint_ || signal == SIGINT;
-      ::kill(-group_, signal);
-      if (signal != SIGTSTP) ::kill(-group_, SIGCONT);  // a stopped process cannot handle it
+      processes_.signal(signal);
+      if (signal != SIGTSTP) processes_.signal(SIGCONT);  // a stopped process cannot handle it
     }
   }
 }
@@ -171,7 +174,7 @@ void Job::reap() {
     if (WIFSTOPPED(status)) {
       if (::getpgid(child) == group_) on_stop(WSTOPSIG(status));
     } else if (watchdog_.note_exit(child)) {
-      ::kill(-group_, SIGKILL);
+      processes_.signal(SIGKILL);
     } else if (child == group_ && WIFEXITED(status)) {
       ending_ = Ending{WEXITSTATUS(status)};
     } else if (child == group_) {
@@ -202,7 +205,7 @@ void Job::on_stop(int signal) {
 
 void Job::resume() {
   if (wants_terminal_ && is_foreground(::getpgrp())) ::tcsetpgrp(terminal_, group_);
-  if (!watchdog_.has_fired()) ::kill(-group_, SIGCONT);
+  if (!watchdog_.has_fired()) processes_.signal(SIGCONT);
 }
 
 bool Job::is_foreground(pid_t group) const {

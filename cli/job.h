@@ -49,18 +49,21 @@ class Job {
   };
 
   explicit Job(const Interrupts& interrupts) : interrupts_(interrupts) {}
-  /// Kills the group if it still runs, and takes the terminal back.
+  /// Kills the processes if they still run, and takes the terminal back.
   ~Job();
   Job(const Job&) = delete;
   Job& operator=(const Job&) = delete;
 
-  /// Starts the command with `variables` (NAME=VALUE) added to its environment. If the program
-  /// cannot be executed, start() succeeds, exec_error() is set, and the job ends with 126 or 127.
+  /// Starts the command with `variables` (NAME=VALUE) added to its environment. The first variable
+  /// must be unique to this job. If the program cannot be executed, start() succeeds, exec_error()
+  /// is set, and the job ends with 126 or 127.
   Status start(std::vector<std::string> words, std::vector<std::string> variables,
                const Watchdog::Deadlines& deadlines);
-  /// Waits until all processes of the group have ended, and returns how the first one did.
+  /// Waits until all of the JobProcesses have ended, and returns how the first one did.
   Ending wait();
 
+  /// Returns false if the command was never executed.
+  bool has_run() const { return has_run_; }
   /// The errno of execvp(), or 0.
   int exec_error() const { return exec_error_; }
   const Watchdog& watchdog() const { return watchdog_; }
@@ -77,6 +80,8 @@ class Job {
   Watchdog watchdog_;
   /// The id of the command's process and of its group. 0 unless the group exists.
   pid_t group_ = 0;
+  JobProcesses processes_;
+  bool has_run_ = false;
   int exec_error_ = 0;
   /// Set when the command's first process has ended.
   std::optional<Ending> ending_;

@@ -45,7 +45,7 @@ Watchdog::~Watchdog() {
   }
 }
 
-Status Watchdog::start(pid_t group, const Deadlines& deadlines) {
+Status Watchdog::start(const JobProcesses& job, const Deadlines& deadlines) {
   const auto failure = [](int error) {
     return Error{std::string("cannot start the watchdog: ") + std::strerror(error)};
   };
@@ -59,12 +59,10 @@ Status Watchdog::start(pid_t group, const Deadlines& deadlines) {
   socket_ = ends[0];
   set(deadlines);
   process_ = ::fork();
-  if (process_ == 0) watch(group, ends[1]);
+  if (process_ == 0) watch(job, ends[1]);
   const int error = errno;
   ::close(ends[1]);
   if (process_ < 0) return failure(error);
-  // In its own group, the watchdog is not affected when a shell stops or kills this job.
-  ::setpgid(process_, process_);
   return {};
 }
 
@@ -81,8 +79,10 @@ bool Watchdog::note_exit(pid_t child) {
   return true;
 }
 
-/// Runs after fork(), so it may only make system calls.
-void Watchdog::watch(pid_t group, int socket) const {
+/// Runs after fork(), and never returns to the caller's code.
+void Watchdog::watch(const JobProcesses& job, int socket) const {
+  // In its own session, the watchdog is not affected when a shell stops or kills `ticketd lock`.
+  ::setsid();
   sigset_t all;
   ::sigfillset(&all);
   ::sigprocmask(SIG_SETMASK, &all, nullptr);
@@ -92,11 +92,13 @@ void Watchdog::watch(pid_t group, int socket) const {
   is_either_ready(socket, terminate_timer_, -1);
   ::send(socket, "!", 1, MSG_NOSIGNAL);
   if (!is_either_ready(socket, kill_timer_, 0)) {
-    ::kill(-group, SIGTERM);
-    ::kill(-group, SIGCONT);  // a stopped process cannot handle SIGTERM
+    job.signal(SIGTERM);
+    job.signal(SIGCONT);  // a stopped process cannot handle SIGTERM
     is_either_ready(socket, kill_timer_, -1);
   }
-  ::kill(-group, SIGKILL);
+  // Repeat, because a process outside the group may start another one meanwhile.
+  constexpr int kRoundsMax = 10;
+  for (int round = 0; round < kRoundsMax && job.signal(SIGKILL);) ++round;
   ::_exit(0);
 }
 

@@ -210,6 +210,17 @@ class OneNode(ProcessTest):
         self.assertEqual(128 + signal.SIGTERM, holder.finish())
         self.assertFalse(self.shown()["held"])
 
+    def test_a_child_in_its_own_process_group_is_signaled_and_awaited_too(self):
+        # timeout moves itself and its command into a new group.
+        command = ("sh", "-c", 'timeout 600 "$@"; true', "sh", *STUBBORN)
+        holder = self.contend(command=command).started()
+        (child,) = children_of(holder.command)
+        holder.process.terminate()
+        holder.expect("terminated")
+        self.assert_exit(NOT_TAKEN, self.run_locked("--no-wait", "--", "true"))
+        holder.process.kill()
+        wait_until(lambda: not state_of(child), "the watchdog to kill the child", 10)
+
     def test_a_refused_renewal_ends_the_command(self):
         holder = self.contend(*SHORT_TTL, command=STUBBORN).started()
         curl("-X", "DELETE", "-d", f"owner={self.shown()['owner']}", "-d",

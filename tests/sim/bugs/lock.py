@@ -11,8 +11,7 @@ BUGS = (
              "      lock.queue.insert(lock.queue.begin(), std::move(waiter));\n"),), CLIENTS),
     Bug("lock-wait-ended-by-old-state",
         "a lagging member tells a waiter about a lock that the same owner held earlier", (
-        Edit("services/lock/waits.cpp", "wait.index <= applied && is_fulfilled(wait, held)",
-             "is_fulfilled(wait, held)"),), CLIENTS),
+        Edit("services/lock/waits.cpp", "index <= applied && is_own", "is_own"),), CLIENTS),
     Bug("lock-abandoned-after-its-answer",
         "a member abandons a wait that it has answered, which releases the lock", (
         Edit("services/lock/locks.cpp", "    if (wait.has_left()) {\n      end_wait(",
@@ -22,8 +21,8 @@ BUGS = (
              "    if (wait.has_left()) {\n      end_wait("),), CLIENTS),
     Bug("lock-retry-reported-as-not-done",
         "the refusal of a retry hides that the first attempt may have been carried out", (
-        Edit("services/lock/locks.cpp", "      return done(Unknown{refusal->message});\n    }\n"
-             "    const auto* unknown", "    }\n    const auto* unknown"),), CLIENTS),
+        Edit("services/lock/locks.cpp", "may_be_done && is_inconclusive(request, answer)",
+             "false"),), CLIENTS),
     Bug("lock-table-kept-over-snapshot", "a snapshot does not remove old locks from the table", (
         Edit("services/lock/locks.cpp", "  table_ = {};\n", ""),), CLIENTS),
     Bug("lock-read-unconfirmed", "a deposed leader answers reads of locks", (
