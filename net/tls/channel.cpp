@@ -27,6 +27,11 @@ const unsigned char* raw(std::string_view bytes) {
   return reinterpret_cast<const unsigned char*>(bytes.data());
 }
 
+/// All channels of a thread share OpenSSL's error queue. Clearing it is slow even if it is empty.
+void clear_old_errors() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
+}
+
 /// Returns the TLS session for a pre-shared key, or null if OpenSSL cannot create it.
 SSL_SESSION* session_of(SSL* ssl, const ClusterKey& key) {
   constexpr std::array<unsigned char, 2> kAes128GcmSha256{0x13, 0x01};
@@ -240,7 +245,7 @@ std::unique_ptr<Channel> Channel::dial(std::shared_ptr<const Context> context,
 
 Status Channel::open(std::string_view received, std::string& plain, std::string& to_send) {
   if (failed_) return Error{"its connection has already failed"};
-  ERR_clear_error();  // all channels of a thread share OpenSSL's error queue
+  clear_old_errors();
   wire_ = {received, &to_send};
   Status status = open_ ? Status() : shake_hands();
   if (status && open_) status = read(plain);
@@ -286,6 +291,8 @@ Status Channel::read(std::string& plain) {
       return {};
     }
     plain.append(record.data(), size);
+    // Another call would allocate a buffer, only to find that there is nothing to read.
+    if (wire_.received.empty() && SSL_has_pending(ssl_) == 0 && SSL_in_init(ssl_) == 0) break;
   }
   return {};
 }
@@ -293,7 +300,7 @@ Status Channel::read(std::string& plain) {
 void Channel::seal(std::string_view plain, std::string& to_send) {
   ENSURE(open_);
   if (plain.empty() || failed_) return;
-  ERR_clear_error();
+  clear_old_errors();
   wire_ = {{}, &to_send};
   std::size_t taken = 0;
   // Writing to memory fails only if the peer has put OpenSSL into an error state. A peer must not
@@ -304,7 +311,7 @@ void Channel::seal(std::string_view plain, std::string& to_send) {
 
 void Channel::finish(std::string& to_send) {
   if (!open_ || failed_) return;
-  ERR_clear_error();
+  clear_old_errors();
   wire_ = {{}, &to_send};
   SSL_shutdown(ssl_);
   wire_ = {};

@@ -7,19 +7,17 @@ import os
 import re
 import resource
 import selectors
-import shutil
 import socket
 import ssl
-import subprocess
 import time
 import unittest
 from contextlib import suppress
 
 from certificates import Certificate
-from harness import TIMING, ProcessTest, absent, main, scaled
+from harness import TIMING, ProcessTest, main, scaled
+from node import ticketd
 
 CLIENTS = int(os.environ.get("TICKETD_TEST_TLS_CLIENTS", scaled(3_000, at_least=200)))
-NO_REDIS_TOOLS = None if shutil.which("redis-benchmark") else absent("redis-tools")
 
 
 class Storm(ProcessTest):
@@ -115,7 +113,6 @@ def leading(cluster):
 
 
 @unittest.skipUnless(TIMING, "this build is too slow to compare times")
-@unittest.skipIf(NO_REDIS_TOOLS, NO_REDIS_TOOLS)
 class Cost(ProcessTest):
     def test_tls_at_most_doubles_the_processor_time_of_a_request(self):
         cluster = self.new_cluster()
@@ -123,14 +120,14 @@ class Cost(ProcessTest):
         node = cluster.add(1, "--tls-cert", certificate.file, "--tls-key", certificate.key,
                            "--client-tls", "accept", redis=True).start()
 
-        def cost(*options, requests=20_000):
+        # Not redis-benchmark: over TLS it is so slow that the node flushes much smaller batches.
+        def cost(*options, requests=100_000):
             before = node.cpu_s()
-            subprocess.run(["redis-benchmark", "-p", str(node.redis_port), "-c", "64",
-                            "-n", str(requests), "-q", *options, "TICKET"],
-                           check=True, capture_output=True)
+            self.assert_exit(0, ticketd("bench", "--redis", node.redis_address, "--clients", 64,
+                                        "--requests", requests, "--warmup", 0, *options))
             return (node.cpu_s() - before) / requests * 1e6
 
-        over_tls = ("--tls", "--cacert", str(certificate.file))
+        over_tls = ("--tls", "--tls-ca", certificate.file)
         cost(requests=2_000)
         # Use the best of four runs, because other processes can only make a run slower.
         plain, secure = map(min, zip(*((cost(), cost(*over_tls)) for _ in range(4))))
