@@ -62,7 +62,7 @@ TEST_CASE("the next command reports an unknown outcome, and prints no number") {
   CHECK(answer.err == "ticketd: outcome unknown: leadership was lost\n");
   const Answer with_key = run_next(cluster, {{}, 1, "", "k"});
   CHECK(with_key.code == 1);
-  CHECK(contains(with_key.err, "outcome unknown: leadership was lost; run the same command"));
+  CHECK(contains(with_key.err, "outcome unknown: leadership was lost; run the command again"));
 }
 
 TEST_CASE("the next command reports why a request was refused") {

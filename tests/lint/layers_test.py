@@ -64,10 +64,10 @@ class Layers(unittest.TestCase):
             for other in allowed:
                 self.assertNotIn(folder, layers.ALLOWED[other], f"{folder} and {other}")
 
-    def test_front_ends_depend_only_on_their_own_service(self):
+    def test_front_ends_depend_only_on_their_own_services(self):
         for front_end in ("http", "redis"):
             self.assertEqual({"access", "base", "base/metrics", "net/serve", "services",
-                              "services/ticket"}, layers.ALLOWED[front_end])
+                              "services/ticket", "services/lock"}, layers.ALLOWED[front_end])
         self.assertEqual({"base", "base/metrics", "net/tls"}, layers.ALLOWED["net/serve"])
         self.assertEqual({"base", "base/metrics", "raft", "services"}, layers.ALLOWED["store"])
         self.assertNotIn("store", layers.ALLOWED["net"])

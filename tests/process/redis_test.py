@@ -342,7 +342,8 @@ class Changes(ProcessTest):
         self.assertEqual("OK", redis_cli(leader, "RAFT.REMOVESERVER", 3, cluster[3].peer))
         cluster[3].wait_exit()
         cluster.wait_voters(1, 2)
-        self.assertRegex(redis_cli(leader, "RAFT.REMOVESERVER", 3), r"\A\(error\) ERR no member ")
+        self.assertRegex(redis_cli(leader, "RAFT.REMOVESERVER", 3),
+                         r"\A\(error\) ERR node 3 is not a member")
         # A leader that is asked to remove itself first transfers its leadership.
         self.assertRegex(redis_cli(leader, "RAFT.REMOVESERVER", 1), r"\A\(error\) TRYAGAIN ")
         wait_until(lambda: cluster.leader() is cluster[2], "the other one to lead")
