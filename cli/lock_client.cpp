@@ -14,7 +14,7 @@
 namespace ticketd::cli {
 namespace {
 
-/// Pause after as many failed attempts as there are members.
+/// Pause after each round of failed attempts at all members.
 constexpr std::chrono::milliseconds kBetweenRounds{50};
 
 /// The part of a service's traits that services::Proposer::to_answer() needs.

@@ -29,7 +29,7 @@ constexpr std::uint64_t kTtlMsDefault = 30'000;
 constexpr std::uint64_t kListedDefault = 100;
 constexpr std::uint64_t kFencingNumberMax = std::numeric_limits<std::int64_t>::max();
 /// Upper bound for one lock in a response. JSON may escape each byte of three texts as \u0000.
-constexpr std::size_t kViewBytes = 3 * 6 * lock::kTextBytesMax + 256;
+constexpr std::size_t kViewBytes = lock::kTextBytesMax * 3 * 6 + 256;
 
 // --- Requests ------------------------------------------------------------------------------------
 
@@ -171,6 +171,12 @@ Response released(const Outcome& outcome, bool as_json) {
                    "Not released, because owner and number must both match: ");
 }
 
+Response dequeued(const Outcome& outcome, bool as_json) {
+  if (outcome.verdict == Verdict::kDone) return released(outcome, as_json);
+  return described(Status::kConflict, outcome, as_json,
+                   "Not released: you hold the lock, so add its number: ");
+}
+
 Response shown(const Outcome& outcome, bool as_json) {
   return described(outcome.locks.at(0).is_held() ? Status::kOk : Status::kNotFound, outcome,
                    as_json);
@@ -191,7 +197,7 @@ Response listed(const Outcome& page, bool as_json) {
   return response;
 }
 
-Response not_done(const services::Refusal& refusal) {
+Response refusal_response(const services::Refusal& refusal) {
   if (refusal.why != services::Refusal::Why::kNoSpace) return nothing_done(refusal.message);
   return {.status = Status::kInsufficientStorage, .body = line(refusal.message)};
 }
@@ -210,7 +216,7 @@ struct Responder {
       return reply.send(format(*outcome, as_json));
     }
     if (const auto* refusal = std::get_if<services::Refusal>(&answer)) {
-      return reply.send(not_done(*refusal));
+      return reply.send(refusal_response(*refusal));
     }
     reply.send(
         {.status = Status::kGatewayTimeout,
@@ -252,8 +258,8 @@ void release_lock(const Exchange& exchange, lock::Locks& locks) {
   const std::string owner = given.owner();
   const auto number = given.number("number", 1, kFencingNumberMax);
   if (given.refuse({name})) return;
-  locks.ask(number ? lock::Request(lock::Release{name, owner, *number}) : lock::Leave{name, owner},
-            Responder(exchange, released));
+  if (!number) return locks.ask(lock::Leave{name, owner}, Responder(exchange, dequeued));
+  locks.ask(lock::Release{name, owner, *number}, Responder(exchange, released));
 }
 
 void show_lock(const Exchange& exchange, lock::Locks& locks) {

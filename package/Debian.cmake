@@ -10,8 +10,9 @@ set(CPACK_PACKAGE_CONTACT "a local build <nobody@ticketd.invalid>")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "unique, growing tickets from a Raft cluster")
 set(CPACK_PACKAGE_DESCRIPTION
     "A cluster of three or five nodes that issues unique, growing 64-bit numbers
-and named sequences without gaps. Clients use HTTP, or the protocols of Redis
-and ZooKeeper. No number is lost or issued twice if a node fails.")
+and named sequences without gaps, and locks with fencing numbers. Clients use
+HTTP, or the protocols of Redis and ZooKeeper. No number is lost or issued
+twice if a node fails.")
 # Moves the debug symbols to a package of their own.
 set(CPACK_DEBIAN_DEBUGINFO_PACKAGE ON)
 # Absolute paths such as /etc need DESTDIR instead of a prefix.

@@ -1,5 +1,5 @@
-// The part of every member: sends requests to the leader, and answers long polls from its own
-// table.
+// The part that runs on every member: sends requests to the leader, and answers long polls from its
+// own table.
 #include "services/lock/locks.h"
 
 #include <algorithm>
@@ -34,7 +34,7 @@ Answer answer_to(const Request& request, const services::LeaderReply& reply) {
   return Unknown{"cannot decode the leader's reply"};
 }
 
-/// Returns true if this answer to a repeated change leaves open what an earlier attempt has done.
+/// Returns true if, despite this answer, an earlier attempt of the change may have taken effect.
 /// For example, a lock forgets a release after kReleasesKept others.
 bool is_inconclusive(const Request& request, const Answer& answer) {
   const auto* outcome = std::get_if<Outcome>(&answer);

@@ -212,14 +212,15 @@ class OneNode(ProcessTest):
 
     def test_a_child_in_its_own_process_group_is_signaled_and_awaited_too(self):
         # timeout moves itself and its command into a new group.
-        command = ("sh", "-c", 'timeout 600 "$@"; true', "sh", *STUBBORN)
-        holder = self.contend(command=command).started()
-        (child,) = children_of(holder.command)
+        stubborn = '''trap "echo terminated" TERM; echo "started $$ $TICKETD_LOCK_NUMBER"
+                      while true; do sleep 600 & wait; done'''
+        holder = self.contend(command=("sh", "-c", 'timeout 600 sh -c "$0"; true', stubborn))
+        holder.started()
         holder.process.terminate()
         holder.expect("terminated")
         self.assert_exit(NOT_TAKEN, self.run_locked("--no-wait", "--", "true"))
         holder.process.kill()
-        wait_until(lambda: not state_of(child), "the watchdog to kill the child", 10)
+        wait_until(lambda: not state_of(holder.command), "the watchdog to kill the child", 10)
 
     def test_a_refused_renewal_ends_the_command(self):
         holder = self.contend(*SHORT_TTL, command=STUBBORN).started()

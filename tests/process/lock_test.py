@@ -79,7 +79,7 @@ class SharedCluster(LockTest):
         for wrong in ({"owner": "bob", "number": number}, {"owner": "ann", "number": number - 1}):
             self.assert_answer(409, "^Not renewed", self.ask("PUT", three, **wrong))
             self.assert_answer(409, "^Not released", self.ask("DELETE", three, **wrong))
-        self.assert_answer(409, "^Not released", self.ask("DELETE", three, owner="ann"))
+        self.assert_answer(409, "add its number", self.ask("DELETE", three, owner="ann"))
         for node in self.nodes:
             self.assert_answer(200, "is free", self.ask("DELETE", node, owner="ann", number=number))
         self.assert_answer(404, "is free", self.ask("GET", one))
