@@ -405,7 +405,7 @@ std::string header(const StatusView& view) {
 std::string locks_text(const net::StatusReply& node) {
   if (node.locks.empty()) return "";
   const std::vector<Line> lines = lock_cells(node);
-  const std::string text = "\n" + table(lines, lines.front().size());
+  std::string text = "\n" + table(lines, lines.front().size());
   if (node.locks_held <= node.locks.size()) return text;
   return text + "and " + number(node.locks_held - node.locks.size()) +
          " more; GET /lock lists all\n";

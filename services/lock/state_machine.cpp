@@ -43,7 +43,7 @@ class Execution {
     effects_.outcomes.reserve(batch_.requests.size());
     for (const Request& request : batch_.requests) {
       Outcome outcome{.index = index_, .time_us = now_us_};
-      outcome.verdict = std::visit([this](const auto& typed) { return apply(typed); }, request);
+      outcome.verdict = std::visit([&](const auto& typed) { return apply(typed); }, request);
       for_each_name(request, [&](const std::string& name) {
         outcome.locks.push_back(view_of(name, find(name)));
       });
