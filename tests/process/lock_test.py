@@ -68,7 +68,7 @@ class SharedCluster(LockTest):
         cls.nodes = list(cls.cluster.nodes.values())
 
     def test_a_lock_is_taken_renewed_and_released_at_different_nodes(self):
-        one, two, three = self.nodes
+        one, two, three = self.cluster[1], self.cluster[2], self.cluster[3]
         taken = curl("-d", "owner=ann", "-d", "text=10.0.0.7:80", f"{one.url}lock/{self.name}")
         self.assert_answer(200, r"^\d{16}$", taken)
         number = int(taken.text)
@@ -125,7 +125,8 @@ class SharedCluster(LockTest):
         node = self.nodes[0]
         self.assert_answer(400, "add owner=ID", self.ask("POST", node))
         self.assert_answer(400, "ttl_ms must be", self.ask("POST", node, owner="a", ttl_ms="30s"))
-        self.assert_answer(400, "more than once", self.ask("POST", node, "-d", "owner=b", owner="a"))
+        self.assert_answer(400, "more than once",
+                           self.ask("POST", node, "-d", "owner=b", owner="a"))
         self.assert_answer(400, "number is missing", self.ask("PUT", node, owner="a"))
         self.assert_answer(400, "wait_ms needs number", self.ask("GET", node, wait_ms=1))
         self.assert_answer(415, "form", self.ask("POST", node, "--json", '{"owner":"a"}'))
