@@ -54,7 +54,9 @@ void Locks::ask(const Request& request, Done done) {
 /// Repeats a request whose outcome is unknown, unless it is a Commit with changes.
 /// Host::ask_leader() cannot do this, because it does not understand the replies.
 void Locks::send(Request request, bool may_be_done, raft::Time deadline, Done done) {
-  if (std::string old = machine_.obstacle(host_->log_format()); !old.empty()) {
+  // A member that has applied nothing does not know the log format yet, so the leader decides.
+  const bool knows_format = host_->state().position().index != raft::Index(0);
+  if (std::string old = machine_.obstacle(host_->log_format()); knows_format && !old.empty()) {
     return done(Refusal{Refusal::Why::kBusy, std::move(old)});
   }
   std::string bytes = encode(request);

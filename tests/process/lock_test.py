@@ -182,7 +182,7 @@ class OwnCluster(LockTest):
         with Connection(node.http_endpoint) as connection:
             def ask(method, target):
                 return connection.request(method, target, users.bearer("jobs"))
-            self.assertEqual(200, ask("POST", "/lock/job-1?owner=a").status)
+            self.assert_answer(200, r"^\d+$", ask("POST", "/lock/job-1?owner=a"))
             self.assertEqual(200, ask("GET", "/lock?prefix=job-").status)
             self.assert_answer(403, "may not lock deploy", ask("POST", "/lock/deploy?owner=a"))
             self.assert_answer(403, "may not list all locks: add prefix=job-", ask("GET", "/lock"))
