@@ -257,7 +257,7 @@ class Execution {
   std::uint64_t last_number_;
   /// The keys point into batch_.
   std::map<std::string_view, Loaded> loaded_;
-  /// The name and the owner of each Take that had to wait. They point into batch_, too.
+  /// The name and the owner of each Take that had to wait. The views point into batch_.
   std::set<std::pair<std::string_view, std::string_view>> enqueued_;
   Effects effects_;
 };

@@ -27,7 +27,7 @@ struct Summary {
 
 Summary summary_of(std::string name, const Lock& lock);
 
-/// What applying a Batch has done.
+/// The results of applying a Batch.
 struct Effects {
   /// One for each request.
   std::vector<Outcome> outcomes;
