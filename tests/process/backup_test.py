@@ -32,7 +32,9 @@ def numbers(text):
 class Backups(ProcessTest):
     def restore(self, cluster, backup, *options):
         """Restores the backup into a new node, which is not started yet."""
-        node = cluster.add(len(cluster.nodes) + 1, zookeeper=True)
+        # The node holds its first requests for 4 s. If one of them timed out while it was being
+        # committed, the client's retry would skip a number.
+        node = cluster.add(len(cluster.nodes) + 1, "--request_timeout", 15000, zookeeper=True)
         answer = ticketd(*node.command_line("restore", backup, "--id", node.id, "--yes", *options))
         return node, answer
 
