@@ -87,6 +87,8 @@ inline constexpr OptionRow kOptions[] = {
      "connections]"},
     {kNode, "redis_admin", 0, nullptr, nullptr, FIELD(node.redis_admin),
      "let all Redis clients change the cluster"},
+    {kNode, "redis_forward", 0, nullptr, nullptr, FIELD(node.redis_forward),
+     "as a follower, forward Redis requests to the leader instead of replying MOVED"},
     {kNode, "web_pages", 0, "SITE", nullptr, FIELD(node.web_pages, .repeats = true),
      "let web pages of this site, such as http://shop.example, use the HTTP interface; may be "
      "repeated, or a list separated by commas"},

@@ -13,24 +13,11 @@
 #include "raft/types.h"
 #include "services/ticket/change.h"
 #include "services/ticket/query.h"
+#include "services/ticket/request.h"
 
 namespace ticketd::net {
 
 // --- Requests, answered by the leader unless the comment names another member --------------------
-
-/// Identifies a call that a member may repeat if the connection breaks before the reply. The leader
-/// uses it to execute the call only once.
-struct CallId {
-  /// Random id of the calling member's process.
-  std::uint64_t asker = 0;
-  /// Sequence number of the call, starting at 1.
-  std::uint64_t number = 0;
-  /// Only the leader of this term may carry out the call, because a later leader cannot tell
-  /// whether the call was already carried out.
-  raft::Term term;
-
-  bool operator==(const CallId&) const = default;
-};
 
 /// Changes a sequence (see ticket::Request). Followers answer kNotLeader.
 struct ChangeCall {
@@ -41,8 +28,6 @@ struct ChangeCall {
   std::string key;
   /// How long the caller waits for the reply, in microseconds.
   std::uint64_t timeout_us = 0;
-  /// Set by members, which may repeat the call. Ignored in calls from clients.
-  std::optional<CallId> call_id{};
 
   bool operator==(const ChangeCall&) const = default;
 };
@@ -115,8 +100,7 @@ struct UpgradeCall {
 };
 
 /// Sends a request to a service at the leader (see services::Service::serve()). The service defines
-/// the format of the request. Ticket requests other than imports use the older ChangeCall and
-/// QueryCall instead.
+/// the format of the request. Ticket requests other than imports have calls of their own.
 struct ServiceCall {
   /// See services::StateMachine::number().
   std::uint8_t service = 0;
@@ -147,9 +131,35 @@ struct OverviewCall {
   bool operator==(const OverviewCall&) const = default;
 };
 
+/// Identifies a call that a member may repeat if the connection breaks before the reply. The leader
+/// uses it to execute the call only once.
+struct CallId {
+  /// Random id of the calling member's process.
+  std::uint64_t asker = 0;
+  /// Sequence number of the call, starting at 1.
+  std::uint64_t number = 0;
+  /// Only the leader of this term may carry out the call, because a later leader cannot tell
+  /// whether the call was already carried out.
+  raft::Term term;
+
+  bool operator==(const CallId&) const = default;
+};
+
+/// Carries the changes that a member's clients have asked for. The leader carries them out in
+/// order, in one log entry. Only members may send this call.
+struct ForwardCall {
+  /// 1 to ticket::kMaxGroup requests, counting each as ticket::Request::times.
+  std::vector<ticket::Request> requests;
+  /// How long the caller waits for the reply, in microseconds.
+  std::uint64_t timeout_us = 0;
+  CallId id{};
+
+  bool operator==(const ForwardCall&) const = default;
+};
+
 using Call =
     std::variant<ChangeCall, QueryCall, StatusCall, MembersCall, JoinCall, RemoveCall, TransferCall,
-                 LeaveCall, UpgradeCall, ServiceCall, BackupCall, OverviewCall>;
+                 LeaveCall, UpgradeCall, ServiceCall, BackupCall, OverviewCall, ForwardCall>;
 
 // --- Replies -------------------------------------------------------------------------------------
 
@@ -158,6 +168,7 @@ struct ChangeReply {
   std::uint64_t first = 0;
   std::uint64_t count = 0;
   bool replayed = false;
+  std::uint32_t times = 1;
 
   bool operator==(const ChangeReply&) const = default;
 };
@@ -251,8 +262,17 @@ struct OverviewReply {
   bool operator==(const OverviewReply&) const = default;
 };
 
+/// Answers each request of a ForwardCall that reached the state machine. If the call did not get
+/// that far, its reply is one ErrorReply instead.
+struct ForwardReply {
+  using Answer = std::variant<ChangeReply, ErrorReply>;
+  std::vector<Answer> answers;
+
+  bool operator==(const ForwardReply&) const = default;
+};
+
 using Reply = std::variant<ChangeReply, QueryReply, StatusReply, MembersReply, JoinReply, DoneReply,
-                           ErrorReply, ServiceReply, BackupReply, OverviewReply>;
+                           ErrorReply, ServiceReply, BackupReply, OverviewReply, ForwardReply>;
 
 struct Request {
   /// Chosen by the caller. The reply on the same connection has the same id.

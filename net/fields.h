@@ -160,16 +160,13 @@ void fields(A& wire, M& m) {
   wire.require(m.number > 0, "number is 0");
 }
 
-template <class A, Like<ChangeCall> M>
-void fields(A& wire, M& m) {
+/// The fields that ChangeCall and ticket::Request share.
+template <class A, class M>
+void change_fields(A& wire, M& m) {
   wire("change", m.kind);
   wire.text("sequence", m.sequence, ticket::kMaxNameBytes);
   wire("value", m.value);
   wire.text("key", m.key, ticket::kMaxKeyBytes);
-  wire("timeout_us", m.timeout_us);
-  if (wire.since(4)) {
-    wire("call_id", m.call_id);
-  }
   wire.require(m.key.empty() || ticket::is_key(m.key), "key is not visible ASCII");
   wire.require(m.kind != ticket::Kind::kRaiseBeginning,
                "clients cannot request a recovery's change");
@@ -179,6 +176,34 @@ void fields(A& wire, M& m) {
     wire.require(!m.sequence.empty(), "the unnamed sequence cannot be deleted");
     wire.require(m.value == 0 && m.key.empty(), "a removal must not have a value or a key");
   }
+}
+
+template <class A, Like<ChangeCall> M>
+void fields(A& wire, M& m) {
+  change_fields(wire, m);
+  wire("timeout_us", m.timeout_us);
+}
+
+template <class A, Like<ticket::Request> M>
+void fields(A& wire, M& m) {
+  change_fields(wire, m);
+  wire.varint("times", m.times, ticket::kMaxTimes);
+  wire.require(m.times > 0, "times is 0");
+  wire.require(m.times == 1 || (m.kind == ticket::Kind::kTake && m.key.empty()),
+               "only a take without a key can be repeated");
+}
+
+template <class A, Like<ForwardCall> M>
+void fields(A& wire, M& m) {
+  wire.require(wire.since(4), "the other side runs an older ticketd, which does not support this");
+  wire.list("requests", m.requests, ticket::kMaxGroup);
+  wire("timeout_us", m.timeout_us);
+  wire("call_id", m.id);
+  std::size_t size = 0;
+  for (const ticket::Request& request : m.requests) {
+    size += request.times;
+  }
+  wire.require(size >= 1 && size <= ticket::kMaxGroup, "there are not 1 to 4096 requests");
 }
 
 template <class A, Like<ticket::Lookup> M>
@@ -279,6 +304,10 @@ void fields(A& wire, M& m) {
   wire("first", m.first);
   wire("count", m.count);
   wire("replayed", m.replayed);
+  if (wire.since(4)) {
+    wire.varint("times", m.times, ticket::kMaxTimes);
+    wire.require(m.times > 0, "times is 0");
+  }
 }
 
 template <class A, Like<ticket::Found> M>
@@ -421,6 +450,22 @@ void fields(A& wire, M& m) {
   wire.require(wire.since(3), "the other side runs an older ticketd, which does not support this");
   wire("status", m.status);
   wire.list("steps", m.steps, metrics::TrafficBook::kSteps);
+}
+
+template <class A, Like<ForwardReply::Answer> M>
+void fields(A& wire, M& m) {
+  wire.alternative("answer", m);
+  using Code = ErrorReply::Code;
+  const auto* error = std::get_if<ErrorReply>(&m);
+  wire.require(error == nullptr || error->code == Code::kOverflow || error->code == Code::kBehind ||
+                   error->code == Code::kKeyReused || error->code == Code::kKeysFull,
+               "this error cannot answer a single request");
+}
+
+template <class A, Like<ForwardReply> M>
+void fields(A& wire, M& m) {
+  wire.require(wire.since(4), "the other side runs an older ticketd, which does not support this");
+  wire.list("answers", m.answers, ticket::kMaxGroup);
 }
 
 /// The kind of a call or reply is its position in the list of alternatives, counted from 1. So

@@ -14,7 +14,7 @@ inline constexpr std::uint8_t kOldestProtocolVersion = 2;
 inline constexpr std::uint8_t kOldestVersionOverTls = 3;
 /// The first version that supports Probe.
 inline constexpr std::uint8_t kOldestVersionOfProbes = 3;
-/// The first version that supports CallId.
-inline constexpr std::uint8_t kOldestVersionOfCallIds = 4;
+/// The first version that supports ForwardCall.
+inline constexpr std::uint8_t kOldestVersionOfForwardCalls = 4;
 
 }  // namespace ticketd::net

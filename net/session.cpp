@@ -231,10 +231,11 @@ void Session::take(Request request) {
   if (auto refusal = rights_ ? rights_->refuse(request.call) : std::nullopt) {
     return respond(request.id, *std::move(refusal));
   }
-  // Ignore call ids from clients. The leader remembers call ids for only a limited number of
-  // callers: enough for every member, but not for every client.
-  if (auto* change = std::get_if<ChangeCall>(&request.call); change != nullptr && is_client_) {
-    change->call_id.reset();
+  // The leader remembers call ids for only a limited number of callers: enough for every member,
+  // but not for every client.
+  if (is_client_ && std::holds_alternative<ForwardCall>(request.call)) {
+    return respond(request.id,
+                   ErrorReply{ErrorReply::Code::kForbidden, "only members forward requests", ""});
   }
   if (requests_ >= kRequestsMax) {
     return respond(request.id, ErrorReply{ErrorReply::Code::kBusy,

@@ -32,7 +32,9 @@ namespace ticketd::redis {
 ///
 /// Commands take effect in the order in which they were sent. Consecutive writes run in parallel,
 /// and so do consecutive reads. But a read waits for all earlier writes, and a write waits for all
-/// earlier reads. A command for locks runs alone.
+/// earlier reads. A command for locks runs alone. If the connection forwards requests, consecutive
+/// writes go to the service as a group, one group at a time: the service repeats requests after a
+/// change of leader, and separate ones could overtake each other.
 class Connection final : public serve::Protocol, private Clients {
  public:
   /// The interface that a connection uses to call its server.
@@ -113,6 +115,7 @@ class Connection final : public serve::Protocol, private Clients {
   void ask_next();
   void hand_over(std::uint64_t place);
   void ask_service(std::uint64_t place, ParsedCommand asked);
+  void forward(std::uint64_t place, ticket::Request first);
   /// Calls `on_leader` as soon as a leader is known, or when the wait times out.
   template <class OnLeader>
   void find_leader(OnLeader on_leader);
@@ -149,6 +152,8 @@ class Connection final : public serve::Protocol, private Clients {
 
   serve::Connection& connection_;
   Owner& owner_;
+  /// What happens to requests for tickets if another node leads.
+  const ticket::Elsewhere elsewhere_;
   access::Principal principal_;
   Parser parser_;
   Pipeline pipeline_;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "redis/connection.h"
 #include "redis/replies.h"
@@ -23,7 +24,8 @@ bool Connection::has_to_ask() {
   }
   if (next_to_ask_ == pipeline_.end()) return false;
   if (pipeline_.locks(next_to_ask_)) return changes_ == 0 && reads_ == 0;
-  return pipeline_.reads(next_to_ask_) ? changes_ == 0 : reads_ == 0;
+  if (pipeline_.reads(next_to_ask_)) return changes_ == 0;
+  return reads_ == 0 && (changes_ == 0 || elsewhere_ == ticket::Elsewhere::kRefuse);
 }
 
 /// Passes requests to the service until the next one has to wait. Uses a loop instead of recursion,
@@ -89,15 +91,15 @@ void Connection::find_leader(OnLeader on_leader) {
 }
 
 void Connection::ask_service(std::uint64_t place, ParsedCommand asked) {
-  using ticket::Elsewhere;
   if (auto* request = std::get_if<ticket::Request>(&asked.what)) {
+    if (elsewhere_ == ticket::Elsewhere::kForward) return forward(place, std::move(*request));
     return owner_.service().ask(
-        std::move(*request), Elsewhere::kRefuse,
+        std::move(*request), elsewhere_,
         [this, place](const ticket::Answer& answer) { on_done(place, answer); });
   }
   if (auto* query = std::get_if<ticket::Query>(&asked.what)) {
     return owner_.service().ask(
-        ticket::Read{std::move(*query)}, Elsewhere::kRefuse,
+        ticket::Read{std::move(*query)}, elsewhere_,
         [this, place](const ticket::QueryAnswer& answer) {
           on_found(place, answer, [&](const ticket::QueryResult& result, ReplyWriter& writer) {
             reply_found(pipeline_.shape(place), result.found, writer);
@@ -112,6 +114,34 @@ void Connection::ask_service(std::uint64_t place, ParsedCommand asked) {
     return operations.add_voter(std::move(*voter), on_changed(place));
   }
   operations.remove_server(std::move(std::get<RemoveServer>(asked.what)), on_changed(place));
+}
+
+/// Passes `first` and the changes that follow it to the service, as one group.
+void Connection::forward(std::uint64_t place, ticket::Request first) {
+  std::size_t size = first.times;
+  std::vector<ticket::Request> group;
+  std::vector<std::uint64_t> places;
+  for (std::uint64_t next = place + 1; next < pipeline_.end(); ++next) {
+    if (!pipeline_.is_asked(next)) continue;
+    const ticket::Request* request = pipeline_.change_at(next);
+    if (request == nullptr || size + request->times > ticket::kMaxGroup) break;
+    size += request->times;
+    group.push_back(std::get<ticket::Request>(pipeline_.take_asked(next).what));
+    places.push_back(next);
+    call_begun();
+    ++changes_;
+  }
+  if (group.empty()) {
+    return owner_.service().ask(
+        std::move(first), elsewhere_,
+        [this, place](const ticket::Answer& answer) { on_done(place, answer); });
+  }
+  group.insert(group.begin(), std::move(first));
+  places.insert(places.begin(), place);
+  auto answered = [this, places = std::move(places)](const ticket::GroupAnswer& all) {
+    for (std::size_t i = 0; i < places.size(); ++i) on_done(places[i], ticket::answer_at(all, i));
+  };
+  owner_.service().ask(std::move(group), elsewhere_, std::move(answered));
 }
 
 void Connection::tell_if_slow(std::uint64_t place) {

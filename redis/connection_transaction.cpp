@@ -1,7 +1,8 @@
 // MULTI, EXEC, and the commands between them.
 //
 // Clients of Redis Cluster expect a redirect as soon as they queue a command. So within a
-// transaction, only the leader answers ticket commands with QUEUED. Other nodes redirect.
+// transaction, only the leader answers ticket commands with QUEUED. Other nodes redirect, unless
+// the connection forwards requests.
 #include <utility>
 #include <variant>
 
@@ -92,7 +93,9 @@ std::optional<access::Refusal> Connection::authorize(const Transaction& transact
 
 void Connection::on_queued(std::uint64_t place, Transaction& transaction,
                            const services::Leader& leader) {
-  if (std::holds_alternative<services::LeaderHere>(leader)) {
+  const bool is_forwarded = elsewhere_ == ticket::Elsewhere::kForward &&
+                            std::holds_alternative<services::LeaderThere>(leader);
+  if (is_forwarded || std::holds_alternative<services::LeaderHere>(leader)) {
     return answer(place, [](ReplyWriter& writer) { writer.simple("QUEUED"); });
   }
   transaction.spoil();
@@ -108,14 +111,14 @@ void Connection::discard(std::uint64_t place) {
 void Connection::execute(std::uint64_t place, const std::shared_ptr<Transaction>& transaction) {
   if (transaction->reads()) {
     return owner_.service().ask(
-        ticket::Read{transaction->take_lookup()}, ticket::Elsewhere::kRefuse,
+        ticket::Read{transaction->take_lookup()}, elsewhere_,
         [this, place, transaction](const ticket::QueryAnswer& outcome) {
           on_found(place, outcome, [&](const ticket::QueryResult& result, ReplyWriter& writer) {
             transaction->reply(result, writer);
           });
         });
   }
-  owner_.service().ask(transaction->take_requests(),
+  owner_.service().ask(transaction->take_requests(), elsewhere_,
                        [this, place, transaction](const ticket::GroupAnswer& outcome) {
                          on_executed(place, *transaction, outcome);
                        });

@@ -25,6 +25,8 @@ struct Options {
   std::uint16_t port = 0;
   /// Lets all clients change the cluster (--redis-admin).
   bool remote_admin = false;
+  /// Makes a follower forward requests for tickets, instead of replying MOVED (--redis-forward).
+  bool forward = false;
   RequestLimits request{};
   TransactionLimits transaction{};
   serve::Limits limits = default_limits();

@@ -36,6 +36,10 @@ class Pipeline {
   bool locks(std::uint64_t place) {
     return std::holds_alternative<Locking>(ring_.at(place).asked.what);
   }
+  /// Returns the request if it takes numbers, or null. Requires is_asked().
+  const ticket::Request* change_at(std::uint64_t place) {
+    return std::get_if<ticket::Request>(&ring_.at(place).asked.what);
+  }
   /// Moves the request out of the queue, to pass it to the service. Requires is_asked().
   ParsedCommand take_asked(std::uint64_t place);
   Protocol protocol(std::uint64_t place) { return ring_.at(place).protocol; }

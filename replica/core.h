@@ -62,8 +62,10 @@ struct ReplicaCallbacks {
   /// Called at most once. The replica answers no requests afterwards.
   std::function<void(End, const std::string&)> ended;
   /// Handles the calls that the replica does not handle itself: BackupCall, and the ticket
-  /// service's ChangeCall and QueryCall.
+  /// service's ChangeCall, ForwardCall and QueryCall.
   std::function<void(const net::Call&, net::Responder)> other_call{};
+  /// Called at the start of each turn, and by close(). Sends the requests that were gathered since.
+  std::function<void()> send_gathered = [] {};
   /// Returns statistics of the answers that this node has sent to clients since it started. They
   /// are reported to the other members.
   std::function<metrics::Answers()> answers{};

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "replica/ticket_calls.h"
-
 namespace ticketd::replica {
 
 ForwardedChanges::Asker* ForwardedChanges::find(std::uint64_t id) {
@@ -19,36 +17,44 @@ ForwardedChanges::Asker& ForwardedChanges::admit(std::uint64_t id) {
         std::min_element(askers_.begin(), askers_.end(),
                          [](const Asker& a, const Asker& b) { return a.last_call < b.last_call; }));
   }
-  return askers_.emplace_back(Asker{id, 0, std::vector<Change>(kRemembered)});
+  return askers_.emplace_back(Asker{id});
 }
 
-bool ForwardedChanges::begin(const net::CallId& id, const net::Responder& respond) {
+bool ForwardedChanges::begin(const net::ForwardCall& call, const net::Responder& respond) {
+  const net::CallId& id = call.id;
   if (std::exchange(term_, id.term) != id.term) askers_.clear();
   Asker* known = find(id.asker);
   Asker& asker = known != nullptr ? *known : admit(id.asker);
   asker.last_call = ++calls_;
-  Change& change = asker.ring[id.number % kRemembered];
-  if (change.number < id.number) {
-    change = {id.number, std::nullopt};
-    return true;
+  if (id.number <= asker.forgotten) {
+    respond(net::ErrorReply{net::ErrorReply::Code::kUnknown,
+                            "the leader no longer remembers the request", ""});
+    return false;
   }
-  if (change.number > id.number) {
-    respond(to_reply(ticket::Unknown{"the leader no longer remembers the request"}));
-  } else if (change.answer) {
-    respond(to_reply(*change.answer));
+  const std::size_t weight = call.requests.size() + kCallWeight;
+  const auto [first, is_new] = asker.calls.try_emplace(id.number, Remembered{weight});
+  if (is_new) {
+    asker.weight += weight;
+    while (asker.weight > kRemembered) {
+      const auto oldest = asker.calls.extract(asker.calls.begin());
+      asker.forgotten = oldest.key();
+      asker.weight -= oldest.mapped().weight;
+    }
+  } else if (const auto& reply = first->second.reply) {
+    respond(*reply);
   } else {
     waiting_.emplace(std::tuple(id.term, id.asker, id.number), respond);
   }
-  return false;
+  return is_new;
 }
 
-void ForwardedChanges::finish(const net::CallId& id, const ticket::Answer& answer) {
+void ForwardedChanges::finish(const net::CallId& id, const net::Reply& reply) {
   if (Asker* asker = id.term == term_ ? find(id.asker) : nullptr) {
-    Change& change = asker->ring[id.number % kRemembered];
-    if (change.number == id.number) change.answer = answer;
+    const auto call = asker->calls.find(id.number);
+    if (call != asker->calls.end()) call->second.reply = reply;
   }
   const std::tuple key(id.term, id.asker, id.number);
-  while (auto copy = waiting_.extract(key)) copy.mapped()(to_reply(answer));
+  while (auto copy = waiting_.extract(key)) copy.mapped()(reply);
 }
 
 }  // namespace ticketd::replica

@@ -1,4 +1,4 @@
-// The leader's answers to changes that other members forwarded.
+// The leader's replies to changes that other members forwarded.
 #pragma once
 
 #include <cstddef>
@@ -11,45 +11,48 @@
 #include "net/call.h"
 #include "net/transport.h"
 #include "raft/configuration.h"
-#include "services/ticket/request.h"
 
 namespace ticketd::replica {
 
-/// Recognizes a repeated change, so that it is carried out only once:
+/// Recognizes a repeated net::ForwardCall, so that it is carried out only once:
 ///
-///   if (!changes.begin(id, respond)) return;
+///   if (!changes.begin(call, respond)) return;
 ///   ...
-///   changes.finish(id, answer);
-///   respond(to_reply(answer));
+///   changes.finish(call.id, reply);
+///   respond(reply);
 ///
-/// Each asker (a member that forwards changes) has a ring buffer, indexed by call number. A call is
-/// new if its slot holds a lower number. The new call then takes over the slot. If the slot holds a
-/// higher number, the call is refused, because the call may have been carried out and forgotten.
+/// Remembers the newest calls of each asker (a member that forwards changes). An older call is
+/// answered with "unknown outcome", because it may have been carried out and forgotten.
 class ForwardedChanges {
  public:
-  /// Number of calls to remember for each asker. Exceeds the maximum number of pending calls on one
-  /// connection (net::Session::kRequestsMax).
-  static constexpr std::size_t kRemembered = 16'384;
+  /// Limits the memory for each asker. A call counts as its requests plus kCallWeight.
+  static constexpr std::size_t kRemembered = 32'768;
+  static constexpr std::size_t kCallWeight = 7;
   /// Maximum number of askers. A member that restarts becomes a new asker. The asker that has been
   /// inactive for the longest time is dropped first.
   static constexpr std::size_t kAskersMax = 2 * raft::Configuration::kMaxMembers;
 
-  /// Returns true if the change is new. In that case, carry it out and call finish(). Otherwise
-  /// `respond` receives the answer to the first copy, either immediately or in finish(). Requires
-  /// that this member leads in the id's term.
-  bool begin(const net::CallId& id, const net::Responder& respond);
-  void finish(const net::CallId& id, const ticket::Answer& answer);
+  /// Returns true if the call is new. In that case, carry it out and call finish(). Otherwise
+  /// `respond` receives the reply to the first copy, either immediately or in finish(). Requires
+  /// that this member leads in the call's term.
+  bool begin(const net::ForwardCall& call, const net::Responder& respond);
+  void finish(const net::CallId& id, const net::Reply& reply);
 
  private:
-  struct Change {
-    std::uint64_t number = 0;
-    /// Unset while the change is being carried out.
-    std::optional<ticket::Answer> answer;
+  struct Remembered {
+    std::size_t weight = 0;
+    /// Unset while the call is being carried out.
+    std::optional<net::Reply> reply{};
   };
   struct Asker {
     std::uint64_t id = 0;
+    /// The value of calls_ at this asker's last call.
     std::uint64_t last_call = 0;
-    std::vector<Change> ring;
+    /// The highest call number that was dropped from `calls`.
+    std::uint64_t forgotten = 0;
+    /// The sum of the weights in `calls`.
+    std::size_t weight = 0;
+    std::map<std::uint64_t, Remembered> calls{};
   };
 
   Asker* find(std::uint64_t id);

@@ -27,12 +27,9 @@ void set_timeout(net::Call& call, raft::Micros timeout) {
 }
 
 constexpr const char* kAnswerLost = "the connection to the leader broke before it answered";
-
-/// Returns the call's id, or null if it has none.
-const net::CallId* id_of(const net::Call& call) {
-  const auto* change = std::get_if<net::ChangeCall>(&call);
-  return change != nullptr && change->call_id ? &*change->call_id : nullptr;
-}
+constexpr const char* kOldLeader =
+    "the leader runs an older ticketd, which accepts no forwarded pipelines or transactions; "
+    "upgrade it, or connect to it directly";
 
 }  // namespace
 
@@ -171,22 +168,25 @@ void LeaderCalls::attempt(const std::shared_ptr<Asked>& asked) {
   if (core_.has_ended()) return finish(*asked, no_leader("this node is shutting down"));
   if (now >= asked->deadline)
     return finish(*asked, no_leader("no leader accepted the request in time"));
-  const net::CallId* id = id_of(asked->call);
-  if (id != nullptr && asked->may_be_done && id->term != core_.node.current_term()) {
-    return finish(*asked, unknown("the leader changed before it answered"));
-  }
   const auto leader = peers_.other_leader();
-  const bool may_be_sent = identify(*asked, leader) && leader;
+  if (auto* forward = std::get_if<net::ForwardCall>(&asked->call)) {
+    const raft::Term term = core_.node.current_term();
+    // A call that may have been carried out keeps its id, so that the leader recognizes it.
+    if (!asked->may_be_done) forward->id = {core_.options.raft.seed, ++last_call_, term};
+    if (forward->id.term != term) {
+      return finish(*asked, unknown("the leader changed before it answered"));
+    }
+    if (leader && core_.transport.speaks(leader->id, net::kOldestProtocolVersion) &&
+        !core_.transport.speaks(leader->id, net::kOldestVersionOfForwardCalls)) {
+      return finish(*asked, error(Code::kRefused, kOldLeader));
+    }
+  }
   const raft::Micros left = asked->deadline - now;
   set_timeout(asked->call, left - left / 8);  // the leader must answer before this member gives up
   if (core_.host.leads() && core_.host.life() == services::Life::kServing) {
     return serve_(asked->call, when_answered(asked));
   }
-  if (may_be_sent) return send(asked, leader->id, left);
-  if (leader && asked->may_be_done &&
-      core_.transport.speaks(leader->id, net::kOldestProtocolVersion)) {
-    return finish(*asked, unknown(kAnswerLost));
-  }
+  if (leader) return send(asked, leader->id, left);
   if (is_leaderless()) return finish(*asked, no_leader("no leader is known"));
   attempted(asked, no_leader("no leader is known"));
 }
@@ -214,21 +214,6 @@ void LeaderCalls::send(const std::shared_ptr<Asked>& asked, raft::MemberId leade
   core_.transport.call(leader, asked->call, left, ended);
 }
 
-/// Gives the call an id, if `leader` supports ids. If an earlier attempt may have been carried out,
-/// the call keeps its old id. Returns false if the call must not be sent again, because the leader
-/// speaks an older protocol version and would not recognize the duplicate.
-bool LeaderCalls::identify(Asked& asked, const std::optional<raft::Member>& leader) {
-  auto* change = std::get_if<net::ChangeCall>(&asked.call);
-  if (change == nullptr || asked.idempotent) return true;
-  const bool recognizes =
-      leader && core_.transport.speaks(leader->id, net::kOldestVersionOfCallIds);
-  if (asked.may_be_done) return recognizes;
-  change->call_id.reset();
-  if (recognizes)
-    change->call_id = {core_.options.raft.seed, ++last_call_, core_.node.current_term()};
-  return true;
-}
-
 /// Answers the call, or schedules the next attempt. `is_lost` is set if the leader may have
 /// answered, but the connection broke.
 void LeaderCalls::attempted(const std::shared_ptr<Asked>& asked, net::Reply reply, bool is_lost) {
@@ -236,7 +221,8 @@ void LeaderCalls::attempted(const std::shared_ptr<Asked>& asked, net::Reply repl
   const bool is_unknown = error && error->code == Code::kUnknown;
   const bool lacks_leader =
       error && (error->code == Code::kNotLeader || error->code == Code::kNoLeader);
-  const bool may_be_repeated = asked->idempotent || (is_lost && id_of(asked->call) != nullptr);
+  const bool may_be_repeated =
+      asked->idempotent || (is_lost && std::holds_alternative<net::ForwardCall>(asked->call));
   const bool repeats = lacks_leader || (is_unknown && may_be_repeated);
   const raft::Time now = core_.now();
   if (!repeats || core_.has_ended() || now >= asked->deadline || unheard_.size() >= kMax) {

@@ -32,6 +32,7 @@ class LeaderCalls {
   /// Calls `done` as soon as a leader is known, or with NoLeader after about an election timeout.
   void find(std::function<void(services::Leader)> done);
   /// Sends the call to the leader. Set `idempotent` if the call can safely be carried out twice.
+  /// A ForwardCall gets its id here, and fails with kRefused if the leader's release lacks it.
   void ask(net::Call call, raft::Micros timeout, bool idempotent, net::Responder done);
   /// Returns the error for requests that only the leader can carry out, or nullopt if this member
   /// leads.
@@ -78,7 +79,6 @@ class LeaderCalls {
   bool is_leaderless() const;
   void try_again();
   void attempt(const std::shared_ptr<Asked>& asked);
-  bool identify(Asked& asked, const std::optional<raft::Member>& leader);
   net::Responder when_answered(const std::shared_ptr<Asked>& asked);
   void send(const std::shared_ptr<Asked>& asked, raft::MemberId leader, raft::Micros left);
   void attempted(const std::shared_ptr<Asked>& asked, net::Reply reply, bool is_lost = false);

@@ -14,6 +14,7 @@ ReplicaCallbacks with_other_calls(ReplicaCallbacks callbacks, Tickets& tickets, 
     }
     tickets.answer(call, std::move(respond));
   };
+  callbacks.send_gathered = [&] { tickets.send_gathered(); };
   return callbacks;
 }
 

@@ -12,8 +12,8 @@ namespace ticketd::replica {
 
 class LocalMember {
  public:
-  /// Sets `callbacks.other_call`. `services` must outlive the member, and must not be shared with
-  /// another member.
+  /// Sets `callbacks.other_call` and `callbacks.send_gathered`. `services` must outlive the member,
+  /// and must not be shared with another member.
   LocalMember(ReplicaOptions options, Services& services, const store::Opened& opened, Loop& loop,
               store::Disk& disk, net::Transport& transport, ReplicaCallbacks callbacks);
 

@@ -89,6 +89,7 @@ void Replica::wake() {
 
 void Replica::turn() {
   turn_scheduled_ = false;
+  callbacks_.send_gathered();
   for (bool more = true; more && !core_.has_ended();) {
     lead();
     node_.take_ready(ready_);
@@ -369,6 +370,7 @@ void Replica::close() {
   if (!std::exchange(*core_.open, false)) return;
   life_ = services::Life::kEnded;  // new requests from callbacks are refused
   applier_.stop();
+  callbacks_.send_gathered();
   for (services::Service* service : services_.all) service->close();
   reads_.close();
   leader_calls_.close();

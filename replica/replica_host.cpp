@@ -202,9 +202,9 @@ void Replica::serve(const net::Call& call, net::Responder respond) {
   std::visit(
       [&](const auto& typed) {
         using Typed = std::decay_t<decltype(typed)>;
-        constexpr bool kIsOther = std::is_same_v<Typed, net::ChangeCall> ||
-                                  std::is_same_v<Typed, net::QueryCall> ||
-                                  std::is_same_v<Typed, net::BackupCall>;
+        constexpr bool kIsOther =
+            std::is_same_v<Typed, net::ChangeCall> || std::is_same_v<Typed, net::ForwardCall> ||
+            std::is_same_v<Typed, net::QueryCall> || std::is_same_v<Typed, net::BackupCall>;
         if constexpr (kIsOther) {
           callbacks_.other_call(call, std::move(respond));
         } else if constexpr (requires { membership_.answer(typed, respond); }) {

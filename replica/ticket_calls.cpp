@@ -12,6 +12,8 @@ using Code = net::ErrorReply::Code;
 
 namespace {
 
+constexpr const char* kUnexpected = "unexpected reply from the leader";
+
 Code to_code(NotDone::Why why) {
   switch (why) {
     case NotDone::Why::kNoLeader:
@@ -61,54 +63,73 @@ std::optional<NotDone::Why> to_why(Code code) {
   UNREACHABLE("the codec rejects all other codes");
 }
 
-net::ErrorReply to_error(const NotDone& not_done) {
-  net::ErrorReply reply;
-  reply.code = to_code(not_done.why);
-  reply.message = not_done.message;
-  reply.replayed = not_done.replayed;
+net::ChangeReply to_wire(const ticket::Done& done) {
+  return net::ChangeReply{done.first, done.count, done.replayed, done.times};
+}
+net::ErrorReply to_wire(const NotDone& not_done) {
+  return {to_code(not_done.why), not_done.message, "", not_done.replayed};
+}
+net::ErrorReply to_wire(const ticket::Unknown& unknown) {
+  return {Code::kUnknown, unknown.message, ""};
+}
+net::ForwardReply to_wire(const std::vector<ticket::Answer>& answers) {
+  net::ForwardReply reply;
+  reply.answers.reserve(answers.size());
+  for (const ticket::Answer& answer : answers) {
+    std::visit([&](const auto& each) { reply.answers.emplace_back(to_wire(each)); }, answer);
+  }
   return reply;
+}
+
+template <class Reply>
+ticket::Answer from_wire(const Reply& reply) {
+  if (const auto* done = std::get_if<net::ChangeReply>(&reply)) {
+    return ticket::Done{done->first, done->count, done->replayed, done->times};
+  }
+  const auto* error = std::get_if<net::ErrorReply>(&reply);
+  if (error == nullptr) return ticket::Unknown{kUnexpected};
+  if (const auto why = to_why(error->code)) return NotDone{*why, error->message, error->replayed};
+  return ticket::Unknown{error->message};
 }
 
 }  // namespace
 
 net::Reply to_reply(const ticket::Answer& answer) {
-  if (const auto* done = std::get_if<ticket::Done>(&answer)) {
-    return net::ChangeReply{done->first, done->count, done->replayed};
-  }
-  if (const auto* unknown = std::get_if<ticket::Unknown>(&answer)) {
-    net::ErrorReply reply;
-    reply.code = Code::kUnknown;
-    reply.message = unknown->message;
-    return reply;
-  }
-  return to_error(std::get<NotDone>(answer));
+  return std::visit([](const auto& each) { return net::Reply(to_wire(each)); }, answer);
+}
+
+net::Reply to_reply(const ticket::GroupAnswer& answer) {
+  return std::visit([](const auto& each) { return net::Reply(to_wire(each)); }, answer);
 }
 
 net::Reply to_reply(const ticket::QueryAnswer& answer) {
   if (const auto* result = std::get_if<ticket::QueryResult>(&answer)) {
     return net::QueryReply{raft::Index(result->applied_index), result->found, result->more};
   }
-  return to_error(std::get<NotDone>(answer));
+  return to_wire(std::get<NotDone>(answer));
 }
 
-ticket::Answer to_answer(const net::Reply& reply) {
-  if (const auto* done = std::get_if<net::ChangeReply>(&reply)) {
-    return ticket::Done{done->first, done->count, done->replayed};
+ticket::Answer to_answer(const net::Reply& reply) { return from_wire(reply); }
+
+std::vector<ticket::Answer> to_answers(const net::Reply& reply, std::size_t count) {
+  std::vector<ticket::Answer> answers;
+  const auto* all = std::get_if<net::ForwardReply>(&reply);
+  if (all == nullptr || all->answers.size() != count) {
+    answers.assign(count, ticket::Unknown{kUnexpected});
+    return answers;
   }
-  const auto* error = std::get_if<net::ErrorReply>(&reply);
-  if (error == nullptr) return ticket::Unknown{"unexpected reply from the leader"};
-  if (const auto why = to_why(error->code)) return NotDone{*why, error->message, error->replayed};
-  return ticket::Unknown{error->message};
+  answers.reserve(count);
+  for (const net::ForwardReply::Answer& each : all->answers) answers.push_back(from_wire(each));
+  return answers;
 }
 
-ticket::QueryAnswer to_query_answer(const net::Reply& reply) {
-  if (const auto* result = std::get_if<net::QueryReply>(&reply)) {
+ticket::QueryAnswer to_query_answer(const net::Reply& reply, std::optional<std::size_t> names) {
+  const auto* result = std::get_if<net::QueryReply>(&reply);
+  if (result != nullptr && (!names || *names == result->found.size())) {
     return ticket::QueryResult{result->found, result->more, result->applied_index.value};
   }
   const auto* error = std::get_if<net::ErrorReply>(&reply);
-  if (error == nullptr) {
-    return NotDone{NotDone::Why::kBusy, "unexpected reply from the leader"};
-  }
+  if (error == nullptr) return NotDone{NotDone::Why::kBusy, kUnexpected};
   return NotDone{to_why(error->code).value_or(NotDone::Why::kBusy), error->message};
 }
 

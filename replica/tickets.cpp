@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/check.h"
 #include "replica/ticket_calls.h"
 
 namespace ticketd::replica {
@@ -14,23 +13,35 @@ void Tickets::answer(const net::Call& call, net::Responder respond) {
   if (const auto* change = std::get_if<net::ChangeCall>(&call)) {
     return answer(*change, std::move(respond));
   }
+  if (const auto* forward = std::get_if<net::ForwardCall>(&call)) {
+    return answer(*forward, std::move(respond));
+  }
   answer(std::get<net::QueryCall>(call), std::move(respond));
 }
 
 void Tickets::answer(const net::ChangeCall& call, net::Responder respond) {
   if (auto refusal = replica_.not_leading()) return respond(*refusal);
-  if (call.call_id && call.call_id->term != replica_.node().current_term()) {
+  issuer_.change(
+      replica_.now(), {call.kind, call.sequence, call.value, call.key, 1},
+      std::min<raft::Micros>(call.timeout_us, replica_.timeout()),
+      [respond = std::move(respond)](const ticket::Answer& answer) { respond(to_reply(answer)); });
+}
+
+void Tickets::answer(const net::ForwardCall& call, net::Responder respond) {
+  if (auto refusal = replica_.not_leading()) return respond(*refusal);
+  if (call.id.term != replica_.node().current_term()) {
     const std::string why = "the request was for the leader of a different term";
     return respond(net::ErrorReply{net::ErrorReply::Code::kNoLeader, why, {}});
   }
-  if (call.call_id && !forwarded_->begin(*call.call_id, respond)) return;
+  if (!forwarded_->begin(call, respond)) return;
+  auto answered = [forwarded = forwarded_, id = call.id,
+                   respond = std::move(respond)](const ticket::GroupAnswer& answer) {
+    net::Reply reply = to_reply(answer);
+    forwarded->finish(id, reply);
+    respond(std::move(reply));
+  };
   const raft::Micros timeout = std::min<raft::Micros>(call.timeout_us, replica_.timeout());
-  issuer_.change(replica_.now(), {call.kind, call.sequence, call.value, call.key, 1}, timeout,
-                 [forwarded = forwarded_, id = call.call_id,
-                  respond = std::move(respond)](const ticket::Answer& answer) {
-                   if (id) forwarded->finish(*id, answer);
-                   respond(to_reply(answer));
-                 });
+  issuer_.change(replica_.now(), std::vector(call.requests), timeout, std::move(answered));
 }
 
 void Tickets::answer(const net::QueryCall& call, net::Responder respond) {
@@ -101,43 +112,35 @@ std::function<void(Answer)> Tickets::naming_leader(ticket::Elsewhere elsewhere, 
   };
 }
 
+template <class Change, class Answer>
+void Tickets::change(Change asked, ticket::Elsewhere elsewhere, std::function<void(Answer)> done) {
+  const raft::Micros timeout = replica_.timeout();
+  if (!replica_.leads()) return forwarder_.add(std::move(asked), timeout, std::move(done));
+  const raft::Time began = replica_.now();
+  if (elsewhere == ticket::Elsewhere::kRefuse) {
+    return issuer_.change(began, std::move(asked), timeout, std::move(done));
+  }
+  auto answered = [this, alive = alive_, deadline = began + timeout, asked,
+                   done = std::move(done)](Answer&& answer) {
+    const raft::Time now = lacks_leader(answer) && *alive ? replica_.now() : deadline;
+    if (now >= deadline) return done(std::move(answer));
+    forwarder_.add(asked, deadline - now, done);
+  };
+  issuer_.change(began, std::move(asked), timeout, std::move(answered));
+}
+
 void Tickets::ask(ticket::Request request, ticket::Elsewhere elsewhere, ticket::AnswerDone done) {
-  ENSURE(request.times == 1 || elsewhere == ticket::Elsewhere::kRefuse);
   find_leader(elsewhere, std::move(done),
               [this, elsewhere, request = std::move(request)](ticket::AnswerDone then) mutable {
                 change(std::move(request), elsewhere, std::move(then));
               });
 }
 
-void Tickets::change(ticket::Request request, ticket::Elsewhere elsewhere,
-                     ticket::AnswerDone done) {
-  const raft::Micros timeout = replica_.timeout();
-  if (!replica_.leads()) return change_at_leader(std::move(request), timeout, std::move(done));
-  const raft::Time began = replica_.now();
-  if (elsewhere == ticket::Elsewhere::kRefuse) {
-    return issuer_.change(began, std::move(request), timeout, std::move(done));
-  }
-  auto answered = [this, alive = alive_, deadline = began + timeout, request,
-                   done = std::move(done)](ticket::Answer&& answer) {
-    const raft::Time now = lacks_leader(answer) && *alive ? replica_.now() : deadline;
-    if (now >= deadline) return done(std::move(answer));
-    change_at_leader(request, deadline - now, done);
-  };
-  issuer_.change(began, std::move(request), timeout, std::move(answered));
-}
-
-void Tickets::change_at_leader(ticket::Request request, raft::Micros timeout,
-                               ticket::AnswerDone done) {
-  replica_.ask_leader(
-      net::ChangeCall{request.kind, std::move(request.sequence), request.value,
-                      std::move(request.key), 0},
-      timeout, [done = std::move(done)](const net::Reply& reply) { done(to_answer(reply)); });
-}
-
-void Tickets::ask(std::vector<ticket::Request> requests, ticket::GroupDone done) {
-  find_leader(ticket::Elsewhere::kRefuse, std::move(done),
-              [this, requests = std::move(requests)](ticket::GroupDone then) mutable {
-                issuer_.change_together(std::move(requests), replica_.timeout(), std::move(then));
+void Tickets::ask(std::vector<ticket::Request> requests, ticket::Elsewhere elsewhere,
+                  ticket::GroupDone done) {
+  find_leader(elsewhere, std::move(done),
+              [this, elsewhere, requests = std::move(requests)](ticket::GroupDone then) mutable {
+                change(std::move(requests), elsewhere, std::move(then));
               });
 }
 
@@ -155,9 +158,12 @@ void Tickets::read(ticket::Query query, ticket::Elsewhere elsewhere, ticket::Que
   if (elsewhere == ticket::Elsewhere::kRefuse) {
     return issuer_.queries().read(std::move(query), timeout, std::move(done));
   }
-  replica_.ask_leader(
-      net::QueryCall{std::move(query), false, 0}, timeout,
-      [done = std::move(done)](const net::Reply& reply) { done(to_query_answer(reply)); });
+  const auto* lookup = std::get_if<ticket::Lookup>(&query);
+  const auto names = lookup != nullptr ? std::optional(lookup->sequences.size()) : std::nullopt;
+  replica_.ask_leader(net::QueryCall{std::move(query), false, 0}, timeout,
+                      [names, done = std::move(done)](const net::Reply& reply) {
+                        done(to_query_answer(reply, names));
+                      });
 }
 
 /// Begins with a normal read. If the number has not been issued yet, this member waits for the

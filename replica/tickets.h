@@ -9,6 +9,7 @@
 #include "net/call.h"
 #include "net/transport.h"
 #include "replica/forwarded_changes.h"
+#include "replica/forwarder.h"
 #include "replica/replica.h"
 #include "services/ticket/issuer.h"
 #include "services/ticket/service.h"
@@ -25,8 +26,10 @@ class Tickets final : public ticket::Service {
   Tickets(const Tickets&) = delete;
   Tickets& operator=(const Tickets&) = delete;
 
-  /// Answers a ChangeCall or QueryCall of another member or of the command line.
+  /// Answers a ChangeCall, ForwardCall or QueryCall of another member or of the command line.
   void answer(const net::Call& call, net::Responder respond);
+  /// See ReplicaCallbacks::send_gathered.
+  void send_gathered() { forwarder_.send(); }
 
   // --- ticket::Service ---------------------------------------------------------------------------
   /// Also returns false while this member is shutting down, because the next leader can answer.
@@ -34,11 +37,13 @@ class Tickets final : public ticket::Service {
     return replica_.leads() && replica_.life() == services::Life::kServing;
   }
   void ask(ticket::Request request, ticket::Elsewhere elsewhere, ticket::AnswerDone done) override;
-  void ask(std::vector<ticket::Request> requests, ticket::GroupDone done) override;
+  void ask(std::vector<ticket::Request> requests, ticket::Elsewhere elsewhere,
+           ticket::GroupDone done) override;
   void ask(ticket::Read read, ticket::Elsewhere elsewhere, ticket::QueryDone done) override;
 
  private:
   void answer(const net::ChangeCall& call, net::Responder respond);
+  void answer(const net::ForwardCall& call, net::Responder respond);
   void answer(const net::QueryCall& call, net::Responder respond);
 
   template <class Answer, class GoOn>
@@ -46,13 +51,15 @@ class Tickets final : public ticket::Service {
   template <class Answer>
   std::function<void(Answer)> naming_leader(ticket::Elsewhere elsewhere, raft::Time latest,
                                             std::function<void(Answer)> done);
-  void change(ticket::Request request, ticket::Elsewhere elsewhere, ticket::AnswerDone done);
-  void change_at_leader(ticket::Request request, raft::Micros timeout, ticket::AnswerDone done);
+  /// `Change` is a ticket::Request, or a vector of them.
+  template <class Change, class Answer>
+  void change(Change asked, ticket::Elsewhere elsewhere, std::function<void(Answer)> done);
   void read(ticket::Query query, ticket::Elsewhere elsewhere, ticket::QueryDone done);
   void await(ticket::Read read, ticket::QueryDone done);
 
   Replica& replica_;
   ticket::Issuer& issuer_;
+  Forwarder forwarder_{replica_};
   /// Number of requests that are waiting for a leader. Later requests wait as well, so that the
   /// order is kept.
   std::size_t finding_leader_ = 0;

@@ -101,6 +101,7 @@ Status FrontEnds::listen_for_redis(asio::io_context& loop, std::size_t connectio
   redis_options.host = options_.host;
   redis_options.port = *options_.redis_port;
   redis_options.remote_admin = options_.redis_admin;
+  redis_options.forward = options_.redis_forward;
   redis_options.guard = guard_;
   redis_options.slow_requests = &slow_requests_;
   redis_options.limits.connections = connections;

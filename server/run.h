@@ -51,6 +51,7 @@ struct NodeOptions {
   std::optional<std::uint64_t> zookeeper_connections_of_address;
   /// True if all Redis clients may change the cluster, not only those on this machine.
   bool redis_admin = false;
+  bool redis_forward = false;
   /// See http::Options.
   std::vector<std::string> web_pages;
   /// Connections that send no request for this long are closed. 0 disables this limit.

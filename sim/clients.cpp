@@ -163,8 +163,7 @@ void Clients::reached(const Process& process, std::uint64_t id) {
 /// Handles the request as a front end would. Some front ends forward requests to the leader, and
 /// others redirect the client.
 void Clients::at_front_end(Process& process, std::uint64_t id, ticket::Request request) {
-  // Only the Redis front end combines equal requests, and it always redirects clients.
-  const bool redirects = request.times > 1 || random_.chance(1, 2);
+  const bool redirects = random_.chance(1, 2);
   attempts_.at(id).reached_replica = true;
   std::get<SentRequest>(attempts_.at(id).asked).forwarded = !redirects;
   process.tickets().ask(std::move(request),

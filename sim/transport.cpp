@@ -290,10 +290,9 @@ void SimulatedTransport::call(raft::MemberId to, net::Call call, raft::Micros ti
     return fail_later(std::move(done), net::CallFailure::kNotSent);
   }
   simulation_.statistics.forwarded += !std::holds_alternative<net::StatusCall>(call);
-  if (const auto* change = std::get_if<net::ChangeCall>(&call);
-      change != nullptr && change->call_id) {
-    simulation_.statistics.repeated += change->call_id->number <= last_number_;
-    last_number_ = std::max(last_number_, change->call_id->number);
+  if (const auto* forward = std::get_if<net::ForwardCall>(&call)) {
+    simulation_.statistics.repeated += forward->id.number <= last_number_;
+    last_number_ = std::max(last_number_, forward->id.number);
   }
   const std::uint64_t id = ++last_call_;
   link->pending.push_back({id, std::move(done)});

@@ -48,6 +48,12 @@ Answer to_answer(std::span<const Outcome> run) {
   return answer;
 }
 
+Answer answer_at(const GroupAnswer& group, std::size_t index) {
+  if (const auto* each = std::get_if<std::vector<Answer>>(&group)) return each->at(index);
+  if (const auto* not_done = std::get_if<NotDone>(&group)) return *not_done;
+  return std::get<Unknown>(group);
+}
+
 // --- For metrics ---------------------------------------------------------------------------------
 
 metrics::Outcome outcome_of(const NotDone& answer) {

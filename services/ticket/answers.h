@@ -1,6 +1,7 @@
 // Converts the outcomes of a log entry to answers for clients.
 #pragma once
 
+#include <cstddef>
 #include <span>
 
 #include "base/metrics/requests.h"
@@ -13,6 +14,8 @@ Answer to_answer(const Outcome& outcome);
 /// Returns the single answer to a run of requests (Request::times), given their consecutive
 /// outcomes.
 Answer to_answer(std::span<const Outcome> run);
+/// Returns the answer to one request of a group.
+Answer answer_at(const GroupAnswer& group, std::size_t index);
 
 /// Returns the metrics category of an answer, which is the same for all protocols.
 metrics::Outcome outcome_of(const NotDone& answer);

@@ -25,9 +25,10 @@ void Issuer::change(raft::Time now, Request&& request, raft::Micros timeout, Ans
   proposer_.add(now, std::move(request), {std::move(done), now + timeout, times});
 }
 
-void Issuer::change_together(std::vector<Request> requests, raft::Micros timeout, GroupDone done) {
+void Issuer::change(raft::Time now, std::vector<Request>&& requests, raft::Micros timeout,
+                    GroupDone done) {
   if (auto refusal = refusal_of(requests)) return done(std::move(*refusal));
-  Waiters waiters = wait_for_group(requests, host_->now() + timeout, std::move(done));
+  Waiters waiters = wait_for_group(requests, now + timeout, std::move(done));
   proposer_.add_together(std::move(requests), std::move(waiters));
 }
 
@@ -121,9 +122,8 @@ bool Issuer::serve(std::string_view request, raft::Micros timeout,
     reply(encode(Imported{0, moves.error().message}));
     return true;
   }
-  change_together(*std::move(moves), timeout, [reply = std::move(reply)](const GroupAnswer& all) {
-    reply(encode(imported(all)));
-  });
+  change(host_->now(), *std::move(moves), timeout,
+         [reply = std::move(reply)](const GroupAnswer& all) { reply(encode(imported(all))); });
   return true;
 }
 

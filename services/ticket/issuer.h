@@ -44,7 +44,8 @@ class Issuer final : public services::Service {
   // --- Requests, at the leader -------------------------------------------------------------------
   void change(raft::Time now, Request&& request, raft::Micros timeout, AnswerDone done);
   /// Carries out the requests in order, in one entry, without requests of other clients in between.
-  void change_together(std::vector<Request> requests, raft::Micros timeout, GroupDone done);
+  void change(raft::Time now, std::vector<Request>&& requests, raft::Micros timeout,
+              GroupDone done);
   /// Available on every member (see Queries).
   Queries& queries() { return *queries_; }
   /// Changes the limits that this member writes into new entries while it leads.

@@ -29,9 +29,10 @@ struct Request {
   /// Idempotency key (see is_key()), or empty. Not allowed with kRemove.
   std::string key{};
   /// Number of identical pipelined requests that this object represents. They are queued and
-  /// answered together. 1 to kMaxTimes. More than 1 only for kTake without a key, and not with
-  /// Elsewhere::kForward.
+  /// answered together. 1 to kMaxTimes. More than 1 only for kTake without a key.
   std::uint32_t times = 1;
+
+  bool operator==(const Request&) const = default;
 };
 
 struct Done {

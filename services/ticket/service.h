@@ -31,8 +31,9 @@ class Service {
   /// Changes a sequence.
   virtual void ask(Request request, Elsewhere elsewhere, std::function<void(Answer)> done) = 0;
   /// Carries out 1 to kMaxGroup requests in order, in one log entry, without requests of other
-  /// clients in between. Refuses them if another member leads.
-  virtual void ask(std::vector<Request> requests, std::function<void(GroupAnswer)> done) = 0;
+  /// clients in between.
+  virtual void ask(std::vector<Request> requests, Elsewhere elsewhere,
+                   std::function<void(GroupAnswer)> done) = 0;
   /// Reads sequences. Linearizable unless the read is stale.
   virtual void ask(Read read, Elsewhere elsewhere, std::function<void(QueryAnswer)> done) = 0;
 };

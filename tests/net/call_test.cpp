@@ -39,7 +39,7 @@ TEST_CASE("a call reaches the peer, and the caller gets the reply") {
   CHECK(waiting.results == std::vector{CallResult(Reply(ChangeReply{1000, 17}))});
 }
 
-TEST_CASE("a change keeps its call id only if a member sent it, not a client") {
+TEST_CASE("a member may forward requests, and a client may not") {
   asio::io_context loop;
   TestNode a(loop, 1);
   TestNode b(loop, 2);
@@ -48,17 +48,17 @@ TEST_CASE("a change keeps its call id only if a member sent it, not a client") {
   REQUIRE(run_until(loop, [&] { return a.ready(); }));
   CHECK(a.transport().speaks(b.id(), kProtocolVersion));
   CHECK_FALSE(a.transport().speaks(b.id(), kProtocolVersion + 1));
-  const CallId id{0xa5, 12, raft::Term(7)};
-  const ChangeCall change{ticket::Kind::kTake, "orders", 1, "", kLong, id};
+  const ForwardCall change{{{.sequence = "orders"}}, kLong, {0xa5, 12, raft::Term(7)}};
   a.transport().call(b.id(), change, kLong, [](const CallResult&) {});
   REQUIRE(run_until(loop, [&] { return b.requests.size() == 1; }));
-  CHECK(std::get<ChangeCall>(b.requests[0].first).call_id == id);
+  CHECK(b.requests[0].first == Call(change));
 
   BareSocket client = BareSocket::dial(loop, b.port());
   client.write(ClientHello{});
   client.write(Request{1, change});
-  REQUIRE(run_until(loop, [&] { return b.requests.size() == 2; }));
-  CHECK_FALSE(std::get<ChangeCall>(b.requests[1].first).call_id);
+  client.write(Request{2, StatusCall{}});
+  REQUIRE(run_until(loop, [&] { return b.requests.size() >= 2; }));
+  CHECK(b.requests[1].first == Call(StatusCall{}));
 }
 
 TEST_CASE("replies may arrive in any order, and each reaches its own call") {

@@ -309,22 +309,46 @@ TEST_CASE("an invalid change is refused by both the sender and the receiver") {
   refused({Kind::kRemove, "a", 1, "", 0}, "a value or a key");
   refused({Kind::kRemove, "a", 0, "k", 0}, "a value or a key");
   refused({Kind::kRaiseBeginning, "", 1, "", 0}, "clients cannot request a recovery's change");
-  // The fields are id, kind, change, sequence, value, key, timeout_us and call_id.
+  // The fields are id, kind, change, sequence, value, key and timeout_us.
   const auto change = [](std::initializer_list<int> rest) {
     std::string payload = {5, 1};
     for (const int byte : rest) payload.push_back(static_cast<char>(byte));
     return fault(decode(FrameType::kRequest, payload));
   };
-  CHECK(change({1, 0, 1, 0, 0, 0}).empty());
-  CHECK(change({0, 0, 1, 0, 0, 0}).find("change is 0") != std::string::npos);
-  CHECK(change({4, 0, 1, 0, 0, 0}).find("change is 4") != std::string::npos);
-  CHECK(change({1, 0, 0, 0, 0, 0}).find("value is not in") != std::string::npos);
-  CHECK(change({1, 0, 1, 1, 127, 0, 0}).find("key is not visible") != std::string::npos);
-  CHECK(change({3, 0, 0, 0, 0, 0}).find("unnamed sequence") != std::string::npos);
-  CHECK(change({3, 1, 'a', 1, 0, 0, 0}).find("a value or a key") != std::string::npos);
-  CHECK(change({1, 0, 1, 0, 0, 1, 9, 0, 0, 0, 0, 0, 0, 0, 1, 7}).empty());
-  CHECK(change({1, 0, 1, 0, 0, 1, 9, 0, 0, 0, 0, 0, 0, 0, 0, 7}).find("number is 0") !=
-        std::string::npos);
+  CHECK(change({1, 0, 1, 0, 0}).empty());
+  CHECK(change({0, 0, 1, 0, 0}).find("change is 0") != std::string::npos);
+  CHECK(change({4, 0, 1, 0, 0}).find("change is 4") != std::string::npos);
+  CHECK(change({1, 0, 0, 0, 0}).find("value is not in") != std::string::npos);
+  CHECK(change({1, 0, 1, 1, 127, 0}).find("key is not visible") != std::string::npos);
+  CHECK(change({3, 0, 0, 0, 0}).find("unnamed sequence") != std::string::npos);
+  CHECK(change({3, 1, 'a', 1, 0, 0}).find("a value or a key") != std::string::npos);
+}
+
+TEST_CASE("forwarded requests must be valid, and fit into one log entry") {
+  const auto is_valid = [](std::vector<ticket::Request> requests, std::uint64_t number = 1) {
+    return check(ForwardCall{std::move(requests), 0, {9, number, raft::Term(1)}}).ok();
+  };
+  const ticket::Request run{.times = ticket::kMaxTimes};
+  CHECK(is_valid({run, run, run, run}));
+  CHECK_FALSE(is_valid({run, run, run, run, {}}));
+  CHECK_FALSE(is_valid({}));
+  CHECK_FALSE(is_valid({run}, 0));
+  CHECK_FALSE(is_valid({run, {.times = 0}}));
+  CHECK_FALSE(is_valid({run, {.times = ticket::kMaxTimes + 1}}));
+  CHECK_FALSE(is_valid({run, {.value = 0}}));
+  CHECK_FALSE(is_valid({run, {.key = "k", .times = 2}}));
+  CHECK_FALSE(is_valid({run, {.kind = ticket::Kind::kAdvance, .times = 2}}));
+}
+
+TEST_CASE("only the state machine's errors can answer one request of a forwarded call") {
+  const auto is_valid = [](ErrorReply::Code code) {
+    // The fields are id, kind, the number of answers, and one Error.
+    const std::string payload = {5, 11, 1, 2, static_cast<char>(code), 0, 0, 0, 0};
+    return fault(decode(FrameType::kResponse, payload)).empty();
+  };
+  CHECK(is_valid(ErrorReply::Code::kKeysFull));
+  CHECK_FALSE(is_valid(ErrorReply::Code::kUnknown));
+  CHECK_FALSE(is_valid(ErrorReply::Code::kBusy));
 }
 
 TEST_CASE("an invalid query is refused by both the sender and the receiver") {

@@ -45,7 +45,7 @@ TEST_CASE("each state of a connection accepts only certain messages") {
   const std::vector<std::string> requests = {
       "Request Change", "Request Lookup", "Request Listing",  "Request Status", "Request Members",
       "Request Join",   "Request Remove", "Request Transfer", "Request Leave",  "Request Upgrade",
-      "Request Service", "Request Backup", "Request Overview"};
+      "Request Service", "Request Backup", "Request Overview", "Request Forward"};
   std::vector<std::string> control = {"VoteRequest",       "VoteResponse",     "AppendRequest",
                                       "AppendResponse",    "MemberStatus",     "HeartbeatRequest",
                                       "HeartbeatResponse", "SnapshotResponse", "TimeoutNowRequest"};
@@ -60,7 +60,7 @@ TEST_CASE("each state of a connection accepts only certain messages") {
       {Expected::kResponses,
        {"Response Change", "Response Query", "Response Status", "Response Members", "Response Join",
         "Response Done", "Response Error", "Response Service",
-        "Response Backup", "Response Overview"}}};
+        "Response Backup", "Response Overview", "Response Forward"}}};
   for (const Stage& stage : stages) {
     for (const Sample& each : samples()) {
       CAPTURE(static_cast<int>(stage.expected));

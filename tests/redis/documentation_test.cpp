@@ -111,7 +111,7 @@ TEST_CASE("docs/redis-api.md lists every limit with its value") {
   CHECK(limit(text, "unread replies on one connection") == bytes(limits.output_bytes));
   CHECK(limit(text, "reading after the last reply, so that the client receives it") ==
         seconds(limits.linger_time) + ", " + bytes(limits.linger_bytes));
-  CHECK(limit(text, "on shutdown, time to answer new requests with `-MOVED` to the new leader") ==
+  CHECK(limit(text, "on shutdown, time to redirect or forward new requests to the new leader") ==
         seconds(limits.parting_time));
   CHECK(limit(text, "on shutdown, time to answer pending requests") == seconds(limits.close_time));
 }

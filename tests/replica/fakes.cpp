@@ -298,8 +298,10 @@ void FakeTransport::call(raft::MemberId to, net::Call call, raft::Micros timeout
   if (network_.status && std::holds_alternative<net::StatusCall>(call)) {
     return world.after(0, [finish, status = *network_.status] { finish(net::Reply(status)); });
   }
-  const bool to_service =
-      std::holds_alternative<net::ChangeCall>(call) || std::holds_alternative<net::QueryCall>(call);
+  const bool to_service = std::holds_alternative<net::ChangeCall>(call) ||
+                          std::holds_alternative<net::ForwardCall>(call) ||
+                          std::holds_alternative<net::QueryCall>(call);
+  network_.service_calls += to_service ? 1 : 0;
   const bool is_lost = to_service && network_.lost_replies > 0;
   const bool is_silent = to_service && network_.silent;
   if (is_lost) --network_.lost_replies;

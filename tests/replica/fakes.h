@@ -155,6 +155,8 @@ class FakeNetwork {
   raft::Micros delay = 100;
   /// If set, every StatusCall gets this reply instead of the member's own.
   std::optional<net::StatusReply> status;
+  /// Number of calls to services so far.
+  std::size_t service_calls = 0;
   /// How many of the next calls to services fail because there is no connection.
   std::size_t unsent_calls = 0;
   /// How many of the next calls to services are carried out, but lose their replies.

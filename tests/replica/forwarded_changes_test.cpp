@@ -5,9 +5,11 @@
 namespace ticketd::replica {
 namespace {
 
-using ticket::Done;
+using Done = net::ChangeReply;
 
-constexpr std::uint64_t kRemembered = ForwardedChanges::kRemembered;
+/// Number of calls with one request each that the leader remembers.
+constexpr std::uint64_t kRemembered =
+    ForwardedChanges::kRemembered / (ForwardedChanges::kCallWeight + 1);
 
 net::CallId call(std::uint64_t asker, std::uint64_t number, std::uint64_t term = 1) {
   return {asker, number, raft::Term(term)};
@@ -15,8 +17,9 @@ net::CallId call(std::uint64_t asker, std::uint64_t number, std::uint64_t term =
 
 /// One arrival of a forwarded change, and the reply to it.
 struct Copy {
-  Copy(ForwardedChanges& changes, const net::CallId& id)
-      : is_new(changes.begin(id, [reply = reply](const net::Reply& answer) { *reply = answer; })) {}
+  Copy(ForwardedChanges& changes, const net::CallId& id, std::size_t requests = 1)
+      : is_new(changes.begin({std::vector<ticket::Request>(requests), 0, id},
+                             [reply = reply](const net::Reply& answer) { *reply = answer; })) {}
   /// Returns the number that was issued, if any.
   std::optional<std::uint64_t> issued() const {
     const auto* done = *reply ? std::get_if<net::ChangeReply>(&**reply) : nullptr;
@@ -51,7 +54,7 @@ TEST_CASE("duplicates of a forwarded change get the same answer as the original"
 TEST_CASE("a refused change is not carried out if it arrives again") {
   ForwardedChanges changes;
   CHECK(Copy(changes, call(7, 1)).is_new);
-  changes.finish(call(7, 1), ticket::NotDone{ticket::NotDone::Why::kBusy, "busy"});
+  changes.finish(call(7, 1), net::ErrorReply{Code::kBusy, "busy", ""});
   CHECK(Copy(changes, call(7, 1)).error() == Code::kBusy);
 }
 
@@ -65,6 +68,17 @@ TEST_CASE("a change is not carried out again, even if its answer has been forgot
   CHECK(Copy(changes, call(7, 2)).issued() == 2);
   changes.finish(call(7, 1), Done{1, 1});  // too late
   CHECK(Copy(changes, call(7, kRemembered + 1)).issued() == kRemembered + 1);
+}
+
+TEST_CASE("a leader remembers fewer calls if they carry many requests") {
+  ForwardedChanges changes;
+  const std::uint64_t calls = ForwardedChanges::kRemembered / ticket::kMaxGroup;
+  for (std::uint64_t number = 1; number <= calls; ++number) {
+    CHECK(Copy(changes, call(7, number), ticket::kMaxGroup).is_new);
+    changes.finish(call(7, number), Done{number, 1});
+  }
+  CHECK(Copy(changes, call(7, 1)).error() == Code::kUnknown);
+  CHECK(Copy(changes, call(7, 2)).issued() == 2);
 }
 
 TEST_CASE("forwarded changes may arrive out of order") {

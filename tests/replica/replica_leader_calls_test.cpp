@@ -118,12 +118,13 @@ TEST_CASE("a request has an unknown outcome if its reply is lost and the leader 
 /// Sends changes to the leader, as another member would forward them.
 struct Asked : Asking {
   Asked() : leader(await_leader()), term(at(leader).replica->node().current_term()) {}
-  net::ChangeCall change(std::uint64_t number) const {
-    return {ticket::Kind::kTake, "a", 1, "", 1'000'000, net::CallId{99, number, term}};
+  net::ForwardCall change(std::uint64_t number) const {
+    return {{{.sequence = "a"}}, 1'000'000, net::CallId{99, number, term}};
   }
-  std::uint64_t ticket(std::uint64_t number) {
-    return std::get<net::ChangeReply>(ask(leader, change(number))).first;
+  static std::uint64_t first(const net::Reply& reply) {
+    return std::get<net::ChangeReply>(std::get<net::ForwardReply>(reply).answers.at(0)).first;
   }
+  std::uint64_t ticket(std::uint64_t number) { return first(ask(leader, change(number))); }
 
   std::uint64_t leader;
   raft::Term term;
@@ -142,7 +143,7 @@ TEST_CASE("a forwarded change is carried out once, even if it arrives repeatedly
   cluster.at(cluster.leader).replica->on_request(cluster.change(3), respond);
   CHECK(replies.empty());
   REQUIRE(cluster.world.run_until([&] { return replies.size() == 2; }));
-  for (const net::Reply& reply : replies) CHECK(std::get<net::ChangeReply>(reply).first == 2);
+  for (const net::Reply& reply : replies) CHECK(Asked::first(reply) == 2);
   CHECK(cluster.ticket(3) == 2);
   CHECK(cluster.ticket(4) == 3);
 }
@@ -150,8 +151,8 @@ TEST_CASE("a forwarded change is carried out once, even if it arrives repeatedly
 TEST_CASE("a leader refuses a change that was sent to the leader of a different term") {
   Asked cluster;
   for (const std::uint64_t term : {cluster.term.value - 1, cluster.term.value + 1}) {
-    net::ChangeCall change = cluster.change(1);
-    change.call_id->term = raft::Term(term);
+    net::ForwardCall change = cluster.change(1);
+    change.id.term = raft::Term(term);
     const auto refused = std::get<net::ErrorReply>(cluster.ask(cluster.leader, change));
     CHECK(refused.code == net::ErrorReply::Code::kNoLeader);
   }
@@ -160,7 +161,7 @@ TEST_CASE("a leader refuses a change that was sent to the leader of a different 
 
 TEST_CASE("a request is not repeated if the leader's version cannot detect duplicates") {
   Asking cluster;
-  cluster.network.version = net::kOldestVersionOfCallIds - 1;
+  cluster.network.version = net::kOldestVersionOfForwardCalls - 1;
   const std::uint64_t follower = cluster.follower();
   cluster.world.run_for(1'000'000);
   cluster.network.lost_replies = 1;

@@ -47,5 +47,12 @@ TEST_CASE("kNotLeader means not done, and an unexpected reply to a change means 
   CHECK(std::holds_alternative<NotDone>(to_query_answer(net::Reply(net::DoneReply{}))));
 }
 
+TEST_CASE("a reply with the wrong number of results is not passed on") {
+  CHECK(std::holds_alternative<ticket::NotDone>(to_query_answer(net::QueryReply{}, 1)));
+  const std::vector<ticket::Answer> answers = to_answers(net::ForwardReply{{net::ChangeReply{}}}, 2);
+  REQUIRE(answers.size() == 2);
+  CHECK(std::holds_alternative<ticket::Unknown>(answers.front()));
+}
+
 }  // namespace
 }  // namespace ticketd::replica

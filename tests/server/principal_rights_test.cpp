@@ -71,6 +71,7 @@ const std::vector<std::pair<Permission, net::Call>>& calls() {
       {Permission::kAdmin, net::TransferCall{}},
       {Permission::kAdmin, net::LeaveCall{}},
       {Permission::kAdmin, net::UpgradeCall{}},
+      {Permission::kAdmin, net::ForwardCall{}},
       {Permission::kAdmin, net::ServiceCall{2, "any", 0}},
       {Permission::kAdmin, net::ServiceCall{ticket::kCommandType, "no import", 0}},
       {Permission::kAdmin, net::BackupCall{}}};

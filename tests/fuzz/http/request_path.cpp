@@ -31,7 +31,8 @@ class NoService final : public ticket::Service {
  public:
   bool leads() const override { return false; }
   void ask(ticket::Request, ticket::Elsewhere, std::function<void(ticket::Answer)>) override {}
-  void ask(std::vector<ticket::Request>, std::function<void(ticket::GroupAnswer)>) override {}
+  void ask(std::vector<ticket::Request>, ticket::Elsewhere,
+           std::function<void(ticket::GroupAnswer)>) override {}
   void ask(ticket::Read, ticket::Elsewhere, std::function<void(ticket::QueryAnswer)>) override {}
 };
 

@@ -31,8 +31,8 @@ class FakeService : public Service {
       done(answer ? *answer : apply(*changed));
     });
   }
-  void ask(std::vector<Request> requests, GroupDone done) override {
-    with_leader(Elsewhere::kRefuse, done, [this, requests = std::move(requests), done] {
+  void ask(std::vector<Request> requests, Elsewhere elsewhere, GroupDone done) override {
+    with_leader(elsewhere, done, [this, requests = std::move(requests), done] {
       changed_together = requests;
       if (hold) return group_waiting.push_back(done);
       if (answer_group) return done(*answer_group);

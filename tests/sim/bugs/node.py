@@ -34,10 +34,10 @@ BUGS = (
              "      send_heartbeat(follower);\n", "      continue;\n"),)),
     Bug("forwarded-reads-refused", "a follower refuses reads that it should forward", (
         Edit("replica/tickets.cpp",
-             "  replica_.ask_leader(\n      net::QueryCall{",
+             "  const auto* lookup = ",
              "  if (!replica_.leads()) {\n"
              "    return done(ticket::NotDone{ticket::NotDone::Why::kNoLeader, \"ask it\"});\n"
-             "  }\n  replica_.ask_leader(\n      net::QueryCall{"),)),
+             "  }\n  const auto* lookup = "),)),
     Bug("elections-late", "elections begin after twenty times the election timeout", (
         Edit("raft/election.cpp", "  election_due = now + options.election_timeout_min +\n",
              "  election_due = now + 20 * options.election_timeout_max +\n"),)),
@@ -61,26 +61,29 @@ BUGS = (
              "return attempted(asked, unknown(kAnswerLost), true);",
              "return finish(*asked, no_leader(\"no answer\"));"),)),
     Bug("forwarded-twice", "a forwarded request without an answer is sent again as a new one", (
-        Edit("replica/leader_calls.cpp", "  if (asked.may_be_done) return recognizes;\n", ""),)),
+        Edit("replica/leader_calls.cpp", "if (!asked->may_be_done) forward->id = ",
+             "forward->id = "),)),
     Bug("forwarded-change-forgotten", "a leader forgets a forwarded change once it has answered", (
         Edit("replica/forwarded_changes.cpp",
-             "  if (change.number == id.number) change.answer = answer;",
-             "  if (change.number == id.number) change = {};"),)),
+             "call->second.reply = reply;", "asker->calls.erase(call);"),)),
+    Bug("forwarded-run-shared", "clients whose requests were forwarded as one run get one number", (
+        Edit("replica/forwarder.cpp", "done->first + offset * done->count", "done->first"),)),
+    Bug("repeated-key-not-done",
+        "a request with a key is reported as failed, although its first attempt may have succeeded",
+        (Edit("replica/forwarder.cpp", "!may_be_done || net::is_verdict(reply)", "true"),)),
     Bug("change-of-another-term",
         "a leader executes a change that was sent to the previous leader", (
         Edit("replica/tickets.cpp",
-             "  if (call.call_id && call.call_id->term != replica_.node().current_term()) {",
+             "  if (call.id.term != replica_.node().current_term()) {",
              "  if (false) {"),
-        Edit("replica/leader_calls.cpp",
-             "id != nullptr && asked->may_be_done && id->term != core_.node.current_term()) {",
-             "id != nullptr && asked->may_be_done && asked->deadline <= now) {"),)),
+        Edit("replica/leader_calls.cpp", "if (forward->id.term != term) {", "if (false) {"),)),
     Bug("another-term-answered", "a request is answered with whatever entry is at its index", (
         Edit("services/in_flight.h", "node.key() == log_position ? Fate::kApplied : Fate::kLost",
              "Fate::kApplied"),)),
     Bug("replay-not-said", "a forwarded request loses the mark that its answer is a replay", (
         Edit("replica/ticket_calls.cpp",
-             "    return net::ChangeReply{done->first, done->count, done->replayed};",
-             "    return net::ChangeReply{done->first, done->count, false};"),)),
+             "net::ChangeReply{done.first, done.count, done.replayed, done.times};",
+             "net::ChangeReply{done.first, done.count, false, done.times};"),)),
     Bug("requests-do-not-expire", "a request that waits to be appended never times out", (
         Edit("services/request_queue.h",
              "    if (!next_expiry_ || now < *next_expiry_) return expired;\n",

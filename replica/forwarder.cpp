@@ -1,0 +1,133 @@
+#include "replica/forwarder.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "net/repetition.h"
+#include "replica/ticket_calls.h"
+
+namespace ticketd::replica {
+
+namespace {
+
+bool continues_run(const ticket::Request& run, const ticket::Request& request) {
+  return run.kind == ticket::Kind::kTake && request.kind == ticket::Kind::kTake &&
+         run.key.empty() && request.key.empty() && run.value == request.value &&
+         run.times + request.times <= ticket::kMaxTimes && run.sequence == request.sequence;
+}
+
+/// Returns the answer to `times` requests of a run, starting at `offset`.
+ticket::Answer part_of(const ticket::Answer& run, std::uint32_t offset, std::uint32_t times) {
+  const auto* done = std::get_if<ticket::Done>(&run);
+  if (done == nullptr) return run;
+  if (offset >= done->times) {
+    return ticket::NotDone{ticket::NotDone::Why::kOverflow, std::string(ticket::kUsedUp)};
+  }
+  return ticket::Done{done->first + offset * done->count, done->count, done->replayed,
+                      std::min(times, done->times - offset)};
+}
+
+/// Sends one change in the call that every release understands. `earlier` is the reply to the
+/// previous attempt.
+void send_alone(Replica& replica, const ticket::Request& request, raft::Micros timeout,
+                const net::ErrorReply& earlier, ticket::AnswerDone done) {
+  const bool may_be_done = earlier.code == net::ErrorReply::Code::kUnknown;
+  replica.ask_leader(net::ChangeCall{request.kind, request.sequence, request.value, request.key, 0},
+                     timeout, [may_be_done, done = std::move(done)](const net::Reply& reply) {
+                       if (!may_be_done || net::is_verdict(reply)) {
+                         return done(part_of(to_answer(reply), 0, 1));
+                       }
+                       done(ticket::Unknown{std::get<net::ErrorReply>(reply).message});
+                     });
+}
+
+}  // namespace
+
+// --- Gathering -----------------------------------------------------------------------------------
+
+void Forwarder::add(ticket::Request request, raft::Micros timeout, ticket::AnswerDone done) {
+  // The leader refuses a whole call if it contains a forbidden deletion.
+  const bool goes_alone = request.kind == ticket::Kind::kRemove;
+  const std::uint32_t times = request.times;
+  make_room(goes_alone ? ticket::kMaxGroup : times, timeout);
+  append(std::move(request), {std::move(done), batch_.deadline, times}, times == 1);
+  if (goes_alone || replica_.life() == services::Life::kEnded) send();
+}
+
+void Forwarder::add(std::vector<ticket::Request> requests, raft::Micros timeout,
+                    ticket::GroupDone done) {
+  make_room(ticket::count(requests), timeout);
+  ticket::Waiters waiters = ticket::wait_for_group(requests, batch_.deadline, std::move(done));
+  for (std::size_t i = 0; i < requests.size(); ++i) {
+    append(std::move(requests[i]), std::move(waiters[i]), false);
+  }
+  if (replica_.life() == services::Life::kEnded) send();
+}
+
+/// Sends the batch if these requests cannot join it. Loops because send() may answer requests at
+/// once, and their callers may add new ones.
+void Forwarder::make_room(std::size_t size, raft::Micros timeout) {
+  while (batch_.size != 0 &&
+         (batch_.size + size > ticket::kMaxGroup || batch_.timeout != timeout)) {
+    send();
+  }
+  if (batch_.size != 0) return;
+  batch_.timeout = timeout;
+  batch_.deadline = replica_.now() + timeout;
+  replica_.wake();
+}
+
+void Forwarder::append(ticket::Request request, ticket::Waiter waiter, bool is_single) {
+  std::vector<ticket::Request>& requests = batch_.requests;
+  batch_.size += request.times;
+  std::uint32_t offset = 0;
+  if (!requests.empty() && continues_run(requests.back(), request)) {
+    offset = std::exchange(requests.back().times, requests.back().times + request.times);
+  } else {
+    requests.push_back(std::move(request));
+  }
+  batch_.callers.push_back(
+      {std::move(waiter), static_cast<std::uint32_t>(requests.size() - 1), offset, is_single});
+}
+
+void Forwarder::send() {
+  if (batch_.size == 0) return;
+  const auto batch = std::make_shared<const Batch>(std::exchange(batch_, {}));
+  const raft::Time now = std::min(replica_.now(), batch->deadline);
+  replica_.ask_leader(net::ForwardCall{batch->requests}, batch->deadline - now,
+                      [this, alive = std::weak_ptr(alive_), batch](const net::Reply& reply) {
+                        answer(alive.expired() ? nullptr : &replica_, *batch, reply);
+                      });
+}
+
+// --- Answering -----------------------------------------------------------------------------------
+
+void Forwarder::answer(Replica* replica, const Batch& batch, const net::Reply& reply) {
+  if (const auto* error = std::get_if<net::ErrorReply>(&reply)) {
+    for (const Caller& caller : batch.callers) {
+      on_error(replica, batch.requests[caller.request], caller, *error);
+    }
+    return;
+  }
+  const std::vector<ticket::Answer> answers = to_answers(reply, batch.requests.size());
+  for (const Caller& caller : batch.callers) {
+    caller.waiter.done(part_of(answers[caller.request], caller.offset, caller.waiter.times));
+  }
+}
+
+/// Sends the request again on its own if the leader's release has no ForwardCall, or if its
+/// idempotency key lets any leader report the outcome.
+void Forwarder::on_error(Replica* replica, const ticket::Request& request, const Caller& caller,
+                         const net::ErrorReply& error) {
+  using Code = net::ErrorReply::Code;
+  const bool repeats =
+      error.code == Code::kRefused || (error.code == Code::kUnknown && !request.key.empty());
+  const raft::Time deadline = caller.waiter.deadline;
+  const raft::Time now = repeats && caller.is_single && replica ? replica->now() : deadline;
+  if (now >= deadline) return caller.waiter.done(to_answer(error));
+  send_alone(*replica, request, deadline - now, error, caller.waiter.done);
+}
+
+}  // namespace ticketd::replica

@@ -1,0 +1,63 @@
+// Sends the changes that clients ask of this member to the leader.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "net/call.h"
+#include "replica/replica.h"
+#include "services/ticket/batching.h"
+
+namespace ticketd::replica {
+
+/// Gathers the changes that arrive between two turns of the replica, and sends them to the leader
+/// in one net::ForwardCall. Identical requests become one run (ticket::Request::times), so the
+/// leader does less work per ticket than for a client of its own. If the leader runs a release
+/// without that call, the changes are sent one by one.
+///
+/// Owned by Tickets, which calls send() in each turn. Use only on the event loop's thread.
+class Forwarder {
+ public:
+  /// `replica` must outlive this object.
+  explicit Forwarder(Replica& replica) : replica_(replica) {}
+
+  void add(ticket::Request request, raft::Micros timeout, ticket::AnswerDone done);
+  /// Adds requests that the leader carries out in order, in one log entry.
+  void add(std::vector<ticket::Request> requests, raft::Micros timeout, ticket::GroupDone done);
+  /// Sends what has been added since the last call.
+  void send();
+
+ private:
+  /// Waits for a request of the call, or for a part of a run.
+  struct Caller {
+    ticket::Waiter waiter;
+    /// Index in Batch::requests, and the position in that run.
+    std::uint32_t request = 0;
+    std::uint32_t offset = 0;
+    /// True if the request does not belong to a group, so that it may be sent on its own.
+    bool is_single = false;
+  };
+  struct Batch {
+    std::vector<ticket::Request> requests;
+    std::vector<Caller> callers;
+    /// The sum of ticket::Request::times.
+    std::size_t size = 0;
+    raft::Micros timeout = 0;
+    raft::Time deadline;
+  };
+
+  void make_room(std::size_t size, raft::Micros timeout);
+  void append(ticket::Request request, ticket::Waiter waiter, bool is_single);
+  /// `replica` is null if the reply arrives after this object was destroyed.
+  static void answer(Replica* replica, const Batch& batch, const net::Reply& reply);
+  static void on_error(Replica* replica, const ticket::Request& request, const Caller& caller,
+                       const net::ErrorReply& error);
+
+  Replica& replica_;
+  Batch batch_;
+  const std::shared_ptr<void> alive_ = std::make_shared<bool>();
+};
+
+}  // namespace ticketd::replica

@@ -1,0 +1,159 @@
+// Changes that a follower sends to the leader together.
+#include <doctest/doctest.h>
+
+#include <cstdint>
+#include <deque>
+#include <limits>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tests/replica/cluster.h"
+
+namespace ticketd::replica::testing {
+namespace {
+
+using ticket::Done;
+using ticket::Kind;
+using ticket::NotDone;
+
+/// Sends changes to a follower, and collects the answers in the order of the requests.
+struct Forwarding : Three {
+  Forwarding() : asked(follower()) {
+    world.run_for(1'000'000);
+    network.service_calls = 0;
+  }
+  void add(ticket::Request request) {
+    ++pending;
+    at(asked).tickets->ask(std::move(request), ticket::Elsewhere::kForward,
+                           [this, &answer = answers.emplace_back()](ticket::Answer given) {
+                             answer = std::move(given);
+                             --pending;
+                           });
+  }
+  void add_group(std::vector<ticket::Request> requests) {
+    ++pending;
+    at(asked).tickets->ask(std::move(requests), ticket::Elsewhere::kForward,
+                           [this](ticket::GroupAnswer given) {
+                             group = std::move(given);
+                             --pending;
+                           });
+  }
+  void wait() {
+    REQUIRE(world.run_until([this] { return pending == 0; }));
+  }
+  const Done& done(std::size_t index) const { return std::get<Done>(answers.at(index)); }
+  NotDone::Why why(std::size_t index) const { return std::get<NotDone>(answers.at(index)).why; }
+
+  std::uint64_t asked;
+  std::size_t pending = 0;
+  std::deque<ticket::Answer> answers;
+  ticket::GroupAnswer group;
+};
+
+TEST_CASE("a follower sends all waiting changes in one call, and each gets its own answer") {
+  Forwarding cluster;
+  cluster.add({.sequence = "a"});
+  cluster.add({.sequence = "a", .times = 3});
+  cluster.add({.sequence = "a"});
+  cluster.add({.sequence = "a", .value = 10});
+  cluster.add({.sequence = "a", .value = 10});
+  cluster.add({.sequence = "b", .value = 10});
+  cluster.add({.sequence = "b", .key = "k"});
+  cluster.add({.sequence = "b", .key = "k"});
+  cluster.add({.kind = Kind::kAdvance, .sequence = "a", .value = 2});
+  cluster.wait();
+  CHECK(cluster.network.service_calls == 1);
+  std::vector<std::uint64_t> firsts;
+  for (std::size_t i = 0; i < 8; ++i) firsts.push_back(cluster.done(i).first);
+  CHECK(firsts == std::vector<std::uint64_t>{0, 1, 4, 5, 15, 0, 10, 10});
+  CHECK(cluster.done(0).times == 1);
+  CHECK(cluster.done(1).times == 3);
+  CHECK_FALSE(cluster.done(6).replayed);
+  CHECK(cluster.done(7).replayed);
+  CHECK(cluster.why(8) == NotDone::Why::kBehind);
+}
+
+TEST_CASE("if a sequence ends within a forwarded run, only the later requests are refused") {
+  constexpr std::uint64_t kLast = std::numeric_limits<std::uint64_t>::max();
+  Forwarding cluster;
+  cluster.add({.kind = Kind::kAdvance, .sequence = "a", .value = kLast - 3});
+  cluster.add({.sequence = "a"});
+  cluster.add({.sequence = "a", .times = 3});
+  cluster.add({.sequence = "a"});
+  cluster.wait();
+  CHECK(cluster.done(1).first == kLast - 2);
+  CHECK(cluster.done(2).first == kLast - 1);
+  CHECK(cluster.done(2).times == 2);
+  CHECK(cluster.why(3) == NotDone::Why::kOverflow);
+}
+
+TEST_CASE("changes that exceed one log entry are forwarded in several calls, in order") {
+  Forwarding cluster;
+  for (std::uint32_t i = 0; i < ticket::kMaxGroup - 1; ++i) cluster.add({.sequence = "a"});
+  cluster.add_group({{.sequence = "a"}, {.sequence = "b"}});
+  cluster.add({.sequence = "a"});
+  cluster.wait();
+  CHECK(cluster.network.service_calls == 2);
+  CHECK(cluster.done(ticket::kMaxGroup - 2).first == ticket::kMaxGroup - 2);
+  const auto& both = std::get<std::vector<ticket::Answer>>(cluster.group);
+  CHECK(std::get<Done>(both.at(0)).first == ticket::kMaxGroup - 1);
+  CHECK(std::get<Done>(both.at(1)).first == 0);
+  CHECK(cluster.done(ticket::kMaxGroup - 1).first == ticket::kMaxGroup);
+}
+
+TEST_CASE("a forbidden deletion does not fail the changes that are forwarded with it") {
+  Forwarding cluster;
+  cluster.add({.sequence = "a"});
+  cluster.add({.kind = Kind::kRemove, .sequence = "a", .value = 0});
+  cluster.add({.sequence = "a"});
+  cluster.wait();
+  CHECK(cluster.done(0).first == 0);
+  CHECK(cluster.why(1) == NotDone::Why::kForbidden);
+  CHECK(cluster.done(2).first == 1);
+}
+
+TEST_CASE("after a lost reply, only a single change with a key is repeated at a new leader") {
+  Forwarding cluster;
+  cluster.network.lost_replies = 1'000;
+  cluster.add({.sequence = "a"});
+  cluster.add({.sequence = "a", .key = "single"});
+  cluster.add_group({{.sequence = "a", .key = "grouped"}, {.sequence = "a"}});
+  REQUIRE(cluster.world.run_until([&] { return cluster.network.lost_replies < 990; }));
+  cluster.at(cluster.await_leader()).replica->on_request(net::TransferCall{}, [](const auto&) {});
+  REQUIRE(cluster.world.run_until([&] { return cluster.pending <= 1; }));
+  cluster.network.lost_replies = 0;
+  cluster.wait();
+  CHECK(std::holds_alternative<ticket::Unknown>(cluster.answers.at(0)));
+  CHECK(cluster.done(1).first == 1);
+  CHECK(cluster.done(1).replayed);
+  CHECK(std::holds_alternative<ticket::Unknown>(cluster.group));
+}
+
+TEST_CASE("a leader of an older release gets single changes one by one, and no groups") {
+  Forwarding cluster;
+  cluster.network.version = net::kOldestVersionOfForwardCalls - 1;
+  cluster.add({.sequence = "a"});
+  cluster.add({.sequence = "a", .times = 2});
+  cluster.add({.sequence = "a"});
+  cluster.add_group({{.sequence = "a"}, {.sequence = "b"}});
+  cluster.wait();
+  CHECK(cluster.network.service_calls == 2);
+  CHECK(cluster.done(0).first == 0);
+  CHECK(cluster.why(1) == NotDone::Why::kBusy);
+  CHECK(cluster.done(2).first == 1);
+  CHECK(std::get<NotDone>(cluster.group).message.starts_with("the leader runs an older ticketd"));
+}
+
+TEST_CASE("changes that were not forwarded yet are refused when the member closes") {
+  Forwarding cluster;
+  cluster.add({});
+  CHECK(cluster.pending == 1);
+  cluster.at(cluster.asked).replica->close();
+  CHECK(cluster.pending == 0);
+  CHECK(cluster.why(0) == NotDone::Why::kNoLeader);
+  CHECK(cluster.network.service_calls == 0);
+}
+
+}  // namespace
+}  // namespace ticketd::replica::testing
