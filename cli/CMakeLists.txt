@@ -3,7 +3,7 @@ ticketd_library(cli_options
   SOURCES command_table.cpp completions.cpp config_file.cpp generated.cpp given.cpp man_pages.cpp
           node_commands.cpp option_table.cpp option_values.cpp options.cpp options_bench.cpp
           options_copy.cpp options_lock.cpp options_node.cpp sources.cpp values.cpp
-  LINKS hosts access ticket lock base)
+  LINKS hosts socket_file access ticket lock base)
 
 # All but main() is a library, so that tests can link it.
 ticketd_library(cli

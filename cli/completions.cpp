@@ -16,8 +16,9 @@ std::string replaced(std::string text, const std::string& what, const std::strin
   return text;
 }
 
+/// The path of a socket is completed like a file.
 bool takes(const OptionRow& row, std::string_view value) {
-  return row.value != nullptr && value == row.value;
+  return row.value != nullptr && value == (is_socket(row) ? "FILE" : row.value);
 }
 
 /// Names of the commands in the set. Leaves out the default command, which has no name.

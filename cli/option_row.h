@@ -6,6 +6,7 @@
 #include <limits>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -92,5 +93,9 @@ struct OptionRow : OptionGroup {
 };
 
 constexpr bool is_setting(const OptionRow& row) { return row.scope >= Scope::kSetting; }
+/// Returns true if the option's value is the path of a Unix socket.
+constexpr bool is_socket(const OptionRow& row) {
+  return std::string_view(row.name).ends_with("_socket");
+}
 
 }  // namespace ticketd::cli

@@ -4,6 +4,8 @@
 #include <type_traits>
 #include <variant>
 
+#include "base/unix_address.h"
+
 namespace ticketd::cli {
 
 Values::Values(const Given& texts) : given(texts) {
@@ -45,6 +47,7 @@ void Values::read(Option option, bool& to) {
 void Values::read(Option option, std::string& to) {
   to = text(option);
   if (std::string_view(option->value) == "HOST") to = parsed(option, parse_host(to));
+  if (is_socket(kOptions[option.index()])) parsed(option, unix_address(to));
 }
 
 void Values::read(Option option, std::vector<std::string>& to) {
@@ -52,6 +55,7 @@ void Values::read(Option option, std::vector<std::string>& to) {
   for (const std::string& list : given.all(option)) {
     for (const std::string& part : parts_of(list)) {
       to.push_back(form == "HOST:PORT" ? parsed(option, parse_peer(part))
+                   : form == "ADDRESS" ? parsed(option, parse_server(part))
                    : form == "SITE"    ? parsed(option, parse_site(part))
                                        : part);
     }
@@ -59,6 +63,10 @@ void Values::read(Option option, std::vector<std::string>& to) {
 }
 
 void Values::read(Option option, std::uint16_t& to) {
+  if (std::string_view(option->value) == "OCTAL") {
+    to = parsed(option, parse_mode(text(option)));
+    return;
+  }
   to = static_cast<std::uint16_t>(parsed(option, parse_number(text(option), 0, 65535)));
 }
 

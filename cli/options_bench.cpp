@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/unix_address.h"
 #include "cli/option_values.h"
 
 namespace ticketd::cli {
@@ -96,6 +97,9 @@ BenchCommand bench_command(Values& values) {
   // If no count is given, requests do not contain one.
   if (given.has("count")) work.count = values.fields.next.count;
   if (load.nodes.empty()) load.nodes = {kDefaultNode};
+  for (const std::string& node : load.nodes) {
+    if (command.tls && unix_path_of(node)) values.wrong("--tls cannot be combined with unix:PATH");
+  }
   if (given.has("requests") && !given.has("time")) load.time = 0;
   load.timeout = static_cast<load::Nanos>(values.timeout().count()) * load::kMillisecond;
   command.json = values.is_json();

@@ -5,6 +5,7 @@
 
 #include "access/file.h"
 #include "cli/option_values.h"
+#include "net/serve/socket_file.h"
 #include "server/join/advertised.h"
 #include "server/join/host_advice.h"
 
@@ -62,11 +63,23 @@ void check_ports(const server::NodeOptions& node, Values& values) {
       }
     }
   }
-  if (node.redis_admin && !node.redis_port) {
-    values.wrong("--redis-admin requires --redis-port");
+  if (node.redis_admin && !node.serves_redis()) {
+    values.wrong("--redis-admin requires --redis-port or --redis-socket");
   }
-  if (!node.zookeeper_super.empty() && !node.zookeeper_port) {
-    values.wrong("--zookeeper-super requires --zookeeper-port");
+  if (!node.zookeeper_super.empty() && !node.serves_zookeeper()) {
+    values.wrong("--zookeeper-super requires --zookeeper-port or --zookeeper-socket");
+  }
+}
+
+void check_sockets(Values& values) {
+  constexpr Option kSockets[] = {"http_socket", "redis_socket", "zookeeper_socket"};
+  for (const Option name : kSockets) {
+    for (const Option other : kSockets) {
+      if (values.given.has(name) && name != other && values.text(name) == values.text(other)) {
+        return values.wrong(spelled(name) + " and " + spelled(other) + " are both " +
+                            in_quotes(values.text(name)));
+      }
+    }
   }
 }
 
@@ -138,6 +151,7 @@ void check_node(Values& values) {
   const server::NodeOptions& node = values.fields.node;
   check_times(node, values);
   check_ports(node, values);
+  check_sockets(values);
   if (node.redis_admin && !node.security.access.empty()) {
     values.wrong(
         "--redis-admin lets every Redis client change the cluster, while --access sets "
@@ -148,6 +162,7 @@ void check_node(Values& values) {
 }
 
 void check_files(const Surroundings& surroundings, Values& values) {
+  values.parsed("socket_owner", serve::find_owner(values.fields.node.socket_owner));
   const std::string& file = values.fields.node.security.access;
   if (file.empty()) return;
   const std::string content = values.parsed("access", surroundings.read_file(file));

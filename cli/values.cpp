@@ -9,6 +9,7 @@
 #include "access/file.h"
 #include "base/address.h"
 #include "base/escaped.h"
+#include "base/unix_address.h"
 
 namespace ticketd::cli {
 
@@ -50,6 +51,23 @@ Result<std::string> parse_peer(std::string_view text) {
   const Result<Address> address = parse_address(text);
   if (!address) return address.error();
   return to_string(*address);
+}
+
+Result<std::string> parse_server(std::string_view text) {
+  const std::optional<std::string_view> path = unix_path_of(text);
+  if (!path) return parse_peer(text);
+  if (const auto address = unix_address(*path); !address) return address.error();
+  return std::string(text);
+}
+
+Result<std::uint16_t> parse_mode(std::string_view text) {
+  std::uint16_t mode = 0;
+  const char* end = text.data() + text.size();
+  const auto [stopped, fault] = std::from_chars(text.data(), end, mode, 8);
+  if (text.size() < 3 || fault != std::errc() || stopped != end || mode > 0777) {
+    return Error{"must be three octal digits, such as 660, not " + in_quotes(text)};
+  }
+  return mode;
 }
 
 Result<Address> parse_advertised(std::string_view text) {

@@ -29,6 +29,12 @@ std::vector<std::string> parts_of(std::string_view list);
 /// Parses HOST:PORT, and returns its canonical form.
 Result<std::string> parse_peer(std::string_view text);
 
+/// Parses HOST:PORT like parse_peer(), or unix:PATH.
+Result<std::string> parse_server(std::string_view text);
+
+/// Parses the permissions of a file, such as "660" or "0660".
+Result<std::uint16_t> parse_mode(std::string_view text);
+
 /// Parses HOST or HOST:PORT. Without a port, returns port 0.
 Result<Address> parse_advertised(std::string_view text);
 

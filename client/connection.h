@@ -15,7 +15,7 @@
 namespace ticketd::client {
 
 struct Endpoint {
-  /// HOST:PORT in canonical form.
+  /// HOST:PORT in canonical form, or unix:PATH, which does not work with TLS.
   std::string name;
   sockaddr_storage address{};
   socklen_t address_bytes = 0;
@@ -24,7 +24,7 @@ struct Endpoint {
 /// Resolves HOST:PORT to one or more addresses. Blocks during the lookup.
 Result<std::vector<Endpoint>> resolve(std::string_view server);
 
-/// A non-blocking TCP connection with its buffers, in plain text or with TLS. Not thread-safe. The
+/// A non-blocking connection with its buffers, in plain text or with TLS. Not thread-safe. The
 /// owner waits for the socket with epoll, poll or Asio:
 ///
 ///   connection.open(endpoint, tls);           // then wait until the socket is writable

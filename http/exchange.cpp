@@ -37,6 +37,10 @@ bool Reply::client_has_left() const { return connection_->connection_.client_has
 
 // --- The request ---------------------------------------------------------------------------------
 
+bool Exchange::may_redirect() const {
+  return framing_.site.empty() && !connection_.connection_.is_unix();
+}
+
 bool Exchange::may(access::Permission permission, const access::Subject& subject) const {
   return connection_.principal_of(request_).may(permission, subject);
 }

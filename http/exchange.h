@@ -48,9 +48,9 @@ class Exchange {
   const Request& request() const { return request_; }
   /// Returns the path segment at "{key}" in the route, still percent-encoded.
   std::string_view key() const { return key_segment(route_, request_.path()); }
-  /// Returns true if the request comes from a web page whose origin is listed in --web-pages. Do
-  /// not redirect such a request, because browsers hide the page's origin after a redirect.
-  bool is_of_page() const { return !framing_.site.empty(); }
+  /// Returns false for a client of a Unix socket, which cannot reach another node. Also returns
+  /// false for a web page in --web-pages, because browsers hide the page's origin after a redirect.
+  bool may_redirect() const;
 
   /// Returns true if the client has the permission.
   bool may(access::Permission permission, const access::Subject& subject = {}) const;

@@ -87,7 +87,7 @@ class Handler {
     // not expect that. If the node loses its leadership before it can answer, it forwards the
     // request to the new leader.
     const bool redirects =
-        mode_ != RedirectMode::kProxy && !exchange.is_of_page() && !service_.leads();
+        mode_ != RedirectMode::kProxy && !service_.leads() && exchange.may_redirect();
     const auto elsewhere = redirects ? ticket::Elsewhere::kRefuse : ticket::Elsewhere::kForward;
     const auto* read = std::get_if<ticket::Read>(&asked.what);
     // The metrics omit reads that wait for a sequence to reach a number, because the wait says

@@ -19,7 +19,7 @@ namespace ticketd::redis {
 inline serve::Limits default_limits() { return {.idle_time = std::chrono::milliseconds(0)}; }
 
 struct Options {
-  /// An address or a name that resolves to one.
+  /// An address or a name that resolves to one. If empty, no port is opened.
   std::string host = "127.0.0.1";
   /// 0 chooses a free port.
   std::uint16_t port = 0;

@@ -61,16 +61,18 @@ zookeeper::Role zookeeper_role(replica::Replica& replica) {
 
 Status FrontEnds::listen(asio::io_context& loop, raft::Addresses& addresses,
                          serve::Encryption& encryption) {
-  const std::size_t connections =
-      connection_limit(1 + (options_.redis_port ? 1U : 0U) + (options_.zookeeper_port ? 1U : 0U));
+  const std::size_t connections = connection_limit(1 + (options_.serves_redis() ? 1U : 0U) +
+                                                   (options_.serves_zookeeper() ? 1U : 0U));
   if (auto listening = listen_for_http(loop, connections); !listening) return listening;
   addresses.set("http", advertised_to_clients(options_, options_.advertise_http, http_->port()));
-  if (options_.redis_port) {
+  if (options_.serves_redis()) {
     if (auto listening = listen_for_redis(loop, connections); !listening) return listening;
+  }
+  if (options_.redis_port) {
     addresses.set("redis",
                   advertised_to_clients(options_, options_.advertise_redis, redis_->port()));
   }
-  if (options_.zookeeper_port) {
+  if (options_.serves_zookeeper()) {
     if (auto listening = listen_for_zookeeper(loop, connections); !listening) return listening;
   }
   for (serve::Server* server : servers_) server->use(encryption);
@@ -92,14 +94,13 @@ Status FrontEnds::listen_for_http(asio::io_context& loop, std::size_t connection
   auto server = http::Server::open(loop, http_options, monitor_);
   if (!server) return server.error();
   http_ = std::move(*server);
-  add("http", "https", *http_);
-  return {};
+  return add("http", "https", options_.http_socket, *http_);
 }
 
 Status FrontEnds::listen_for_redis(asio::io_context& loop, std::size_t connections) {
   redis::Options redis_options;
-  redis_options.host = options_.host;
-  redis_options.port = *options_.redis_port;
+  redis_options.host = options_.redis_port ? options_.host : "";
+  redis_options.port = options_.redis_port.value_or(0);
   redis_options.remote_admin = options_.redis_admin;
   redis_options.forward = options_.redis_forward;
   redis_options.guard = guard_;
@@ -109,14 +110,13 @@ Status FrontEnds::listen_for_redis(asio::io_context& loop, std::size_t connectio
   auto redis_server = redis::Server::open(loop, redis_options);
   if (!redis_server) return redis_server.error();
   redis_ = std::move(*redis_server);
-  add("redis", "rediss", *redis_);
-  return {};
+  return add("redis", "rediss", options_.redis_socket, *redis_);
 }
 
 Status FrontEnds::listen_for_zookeeper(asio::io_context& loop, std::size_t connections) {
   zookeeper::Options options;
-  options.host = options_.host;
-  options.port = *options_.zookeeper_port;
+  options.host = options_.zookeeper_port ? options_.host : "";
+  options.port = options_.zookeeper_port.value_or(0);
   options.limits.connections = connections;
   options.limits.connections_of_address =
       options_.zookeeper_connections_of_address.value_or((connections + 1) / 2);
@@ -128,15 +128,16 @@ Status FrontEnds::listen_for_zookeeper(asio::io_context& loop, std::size_t conne
   auto server = zookeeper::Server::open(loop, options);
   if (!server) return server.error();
   zookeeper_ = std::move(*server);
-  add("zookeeper", "zookeepers", *zookeeper_);
-  return {};
+  return add("zookeeper", "zookeepers", options_.zookeeper_socket, *zookeeper_);
 }
 
-void FrontEnds::add(const std::string& protocol, const std::string& over_tls,
-                    serve::Server& server) {
+Status FrontEnds::add(const std::string& protocol, const std::string& over_tls,
+                      const std::string& socket, serve::Server& server) {
   servers_.push_back(&server);
   monitor_.add({protocol, &server, serve::Transport::kPlain});
   monitor_.add({over_tls, &server, serve::Transport::kTls});
+  if (socket.empty()) return {};
+  return server.listen_on({socket, options_.socket_owner, options_.socket_mode});
 }
 
 void FrontEnds::turn_away() {
@@ -166,7 +167,7 @@ void FrontEnds::close(const std::function<void()>& closed) {
 }
 
 std::optional<std::uint16_t> FrontEnds::zookeeper_port() const {
-  return zookeeper_ ? std::optional(zookeeper_->port()) : std::nullopt;
+  return options_.zookeeper_port ? std::optional(zookeeper_->port()) : std::nullopt;
 }
 
 }  // namespace ticketd::server

@@ -1,4 +1,4 @@
-// The client ports of a node, with one server for each protocol.
+// The client ports and Unix sockets of a node, with one server for each protocol.
 #pragma once
 
 #include <asio/io_context.hpp>
@@ -47,15 +47,17 @@ class FrontEnds {
   /// See NodeOptions::slow_request.
   void set_slow_request(std::chrono::milliseconds limit) { slow_requests_.set_limit(limit); }
 
-  /// Unset if ZooKeeper's clients are not served.
+  /// Unset if there is no port for ZooKeeper's clients.
   std::optional<std::uint16_t> zookeeper_port() const;
 
  private:
   Status listen_for_http(asio::io_context& loop, std::size_t connections);
   Status listen_for_redis(asio::io_context& loop, std::size_t connections);
   Status listen_for_zookeeper(asio::io_context& loop, std::size_t connections);
-  /// `over_tls` is the protocol's name when it is used over TLS, such as "https".
-  void add(const std::string& protocol, const std::string& over_tls, serve::Server& server);
+  /// `over_tls` is the protocol's name when it is used over TLS, such as "https". `socket` is the
+  /// path of its Unix socket, or empty.
+  Status add(const std::string& protocol, const std::string& over_tls, const std::string& socket,
+             serve::Server& server);
 
   const NodeOptions& options_;
   Monitor& monitor_;

@@ -34,7 +34,7 @@ replica::ServiceOptions service_options_of(const NodeOptions& options) {
   replica::ServiceOptions services;
   services.tickets.key_limits = key_limits_of(options);
   services.tickets.allow_delete = options.allow_delete;
-  services.tree.serves = options.zookeeper_port.has_value();
+  services.tree.serves = options.serves_zookeeper();
   services.tree.timeout_min_ms = milliseconds(options.zookeeper_timeout_min);
   services.tree.timeout_max_ms = milliseconds(options.zookeeper_timeout_max);
   services.tree.random = [device = std::make_shared<std::random_device>()] {

@@ -36,10 +36,17 @@ struct NodeOptions {
   std::optional<Address> advertise_redis;
   std::uint16_t raft_port = 9000;
   std::uint16_t http_port = 8000;
-  /// Unset to disable the Redis protocol.
+  /// Unset to disable the port for Redis clients.
   std::optional<std::uint16_t> redis_port;
   /// Unset to disable the port for ZooKeeper's clients.
   std::optional<std::uint16_t> zookeeper_port;
+  /// Paths of the Unix sockets for clients. Empty if a protocol has none.
+  std::string http_socket;
+  std::string redis_socket;
+  std::string zookeeper_socket;
+  /// See serve::UnixEndpoint.
+  std::string socket_owner;
+  std::uint16_t socket_mode = 0660;
   /// The ZooKeeper super user, who has all permissions: "user:digest", as in an ACL. Empty if there
   /// is none.
   std::string zookeeper_super;
@@ -84,6 +91,8 @@ struct NodeOptions {
   std::chrono::milliseconds slow_request{250};
   SecurityOptions security;
 
+  bool serves_redis() const { return redis_port || !redis_socket.empty(); }
+  bool serves_zookeeper() const { return zookeeper_port || !zookeeper_socket.empty(); }
   bool operator==(const NodeOptions&) const = default;
 };
 

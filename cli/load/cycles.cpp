@@ -28,7 +28,7 @@ void Generator::assign_locks() {
     lock.name = prefix + std::to_string(index);
     clients_[i].lock = &lock;
     clients_[i].locker =
-        make_locker(options_.work, {nodes_.at(0).name, lock.name, random_name(random)});
+        make_locker(options_.work, {nodes_.host(), lock.name, random_name(random)});
   }
 }
 

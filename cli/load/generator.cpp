@@ -71,8 +71,8 @@ Generator::Generator(const Options& options, Watch watch, Nodes nodes, int epoll
       nodes_(std::move(nodes)),
       epoll_(epoll),
       clients_(options.clients),
-      writer_(options.work, nodes_.at(0).name),
-      opening_(opening(options.work, nodes_.at(0).name)),
+      writer_(options.work, nodes_.host()),
+      opening_(opening(options.work, nodes_.host())),
       opening_work_(opening_work(options.work)),
       closed_(options.clients),
       never_open_(options.clients) {

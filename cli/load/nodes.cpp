@@ -3,9 +3,11 @@
 #include <netdb.h>
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "base/address.h"
+#include "base/unix_address.h"
 
 namespace ticketd::load {
 namespace {
@@ -16,9 +18,18 @@ Result<client::Endpoint> resolve_one(std::string_view name) {
   return std::move(found->front());
 }
 
+Result<client::Endpoint> unix_endpoint(const std::string& name, std::string_view path) {
+  const Result<sockaddr_un> address = unix_address(path);
+  if (!address) return address.error();
+  client::Endpoint endpoint{name, {}, sizeof *address};
+  std::memcpy(&endpoint.address, &*address, sizeof *address);
+  return endpoint;
+}
+
 }  // namespace
 
 bool is_here(const client::Endpoint& node) {
+  if (node.address.ss_family == AF_UNIX) return true;
   char host[NI_MAXHOST] = "";
   const auto* const place = static_cast<const sockaddr*>(static_cast<const void*>(&node.address));
   return ::getnameinfo(place, node.address_bytes, host, sizeof host, nullptr, 0, NI_NUMERICHOST) ==
@@ -29,7 +40,8 @@ bool is_here(const client::Endpoint& node) {
 Result<Nodes> Nodes::resolve(const std::vector<std::string>& names) {
   Nodes nodes;
   for (const std::string& name : names) {
-    Result<client::Endpoint> node = resolve_one(name);
+    const std::optional<std::string_view> path = unix_path_of(name);
+    Result<client::Endpoint> node = path ? unix_endpoint(name, *path) : resolve_one(name);
     if (!node) {
       return node.error();
     }
@@ -37,6 +49,10 @@ Result<Nodes> Nodes::resolve(const std::vector<std::string>& names) {
   }
   ENSURE(!nodes.nodes_.empty());
   return nodes;
+}
+
+std::string Nodes::host() const {
+  return nodes_[0].address.ss_family == AF_UNIX ? "localhost" : nodes_[0].name;
 }
 
 void Nodes::failed(std::size_t place) {

@@ -15,12 +15,14 @@ namespace ticketd::load {
 /// name is resolved once, which blocks the thread.
 class Nodes {
  public:
-  /// Resolves addresses of the form HOST:PORT. Requires at least one.
+  /// Resolves addresses of the form HOST:PORT or unix:PATH. Requires at least one.
   static Result<Nodes> resolve(const std::vector<std::string>& names);
 
   /// Index of the node that is probably the leader.
   std::size_t current() const { return current_; }
   const client::Endpoint& at(std::size_t place) const { return nodes_[place]; }
+  /// Returns the value for HTTP's Host header.
+  std::string host() const;
 
   /// Call this when the node has answered.
   void answered(std::size_t place) { current_ = place; }

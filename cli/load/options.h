@@ -17,7 +17,7 @@ inline constexpr std::uint64_t kPipelineMax = 10'000;
 inline constexpr std::uint64_t kRateMax = 10'000'000;
 
 struct Options {
-  /// Addresses as HOST:PORT, at least one.
+  /// Addresses as HOST:PORT or unix:PATH, at least one.
   std::vector<std::string> nodes;
   Work work;
   /// The TLS context (Context::for_load()), or null for plain text. Without TLS, tokens are sent

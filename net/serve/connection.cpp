@@ -417,7 +417,8 @@ void Connection::on_first_bytes(std::string_view bytes) {
     owner_->turned_away(*this, "it speaks TLS, but this port does not: set --tls-cert");
     return end(Reason::kTlsUnknown);
   }
-  if (may_speak_tls() && owner_->encryption()->required()) {
+  // Traffic on a Unix socket never leaves the machine, so it needs no encryption.
+  if (may_speak_tls() && owner_->encryption()->required() && !is_unix()) {
     owner_->turned_away(*this, "it speaks plain text, but --client-tls requires TLS on this port");
     refusal_ = Reason::kTlsRequired;
   }

@@ -106,6 +106,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   Transport transport() const { return socket_.transport(); }
   /// See Socket::client().
   asio::ip::tcp::endpoint client() const { return socket_.client(); }
+  /// Returns true if the client came through a Unix socket. Such a client cannot follow a redirect.
+  bool is_unix() const { return socket_.is_unix(); }
   /// Time since the last request or response, with the precision of check_time().
   Clock::duration idle_time(Clock::time_point now) const {
     return idle_since_ ? now - *idle_since_ : Clock::duration::zero();

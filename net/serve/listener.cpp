@@ -4,8 +4,11 @@
 #include <netinet/tcp.h>
 #include <spdlog/spdlog.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <asio/error.hpp>
+#include <cerrno>
+#include <cstring>
 #include <utility>
 
 #include "base/address.h"
@@ -52,6 +55,10 @@ asio::error_code open_door(tcp::acceptor& acceptor, const tcp::endpoint& endpoin
 }  // namespace
 
 Result<std::shared_ptr<Listener>> Listener::open(asio::io_context& loop, const Endpoint& endpoint) {
+  auto listener = std::make_shared<Listener>(loop, endpoint.name);
+  if (endpoint.host.empty()) {
+    return listener;
+  }
   asio::error_code error;
   const auto resolved =
       tcp::resolver(loop).resolve(endpoint.host, std::to_string(endpoint.port),
@@ -64,7 +71,6 @@ Result<std::shared_ptr<Listener>> Listener::open(asio::io_context& loop, const E
   for (const auto& entry : resolved) {
     addresses.insert(entry.endpoint().address());
   }
-  auto listener = std::make_shared<Listener>(loop, endpoint.name);
   Result<void> status;
   for (int attempt = 0; attempt < (endpoint.port == 0 ? kPortAttempts : 1); ++attempt) {
     status = listener->bind(endpoint.host, addresses, endpoint.port);
@@ -102,6 +108,30 @@ Result<void> Listener::bind(const std::string& host, const std::set<asio::ip::ad
   return {};
 }
 
+Status Listener::listen_on(const UnixEndpoint& endpoint) {
+  ENSURE(!on_accept_ && !file_);
+  const std::string what = "cannot listen on " + name_ + " socket " + endpoint.path + ": ";
+  const int socket = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (socket < 0) {
+    return Error{what + std::strerror(errno)};
+  }
+  tcp::acceptor acceptor(loop_);
+  asio::error_code error;
+  acceptor.assign(tcp::v4(), socket, error);
+  if (error) {
+    ::close(socket);
+    return Error{what + error.message()};
+  }
+  auto file = SocketFile::listen(socket, endpoint);
+  if (!file) {
+    return Error{what + file.error().message};
+  }
+  file_ = *std::move(file);
+  doors_.push_back(
+      {.acceptor = std::move(acceptor), .pause = asio::steady_timer(loop_), .is_unix = true});
+  return {};
+}
+
 void Listener::start(OnAccept on_accept) {
   ENSURE(!on_accept_);
   on_accept_ = std::move(on_accept);
@@ -114,6 +144,7 @@ void Listener::accept_waiting() {
   if (!on_accept_ || stopped_) {
     return;
   }
+  file_.reset();  // so that no further client enters the backlog
   for (Door& door : doors_) {
     asio::error_code error;
     door.acceptor.non_blocking(true, error);
@@ -121,7 +152,7 @@ void Listener::accept_waiting() {
       tcp::socket socket(loop_);
       door.acceptor.accept(socket, error);
       if (!error) {
-        hand_over(std::move(socket));
+        hand_over(door, std::move(socket));
       }
     }
   }
@@ -129,6 +160,7 @@ void Listener::accept_waiting() {
 
 void Listener::stop() {
   stopped_ = true;
+  file_.reset();
   for (Door& door : doors_) {
     asio::error_code ignored;
     door.acceptor.close(ignored);
@@ -151,17 +183,17 @@ void Listener::on_accepted(std::size_t door, const asio::error_code& error, tcp:
     return;
   }
   if (!error) {
-    hand_over(std::move(socket));
+    hand_over(doors_[door], std::move(socket));
   }
   if (!stopped_) {
     accept(door);
   }
 }
 
-void Listener::hand_over(tcp::socket socket) {
+void Listener::hand_over(const Door& door, tcp::socket socket) {
   asio::error_code gone;
   socket.non_blocking(true, gone);
-  if (!gone) {
+  if (!gone && !door.is_unix) {
     socket.set_option(tcp::no_delay(true), gone);
   }
   if (!gone) {
@@ -177,7 +209,8 @@ void Listener::pause(std::size_t door, const asio::error_code& error) {
   const auto now = std::chrono::steady_clock::now();
   if (now >= next_warning_) {
     next_warning_ = now + kBetweenWarnings;
-    spdlog::warn("pausing accept() on the {} port: {}", name_, error.message());
+    spdlog::warn("pausing accept() on the {} {}: {}", name_,
+                 doors_[door].is_unix ? "socket" : "port", error.message());
   }
   asio::steady_timer& timer = doors_[door].pause;
   timer.expires_after(kAcceptPause);

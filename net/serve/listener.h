@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "net/serve/socket_file.h"
 
 namespace ticketd::serve {
 
@@ -36,15 +37,18 @@ inline constexpr int kKeepAliveProbes = 3;
 struct Endpoint {
   /// Name for messages, such as "HTTP".
   std::string name;
-  /// An IP address or a host name.
+  /// An IP address or a host name. If empty, no port is opened.
   std::string host;
   /// 0 chooses a port that is free on all addresses.
   std::uint16_t port = 0;
 };
 
-/// Listens on one port at every address of a host. Use only on the event loop's thread.
+/// Listens on one port at every address of a host, and optionally on a Unix socket. Use only on the
+/// event loop's thread.
 class Listener : public std::enable_shared_from_this<Listener> {
  public:
+  /// A client of the Unix socket also arrives as a tcp::socket, which only carries the descriptor.
+  /// Get its address with client_of(), not with remote_endpoint().
   using OnAccept = std::function<void(asio::ip::tcp::socket)>;
 
   /// Binds and listens. Skips addresses that this machine does not have, but fails if no address
@@ -53,13 +57,17 @@ class Listener : public std::enable_shared_from_this<Listener> {
   /// Called only by open(), which also binds the sockets.
   Listener(asio::io_context& loop, std::string name) : loop_(loop), name_(std::move(name)) {}
 
-  /// Passes each client to `on_accept`, as a non-blocking socket with TCP_NODELAY and keep-alive.
+  /// Also listens on a Unix socket. Call this at most once, before start().
+  Status listen_on(const UnixEndpoint& endpoint);
+
+  /// Passes each client to `on_accept`, as a non-blocking socket. TCP sockets have TCP_NODELAY and
+  /// keep-alive.
   void start(OnAccept on_accept);
   /// Accepts all clients in the backlog. Call this before stop(). Otherwise stop() would reset the
   /// connections of these clients, and they could not know whether their first request was carried
   /// out.
   void accept_waiting();
-  /// Closes the sockets. `on_accept` is not called afterwards.
+  /// Closes the sockets, and removes the socket file. `on_accept` is not called afterwards.
   void stop();
 
   std::uint16_t port() const { return port_; }
@@ -72,18 +80,21 @@ class Listener : public std::enable_shared_from_this<Listener> {
   struct Door {
     asio::ip::tcp::acceptor acceptor;
     asio::steady_timer pause;
+    bool is_unix = false;
   };
 
   Result<void> bind(const std::string& host, const std::set<asio::ip::address>& addresses,
                     std::uint16_t port);
   void accept(std::size_t door);
   void on_accepted(std::size_t door, const asio::error_code& error, asio::ip::tcp::socket socket);
-  void hand_over(asio::ip::tcp::socket socket);
+  void hand_over(const Door& door, asio::ip::tcp::socket socket);
   void pause(std::size_t door, const asio::error_code& error);
 
   asio::io_context& loop_;
   const std::string name_;
   std::vector<Door> doors_;
+  /// Null without a Unix socket. Must be destroyed before doors_.
+  std::unique_ptr<SocketFile> file_;
   OnAccept on_accept_;
   std::uint16_t port_ = 0;
   std::uint64_t failures_ = 0;

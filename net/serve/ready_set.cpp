@@ -17,6 +17,7 @@ namespace {
 /// Maximum number of events to handle before the loop runs other handlers.
 constexpr std::size_t kEventsAtOnce = 128;
 constexpr int kSlotBits = 32;
+constexpr std::uint32_t kInputEvents = EPOLLIN | EPOLLPRI | EPOLLRDHUP | EPOLLET;
 
 }  // namespace
 
@@ -38,7 +39,7 @@ bool ReadySet::add(int socket, Member& member, Ticket& ticket) {
   const std::uint32_t place = free_.back();
   ticket = std::uint64_t{slots_[place].generation} << kSlotBits | place;
   epoll_event event{};
-  event.events = EPOLLIN | EPOLLPRI | EPOLLOUT | EPOLLRDHUP | EPOLLET;
+  event.events = kInputEvents | EPOLLOUT;
   event.data.u64 = ticket;
   if (epoll_ctl(epoll_.native_handle(), EPOLL_CTL_ADD, socket, &event) != 0) {
     return false;
@@ -46,6 +47,13 @@ bool ReadySet::add(int socket, Member& member, Ticket& ticket) {
   free_.pop_back();
   slots_[place].member = &member;
   return true;
+}
+
+void ReadySet::report_room(int socket, Ticket ticket, bool reports) {
+  epoll_event event{};
+  event.events = reports ? kInputEvents | EPOLLOUT : kInputEvents;
+  event.data.u64 = ticket;
+  ENSURE_EQ(epoll_ctl(epoll_.native_handle(), EPOLL_CTL_MOD, socket, &event), 0);
 }
 
 void ReadySet::remove(Ticket ticket) {

@@ -42,6 +42,8 @@ class ReadySet : public std::enable_shared_from_this<ReadySet> {
   /// `member` must stay alive until remove(). Returns false if the kernel cannot register another
   /// socket.
   [[nodiscard]] bool add(int socket, Member& member, Ticket& ticket);
+  /// Sets whether a member is notified when its socket becomes writable, as it is after add().
+  void report_room(int socket, Ticket ticket, bool reports);
   /// May be called before or after closing the socket.
   void remove(Ticket ticket);
 

@@ -78,6 +78,7 @@ class SecureSocket final : private Socket::User {
   void forget_sent() { socket_.forget_sent(); }
   void close();
   asio::ip::tcp::endpoint client() const { return socket_.client(); }
+  bool is_unix() const { return socket_.is_unix(); }
 
  private:
   struct Tls {

@@ -44,6 +44,7 @@ class Server::Inside final : public Connection::Owner, public std::enable_shared
          std::shared_ptr<ReadySet> ready_set);
 
   void use(Encryption& encryption) { encryption_ = &encryption; }
+  Status listen_on(const UnixEndpoint& endpoint) { return listener_->listen_on(endpoint); }
   void turn_away(Server& server);
   void start(Server& server);
   void stop_accepting() {
@@ -152,8 +153,7 @@ void Server::Inside::on_accept(asio::ip::tcp::socket socket) {
   if (above && connections_.size() - limit >= kRefusedAtOnce) {
     return;
   }
-  asio::error_code gone;
-  const asio::ip::address client = socket.remote_endpoint(gone).address();
+  const asio::ip::address client = client_of(socket).address();
   if (has_enough(client)) {
     return;
   }
@@ -209,8 +209,10 @@ void Server::Inside::turned_away(const Connection& connection, const std::string
   const Connection::Clock::time_point now = Connection::Clock::now();
   if (now >= next_tls_warning_) {
     next_tls_warning_ = now + kBetweenTlsWarnings;
-    spdlog::warn("rejecting {} on port {}: {}", connection.client().address().to_string(), port(),
-                 why);
+    const std::string who = connection.is_unix() ? "a client of a Unix socket"
+                                                 : connection.client().address().to_string() +
+                                                       " on port " + std::to_string(port());
+    spdlog::warn("rejecting {}: {}", who, why);
   }
 }
 
@@ -371,6 +373,7 @@ Server::Server(std::shared_ptr<Inside> inside, const std::vector<metrics::Operat
 Server::~Server() { abandon(); }
 void Server::abandon() { inside_->destroy(); }
 void Server::use(Encryption& encryption) { inside_->use(encryption); }
+Status Server::listen_on(const UnixEndpoint& endpoint) { return inside_->listen_on(endpoint); }
 void Server::turn_away() { inside_->turn_away(*this); }
 void Server::start() { inside_->start(*this); }
 std::uint16_t Server::port() const { return inside_->port(); }

@@ -1,4 +1,4 @@
-// A server for one protocol: its listening socket and its connections.
+// A server for one protocol: its listening sockets and its connections.
 #pragma once
 
 #include <array>
@@ -33,12 +33,16 @@ class Server {
   /// has called `closed`.
   void use(Encryption& encryption);
 
+  /// Also listens on a Unix socket, whose clients share the limits of the port. Call this at most
+  /// once, before turn_away() and start(). Errors name the path and the reason.
+  Status listen_on(const UnixEndpoint& endpoint);
+
   /// Accepts clients and tells them that the node is not ready, until start() is called. Without
   /// this call, clients wait in the backlog until start(). Call this at most once.
   void turn_away();
 
   /// The port on which the server listens. If port 0 was requested, this is the port that was
-  /// chosen.
+  /// chosen. Returns 0 if the server has only a Unix socket.
   std::uint16_t port() const;
 
   /// Number of connections, including the ones that are being closed.
@@ -63,7 +67,7 @@ class Server {
     return requests_[static_cast<std::size_t>(transport)];
   }
 
-  /// Closes the listening socket. Open connections continue.
+  /// Closes the listening sockets. Open connections continue.
   void stop_accepting();
 
   /// Shuts down gracefully. Stops accepting, and makes the next response on each connection the

@@ -15,10 +15,7 @@ namespace {
 /// Returns true if the last call failed because it would have blocked.
 bool is_not_ready() { return errno == EAGAIN || errno == EWOULDBLOCK; }
 
-asio::ip::tcp::endpoint remote_end(const asio::ip::tcp::socket& socket) {
-  asio::error_code gone;
-  return socket.remote_endpoint(gone);
-}
+asio::ip::tcp::endpoint unix_client() { return {asio::ip::address_v4::loopback(), 0}; }
 
 /// Makes a system call, and repeats it if a signal has interrupted it.
 template <class Call>
@@ -32,8 +29,19 @@ ssize_t uninterrupted(Call call) {
 
 }  // namespace
 
+asio::ip::tcp::endpoint client_of(asio::ip::tcp::socket& socket) {
+  asio::ip::tcp::endpoint client;
+  // The kernel truncates a longer address, but its family remains.
+  auto bytes = static_cast<socklen_t>(client.capacity());
+  if (::getpeername(socket.native_handle(), client.data(), &bytes) != 0) return {};
+  return client.data()->sa_family == AF_UNIX ? unix_client() : client;
+}
+
 Socket::Socket(asio::ip::tcp::socket socket, User& user)
-    : client_(remote_end(socket)), socket_(socket.release()), user_(user) {}
+    : client_(client_of(socket)),
+      socket_(socket.release()),
+      user_(user),
+      is_unix_(client_ == unix_client()) {}
 
 Socket::~Socket() { close(); }
 
@@ -42,7 +50,14 @@ bool Socket::join(ReadySet& set) {
     return false;
   }
   ready_set_ = &set;
+  report_room(false);
   return true;
+}
+
+/// TCP reports room only after the buffer was full. A Unix socket reports it whenever the client
+/// reads, which would wake the event loop once more for each response.
+void Socket::report_room(bool reports) {
+  if (is_unix_) ready_set_->report_room(socket_, ticket_, reports);
 }
 
 void Socket::ready(bool readable, bool writable, bool read_on) {
@@ -51,6 +66,7 @@ void Socket::ready(bool readable, bool writable, bool read_on) {
   const bool room_again = writable && full_since_.has_value();
   if (room_again) {
     full_since_.reset();
+    report_room(false);
   }
   user_.on_ready(room_again);
 }
@@ -82,6 +98,7 @@ std::optional<std::size_t> Socket::write(std::string_view bytes) {
   }
   full_since_ = Clock::now();
   untaken_ = unacknowledged_bytes();
+  report_room(true);
   return 0;
 }
 

@@ -12,6 +12,10 @@
 
 namespace ticketd::serve {
 
+/// Returns the address of the client, which is unspecified if the client has disconnected. A client
+/// of a Unix socket has 127.0.0.1 and port 0, so that rules for loopback clients apply to it.
+asio::ip::tcp::endpoint client_of(asio::ip::tcp::socket& socket);
+
 /// Uses the events of a ReadySet to track whether the socket is readable or writable. This avoids
 /// system calls that would do nothing.
 class Socket final : private ReadySet::Member {
@@ -73,17 +77,18 @@ class Socket final : private ReadySet::Member {
 
   /// Closes the sending side. The client can still send. Returns false if the connection is broken.
   bool end_writing();
-  /// Makes close() reset the connection, which drops unsent data.
+  /// Makes close() reset a TCP connection, which drops unsent data.
   void forget_sent();
   void close();
 
-  /// The client's address. Unspecified if the client had disconnected before the socket was
-  /// created.
+  /// The result of client_of() when the socket was created.
   const asio::ip::tcp::endpoint& client() const { return client_; }
+  bool is_unix() const { return is_unix_; }
 
  private:
   void ready(bool readable, bool writable, bool read_on) override;
   int unacknowledged_bytes() const;
+  void report_room(bool reports);
 
   const asio::ip::tcp::endpoint client_;
   /// -1 if closed.
@@ -92,6 +97,7 @@ class Socket final : private ReadySet::Member {
   /// Null before join().
   ReadySet* ready_set_ = nullptr;
   ReadySet::Ticket ticket_ = 0;
+  const bool is_unix_;
   bool readable_ = false;
   /// True if a short read does not prove that the socket is empty (see ReadySet::Member).
   bool read_on_ = false;

@@ -48,6 +48,9 @@ Setting setting_of(const RunCommand& command, const OptionRow& row) {
 std::string sample(const OptionRow& row) {
   static const std::map<std::string, std::string> kByForm{{"DIR", "some/where"},
                                                           {"FILE", "some.file"},
+                                                          {"PATH", "some.sock"},
+                                                          {"OWNER", "a:b"},
+                                                          {"OCTAL", "600"},
                                                           {"HOST", "localhost"},
                                                           {"PORT", "7777"},
                                                           {"HOST[:PORT]", "a.example"},

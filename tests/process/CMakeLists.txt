@@ -76,6 +76,7 @@ process_test(service)
 process_test(service_manager)
 process_test(signals)
 process_test(status_page)
+process_test(unix_socket)
 process_test(zookeeper)
 process_test(zookeeper_limits)
 # These exercise the event loop, the disk threads and the transport together.
