@@ -1,5 +1,8 @@
 #include "store/open.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <random>
@@ -148,6 +151,16 @@ CommitResult store_replayed(Checkpointer& checkpointer, const Batch& batch, cons
   }
 }
 
+/// Evicts the journal from the page cache. After large writes and reads, Linux caches a file in
+/// large units (folios), and each save of one block then visits all blocks of its unit. On ext4
+/// that adds up to a third to the processor time of a save. Errors are harmless and ignored.
+void evict_from_cache(const std::string& path) {
+  const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (descriptor < 0) return;
+  ::posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED);
+  ::close(descriptor);
+}
+
 /// Moves the contents of the journal into the database, and begins a new epoch, so that old records
 /// are never mistaken for new ones.
 Status replay(OpenStore& store, const DiskOptions& options, Ending ending) {
@@ -174,6 +187,7 @@ Status replay(OpenStore& store, const DiskOptions& options, Ending ending) {
       return file.error();
     }
   }
+  evict_from_cache(file->name());
   store.journal_file = std::make_unique<JournalFile>(
       *std::move(file), options.durability, in_directory(options.path, kFlushFailedFile));
   store.journal = std::make_unique<Journal>(*store.journal_file, shape, batch.journal_epoch.value(),
