@@ -1,9 +1,10 @@
-"""The servers to benchmark, ticketd among them. Each runs on free loopback ports with its data in a
-directory of its own, which is deleted at the end."""
+"""Starts servers to benchmark. Each runs on free loopback ports with its data in a directory of its
+own, which is deleted at the end. This module has ticketd and the bare server."""
 
 import functools
 import json
 import os
+import re
 import shutil
 import signal
 import socket
@@ -11,6 +12,7 @@ import subprocess
 import time
 import urllib.request
 from pathlib import Path
+from typing import Any, Callable, Self
 
 HOST = "127.0.0.1"
 START_TIMEOUT_S = 60
@@ -21,7 +23,7 @@ class Failed(Exception):
     """A server did not start, or a measurement failed."""
 
 
-def free_ports(count):
+def free_ports(count: int) -> list[int]:
     """Returns distinct ports that are not in use."""
     held = [socket.socket() for _ in range(count)]
     try:
@@ -33,11 +35,11 @@ def free_ports(count):
             holder.close()
 
 
-def name(port):
+def name(port: int) -> str:
     return f"{HOST}:{port}"
 
 
-def wait_until(condition, what, timeout_s=START_TIMEOUT_S):
+def wait_until(condition: Callable[[], Any], what: str, timeout_s: float = START_TIMEOUT_S) -> Any:
     deadline = time.monotonic() + timeout_s
     while not (value := condition()):
         if time.monotonic() > deadline:
@@ -46,7 +48,7 @@ def wait_until(condition, what, timeout_s=START_TIMEOUT_S):
     return value
 
 
-def http(address, path, body=None, timeout_s=2):
+def http(address: str, path: str, body: bytes | None = None, timeout_s: float = 2) -> Any:
     """Returns the response body, or None on error."""
     try:
         with urllib.request.urlopen(f"http://{address}{path}", body, timeout_s) as response:
@@ -58,13 +60,13 @@ def http(address, path, body=None, timeout_s=2):
 class Processes:
     """Child processes, each in its own process group, with a log file for its output."""
 
-    def __init__(self, directory):
+    def __init__(self, directory: Path) -> None:
         self.directory = directory
-        self.started = []
+        self.started: list[tuple[str, subprocess.Popen[bytes]]] = []
 
-    def start(self, label, arguments, **options):
+    def start(self, label: str, arguments: list[Any], **options: Any) -> subprocess.Popen[bytes]:
         with open(self.directory / f"{label}.log", "wb") as log:
-            process = subprocess.Popen(
+            process = subprocess.Popen(  # pylint: disable=consider-using-with
                 # The kernel kills the child when this process dies.
                 ["setpriv", "--pdeathsig", "KILL", "--", *map(str, arguments)], stdout=log,
                 stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, start_new_session=True,
@@ -72,17 +74,23 @@ class Processes:
         self.started.append((label, process))
         return process
 
-    def log(self, label):
+    def log(self, label: str) -> str:
         return (self.directory / f"{label}.log").read_text(errors="replace")
 
-    def check(self):
+    def wait_for_log(self, label: str, text: str) -> None:
+        def has_logged() -> bool:
+            self.check()
+            return text in self.log(label)
+        wait_until(has_logged, f"{label} to log '{text}'")
+
+    def check(self) -> None:
         """Raises Failed if any of the processes has exited."""
         for label, process in self.started:
             if process.poll() is not None:
                 last = "\n".join(self.log(label).splitlines()[-5:])
                 raise Failed(f"{label} ended with {process.returncode}: {last}")
 
-    def end(self):
+    def end(self) -> None:
         for _, process in self.started:
             if process.poll() is None:
                 process.send_signal(signal.SIGTERM)
@@ -111,18 +119,24 @@ class Server:
     program = ""
     # Maximum pipeline depth to measure.
     pipeline_max = 64
+    # The ticketd row that does the same work as this server.
+    counterpart: "type[Server] | None" = None
+    # True if the server needs many seconds of load to reach its full speed.
+    warms_up_slowly = False
+    # Additional warm-up for each client, so that a measurement contains no handshakes.
+    connect_s = 0.0
 
     @classmethod
-    def missing(cls):
+    def missing(cls) -> str:
         """Returns what must be installed to run the server, or an empty string."""
         return "" if shutil.which(cls.program) else f"package {cls.package}"
 
-    def __init__(self, directory):
+    def __init__(self, directory: Path) -> None:
         self.directory = Path(directory)
-
-    def __enter__(self):
-        self.directory.mkdir(parents=True)
         self.processes = Processes(self.directory)
+
+    def __enter__(self) -> Self:
+        self.directory.mkdir(parents=True)
         try:
             self.start()
         except BaseException:
@@ -130,14 +144,14 @@ class Server:
             raise
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, *_: Any) -> None:
         self.processes.end()
         shutil.rmtree(self.directory, ignore_errors=True)
 
-    def start(self):
+    def start(self) -> None:
         raise NotImplementedError
 
-    def bench_options(self):
+    def bench_options(self) -> list[Any]:
         """Returns the options of `ticketd bench` that measure this server."""
         raise NotImplementedError
 
@@ -147,38 +161,49 @@ class Ticketd(Server):
 
     label = "ticketd, 3 nodes"
     protocol = "HTTP"
-    binary = None
+    binary = Path()
     size = 3
-    node_options = ()
+    # An option that older binaries may lack.
+    needed_option = "--http-port"
+    node_options: tuple[Any, ...] = ()
     # Front ends to enable besides HTTP, if the binary has them.
-    front_ends = ("redis",)
+    front_ends: tuple[str, ...] = ("redis",)
+
+    def __init__(self, directory: Path) -> None:
+        super().__init__(directory)
+        self.http: list[str] = []
+        self.peer: list[str] = []
+        self.redis: list[str] = []
+        self.zookeeper: list[str] = []
+        self.pids: list[int] = []
 
     @classmethod
-    def missing(cls):
-        return "" if Path(cls.binary).exists() else f"{cls.binary}: build it"
+    def missing(cls) -> str:
+        if not cls.binary.exists():
+            return f"{cls.binary}: build it"
+        return "" if cls.has_option(cls.needed_option) else f"a ticketd with {cls.needed_option}"
 
     @staticmethod
     @functools.cache
-    def serves(protocol):
+    def has_option(option: str) -> bool:
         said = subprocess.run([Ticketd.binary, "--help"], capture_output=True, check=True)
-        return f"--{protocol}-port".encode() in said.stdout
+        return option.encode() in said.stdout
 
-    def start(self):
-        self.http, self.peer, self.redis, self.zookeeper, self.pids = [], [], [], [], []
+    def start(self) -> None:
         for node in range(1, self.size + 1):
             self._start_node(node)
         wait_until(lambda: self.status(0)["members"] and
                    sum(m["suffrage"] == "voter" for m in self.status(0)["members"]) == self.size,
                    f"{self.size} voters")
 
-    def _start_node(self, node):
+    def _start_node(self, node: int) -> None:
         label = f"node{node}"
         http_port, peer_port, redis_port, zookeeper_port = free_ports(4)
         begin = ["start"] if node == 1 else ["join", self.peer[0]]
         options = [*begin, "--id", node, "--path", self.directory / label, "--http-port", http_port,
-                   "--raft-port", peer_port, *self.node_options]
+                   "--raft-port", peer_port, *self.options_of(node)]
         for front_end, port in (("redis", redis_port), ("zookeeper", zookeeper_port)):
-            if front_end in self.front_ends and self.serves(front_end):
+            if front_end in self.front_ends and self.has_option(f"--{front_end}-port"):
                 options += [f"--{front_end}-port", port]
         process = self.processes.start(label, [self.binary, *options])
         self.http.append(name(http_port))
@@ -186,24 +211,25 @@ class Ticketd(Server):
         self.redis.append(name(redis_port))
         self.zookeeper.append(name(zookeeper_port))
         self.pids.append(process.pid)
+        self.processes.wait_for_log(label, "serving:")
 
-        def is_up():
-            self.processes.check()
-            return "serving:" in self.processes.log(label)
-        wait_until(is_up, f"{label} to serve")
+    def options_of(self, node: int) -> list[Any]:
+        """Returns additional options for one node."""
+        del node
+        return list(self.node_options)
 
-    def status(self, place):
+    def status(self, place: int) -> Any:
         answer = subprocess.run([self.binary, "status", "-o", "json", "--peer", self.peer[place]],
                                 capture_output=True, text=True, check=False)
         if answer.returncode != 0:
             return {"members": [], "leader": None, "id": None}
         return json.loads(answer.stdout)
 
-    def leader(self):
+    def leader(self) -> int:
         """Returns the index of the leader."""
-        return wait_until(lambda: self.status(0)["leader"], "a leader") - 1
+        return int(wait_until(lambda: self.status(0)["leader"], "a leader")) - 1
 
-    def bench_options(self):
+    def bench_options(self) -> list[Any]:
         return ["--http", ",".join(self.http)]
 
 
@@ -211,18 +237,35 @@ class TicketdRedis(Ticketd):
     """A ticketd cluster, measured over the Redis protocol."""
 
     protocol = "Redis"
-    redis_command = ("TICKET",)
+    needed_option = "--redis-port"
+    redis_command: tuple[str, ...] = ("TICKET",)
 
-    @classmethod
-    def missing(cls):
-        lacking = super().missing()
-        return lacking or ("" if cls.serves("redis") else "a ticketd with --redis-port")
-
-    def bench_options(self):
+    def bench_options(self) -> list[Any]:
         return ["--redis", ",".join(self.redis)]
 
-    def redis_address(self):
+    def redis_address(self) -> str:
         return self.redis[self.leader()]
+
+
+class TicketdSocket(Ticketd):
+    """A ticketd cluster, measured over HTTP at the leader's Unix socket."""
+
+    protocol = "HTTP, Unix socket"
+    pipeline_max = 1
+    speaks = "http"
+    needed_option = "--http-socket"
+
+    def options_of(self, node: int) -> list[Any]:
+        return [self.needed_option, self.directory / f"node{node}.sock"]
+
+    def bench_options(self) -> list[Any]:
+        return [f"--{self.speaks}", f"unix:{self.directory}/node{self.leader() + 1}.sock"]
+
+
+class TicketdRedisSocket(TicketdSocket):
+    protocol = "Redis, Unix socket"
+    speaks = "redis"
+    needed_option = "--redis-socket"
 
 
 # Requests over ZooKeeper's protocol: create a sequential node below the root, or read the root.
@@ -236,13 +279,9 @@ class TicketdCreates(Ticketd):
     protocol = "ZooKeeper"
     pipeline_max = 1
     front_ends = ("zookeeper",)
+    needed_option = "--zookeeper-port"
 
-    @classmethod
-    def missing(cls):
-        lacking = super().missing()
-        return lacking or ("" if cls.serves("zookeeper") else "a ticketd with --zookeeper-port")
-
-    def bench_options(self):
+    def bench_options(self) -> list[Any]:
         return ["--zookeeper", self.zookeeper[self.leader()], *CREATE]
 
 
@@ -251,184 +290,55 @@ class TicketdReads(TicketdCreates):
 
     label = "ticketd, 3 nodes, get at a follower"
 
-    def bench_options(self):
+    def bench_options(self) -> list[Any]:
         return ["--zookeeper", self.zookeeper[(self.leader() + 1) % self.size], *GET]
 
 
-class Redis(Server):
-    """A redis-server without a log."""
+class Bare(Server):
+    """The server of bare_server.cpp, which is built next to ticketd."""
 
-    label = "redis-server, no log"
-    protocol = "Redis"
-    package = program = "redis-server"
-    log_options = ("--appendonly", "no")
-    redis_command = ("INCR", "k")
-
-    def start(self):
-        [self.port] = free_ports(1)
-        self.processes.start("redis", ["redis-server", "--port", self.port, "--bind", HOST,
-                                       "--dir", self.directory, "--save", "", *self.log_options])
-        wait_until(self._answers, "redis-server")
-
-    def _answers(self):
-        self.processes.check()
-        try:
-            with socket.create_connection((HOST, self.port), 2) as connection:
-                connection.sendall(b"PING\r\n")
-                return connection.recv(16).startswith(b"+PONG")
-        except OSError:
-            return False
-
-    def bench_options(self):
-        return ["--redis", self.redis_address(), "--command", " ".join(self.redis_command),
-                "--expect", ":"]
-
-    def redis_address(self):
-        return name(self.port)
-
-
-class DurableRedis(Redis):
-    """A redis-server that flushes its log before each reply. It never rewrites the log."""
-
-    label = "redis-server, appendfsync always"
-    log_options = ("--appendonly", "yes", "--appendfsync", "always",
-                   "--auto-aof-rewrite-percentage", "0")
-
-
-class Etcd(Server):
-    """Three etcd nodes. Puts go through the leader's JSON gateway."""
-
-    label = "etcd, 3 nodes, put"
+    label = "bare server, 3 processes"
     protocol = "HTTP"
-    package, program = "etcd-server", "etcd"
     pipeline_max = 1
-    size = 3
+    counterpart: type[Server] = Ticketd
+    speaks = "http"
+    address = ""
+    pids: list[int]
 
-    def start(self):
-        ports = free_ports(2 * self.size)
-        self.clients = [name(port) for port in ports[:self.size]]
-        peers = [f"http://{name(port)}" for port in ports[self.size:]]
-        cluster = ",".join(f"n{i}={peer}" for i, peer in enumerate(peers))
-        for i, (client, peer) in enumerate(zip(self.clients, peers)):
-            self.processes.start(f"n{i}", [
-                "etcd", "--name", f"n{i}", "--data-dir", self.directory / f"n{i}",
-                "--listen-client-urls", f"http://{client}",
-                "--advertise-client-urls", f"http://{client}", "--listen-peer-urls", peer,
-                "--initial-advertise-peer-urls", peer, "--initial-cluster", cluster,
-                "--initial-cluster-state", "new", "--logger", "zap"])
-        self.leader = wait_until(self._find_leader, "an etcd leader")
-
-    def _find_leader(self):
-        self.processes.check()
-        for client in self.clients:
-            answer = http(client, "/v3/maintenance/status", b"{}")
-            status = json.loads(answer) if answer else {}
-            if status.get("leader") and status["leader"] == status["header"]["member_id"]:
-                return client
-        return None
-
-    def bench_options(self):
-        # "k" and "v" in base64.
-        return ["--http", self.leader, "--method", "POST", "--target", "/v3/kv/put", "--body",
-                '{"key":"aw==","value":"dg=="}', "--expect", "revision"]
-
-
-class Nginx(Server):
-    """An nginx that serves a constant response, as the baseline for HTTP."""
-
-    label = "nginx, a constant"
-    protocol = "HTTP"
-    package, program = "nginx-light", "nginx"
-
-    CONFIGURATION = """
-        daemon off; error_log {directory}/error.log; pid {directory}/nginx.pid; {user}
-        worker_processes auto;
-        events {{ worker_connections 4096; }}
-        http {{
-          access_log off; keepalive_requests 1000000000;
-          client_body_temp_path {directory}/b; proxy_temp_path {directory}/p;
-          fastcgi_temp_path {directory}/f; uwsgi_temp_path {directory}/u;
-          scgi_temp_path {directory}/s;
-          server {{ listen {host}:{port}; location / {{ return 200 "1\\n"; }} }}
-        }}
-    """
-
-    def start(self):
-        [self.port] = free_ports(1)
-        file = self.directory / "nginx.conf"
-        file.write_text(self.CONFIGURATION.format(
-            directory=self.directory, host=HOST, port=self.port,
-            user="user root;" if os.getuid() == 0 else ""))
-        self.processes.start("nginx", ["nginx", "-p", self.directory, "-c", file])
-
-        def answers():
-            self.processes.check()
-            return http(name(self.port), "/") == b"1\n"
-        wait_until(answers, "nginx")
-
-    def bench_options(self):
-        return ["--http", name(self.port), "--target", "/", "--expect", "1"]
-
-
-class ZooKeeper(Server):
-    """Creates nodes at the leader of a three-server ensemble. The settings follow the ZooKeeper
-    Administrator's Guide."""
-
-    label = "ZooKeeper, 3 nodes, sequential create"
-    protocol = "ZooKeeper"
-    package, program = "zookeeper", "java"
-    pipeline_max = 1
-    size = 3
-    jar = Path("/usr/share/java/zookeeper.jar")
+    @staticmethod
+    def binary() -> Path:
+        return Ticketd.binary.with_name("ticketd-bare")
 
     @classmethod
-    def missing(cls):
-        return super().missing() or ("" if cls.jar.exists() else f"package {cls.package}")
+    def missing(cls) -> str:
+        return cls.counterpart.missing() or (
+            "" if cls.binary().exists() else f"{cls.binary()}: build it")
 
-    def start(self):
-        ports = free_ports(3 * self.size)
-        self.clients = ports[:self.size]
-        quorum = "".join(
-            f"server.{i + 1}={HOST}:{ports[self.size + i]}:{ports[2 * self.size + i]}\n"
-            for i in range(self.size))
-        for i, port in enumerate(self.clients):
-            data = self.directory / f"node{i + 1}"
-            data.mkdir()
-            (data / "myid").write_text(f"{i + 1}\n")
-            file = self.directory / f"zoo{i + 1}.cfg"
-            file.write_text(f"tickTime=2000\ninitLimit=10\nsyncLimit=5\ndataDir={data}\n"
-                            f"clientPort={port}\nclientPortAddress={HOST}\nmaxClientCnxns=0\n"
-                            f"admin.enableServer=false\n{quorum}")
-            self.processes.start(f"zookeeper{i + 1}", [
-                "java", "-Dzookeeper.jmx.log4j.disable=true", "-cp", self.jar,
-                "org.apache.zookeeper.server.quorum.QuorumPeerMain", file], cwd=data)
-        self.leader = wait_until(self._find_leader, "a ZooKeeper leader")
+    def start(self) -> None:
+        [port] = free_ports(1)
+        path = self.directory / "bare.sock"
+        where, self.address = ((path, f"unix:{path}") if issubclass(self.counterpart, TicketdSocket)
+                               else (port, name(port)))
+        leader = self.processes.start("bare", [self.binary(), self.directory, self.speaks, where])
+        self.processes.wait_for_log("bare", "serving")
+        followers = re.findall(r"follower (\d+)", self.processes.log("bare"))
+        self.pids = [leader.pid, *map(int, followers)]
 
-    def bench_options(self):
-        return ["--zookeeper", name(self.leader), *CREATE]
+    def leader(self) -> int:
+        """Returns the index of the leader in `pids`."""
+        return 0
 
-    def _find_leader(self):
-        self.processes.check()
-        for port in self.clients:
-            try:
-                with socket.create_connection((HOST, port), 2) as connection:
-                    connection.sendall(b"srvr")
-                    if b"Mode: leader" in connection.makefile("rb").read():
-                        return port
-            except OSError:
-                pass
-        return None
+    def bench_options(self) -> list[Any]:
+        return [f"--{self.speaks}", self.address]
 
 
-class ZooKeeperReads(ZooKeeper):
-    """Reads a node at a follower."""
-
-    label = "ZooKeeper, 3 nodes, get at a follower"
-
-    def bench_options(self):
-        [follower, _] = [port for port in self.clients if port != self.leader]
-        return ["--zookeeper", name(follower), *GET]
+class BareRedis(Bare):
+    protocol, counterpart, speaks = TicketdRedis.protocol, TicketdRedis, "redis"
 
 
-PEERS = [Ticketd, TicketdRedis, DurableRedis, Redis, Etcd, Nginx, TicketdCreates, ZooKeeper,
-         TicketdReads, ZooKeeperReads]
+class BareSocket(Bare):
+    protocol, counterpart = TicketdSocket.protocol, TicketdSocket
+
+
+class BareRedisSocket(Bare):
+    protocol, counterpart, speaks = TicketdRedisSocket.protocol, TicketdRedisSocket, "redis"
