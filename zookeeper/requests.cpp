@@ -51,8 +51,7 @@ tree::Acl read_acl(jute::Reader& in) {
   tree::Acl acl;
   for (std::size_t left = in.count(); left > 0 && in.ok(); --left) {
     const auto permissions = static_cast<std::uint32_t>(in.i32());
-    const std::string scheme = in.text();
-    acl.push_back({permissions, {scheme, in.text()}});
+    acl.push_back({permissions, {in.text(), in.text()}});  // braces evaluate from left to right
   }
   return acl;
 }
@@ -74,8 +73,9 @@ Change read_create(Op op, jute::Reader& in, const tree::Identities& client) {
   if (!has_form_of_path(change.path)) return Refuse{Code::kBadArguments};
   auto accepted = tree::accept_acl(acl, client);
   if (!accepted) return Refuse{Code::kInvalidAcl};
-  const std::string longest = change.path + std::string(mode->sequential ? kDigitsMax : 0, '0');
-  if (!tree::is_valid_path(longest)) {
+  // Only the length of a sequential name depends on how many digits it gets.
+  if (change.path.size() + (mode->sequential ? kDigitsMax : 0) > tree::kPathBytesMax ||
+      !tree::is_valid_path(mode->sequential ? change.path + '0' : change.path)) {
     return Refuse{Code::kBadArguments};
   }
   change.acl = *std::move(accepted);

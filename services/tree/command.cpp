@@ -20,6 +20,8 @@ constexpr std::size_t kPasswordBytesMax = 64;
 /// Maximum number of operations to reserve memory for, because a malformed entry may claim to
 /// contain more operations than it does.
 constexpr std::size_t kReservedMax = 4'096;
+/// Usual size of an operation with little data.
+constexpr std::size_t kUsualOperationBytes = 63;
 
 void put_version(ByteWriter& out, std::int32_t version) {
   out.u32(static_cast<std::uint32_t>(version));
@@ -116,16 +118,14 @@ struct Fields {
     std::visit([&out](const auto& each) { put(out, each); }, value);
   }
 
+  /// Decodes in place, because moving a variant costs about as much as decoding it.
   template <class Variant, std::size_t kIndex = 0>
-  static Variant take_any(ByteReader& in, std::size_t index) {
+  static void take_any(ByteReader& in, std::size_t index, Variant& value) {
     if constexpr (kIndex < std::variant_size_v<Variant>) {
-      if (index != kIndex) return take_any<Variant, kIndex + 1>(in, index);
-      std::variant_alternative_t<kIndex, Variant> value;
-      take(in, value);
-      return value;
+      if (index != kIndex) return take_any<Variant, kIndex + 1>(in, index, value);
+      take(in, value.template emplace<kIndex>());
     } else {
       in.fail();
-      return {};
     }
   }
 
@@ -179,7 +179,7 @@ struct Fields {
     operation.ordinal = in.varint();
     operation.client = take_identities(in);
     for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
-      operation.changes.push_back(take_any<Change>(in, in.u8()));
+      take_any(in, in.u8(), operation.changes.emplace_back());
     }
   }
   static void take(ByteReader& in, Close& operation) {
@@ -193,6 +193,13 @@ struct Fields {
   }
 };
 
+Status decode_into(std::string_view bytes, Operation& operation) {
+  ByteReader in(bytes);
+  Fields::take_any(in, in.u8(), operation);
+  if (!in.at_end()) return Error{"a malformed tree operation"};
+  return {};
+}
+
 }  // namespace
 
 std::string_view parent_of(const Create& change) {
@@ -202,14 +209,14 @@ std::string_view parent_of(const Create& change) {
 
 std::string encode(const Operation& operation) {
   ByteWriter out;
+  out.reserve(kUsualOperationBytes);
   Fields::put_any(out, operation);
   return out.take();
 }
 
 Result<Operation> decode_operation(std::string_view bytes) {
-  ByteReader in(bytes);
-  Operation operation = Fields::take_any<Operation>(in, in.u8());
-  if (!in.at_end()) return Error{"a malformed tree operation"};
+  Operation operation;
+  if (const Status decoded = decode_into(bytes, operation); !decoded) return decoded.error();
   return operation;
 }
 
@@ -240,9 +247,8 @@ Result<Batch> decode_batch(std::string_view entry) {
   for (ByteReader counted = in; counted.remaining() > 0; ++operations) counted.string(entry.size());
   batch.operations.reserve(std::min(operations, kReservedMax));
   while (in.ok() && in.remaining() > 0) {
-    Result<Operation> operation = decode_operation(in.string(entry.size()));
-    if (!operation) return operation.error();
-    batch.operations.push_back(*std::move(operation));
+    const Status decoded = decode_into(in.string(entry.size()), batch.operations.emplace_back());
+    if (!decoded) return decoded.error();
   }
   if (!in.ok()) return Error{"a malformed tree command"};
   return batch;

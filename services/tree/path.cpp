@@ -34,15 +34,23 @@ bool is_refused(std::uint32_t character) {
          (character >= 0xd800 && character <= 0xf8ff) || character >= 0xfff0;
 }
 
+bool has_valid_characters(std::string_view path) {
+  const auto is_printable_ascii = [](char each) { return each >= ' ' && each <= '~'; };
+  if (std::all_of(path.begin(), path.end(), is_printable_ascii)) return true;
+  if (!is_utf8(path)) return false;
+  while (!path.empty()) {
+    if (is_refused(take_character(path))) return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 bool is_valid_path(std::string_view path) {
   if (path == "/") return true;
   if (path.size() > kPathBytesMax) return false;
-  if (path.empty() || path.front() != '/' || path.back() == '/' || !is_utf8(path)) return false;
-  for (std::string_view rest = path; !rest.empty();) {
-    if (is_refused(take_character(rest))) return false;
-  }
+  if (path.empty() || path.front() != '/' || path.back() == '/') return false;
+  if (!has_valid_characters(path)) return false;
   for (std::size_t begin = 1; begin <= path.size();) {
     const std::size_t end = std::min(path.find('/', begin), path.size());
     const std::string_view name = path.substr(begin, end - begin);

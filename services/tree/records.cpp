@@ -1,6 +1,6 @@
 #include "services/tree/records.h"
 
-#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/bytes.h"
@@ -21,6 +21,7 @@ constexpr std::size_t kSlotBytes = 4;
 constexpr std::size_t kNodeBytes = 64;
 /// Precedes a hash in a key. Paths and names never contain this character.
 constexpr char kHashed = '\x01';
+static_assert(kNameBytesMax <= kParentBytesMax);
 static_assert(2 + kParentBytesMax + 1 + kNameBytesMax <= services::kMaxKeyBytes);
 
 void append_shortened(std::string& out, std::string_view text, std::size_t most) {
@@ -40,9 +41,11 @@ std::string key_of_place(char kind, std::string_view path) {
   if (path == "/") return key(kind, "/");
   const std::size_t slash = path.rfind('/');
   ENSURE(slash != std::string_view::npos);
-  std::string place;
-  place.reserve(2 + std::min(path.size(), kParentBytesMax + 1 + kNameBytesMax));
-  place.append({kService, kind});
+  std::string place{kService, kind};
+  if (path.size() <= kNameBytesMax) {  // nothing is shortened
+    place.append(path)[2 + slash] = '\0';
+    return place;
+  }
   append_shortened(place, path.substr(0, slash), kParentBytesMax);
   place += '\0';
   append_shortened(place, path.substr(slash + 1), kNameBytesMax);
@@ -50,11 +53,19 @@ std::string key_of_place(char kind, std::string_view path) {
 }
 
 template <std::size_t kBytes>
-std::string big_endian(std::uint64_t number) {
-  std::string bytes(kBytes, '\0');
+std::array<char, kBytes> big_endian(std::uint64_t number) {
+  std::array<char, kBytes> bytes{};
   for (std::size_t at = kBytes; at-- > 0; number >>= 8)
     bytes[at] = static_cast<char>(number & 0xff);
   return bytes;
+}
+
+std::string key_of_session(char kind, std::uint64_t session) {
+  // The prefix overwrites two leading zeros.
+  auto bytes = big_endian<2 + kSessionBytes>(session);
+  bytes[0] = kService;
+  bytes[1] = kind;
+  return {bytes.data(), bytes.size()};
 }
 
 std::uint64_t from_big_endian(std::string_view bytes) {
@@ -74,12 +85,10 @@ std::string hashed_name(std::string_view path) {
   const std::string_view name = path.substr(path.rfind('/') + 1);
   return name.size() > kNameBytesMax ? std::string(name) : std::string();
 }
-std::string session_key(std::uint64_t session) {
-  return key('s', big_endian<kSessionBytes>(session));
-}
-std::string pass_key(std::uint64_t session) { return key('p', big_endian<kSessionBytes>(session)); }
+std::string session_key(std::uint64_t session) { return key_of_session('s', session); }
+std::string pass_key(std::uint64_t session) { return key_of_session('p', session); }
 std::string ephemeral_key(std::uint64_t session, std::uint32_t slot) {
-  return key('e', big_endian<kSessionBytes>(session) + big_endian<kSlotBytes>(slot));
+  return key_of_session('e', session).append(big_endian<kSlotBytes>(slot).data(), kSlotBytes);
 }
 
 std::string children_prefix(std::string_view path) {

@@ -246,6 +246,7 @@ bool Tree::is_in_contact(std::uint32_t timeout_ms) const {
 }
 
 bool Tree::may_hear(Client& client) {
+  if (is_serving()) return true;  // holds for every timeout, and saves looking up the session
   const Session* session = session_of(client);
   if (session == nullptr || is_in_contact(session->timeout_ms)) return true;
   held_.emplace(client.number(), &client);

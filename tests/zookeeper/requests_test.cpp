@@ -7,6 +7,8 @@
 #include <variant>
 #include <vector>
 
+#include "services/tree/path.h"
+
 namespace ticketd::zookeeper {
 namespace {
 
@@ -168,6 +170,21 @@ TEST_CASE("the flags of a create request set the node's type, and must match the
        std::vector<std::uint64_t>{0, std::uint64_t{1} << 40, ~std::uint64_t{0}}) {
     CHECK(refusal(Op::kCreateTtl, create("/a", 5, ttl_ms)) == Code::kBadArguments);
   }
+}
+
+TEST_CASE("the path of a sequential node must be valid with every number") {
+  constexpr std::int32_t kSequential = 2;
+  const auto is_accepted = [](const std::string& path) {
+    const std::string body = create(path, kSequential);
+    jute::Reader in(body);
+    const Written written = read_changes(Op::kCreate, in, {}).value();
+    return std::holds_alternative<tree::Create>(written.changes.front());
+  };
+  const std::string longest = "/" + std::string(tree::kPathBytesMax - 21, 'x');
+  CHECK(is_accepted(longest));
+  CHECK_FALSE(is_accepted(longest + "x"));
+  CHECK(is_accepted("/a/"));
+  CHECK_FALSE(is_accepted("/a//"));
 }
 
 TEST_CASE("an invalid path is refused") {

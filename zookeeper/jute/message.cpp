@@ -1,5 +1,7 @@
 #include "zookeeper/jute/message.h"
 
+#include <array>
+
 namespace ticketd::jute {
 
 std::uint64_t Reader::take(std::size_t bytes) {
@@ -47,9 +49,9 @@ std::size_t Reader::count() {
 }
 
 void Writer::put(std::uint64_t value, std::size_t bytes) {
-  for (std::size_t at = bytes; at-- > 0;) {
-    out_.push_back(static_cast<char>(value >> (8 * at) & 0xff));
-  }
+  std::array<char, sizeof value> encoded{};
+  for (std::size_t at = bytes; at-- > 0; value >>= 8) encoded[at] = static_cast<char>(value & 0xff);
+  out_.append(encoded.data(), bytes);
 }
 
 void Writer::buffer(const std::optional<std::string>& bytes) {
