@@ -1,10 +1,10 @@
 // Changes of records that can be rolled back.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -15,18 +15,24 @@ namespace ticketd::tree {
 
 /// Buffers changes to the state store while an entry is applied, so that a failed write can be
 /// rolled back. It also saves work: a record that several operations change, such as the parent of
-/// new nodes, is written only once.
+/// new nodes, is decoded, encoded and written only once.
+///
+/// `Value` is Node, Session, or std::string for records that stay encoded. A key must not be used
+/// in more than one draft.
+template <class Value>
 class Draft {
  public:
-  /// `state` must outlive this object.
-  explicit Draft(services::StateStore& state) : state_(state) {}
+  /// `state` must outlive this object. `records` is an estimate of how many will be used.
+  Draft(services::StateStore& state, std::size_t records) : state_(state) {
+    slots_.reserve(records);
+  }
 
   /// Returns the current value, or nullopt if there is no such record. The reference is valid until
   /// the record is changed.
-  const std::optional<std::string>& find(const std::string& key);
-  void put(const std::string& key, std::optional<std::string> value);
+  const std::optional<Value>& find(const std::string& key) { return slot(key).content.now; }
+  void put(const std::string& key, std::optional<Value> value) { put(slot(key), std::move(value)); }
   /// Adds a record. The caller must ensure that the record does not exist yet.
-  void add(const std::string& key, std::string value);
+  void add(std::string key, Value value);
 
   /// Starts a group of changes that take_back() can undo.
   void begin() {
@@ -35,29 +41,32 @@ class Draft {
   }
   void take_back();
 
-  /// Writes all changes to the state store.
+  /// Writes all changes to the state store. Afterwards, call rewind() before any other function.
   void finish();
+  /// Forgets all changes, so that find() returns the values from before the entry. Does not change
+  /// the state store.
+  void rewind();
 
  private:
-  struct Change {
-    bool any = false;
-    std::optional<std::string> now;
+  struct Content {
+    bool is_changed = false;
+    std::optional<Value> now;
   };
   struct Slot {
-    /// The value in the state store.
+    /// The value that the state store had before the entry.
     std::optional<std::string> before;
-    Change change;
+    Content content;
     /// Number of the last group that changed the record. The first change in each group saves the
     /// earlier state for take_back().
     std::uint64_t write = 0;
   };
   Slot& slot(const std::string& key);
-  void put(Slot& slot, std::optional<std::string> value);
+  void put(Slot& slot, std::optional<Value>&& value);
 
   services::StateStore& state_;
   std::unordered_map<std::string, Slot> slots_;
   std::uint64_t write_ = 1;
-  std::vector<std::pair<Slot*, Change>> undo_;
+  std::vector<std::pair<Slot*, Content>> undo_;
 };
 
 }  // namespace ticketd::tree

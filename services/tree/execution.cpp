@@ -49,15 +49,18 @@ Stat stat_of(const Node& node) {
 }
 
 Execution::Execution(services::StateStore& state, const Batch& batch)
-    : state_(state), batch_(batch), draft_(state) {
+    : state_(state),
+      batch_(batch),
+      nodes_(state, batch.operations.size() + 1),
+      sessions_(state, batch.operations.size()),
+      draft_(state, 1) {}
+
+void Execution::read_totals() {
   const std::optional<std::string>& stored = draft_.find(std::string(kTotalsKey));
-  if (stored) {
-    totals_ = decode_totals(*stored).value();
-  } else {
-    found(batch.time_ms);
-  }
+  totals_ = stored ? decode_totals(*stored).value() : Totals();
+  if (!stored) found(batch_.time_ms);
   // The clock of a new leader may be slow.
-  totals_.time_ms = std::max(totals_.time_ms, batch.time_ms);
+  totals_.time_ms = std::max(totals_.time_ms, batch_.time_ms);
 }
 
 /// Creates the nodes that every tree has, and derives the first zxid and session id from `time`.
@@ -74,7 +77,7 @@ void Execution::found(std::uint64_t time) {
     node.children = children;
     node.acl = acl;
     node.data = "";
-    draft_.add(node_key(path), encode(node));
+    nodes_.add(node_key(path), std::move(node));
     ++totals_.nodes;
   };
   add("/", 1);
@@ -86,13 +89,38 @@ void Execution::found(std::uint64_t time) {
 std::vector<Outcome> Execution::run() {
   std::vector<Outcome> outcomes;
   outcomes.reserve(batch_.operations.size());
-  for (const Operation& operation : batch_.operations) {
-    outcomes.push_back(std::visit([this](const auto& each) { return apply(each); }, operation));
-    outcomes.back().zxid = totals_.zxid;
-  }
+  read_totals();
+  while (applied_ < batch_.operations.size()) outcomes.push_back(apply_next());
   draft_.put(std::string(kTotalsKey), encode(totals_));
+  nodes_.finish();
+  sessions_.finish();
   draft_.finish();
   return outcomes;
+}
+
+Outcome Execution::apply_next() {
+  const Operation& operation = batch_.operations.at(applied_++);
+  Outcome outcome = std::visit([this](const auto& each) { return apply(each); }, operation);
+  outcome.zxid = totals_.zxid;
+  return outcome;
+}
+
+std::optional<Node> Execution::node_after(std::size_t operations, std::string_view path) {
+  if (!std::exchange(is_rewound_, true)) {
+    nodes_.rewind();
+    sessions_.rewind();
+    draft_.rewind();
+    read_totals();
+    applied_ = 0;
+  }
+  ENSURE_LE(applied_, operations);
+  while (applied_ < operations) apply_next();
+  std::optional<Node> found = node(path);
+  if (found && found->data_apart > 0) {
+    found->data = draft_.find(data_key(path));
+    found->data_apart = 0;
+  }
+  return found;
 }
 
 // --- Sessions ------------------------------------------------------------------------------------
@@ -104,7 +132,7 @@ Outcome Execution::apply(const Open& operation) {
   Session opened;
   opened.timeout_ms = operation.timeout_ms;
   opened.epoch = 1;
-  draft_.add(session_key(id), encode(opened));
+  sessions_.add(session_key(id), opened);
   draft_.add(pass_key(id), encode(Pass{operation.password, 0}));
   return {.session = id, .epoch = opened.epoch};
 }
@@ -166,7 +194,7 @@ Outcome Execution::apply(const Close& operation) {
     put_session(operation.session, rest);
     return outcome;
   }
-  draft_.put(session_key(operation.session), std::nullopt);
+  sessions_.put(session_key(operation.session), std::nullopt);
   --totals_.sessions;
   return outcome;
 }
@@ -180,6 +208,8 @@ Outcome Execution::apply(const Write& operation) {
     return outcome;
   }
   const Totals before = totals_;
+  nodes_.begin();
+  sessions_.begin();
   draft_.begin();
   ++totals_.zxid;
   outcome.results.reserve(operation.changes.size());
@@ -190,6 +220,8 @@ Outcome Execution::apply(const Write& operation) {
     if (outcome.results.back().code == Code::kOk) continue;
     // Roll back the whole write. The changes before the failed change still report success. The
     // changes after it report kNotTried.
+    nodes_.take_back();
+    sessions_.take_back();
     draft_.take_back();
     totals_ = before;
     outcome.events.clear();
@@ -208,8 +240,7 @@ Verdict Execution::carry_out(const Create& change, const Write& write, Outcome& 
   std::optional<Node> parent = node(parent_of(change));
   if (!parent) return {.code = Code::kNoNode};
   if (!permits(parent->acl, kCreate, write.client)) return {.code = Code::kNoAuth};
-  const std::string path =
-      change.sequential ? numbered(change.path, parent->creations) : change.path;
+  std::string path = change.sequential ? numbered(change.path, parent->creations) : change.path;
   const bool is_free = change.sequential && !may_be_taken(*parent);
   if (!is_free && node(path)) return {.code = Code::kNodeExists};
   if (parent->kind == Node::Kind::kEphemeral) return {.code = Code::kNoChildrenForEphemerals};
@@ -228,7 +259,8 @@ Verdict Execution::carry_out(const Create& change, const Write& write, Outcome& 
     add_ephemeral(path, created);
   }
   if (!change.sequential) parent->free_from = std::max(parent->free_from, number_after(path));
-  return {.path = path, .stat = add_node(path, std::move(created), *parent, change.data, outcome)};
+  const Stat stat = add_node(path, std::move(created), *parent, change.data, outcome);
+  return {.path = std::move(path), .stat = stat};
 }
 
 Verdict Execution::carry_out(const Delete& change, const Write& write, Outcome& outcome) {
@@ -314,14 +346,13 @@ Outcome Execution::apply(const Skip& /*operation*/) {
 
 // --- Nodes ---------------------------------------------------------------------------------------
 
-Stat Execution::add_node(const std::string& path, Node node, Node& parent,
+Stat Execution::add_node(const std::string& path, Node&& node, Node& parent,
                          std::optional<std::string> data, Outcome& outcome) {
   node.created = node.modified = node.children_changed = totals_.zxid;
   node.created_ms = node.modified_ms = totals_.time_ms;
   if (node.kind == Node::Kind::kTtl) node.used_us = state_.position().time_us;
   node.long_name = hashed_name(path);
   keep_data(path, node, std::move(data));
-  draft_.add(node_key(path), encode(node));
   if (node.kind == Node::Kind::kContainer || node.kind == Node::Kind::kTtl) {
     draft_.add(unused_key(path), path);
   }
@@ -334,7 +365,9 @@ Stat Execution::add_node(const std::string& path, Node node, Node& parent,
   outcome.events.push_back({Event::Kind::kCreated, path, readers_of(node.acl)});
   outcome.events.push_back(
       {Event::Kind::kChildrenChanged, std::move(above), readers_of(parent.acl)});
-  return stat_of(node);
+  const Stat stat = stat_of(node);
+  nodes_.add(node_key(path), std::move(node));
+  return stat;
 }
 
 void Execution::remove_node(const std::string& path, const Node& removed, Outcome& outcome) {
@@ -343,7 +376,7 @@ void Execution::remove_node(const std::string& path, const Node& removed, Outcom
     draft_.put(unused_key(path), std::nullopt);
   }
   if (removed.data_apart > 0) draft_.put(data_key(path), std::nullopt);
-  draft_.put(node_key(path), std::nullopt);
+  nodes_.put(node_key(path), std::nullopt);
   --totals_.nodes;
   totals_.data_bytes -= removed.data_bytes();
   std::string above(parent_path(path));
@@ -397,27 +430,19 @@ void Execution::remove_ephemeral(std::string_view removed_path, const Node& remo
 
 std::optional<Node> Execution::node(std::string_view path) {
   if (path.empty()) return std::nullopt;
-  const std::optional<std::string>& stored = draft_.find(node_key(path));
-  if (!stored) return std::nullopt;
-  std::optional<Node> found = decode_node(*stored);
-  ENSURE(found);
-  return found;
+  return nodes_.find(node_key(path));
 }
 
 void Execution::put_node(std::string_view path, const Node& node) {
-  draft_.put(node_key(path), encode(node));
+  nodes_.put(node_key(path), node);
 }
 
 std::optional<Session> Execution::session(std::uint64_t id) {
-  const std::optional<std::string>& stored = draft_.find(session_key(id));
-  if (!stored) return std::nullopt;
-  std::optional<Session> found = decode_session(*stored);
-  ENSURE(found);
-  return found;
+  return sessions_.find(session_key(id));
 }
 
 void Execution::put_session(std::uint64_t id, const Session& session) {
-  draft_.put(session_key(id), encode(session));
+  sessions_.put(session_key(id), session);
 }
 
 std::optional<Pass> Execution::pass(std::uint64_t session) {

@@ -1,6 +1,7 @@
 // Applies the operations of one entry.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -32,11 +33,18 @@ inline constexpr std::uint64_t kMaxSessions = 100'000;
 
 class Execution {
  public:
+  /// Both must outlive this object.
   Execution(services::StateStore& state, const Batch& batch);
 
+  /// Applies the entry. Call it once.
   std::vector<Outcome> run();
+  /// Implements BatchCommand::node_after(). Repeats the operations in the drafts, so that entries
+  /// without such a read need not keep the intermediate values.
+  std::optional<Node> node_after(std::size_t operations, std::string_view path);
 
  private:
+  void read_totals();
+  Outcome apply_next();
   void found(std::uint64_t time);
   Outcome apply(const Open& operation);
   Outcome apply(const Attach& operation);
@@ -59,7 +67,7 @@ class Execution {
   Verdict carry_out(const Refuse& change, const Write& write, Outcome& outcome);
   Verdict carry_out(const Advance& change, const Write& write, Outcome& outcome);
 
-  Stat add_node(const std::string& path, Node node, Node& parent, std::optional<std::string> data,
+  Stat add_node(const std::string& path, Node&& node, Node& parent, std::optional<std::string> data,
                 Outcome& outcome);
   void remove_node(const std::string& path, const Node& node, Outcome& outcome);
   void keep_data(const std::string& path, Node& node, std::optional<std::string> data);
@@ -74,8 +82,14 @@ class Execution {
 
   services::StateStore& state_;
   const Batch& batch_;
-  Draft draft_;
+  Draft<Node> nodes_;
+  Draft<Session> sessions_;
+  /// All other records.
+  Draft<std::string> draft_;
   Totals totals_;
+  /// Number of operations whose changes are in the drafts.
+  std::size_t applied_ = 0;
+  bool is_rewound_ = false;
 };
 
 }  // namespace ticketd::tree

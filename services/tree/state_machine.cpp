@@ -1,11 +1,16 @@
 #include "services/tree/state_machine.h"
 
 #include <iterator>
+#include <utility>
 
 #include "services/tree/execution.h"
 #include "services/tree/needs.h"
 
 namespace ticketd::tree {
+
+BatchCommand::BatchCommand(Batch batch) : batch_(std::move(batch)) {}
+
+BatchCommand::~BatchCommand() = default;
 
 void BatchCommand::missing(const services::StateStore& state,
                            std::vector<std::string>& keys) const {
@@ -16,7 +21,12 @@ void BatchCommand::missing(const services::StateStore& state,
 }
 
 void BatchCommand::apply(services::StateStore& state) {
-  outcomes_ = Execution(state, batch_).run();
+  execution_ = std::make_unique<Execution>(state, batch_);
+  outcomes_ = execution_->run();
+}
+
+std::optional<Node> BatchCommand::node_after(std::size_t operations, std::string_view path) const {
+  return execution_->node_after(operations, path);
 }
 
 Result<std::unique_ptr<services::Command>> StateMachine::decode(std::string_view entry) const {

@@ -1,11 +1,12 @@
 // The state machine of the tree.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "services/state_machine.h"
@@ -14,10 +15,13 @@
 
 namespace ticketd::tree {
 
+class Execution;
+
 /// A decoded log entry. Contains its outcomes once it has been applied.
 class BatchCommand final : public services::Command {
  public:
-  explicit BatchCommand(Batch batch) : batch_(std::move(batch)) {}
+  explicit BatchCommand(Batch batch);
+  ~BatchCommand() override;
 
   std::uint64_t time_us() const override { return batch_.time_us; }
   void missing(const services::StateStore& state, std::vector<std::string>& keys) const override;
@@ -26,10 +30,15 @@ class BatchCommand final : public services::Command {
   const Batch& batch() const { return batch_; }
   /// Contains one outcome for each operation.
   const std::vector<Outcome>& outcomes() const { return outcomes_; }
+  /// Returns the node as it was after the first `operations` operations, with its complete data in
+  /// Node::data. Call this after apply(), and before the state changes again. `operations` must not
+  /// decrease from call to call.
+  std::optional<Node> node_after(std::size_t operations, std::string_view path) const;
 
  private:
   const Batch batch_;
   std::vector<Outcome> outcomes_;
+  std::unique_ptr<Execution> execution_;
 };
 
 class StateMachine final : public services::StateMachine {

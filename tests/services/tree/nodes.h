@@ -37,7 +37,8 @@ class CachedRecords final : public services::MapRecords {
 struct Nodes {
   /// Prefetches the missing records, then applies the operations, like the server.
   std::vector<Outcome> apply(std::vector<Operation> operations, std::uint64_t time_ms = 0) {
-    BatchCommand command({time_ms * 1'000, time_ms, std::move(operations), large_sessions});
+    BatchCommand& command =
+        last.emplace(Batch{time_ms * 1'000, time_ms, std::move(operations), large_sessions});
     records.cached.clear();
     rounds = 0;
     std::vector<std::string> keys;
@@ -80,6 +81,8 @@ struct Nodes {
 
   CachedRecords records;
   services::StateStore state{records, {}};
+  /// The entry that was applied last.
+  std::optional<BatchCommand> last;
   std::map<std::uint64_t, std::uint64_t> ordinals;
   /// See Batch::large_sessions.
   bool large_sessions = false;

@@ -158,6 +158,20 @@ void compare(const Nodes& nodes, const Model& model) {
   RC_ASSERT(nodes.agrees());
 }
 
+/// Compares the nodes in the middle of the last entry with `trees`, one for each operation.
+void compare_steps(const Nodes& nodes, const std::vector<Model::Tree>& trees) {
+  for (std::size_t i = 0; i < trees.size(); ++i) {
+    const std::string path = *any_path();
+    const std::optional<Node> found = nodes.last->node_after(i + 1, path);
+    RC_ASSERT(found.has_value() == trees[i].contains(path));
+    if (!found) continue;
+    const ModelNode& expected = trees[i].at(path);
+    RC_ASSERT(found->data == expected.data);
+    RC_ASSERT(found->version == expected.version);
+    RC_ASSERT(found->creations == expected.creations);
+  }
+}
+
 TEST_CASE("random writes have the same results as in a simple model") {
   CHECK(rc::check("random writes", [] {
     Nodes nodes;
@@ -167,12 +181,14 @@ TEST_CASE("random writes have the same results as in a simple model") {
     for (int entry = 0; entry < entries; ++entry) {
       std::vector<Operation> operations;
       std::vector<std::vector<Code>> expected;
+      std::vector<Model::Tree> trees;
       for (int left = *rc::gen::inRange(1, 4); left > 0; --left) {
         std::uint64_t& session = sessions[*rc::gen::inRange<std::size_t>(0, sessions.size())];
         const auto changes = *rc::gen::resize(
             3, rc::gen::nonEmpty(rc::gen::container<std::vector<Change>>(any_change())));
         operations.emplace_back(nodes.write(session, changes));
         expected.push_back(model.write(session, changes));
+        trees.push_back(model.nodes);
       }
       const std::vector<Outcome> outcomes = nodes.apply(operations);
       for (std::size_t i = 0; i < outcomes.size(); ++i) {
@@ -180,6 +196,7 @@ TEST_CASE("random writes have the same results as in a simple model") {
         for (const Verdict& each : outcomes[i].results) codes.push_back(each.code);
         RC_ASSERT(codes == expected[i]);
       }
+      compare_steps(nodes, trees);
       if (*rc::gen::inRange(0, 8) == 0) {
         std::uint64_t& ended = sessions.front();
         nodes.apply_one(Close{ended, 1, 0});
