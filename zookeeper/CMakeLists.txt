@@ -1,3 +1,4 @@
 ticketd_library(zookeeper
-  SOURCES connection.cpp connection_reads.cpp replies.cpp requests.cpp server.cpp words.cpp
+  SOURCES connection.cpp connection_deferred.cpp connection_reads.cpp replies.cpp requests.cpp
+          server.cpp words.cpp
   LINKS access base metrics jute serve services tree Asio::Asio spdlog::spdlog)

@@ -256,13 +256,14 @@ void Connection::end(std::string_view why) {
   leave_tree();
   stage_ = Stage::kOver;
   for (std::size_t i = 0; i < sent_; ++i) {
+    if (queue_[i].is_deferred) continue;
     owner_.counted_requests(connection_.transport())
         .answered({operation_of(queue_[i].op), metrics::Outcome::kUnknown, queue_[i].came},
                   std::chrono::steady_clock::now());
   }
   queue_.clear();
   queued_bytes_ = 0;
-  sent_ = 0;
+  sent_ = deferred_ = 0;
   partial_.clear();
   connection_.end_input();
   connection_.write_soon();
@@ -301,7 +302,8 @@ bool Connection::start(Request& request) {
     ++sent_;
     return true;
   }
-  if (sent_ > 0 || unsettled_ || is_full()) return false;
+  if (sent_ > 0) return defer_read(request);
+  if (unsettled_ || is_full()) return false;
   reading_ = true;
   start_read(request);
   return true;

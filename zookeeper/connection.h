@@ -27,7 +27,9 @@
 namespace ticketd::zookeeper {
 
 /// Requests take effect and are answered in order. Consecutive writes run in parallel. A read waits
-/// until all earlier writes are applied here, and later requests wait for the read.
+/// until all earlier writes are applied here, and must not see later ones. A read of a single small
+/// node is deferred: later writes are sent at once, and the read is answered together with the
+/// write before it. Any other read may need the disk, so later requests wait for it.
 class Connection final : public serve::Protocol, private tree::Client {
  public:
   /// The interface that a connection uses to call its server.
@@ -83,6 +85,7 @@ class Connection final : public serve::Protocol, private tree::Client {
     std::chrono::steady_clock::time_point came;
     /// The operations of a pending write.
     std::vector<Op> ops;
+    bool is_deferred = false;
   };
 
   // --- serve::Protocol ---------------------------------------------------------------------------
@@ -106,6 +109,7 @@ class Connection final : public serve::Protocol, private tree::Client {
   void on_contact() override { connection_.write_soon(); }
   void on_lost(std::string_view why) override;
   const tree::Identities& identities() const override { return identities_; }
+  void on_operation(const tree::FindNode& find) override;
 
   // connection.cpp: frames
   bool take_word();
@@ -137,10 +141,15 @@ class Connection final : public serve::Protocol, private tree::Client {
   template <class Write>
   void answer_with(Write write);
 
+  // connection_deferred.cpp
+  /// Returns false if later requests must wait for this read.
+  bool defer_read(Request& request);
+
   // connection_reads.cpp: requests that change nothing
-  void start_read(const Request& request);
-  void get_data(const Read& read);
-  void exists(const Read& read);
+  /// `find` is set for a deferred read, which must use it instead of `reader_`.
+  void start_read(const Request& request, const tree::FindNode& find = {});
+  void get_data(const Read& read, const tree::FindNode& find);
+  void exists(const Read& read, const tree::FindNode& find);
   void get_children(const Read& read);
   void get_acl(const std::string& path);
   void count_descendants(const std::string& path);
@@ -182,8 +191,13 @@ class Connection final : public serve::Protocol, private tree::Client {
   std::string ready_;
   std::deque<Request> queue_;
   std::size_t queued_bytes_ = 0;
-  /// Number of requests at the front of queue_ that are pending writes.
+  /// Number of requests at the front of queue_ that are pending writes or deferred reads. The first
+  /// of them is a write.
   std::size_t sent_ = 0;
+  /// Number of deferred reads among them. At most kDeferredReadsMax.
+  std::size_t deferred_ = 0;
+  /// True while a node is being loaded, so that its read can be deferred.
+  bool loading_ = false;
   /// True if the first request in queue_ is a pending read.
   bool reading_ = false;
   bool advancing_ = false;

@@ -37,7 +37,7 @@ void Connection::answer_with(Write write) {
   connection_.write_soon();
 }
 
-void Connection::start_read(const Request& request) {
+void Connection::start_read(const Request& request, const tree::FindNode& find) {
   jute::Reader in(request.body);
   const Op op = request.op;
   switch (op) {
@@ -52,8 +52,8 @@ void Connection::start_read(const Request& request) {
       Read read{op, in.text(), false};
       read.watch = in.boolean();
       if (!in.ok()) return answer(Code::kMarshallingError);
-      if (op == Op::kExists) return exists(read);
-      return op == Op::kGetData ? get_data(read) : get_children(read);
+      if (op == Op::kExists) return exists(read, find);
+      return op == Op::kGetData ? get_data(read, find) : get_children(read);
     }
     case Op::kGetAcl:
     case Op::kSync:
@@ -105,9 +105,9 @@ bool Connection::watch(const std::string& path, std::uint8_t kinds) {
 
 // --- Nodes ---------------------------------------------------------------------------------------
 
-void Connection::get_data(const Read& read) {
+void Connection::get_data(const Read& read, const tree::FindNode& find) {
   if (!tree::is_valid_path(read.path)) return answer(Code::kNoNode);
-  reader_->node(read.path, [this, read](const tree::Found& found) {
+  auto tell = [this, read](const tree::Found& found) {
     if (!found.node) return answer(Code::kNoNode);
     if (!may_read(*found.node)) return answer(Code::kNoAuth);
     if (read.watch && !watch(read.path, tree::kDataWatch)) return answer(Code::kSystemError);
@@ -115,16 +115,22 @@ void Connection::get_data(const Read& read) {
       out.buffer(found.data);
       put_stat(out, tree::stat_of(*found.node));
     });
-  });
+  };
+  if (!find) return reader_->node(read.path, std::move(tell));
+  const std::optional<tree::Node> node = find(read.path);
+  tell({node, node ? node->data : std::nullopt, nullptr});
 }
 
-void Connection::exists(const Read& read) {
+void Connection::exists(const Read& read, const tree::FindNode& find) {
   if (!tree::is_valid_path(read.path)) return answer(Code::kNoNode);
-  reader_->stats({read.path}, [this, read](const std::vector<std::optional<tree::Stat>>& found) {
+  auto tell = [this, read](const std::vector<std::optional<tree::Stat>>& found) {
     if (read.watch && !watch(read.path, tree::kDataWatch)) return answer(Code::kSystemError);
     if (!found.front()) return answer(Code::kNoNode);
     answer_with([&](jute::Writer& out) { put_stat(out, *found.front()); });
-  });
+  };
+  if (!find) return reader_->stats({read.path}, std::move(tell));
+  const std::optional<tree::Node> node = find(read.path);
+  tell({node ? std::optional(tree::stat_of(*node)) : std::nullopt});
 }
 
 void Connection::get_children(const Read& read) {

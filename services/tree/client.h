@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,6 +17,9 @@ struct Attached {
   std::string password;
   std::uint32_t timeout_ms = 0;
 };
+
+/// Returns a node with its complete data in Node::data. Blocks if its records are not cached.
+using FindNode = std::function<std::optional<Node>(std::string_view path)>;
 
 /// A client's connection, with the callbacks that the Tree calls. For each change, the client first
 /// receives the events, then the outcome of its write, then on_settled().
@@ -37,7 +41,7 @@ class Client {
   /// Called when a watch has fired.
   virtual void on_event(const Event& event, Zxid zxid) = 0;
   /// Called after on_written(), once all events of the log entry were delivered. Only then may the
-  /// client read what it has written.
+  /// client use a Reader.
   virtual void on_settled() = 0;
   /// Called when contact with the leader is restored after Tree::may_hear() returned false.
   virtual void on_contact() = 0;
@@ -46,6 +50,10 @@ class Client {
   virtual void on_lost(std::string_view why) = 0;
   /// Returns the client's identities. Watches fire only for nodes that the client may read.
   virtual const Identities& identities() const = 0;
+  /// Called after each operation of the client's session, so also right after on_written(). `find`
+  /// shows the tree as that operation left it, without the later operations of the same log entry.
+  /// It is valid only during this call.
+  virtual void on_operation(const FindNode& /*find*/) {}
 
  private:
   const std::uint64_t number_;

@@ -77,6 +77,11 @@ void Reader::bare_node(const std::string& path,
   with_records({node_key(path)}, [this, path, done = std::move(done)] { done(cached_node(path)); });
 }
 
+bool Reader::is_self_contained(const std::string& path) const {
+  const std::optional<Node> found = cached_node(path);
+  return !limited_by(path) && (!found || found->data_apart == 0);
+}
+
 void Reader::stats(const std::vector<std::string>& paths,
                    std::function<void(const std::vector<std::optional<Stat>>&)> done) {
   std::vector<std::string> keys;

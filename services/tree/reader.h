@@ -43,6 +43,9 @@ class Reader {
   void node(const std::string& path, std::function<void(const Found&)> done);
   /// Returns only the node's record, without data that is stored separately.
   void bare_node(const std::string& path, std::function<void(const std::optional<Node>&)> done);
+  bool is_cached(const std::string& path) const { return host_.state().is_cached(node_key(path)); }
+  /// Returns true if node() needs only the node's own record, which must be cached.
+  bool is_self_contained(const std::string& path) const;
   /// Returns the nodes in the order of the paths.
   void stats(const std::vector<std::string>& paths,
              std::function<void(const std::vector<std::optional<Stat>>&)> done);

@@ -131,9 +131,9 @@ Tree::Session* Tree::session_of(const Client& client) {
 bool Tree::write(Client& client, std::vector<Change> changes) {
   Session* session = session_of(client);
   ENSURE(session != nullptr);
-  const Write write{session_by_client_.at(client.number()), session->epoch, session->ordinal + 1,
-                    client.identities(), std::move(changes)};
-  std::string operation = encode(write);
+  std::string operation =
+      encode(Write{session_by_client_.at(client.number()), session->epoch, session->ordinal + 1,
+                   client.identities(), std::move(changes)});
   if (operation.size() > Outbox::kOperationBytesMax) return false;
   ++session->ordinal;
   session->writes.push_back(outbox_->add(std::move(operation)));
@@ -262,6 +262,10 @@ void Tree::applied(services::LogPosition /*place*/, const services::Command* com
     const Operation& operation = entry.batch().operations[i];
     if (leads_) watch_sessions(operation, outcome);
     answer(operation, outcome);
+    if (const auto found = sessions_.find(outcome.session); found != sessions_.end()) {
+      found->second.client->on_operation(
+          [&entry, i](std::string_view path) { return entry.node_after(i + 1, path); });
+    }
   }
 }
 

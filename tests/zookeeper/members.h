@@ -74,6 +74,7 @@ struct Members : replica::testing::Cluster {
 /// A response or an event.
 struct Message {
   std::int32_t xid = 0;
+  std::int64_t zxid = 0;
   std::int32_t error = 0;
   std::string body;
 };
@@ -116,6 +117,13 @@ class Client {
       out.i32(flags);
     });
   }
+  std::int32_t set(const std::string& path, const std::string& data) {
+    return send_body(Op::kSetData, [&](jute::Writer& out) {
+      out.text(path);
+      out.text(data);
+      out.i32(-1);
+    });
+  }
   std::int32_t remove(const std::string& path) {
     return send_body(Op::kDelete, [&](jute::Writer& out) {
       out.text(path);
@@ -129,7 +137,7 @@ class Client {
     jute::Reader in(*frame);
     Message message;
     message.xid = in.i32();
-    in.i64();
+    message.zxid = in.i64();
     message.error = in.i32();
     message.body = frame->substr(frame->size() - in.remaining());
     return message;
@@ -154,6 +162,8 @@ class Client {
  private:
   Client(Members& members, std::uint64_t member, std::uint64_t wanted, const std::string& password)
       : members_(members), client_(members.loop, members.ports.at(member)->port()) {
+    // Otherwise the kernel could delay a request while virtual time runs on.
+    client_.socket().set_option(asio::ip::tcp::no_delay(true));
     client_.send(jute::framed([&](jute::Writer& out) {
       out.i32(0);
       out.i64(0);

@@ -1,0 +1,54 @@
+// Reads in a pipeline that do not delay the writes after them.
+#include <utility>
+
+#include "zookeeper/connection.h"
+#include "zookeeper/options.h"
+
+namespace ticketd::zookeeper {
+
+namespace {
+
+/// Deferred reads are answered even if the client does not read its answers. Their nodes may have
+/// grown to the maximum size by then, so this limit bounds the memory.
+constexpr std::size_t kDeferredReadsMax = 16;
+static_assert(kDeferredReadsMax * kFrameBytesMax <= kUnreadBytesMax / 2);
+
+}  // namespace
+
+bool Connection::defer_read(Request& request) {
+  const bool is_last = sent_ + 1 == queue_.size();
+  if (is_last || deferred_ == kDeferredReadsMax || is_full()) return false;
+  if (request.op != Op::kPing) {
+    if (request.op != Op::kExists && request.op != Op::kGetData) return false;
+    const std::string path = path_of(request.op, request.body);
+    if (path.empty() || loading_) return false;
+    // Load the node now, because the answer cannot wait for the disk later.
+    if (!reader_->is_cached(path)) {
+      loading_ = true;
+      reader_->bare_node(path, [this](const std::optional<tree::Node>&) {
+        loading_ = false;
+        advance();
+      });
+      return false;
+    }
+    if (!reader_->is_self_contained(path)) return false;
+  }
+  request.is_deferred = true;
+  ++deferred_;
+  ++sent_;
+  return true;
+}
+
+/// Answers the deferred reads that follow the write that was just answered. They see the tree as
+/// that write left it, so their watches fire for the later operations of the same entry.
+void Connection::on_operation(const tree::FindNode& find) {
+  const bool was_advancing = std::exchange(advancing_, true);  // on_settled() advances
+  while (sent_ > 0 && queue_.front().is_deferred) {
+    --sent_;
+    --deferred_;
+    start_read(queue_.front(), find);
+  }
+  advancing_ = was_advancing;
+}
+
+}  // namespace ticketd::zookeeper
