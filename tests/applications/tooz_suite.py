@@ -1,0 +1,12 @@
+"""The tests of tooz, OpenStack's library for groups, locks and elections."""
+
+from tooz.tests import TestWithCoordinator
+
+import packaged_tests
+
+
+def check(ensemble):
+    def use_nodes(nodes):
+        TestWithCoordinator.url = f"kazoo://{nodes[0].host}:{nodes[0].zookeeper_port}?timeout=20"
+
+    return packaged_tests.run("tooz", ensemble, use_nodes)
