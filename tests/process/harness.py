@@ -2,7 +2,9 @@
 README.md."""
 
 import atexit
+import contextlib
 import os
+import random
 import shutil
 import signal
 import sys
@@ -16,7 +18,7 @@ from node import TICKETD, Node
 from pace import SLOWDOWN, SCALE, TIMING, scaled, wait_until
 
 __all__ = ["SLOWDOWN", "SCALE", "TIMING", "TICKETD", "Cluster", "ProcessTest", "absent", "main",
-           "scaled", "wait_until"]
+           "scaled", "seeded_random", "wait_until"]
 
 # A node that logs one of these fails the test.
 CRASHES = r"Sanitizer|runtime error:|ENSURE failed|UNREACHABLE reached|terminate called"
@@ -166,6 +168,14 @@ class ProcessTest(unittest.TestCase):
         self.addCleanup(close_cleanly, cluster)
         return cluster.begin(size, **keywords)
 
+    @contextlib.contextmanager
+    def noting(self, step):
+        """Names the step in any failure of a `with` block. Unlike subTest(), ends the test."""
+        try:
+            yield
+        except Exception as error:
+            raise AssertionError(f"{step}: {type(error).__name__}: {error}") from error
+
     def assert_exit(self, code, answer, pattern=None):
         """Checks the exit code, and that `pattern` occurs in standard error."""
         self.assertEqual(code, answer.code, answer)
@@ -180,6 +190,13 @@ def absent(packages):
     if os.environ.get("TICKETD_TEST_PACKAGES") == "1":
         sys.exit(f"these tests need {packages}: install them")
     return f"needs {packages}"
+
+
+def seeded_random():
+    """Returns a random generator, and prints how to get the same one again."""
+    seed = int(os.environ.get("TICKETD_TEST_SEED", random.randrange(1_000_000)))
+    print(f"TICKETD_TEST_SEED={seed}", file=sys.stderr, flush=True)
+    return random.Random(seed)
 
 
 def close_cleanly(cluster):

@@ -1,4 +1,4 @@
-"""Links the simulator with a planted bug.
+"""Links a program with a planted bug.
 
 Compiles only the files that the bug changes, and links them before the libraries of a build without
 bugs, because the linker uses the first definition that it finds."""
@@ -27,24 +27,26 @@ def run(command, **options):
 
 
 class Builder:
-    """Builds the simulator without bugs in a directory, and then variants of it."""
+    """Builds a program without bugs in a directory, and then variants of it."""
 
-    def __init__(self, build: Path):
+    def __init__(self, build: Path, target: str, *helpers: str):
+        """`helpers` are further targets that the program's tests need."""
         self.build = build
         self.changed = build / "planted"
         os.environ.update(CCACHE_BASEDIR=str(ROOT), CCACHE_NOHASHDIR="1")
         run(["cmake", "--preset", "release", "-B", build, "-DTICKETD_PLANTED_BUG="], cwd=ROOT)
-        run(["cmake", "--build", build, "--target", "ticketd-sim"])
-        links = run(["ninja", "-C", build, "-t", "commands", "ticketd-sim"]).splitlines()[-1]
+        run(["cmake", "--build", build, "--target", target, *helpers])
+        links = run(["ninja", "-C", build, "-t", "commands", target]).splitlines()[-1]
         self.link = shlex.split(links.split("&&")[1])
+        self.original = build / self.link[self.link.index("-o") + 1]
         libraries = {Path(word).stem[3:] for word in self.link if word.endswith(".a")}
         entries = json.loads((build / "compile_commands.json").read_text(encoding="utf-8"))
-        # Compiler command by source file, for all sources of the simulator.
+        # Compiler command by source file, for all sources of the program's libraries.
         self.compile = {}
         for entry in entries:
             words = shlex.split(entry["command"])
-            folder = Path(words[words.index("-o") + 1]).parts[-2]
-            if folder.removesuffix(".dir") in libraries:
+            folders = Path(words[words.index("-o") + 1]).parts
+            if any(f"{library}.dir" in folders for library in libraries):
                 self.compile[os.path.relpath(entry["file"], ROOT)] = words
         self.readers = self.sources_by_header()
 
@@ -74,7 +76,7 @@ class Builder:
         return str(compiled)
 
     def plant(self, bug: Bug) -> Path:
-        """Builds the simulator with the bug, and returns its path."""
+        """Builds the program with the bug, and returns its path."""
         shutil.rmtree(self.changed, ignore_errors=True)
         texts = {edit.path: (ROOT / edit.path).read_text(encoding="utf-8") for edit in bug.edits}
         for edit in bug.edits:
@@ -83,14 +85,16 @@ class Builder:
         for path, text in texts.items():
             (self.changed / path).parent.mkdir(parents=True, exist_ok=True)
             (self.changed / path).write_text(text, encoding="utf-8")
+            if path not in self.compile and path not in self.readers:
+                sys.exit(f"{bug.name}: {path} is not part of {self.original.name}")
             sources |= {path} if path in self.compile else self.readers[path]
         with ThreadPoolExecutor(os.cpu_count()) as pool:
             objects = list(pool.map(self.compile_changed, sorted(sources)))
-        simulator = self.changed / "ticketd-sim"
+        program = self.original.with_name(f"planted-{self.original.name}")
         words = list(self.link)
         place = words.index("-o")
-        words[place:place + 2] = ["-o", str(simulator), *objects, "-Wl,-z,muldefs"]
+        words[place:place + 2] = ["-o", str(program), *objects, "-Wl,-z,muldefs"]
         if shutil.which("ld.lld"):  # three times as fast
             words += ["-fuse-ld=lld", "-Wl,--strip-debug"]
         run(words, cwd=self.build)
-        return simulator
+        return program

@@ -14,3 +14,5 @@ class Bug(NamedTuple):
     what: str
     edits: tuple
     options: tuple = ()  # ticketd-sim options that find the bug
+    # Set if the simulator cannot find the bug: a process test's file, or a unit test's target.
+    test: str = ""

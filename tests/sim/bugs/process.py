@@ -1,0 +1,25 @@
+"""Bugs that the simulator cannot find. Each names the test that must find it."""
+
+from .bug import Bug, Edit
+
+BYSTANDERS = "tests/process/bystanders_test.py"
+
+BUGS = (
+    # One client harms another.
+    Bug("recursive-watches-taken-for-a-flag",
+        "a client that leaves with a recursive watch turns off those of all others", (
+            Edit("services/tree/watches.cpp", "recursive_ -= count(kinds & kRecursiveWatch);",
+                 "if ((kinds & kRecursiveWatch) != 0) recursive_ = 0;"),), test=BYSTANDERS),
+    Bug("keys-of-the-last-script-kept", "a script without keys sees those of another client", (
+        Edit("redis/interpreter.cpp", "void set_list(const char* name, Arguments items) {",
+             """void set_list(const char* name, Arguments items) {
+                lua_pushstring(lua_, name);
+                lua_rawget(lua_, kGlobalsAt);
+                const bool exists = lua_istable(lua_, -1);
+                lua_pop(lua_, 1);
+                if (exists && items.empty()) return;"""),), test=BYSTANDERS),
+    Bug("readers-dropped-with-one-that-left",
+        "a blocked read whose client has left hides a lock's new holder from later reads", (
+            Edit("services/lock/locks.cpp", "      end_wait(std::move(wait));\n",
+                 "      return end_wait(std::move(wait));\n"),), test=BYSTANDERS),
+)
