@@ -3,6 +3,7 @@
 from .bug import Bug, Edit
 
 BYSTANDERS = "tests/process/bystanders_test.py"
+TIMEOUTS = "tests/process/timeouts_test.py"
 
 BUGS = (
     # One client harms another.
@@ -22,4 +23,15 @@ BUGS = (
         "a blocked read whose client has left hides a lock's new holder from later reads", (
             Edit("services/lock/locks.cpp", "      end_wait(std::move(wait));\n",
                  "      return end_wait(std::move(wait));\n"),), test=BYSTANDERS),
+
+    # Streams.
+    Bug("one-deadline-for-a-pipeline",
+        "the time for a request runs on if the next one begins in the same packet", (
+            Edit("net/serve/connection.cpp", "  idle_since_.reset();\n  request_began_.reset();",
+                 "  idle_since_.reset();"),), test=TIMEOUTS),
+    Bug("slow-reader-taken-for-stalled", "only an empty send buffer counts as progress", (
+        Edit("net/serve/socket.cpp", "  full_since_ = now;\n", ""),), test=TIMEOUTS),
+    Bug("zookeeper-requests-not-noted", "only the connect request restarts the timeouts", (
+        Edit("zookeeper/connection.cpp", "  connection_.note_request();",
+             "  if (stage_ == Stage::kNew) connection_.note_request();"),), test=TIMEOUTS),
 )
