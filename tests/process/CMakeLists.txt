@@ -42,6 +42,8 @@ if(NOT TICKETD_SANITIZE)
   process_test(token)
   process_test(upgrade ALONE)
   process_test(web_page)
+  # With sanitizers, operators would take minutes. The other two preload the shim.
+  process_test(operators)
   process_test(timeouts)
 endif()
 process_test(access)

@@ -4,6 +4,7 @@ from .bug import Bug, Edit
 
 BYSTANDERS = "tests/process/bystanders_test.py"
 TIMEOUTS = "tests/process/timeouts_test.py"
+OPERATORS = "tests/process/operators_test.py"
 
 BUGS = (
     # One client harms another.
@@ -34,4 +35,19 @@ BUGS = (
     Bug("zookeeper-requests-not-noted", "only the connect request restarts the timeouts", (
         Edit("zookeeper/connection.cpp", "  connection_.note_request();",
              "  if (stage_ == Stage::kNew) connection_.note_request();"),), test=TIMEOUTS),
+
+    # Things that are done twice, or in combination.
+    Bug("new-key-locks-out-tokens", "a new cluster key drops the certificate for commands", (
+        Edit("server/security/peer_security.cpp", "    security.callers = now_.callers;\n", ""),),
+        test=OPERATORS),
+    Bug("transport-keeps-old-certificate",
+        "the peer port ignores new settings unless the members' keys have changed", (
+            Edit("net/transport_renewal.cpp", "  security_ = std::move(security);",
+                 "  if (security.context == security_.context) return;\n"
+                 "  security_ = std::move(security);"),), test=OPERATORS),
+    Bug("moved-file-watched-at-old-place", "a reload keeps the files that it was to replace", (
+        Edit("server/security/reloads.cpp",
+             "groups_[group] = {std::move(files), std::move(load), {}, {}};",
+             "groups_.try_emplace(group, Group{std::move(files), std::move(load), {}, {}});"),),
+        test=OPERATORS),
 )
