@@ -329,7 +329,9 @@ int truncate_file(int descriptor, off_t size) {
 
 int sync_file(int descriptor) {
   const bool directory = state().descriptors[descriptor] == kDirectory;
-  if (const int error = fault(kSync)) {
+  int error = fault(kSync);
+  if (error == 0 && !directory) error = file_of(descriptor).log.take_error();
+  if (error != 0) {
     const Lock lock;
     if (!directory) {
       UndoLog& log = file_of(descriptor).log;

@@ -23,6 +23,9 @@ struct UndoHeader {
   std::atomic<std::uint64_t> next_sequence;
   /// Not 0 if the log contains a kSyncFailed record. A sync must not clear such a log.
   std::atomic<std::uint64_t> sync_failed;
+  /// The errno of a failed writeback, or 0. As in Linux, only the next sync of the file reports it,
+  /// even if that happens in a later process. Set by the harness (tests/process/shim.py).
+  std::atomic<std::uint64_t> unreported_error;
 };
 
 enum class UndoKind : std::uint32_t {

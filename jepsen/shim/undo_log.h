@@ -31,6 +31,8 @@ class UndoLog {
   /// Call this after a failed sync: later syncs do not make anything before this sequence number
   /// durable.
   void sync_failed_before(std::uint64_t sequence);
+  /// Returns UndoHeader::unreported_error, and resets it.
+  int take_error() { return static_cast<int>(header_->unreported_error.exchange(0)); }
   void clear();
 
  private:

@@ -45,6 +45,7 @@ if(NOT TICKETD_SANITIZE)
   # With sanitizers, operators would take minutes. The other two preload the shim.
   process_test(operators)
   process_test(timeouts)
+  process_test(writeback)
 endif()
 process_test(access)
 process_test(backup)

@@ -1,7 +1,10 @@
 """Controls the clock and the disk of a node through the library in jepsen/shim."""
 
 import ctypes
+import errno
 import mmap
+import os
+import struct
 import time
 from ctypes import c_int32, c_int64, c_uint32, c_uint64
 
@@ -53,3 +56,51 @@ class Clock(Shim):
             # The timer of this request expires after all earlier ones.
             response = connection.request("GET", "/lock/clock?number=0&wait_ms=1")
             assert response.status == 404, response
+
+
+class Writeback:
+    """Lets the kernel fail to store a file of a node. Uses jepsen/shim/undo_format.h."""
+
+    HEADER, RECORD = struct.Struct("4Q"), struct.Struct("2I4Q")
+    WRITTEN, SYNCED, SYNC_FAILED = 1, 3, 7
+    SECTOR_BYTES = 512
+
+    def __init__(self, shim, name):
+        self.shim, self.file = shim, shim.node.directory / name
+
+    def _open_log(self):
+        return open(self.shim.directory / f"{self.file.stat().st_ino}.undo", "r+b")
+
+    def fail(self):
+        """Makes the next flush of the file fail, in whichever process it happens."""
+        with self._open_log() as log:
+            os.pwrite(log.fileno(), struct.pack("Q", errno.EIO), self.HEADER.size - 8)
+
+    def _unflushed(self):
+        """Returns the offset and the earlier content for each write that is not on the disk."""
+        writes = {}
+        with self._open_log() as log:
+            used = self.HEADER.unpack(log.read(self.HEADER.size))[0]
+            while log.tell() < used:
+                kind, size, sequence, offset, length, _ = self.RECORD.unpack(
+                    log.read(self.RECORD.size))
+                before = log.read(size + -size % 8)[:size]
+                if kind == self.WRITTEN:
+                    writes[sequence] = offset, before.ljust(length, b"\0")
+                elif kind == self.SYNCED:
+                    writes = {later: write for later, write in writes.items() if later >= offset}
+                elif kind == self.SYNC_FAILED:
+                    break  # later flushes skip these writes
+        return list(writes.values())
+
+    def drop_pages(self, random, share):
+        """Undoes the unflushed writes from a random one on, in about this share of their sectors.
+        Call this after fail(), while the node is not running."""
+        writes, sectors = self._unflushed(), {}
+        for offset, before in writes[random.randrange(len(writes) // 2 + 1):]:
+            for start in range(0, len(before), self.SECTOR_BYTES):
+                sectors.setdefault(offset + start, before[start:start + self.SECTOR_BYTES])
+        with open(self.file, "r+b") as file:
+            for offset, before in sectors.items():
+                if random.random() < share:
+                    os.pwrite(file.fileno(), before, offset)

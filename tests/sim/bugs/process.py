@@ -5,6 +5,7 @@ from .bug import Bug, Edit
 BYSTANDERS = "tests/process/bystanders_test.py"
 TIMEOUTS = "tests/process/timeouts_test.py"
 OPERATORS = "tests/process/operators_test.py"
+WRITEBACK = "tests/process/writeback_test.py"
 
 BUGS = (
     # One client harms another.
@@ -50,4 +51,17 @@ BUGS = (
              "groups_[group] = {std::move(files), std::move(load), {}, {}};",
              "groups_.try_emplace(group, Group{std::move(files), std::move(load), {}, {}});"),),
         test=OPERATORS),
+
+    # Kernels that forget.
+    Bug("failed-flush-repeated", "a flush that fails is tried once more", (
+        Edit("store/file.cpp", "return ::fdatasync(descriptor_) == 0 ? 0 : errno;",
+             "return ::fdatasync(descriptor_) == 0 || ::fdatasync(descriptor_) == 0 ? 0 : errno;"),
+    ), test=WRITEBACK),
+    Bug("failed-flush-at-start-forgotten", "only the first start knows that its flush failed", (
+        Edit("store/open.cpp",
+             "    journal.note_intact(false);\n    (void)File::open(failed, File::Mode::kCreate);",
+             ""),), test=WRITEBACK),
+    Bug("failed-flush-not-recorded", "a failed flush ends the node, but leaves no mark", (
+        Edit("store/journal_file.cpp", 'lost(system_error("sync", name(), error));',
+             'Status(system_error("sync", name(), error));'),), test=WRITEBACK),
 )
