@@ -1,12 +1,16 @@
 #!/usr/bin/python3
 """Timeouts end trouble that lasts too long, and nothing else. The tests set the node's clock."""
 
+import contextlib
 import ssl
 
+import isolation
 from certificates import Certificate
 from conversation import Download, Http, Redis, Upload, ZooKeeper
 from harness import ProcessTest, main, seeded_random, wait_until
+from http_client import Connection, NotConnected, request_bytes
 from shim import Clock
+from slow_link import SlowLink
 from zookeeper_wire import serves
 
 
@@ -45,6 +49,123 @@ class Streams(TimeoutTest):
         for name, stream in streams.items():
             with self.noting(f"{name} at the end"):
                 stream.finish()
+
+
+class Silence:  # pylint: disable=too-few-public-methods
+    """A client that sends nothing between the steps of a stream."""
+
+    def __init__(self, conversation, _random):
+        self.conversation = conversation
+        self.step()
+
+    def step(self):
+        self.conversation.socket.sendall(self.conversation.request())
+        self.conversation.take_reply()
+
+    finish = step
+
+
+class Holder(Silence):  # pylint: disable=too-few-public-methods
+    """A client that renews its lock at each step."""
+
+    def __init__(self, conversation, random):
+        self.lock = f"/lock/{conversation.name}?owner=a&ttl_ms=10000"
+        self.number = conversation.number_in(conversation.ask(request_bytes("POST", self.lock)))
+        super().__init__(conversation, random)
+
+    def step(self):
+        reply = self.conversation.ask(request_bytes("PUT", f"{self.lock}&number={self.number}"))
+        if reply.startswith(b"HTTP/1.1 409 "):
+            raise EOFError("the lock has expired")
+        self.conversation.number_in(reply)
+
+    finish = step
+
+
+class Spells(TimeoutTest):
+    """One spell of trouble that is longer than its limit must have consequences. Two shorter ones
+    with a good moment between them must not, even if they are longer together."""
+
+    def setUp(self):
+        self.random = seeded_random()
+
+    def check_spells(self, clock, troubles):
+        """`troubles` has a name, the length of a long spell, and a function that begins a spell.
+        All limits are 10 s."""
+        def wait(seconds):
+            for _ in range(seconds):  # sessions do not count longer steps in full
+                clock.advance(1)
+
+        spells = [(name, long_s, begin(), begin()) for name, long_s, begin in troubles]
+        for when, act in (("one short spell", "step"), ("two short spells", "finish")):
+            wait(6)
+            for name, _, short, _ in spells:
+                with self.noting(f"{name}, after {when}"):
+                    getattr(short, act)()
+        now_s = 12
+        for name, long_s, _, long in sorted(spells, key=lambda spell: spell[1]):
+            wait(long_s - now_s)
+            now_s = long_s
+            with self.noting(f"{name}, after a long spell"):
+                self.assertRaisesRegex((EOFError, ConnectionError, AssertionError),
+                                       "closed|expired|reset|Broken|HTTP/1.1 408|not complete",
+                                       long.finish)
+
+    def beginning(self, clock, kind, protocol, *arguments):
+        def begin():
+            conversation = self.enterContext(protocol(clock.node, narrow=kind is Download))
+            return kind(conversation.begin(*arguments), self.random)
+        return begin
+
+    def test_unfinished_requests_unread_replies_sessions_and_locks(self):
+        clock, _ = self.start()
+        self.check_spells(clock, [
+            *((f"an unfinished {each.__name__} request", 13, self.beginning(clock, Upload, each))
+              for each in (Http, Redis, ZooKeeper)),
+            # The kernel may accept a few more bytes in the first moments, which counts as reading.
+            *((f"unread {each.__name__} replies", 45, self.beginning(clock, Download, each))
+              for each in (Http, Redis)),
+            # A session expires after five quarters of its timeout.
+            ("a silent session", 13, self.beginning(clock, Silence, ZooKeeper, 8000)),
+            ("a lock that is not renewed", 13, self.beginning(clock, Holder, Http))])
+
+    def test_idle_connections(self):
+        clock, _ = self.start("--http-idle-timeout", 10, "--redis-idle-timeout", 10)
+        self.check_spells(clock, [
+            (f"an idle {each.__name__} connection", 13, self.beginning(clock, Silence, each))
+            for each in (Http, Redis)])
+
+    def test_a_list_that_names_one_node_twice(self):
+        cluster = self.new_cluster()
+        node, other = cluster.add(1), ("127.0.0.1", isolation.free_port())
+        clock, wrong = Clock(node), "waiting for a list of distinct nodes"
+        node.options += ["--cluster", f"{node.peer},{other[0]}:{other[1]}"]
+
+        def wait_for_list(is_wrong):
+            def reason():
+                with contextlib.suppress(NotConnected), Connection(node.http_endpoint) as client:
+                    text = client.request("GET", "/readyz").text
+                    return "waiting for" in text and (wrong in text) == is_wrong
+                return None
+            wait_until(reason, f"a list that is {'wrong' if is_wrong else 'right'}")
+
+        node.rejoin(wait=False)
+        for _ in range(2):  # the limit is 15 s
+            wait_for_list(is_wrong=False)
+            with SlowLink(other, (node.host, node.raft_port), None):
+                wait_for_list(is_wrong=True)
+                node.first_line = len(node.log.lines)
+                clock.jump(10)
+                node.wait_line("waiting for")  # repeated every 10 s
+        with SlowLink(other, (node.host, node.raft_port), None):
+            wait_for_list(is_wrong=True)
+            # A probe fails if the clock jumps in the middle of it, which is a good moment.
+            for _ in range(10):
+                clock.jump(16)
+                if node.log.wait(lambda: not node.running, 1):
+                    break
+        self.assertEqual(1, node.wait_exit())
+        node.wait_line("are the same node")
 
 
 if __name__ == "__main__":

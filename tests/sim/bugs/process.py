@@ -64,4 +64,21 @@ BUGS = (
     Bug("failed-flush-not-recorded", "a failed flush ends the node, but leaves no mark", (
         Edit("store/journal_file.cpp", 'lost(system_error("sync", name(), error));',
              'Status(system_error("sync", name(), error));'),), test=WRITEBACK),
+
+    # Spells of trouble.
+    Bug("wrong-list-never-forgiven", "the time for a wrong list runs on while it is right", (
+        Edit("server/join/list_entry.cpp",
+             "    if (verdict.act != replica::Verdict::Act::kRefuse) wrong_since_.reset();\n",
+             ""),),
+        test=TIMEOUTS),
+    Bug("stalled-reader-kept", "a client that reads nothing counts as reading", (
+        Edit("net/serve/socket.cpp", "if (untaken_ >= before) return false;",
+             "if (untaken_ > before) return false;"),), test=TIMEOUTS),
+    Bug("only-pings-keep-a-session", "other requests are no sign of life", (
+        Edit("zookeeper/connection.cpp", "  owner_.tree().heard(*this);",
+             "  if (frame.size() == 8) owner_.tree().heard(*this);"),), test=TIMEOUTS),
+    Bug("wrong-tokens-never-logged-again", "each wrong token postpones the next line in the log", (
+        Edit("access/guard.cpp", "  if (now < wrong.next_line) return;",
+             "  if (now < std::exchange(wrong.next_line, now + kBetweenLines)) return;"),),
+        test="test_access"),
 )
