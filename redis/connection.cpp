@@ -24,8 +24,8 @@ bool is_http(Arguments arguments) {
 Connection::Connection(serve::Connection& connection, Owner& owner)
     : connection_(connection),
       owner_(owner),
-      elsewhere_(owner.options().forward ? ticket::Elsewhere::kForward
-                                         : ticket::Elsewhere::kRefuse),
+      elsewhere_(owner.options().forward || connection.is_unix() ? ticket::Elsewhere::kForward
+                                                                 : ticket::Elsewhere::kRefuse),
       principal_(*owner.options().guard, connection.client().address().to_string()),
       parser_(owner.options().request) {
   session_.id = owner.count_connection();

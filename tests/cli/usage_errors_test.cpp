@@ -89,6 +89,7 @@ TEST_CASE("every usage error is reported with its cause") {
       {"--redis_port 8000", "--http-port and --redis-port are both 8000"},
       {"--redis_port 7000 -p 7000", "--raft-port and --redis-port are both 7000"},
       {"--redis_port x", "--redis-port: must be"},
+      {"--redis-forward", "--redis-forward requires --redis-port"},
       {"--redis_admin", "--redis-admin requires --redis-port"},
       {"--http-socket a --redis-socket a", "--http-socket and --redis-socket are both 'a'"},
       {"--socket-mode 668", "--socket-mode: must be three octal digits, such as 660, not '668'"},
