@@ -297,7 +297,7 @@ void Replica::report_to_members() {
 }
 
 /// Returns the time at which the oldest pending disk read began. Such a read loads records that are
-/// needed to apply an entry, or data for a follower.
+/// needed to apply an entry or to answer a client, or data for a follower.
 std::optional<raft::Time> Replica::reading_since() const {
   const auto caching = applier_.caching_since();
   if (fetches_.empty()) return caching;

@@ -199,7 +199,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   raft::Ready ready_;
   bool turn_scheduled_ = false;
   bool saving_ = false;
-  /// Start times of the pending reads for followers.
+  /// Start times of the pending disk reads.
   std::multiset<raft::Time> fetches_;
   /// True while a read is taking longer than the request timeout.
   bool reads_hang_ = false;

@@ -39,6 +39,17 @@ std::string stale_data(const raft::Node& node, const raft::Envelope& envelope) {
          contact + " --replace --id " + std::to_string(node.self().node.value) + "`";
 }
 
+/// Adds a disk read to `pending` until the returned callback is called, so that a leader notices a
+/// hung disk even if its clients only read. A sole voter has no successor, and keeps leading.
+std::function<void()> timed(const Core& core, std::multiset<raft::Time>& pending,
+                            std::function<void()> done) {
+  if (core.members().voter_count() == 1) return done;
+  return [&pending, began = *pending.insert(core.now()), done = std::move(done)] {
+    pending.erase(pending.find(began));
+    done();
+  };
+}
+
 }  // namespace
 
 // --- The log -------------------------------------------------------------------------------------
@@ -91,11 +102,11 @@ Status Replica::confirm_read(std::function<void(bool confirmed)> done) {
 }
 
 void Replica::cache(std::vector<std::string> keys, std::function<void()> done) {
-  core_.disk.prefetch(std::move(keys), core_.when_open(std::move(done)));
+  core_.disk.prefetch(std::move(keys), core_.when_open(timed(core_, fetches_, std::move(done))));
 }
 
 void Replica::cache(services::Range range, std::function<void()> done) {
-  core_.disk.prefetch(std::move(range), core_.when_open(std::move(done)));
+  core_.disk.prefetch(std::move(range), core_.when_open(timed(core_, fetches_, std::move(done))));
 }
 
 /// This node or one of the other voters may lack space.
