@@ -127,12 +127,17 @@ lock::Outcome apply_entry(services::StateStore& state, const std::string& entry)
 
 void check_lock_table(const Simulation& simulation, Process& process) {
   const std::uint64_t applied = process.replica().position().index.value;
-  for (const lock::View& view : process.locks().table().list({}).locks) {
+  const lock::Table& table = process.locks().table();
+  std::size_t waiting = 0;
+  for (const lock::View& view : table.list({}).locks) {
+    waiting += view.waiting;
     const lock::View expected = simulation.oracle.reference.locks().view(view.name, applied);
     if (view == expected) continue;
     fail("process ", process.index(), " has ", text_of(view), " in its table after entry ", applied,
          ", expected ", text_of(expected));
   }
+  require(table.waiting() == waiting, "process ", process.index(), " counts ", table.waiting(),
+          " waiters, but its locks have ", waiting);
 }
 
 void check_locks_after_faults(Simulation& simulation) {

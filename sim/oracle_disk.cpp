@@ -145,6 +145,7 @@ std::uint64_t Oracle::installing(std::uint32_t process, raft::SnapshotId snapsho
 // --- Full scans ----------------------------------------------------------------------------------
 
 void Oracle::scan() const {
+  reference.recount();
   for (const DurableState* durable : durable_states_) {
     if (durable == nullptr) continue;
     std::uint64_t digest = replica::machines().counters_hash(durable->applied.position);

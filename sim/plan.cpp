@@ -258,6 +258,8 @@ void draw_limits(const Plan& plan, Knobs& knobs) {
     raft.max_snapshot_chunk_bytes = raft.snapshot_window_bytes = raft.snapshot_chunk_bytes;
     knobs.stage_delay_max = log_uniform(pieces, 500, 20'000);
   }
+  Random pages = stream(plan.seed, "pages of the tree");
+  if (pages.chance(1, 3)) knobs.tree_records_at_once = pages.between(1, 3);
   if (!plan.faults.has(Fault::kTinyLimits)) return;
   Random random = stream(plan.seed, "tiny-limits");
   raft.max_append_bytes = log_uniform(random, 1, 2'000);

@@ -186,6 +186,8 @@ struct Knobs {
   bool restarts_crashed = true;
   /// See replica::ReplicaOptions. If unset, only operators activate a new log format.
   std::optional<Micros> upgrade_after;
+  /// See tree::Options::records_at_once. If unset, the default applies, which no run reaches.
+  std::optional<std::size_t> tree_records_at_once;
 };
 
 Knobs draw_knobs(const Plan& plan);

@@ -183,6 +183,9 @@ void Process::make_member() {
     return random.next();
   };
   service_options.tree.wall_clock_ms = [this] { return 1 + local_now().value / 1'000; };
+  if (const auto records = simulation_.knobs.tree_records_at_once) {
+    service_options.tree.records_at_once = *records;
+  }
   service_options.locks = lock_options(simulation_.plan.seed);
   service_options.locks.wall_clock_ms = service_options.tree.wall_clock_ms;
   replica::ReplicaCallbacks callbacks;

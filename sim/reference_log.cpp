@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "replica/services.h"
+#include "sim/tree_totals.h"
 #include "sim/violation.h"
 
 namespace ticketd::sim {
@@ -115,6 +116,14 @@ void ReferenceLog::apply(const raft::Entry& entry) {
   if (const auto* locks = dynamic_cast<const lock::BatchCommand*>(command_.get())) {
     check_locks(entry, locks->effects().outcomes);
   }
+  if (tree_entry() != nullptr) check_tree_totals(state_.all(), entry.index);
+}
+
+void ReferenceLog::recount() const {
+  services::Census census;
+  for (const auto& [key, value] : state_.all()) census.add(key, value);
+  const Status matches = replica::machines().match(census, position());
+  if (!matches) fail("the state after entry ", last(), " is wrong: ", matches.error().message);
 }
 
 void ReferenceLog::check_locks(const raft::Entry& entry,

@@ -56,6 +56,9 @@ class ReferenceLog {
   const std::vector<ExecutedRequest>& append(const raft::Entry& entry, std::uint64_t chain,
                                              raft::Term committed_in);
 
+  /// Recomputes the digest and the counters of the ticket service from the records. Slow.
+  void recount() const;
+
   /// The newest timestamp in the log.
   std::uint64_t written_stamp_us() const { return written_stamp_us_; }
   /// Returns the newest entry if it belongs to the tree service, or nullptr.
@@ -86,6 +89,7 @@ class ReferenceLog {
     void remove(std::string_view key) override;
     std::vector<services::Record> list(const services::Range&) override { return {}; }
     bool is_cached(std::string_view) override { return true; }
+    const KeyMap<std::string>& all() const { return records_; }
 
    private:
     KeyMap<std::string> records_;

@@ -1,6 +1,7 @@
 #include "sim/tree_clients.h"
 
 #include <algorithm>
+#include <limits>
 #include <optional>
 #include <utility>
 
@@ -128,7 +129,7 @@ void TreeClients::sleep(std::uint32_t client, Micros span) {
   simulation_.events.after(1 + span, [this, client] { step(client); });
 }
 
-Micros TreeClients::longest_session() const { return kMaxTimeoutMs * kMillisecond * 3 / 2; }
+Micros TreeClients::longest_session() { return kMaxTimeoutMs * kMillisecond * 3 / 2; }
 
 void TreeClients::go_silent() {
   silent_ = true;
@@ -171,12 +172,15 @@ void TreeClients::step(std::uint32_t number) {
   }
   const std::shared_ptr<Connection> connection = client.connection;
   if (!connection->entered) return sleep(number, random_.below(kMaxRetryDelay));
-  switch (random_.below(4)) {
+  switch (random_.below(5)) {
     case 0:
       ping(connection);
       break;
     case 1:
       read_and_watch(connection);
+      break;
+    case 2:
+      random_.chance(1, 2) ? list(connection) : count(connection);
       break;
     default:
       write(connection);
@@ -240,7 +244,8 @@ std::string TreeClients::draw_path() { return "/node-" + std::to_string(random_.
 
 tree::Change TreeClients::draw_change(Client& client) {
   const std::string path = draw_path();
-  switch (random_.below(8)) {
+  const std::string child = path + "/child-" + std::to_string(random_.below(2));
+  switch (random_.below(14)) {
     case 0:
       return tree::Delete{path, tree::kAnyVersion};
     case 1:
@@ -252,6 +257,23 @@ tree::Change TreeClients::draw_change(Client& client) {
     }
     case 4:
       return tree::Check{path, static_cast<std::int32_t>(random_.below(3))};
+    case 5:
+      return tree::Create{child, "owned", {}, tree::Node::Kind::kEphemeral, false, 0};
+    case 6:
+      return tree::Create{child, "kept", {}, tree::Node::Kind::kPersistent, false, 0};
+    case 7:
+    case 8:
+      return tree::Delete{child, tree::kAnyVersion};
+    case 9: {
+      // Only one of these sizes fits into the znode's own record.
+      const std::string data(tree::kDataHereMax + random_.below(2), 'x');
+      return tree::SetData{child, data, tree::kAnyVersion};
+    }
+    case 10: {
+      const std::string brief = "/brief-" + std::to_string(random_.below(2 * kPaths));
+      const std::uint64_t ttl_ms = random_.between(1, kMaxTtlMs);
+      return tree::Create{brief, "brief", {}, tree::Node::Kind::kTtl, false, ttl_ms};
+    }
     default:
       return tree::SetData{path, std::to_string(++client.names), tree::kAnyVersion};
   }
@@ -295,6 +317,47 @@ void TreeClients::read_and_watch(const std::shared_ptr<Connection>& connection) 
         connection->watch = {path, modified};
       }
       connection->report_contact();
+    });
+  });
+}
+
+/// Lists the children of a znode. The node reads them page by page, and then keeps the list up to
+/// date. Compares the list with a single read of all records.
+void TreeClients::list(const std::shared_ptr<Connection>& connection) {
+  const std::string path = random_.chance(1, 4) ? "/" : draw_path();
+  run_on_node(connection, [path](Connection& here, tree::Tree& tree) {
+    tree.heard(here);
+    here.reader->children(path, [&here, &tree, path](const tree::Found& found) {
+      if (here.over) return;
+      const services::Range all{tree::children_prefix(path), "",
+                                std::numeric_limits<std::size_t>::max()};
+      tree::Listings::Names expected;
+      for (const services::Record& record : tree.state().list(all)) {
+        expected.insert(tree::child_name(record, all.prefix));
+      }
+      require(found.names != nullptr && *found.names == expected, "a list of the children of ",
+              path, " differs from the ", expected.size(), " in the records");
+    });
+  });
+}
+
+/// Counts all znodes, and all ephemeral ones. The node reads them page by page, so a result is
+/// exact only if nothing has changed in the meantime.
+void TreeClients::count(const std::shared_ptr<Connection>& connection) {
+  run_on_node(connection, [](Connection& here, tree::Tree& tree) {
+    tree.heard(here);
+    const tree::Totals totals = tree.totals();
+    const auto compare = [&here, &tree, totals](std::uint64_t counted, std::uint64_t expected) {
+      require(here.over || tree.zxid() != totals.zxid || counted == expected, "a client counts ",
+              counted, " znodes, expected ", expected);
+    };
+    here.reader->count("/", [compare, totals](std::optional<std::uint64_t> below) {
+      compare(1 + below.value_or(0), totals.nodes);
+    });
+    here.reader->all_ephemerals([compare, totals](const tree::Reader::Ephemerals& by_session) {
+      std::uint64_t counted = 0;
+      for (const auto& [session, paths] : by_session) counted += paths.size();
+      compare(counted, totals.ephemerals);
     });
   });
 }

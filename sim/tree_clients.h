@@ -31,7 +31,9 @@ class TreeClients {
   /// Stops all clients without closing their sessions, which then expire.
   void go_silent();
   /// Maximum time until a silent client's session expires, provided that there is a leader.
-  Micros longest_session() const;
+  static Micros longest_session();
+  /// The longest time to live of the clients' znodes.
+  static constexpr std::uint64_t kMaxTtlMs = 2'000;
 
  private:
   class Connection;
@@ -64,6 +66,8 @@ class TreeClients {
   void ping(const std::shared_ptr<Connection>& connection);
   void write(const std::shared_ptr<Connection>& connection);
   void read_and_watch(const std::shared_ptr<Connection>& connection);
+  void list(const std::shared_ptr<Connection>& connection);
+  void count(const std::shared_ptr<Connection>& connection);
   tree::Change draw_change(Client& client);
   std::string draw_path();
   /// Call this when the client has received something on this connection.

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "services/tree/path.h"
 #include "services/tree/records.h"
 
@@ -25,7 +26,7 @@ void Listings::list(const std::string& path, Done done) {
 
 void Listings::read_on(const std::string& path) {
   const std::string prefix = children_prefix(path);
-  const services::Range range{prefix, all_.at(path).cursor, kRecordsAtOnce};
+  const services::Range range{prefix, all_.at(path).cursor, records_at_once_};
   host_.cache(range, [this, alive = alive_, path, range] {
     if (!*alive) return;
     const auto found = all_.find(path);
@@ -36,7 +37,7 @@ void Listings::read_on(const std::string& path) {
     const std::vector<services::Record> records = host_.state().list(range);
     for (const services::Record& record : records) add(listing, child_name(record, range.prefix));
     if (listing.bytes > kBytesMax) return give_up(found, true);
-    if (records.size() == kRecordsAtOnce) {
+    if (records.size() == range.limit) {
       listing.cursor = records.back().key;
       return read_on(path);
     }
@@ -102,6 +103,17 @@ void Listings::settle() {
     ++path;  // move past the element, because drop() erases it
     drop(listing);
   }
+}
+
+void Listings::check_invariants() const {
+  std::size_t total = 0;
+  for (const auto& [path, listing] : all_) {
+    std::size_t bytes = kListingBytes + 2 * path.size();
+    for (const std::string& name : listing.names) bytes += kNameBytes + name.size();
+    ENSURE_EQ(listing.bytes, bytes);
+    total += bytes;
+  }
+  ENSURE_EQ(bytes_, total);
 }
 
 }  // namespace ticketd::tree

@@ -37,11 +37,12 @@ class Listings {
   /// Approximate overhead of a name in memory.
   static constexpr std::size_t kNameBytes = 80;
   static constexpr std::size_t kListingBytes = 300;
-  /// Maximum number of records to read at a time, so that other work does not wait long.
-  static constexpr std::size_t kRecordsAtOnce = 2'000;
+  /// The default for Options::records_at_once.
+  static constexpr std::size_t kRecordsAtOnce = 1'000;
 
   /// `host` must outlive this object.
-  explicit Listings(services::Host& host) : host_(host) {}
+  Listings(services::Host& host, std::size_t records_at_once)
+      : host_(host), records_at_once_(records_at_once) {}
   ~Listings() { *alive_ = false; }
   Listings(const Listings&) = delete;
   Listings& operator=(const Listings&) = delete;
@@ -53,6 +54,8 @@ class Listings {
   /// Call this after note(). Evicts lists that exceed the limit.
   void settle();
   void clear();
+  std::size_t records_at_once() const { return records_at_once_; }
+  void check_invariants() const;
 
  private:
   struct Listing {
@@ -75,6 +78,7 @@ class Listings {
   void give_up(All::iterator listing, bool too_many);
 
   services::Host& host_;
+  const std::size_t records_at_once_;
   All all_;
   /// Most recently used first.
   std::list<std::string> used_;

@@ -154,7 +154,7 @@ void Reader::usage(const std::string& path, std::function<void(std::string)> don
 void Reader::count_on(const std::shared_ptr<Walk>& walk) {
   if (walk->parents.empty()) return walk->done(*walk);
   const std::string path = walk->parents.back();
-  const services::Range range{children_prefix(path), walk->cursor, Listings::kRecordsAtOnce};
+  const services::Range range{children_prefix(path), walk->cursor, listings_.records_at_once()};
   with_range(range, [this, path, range, walk] {
     const std::vector<services::Record> records = host_.state().list(range);
     const bool is_last = records.size() < range.limit;
@@ -220,7 +220,7 @@ void Reader::list_on(const std::shared_ptr<Listed>& listed) {
   // The records are ordered by session, because their keys start with the session's id.
   const std::size_t kind_bytes = kSessionsPrefix.size(), session_bytes = session_key(0).size();
   const services::Range range{ephemeral_key(0, 0).substr(0, kind_bytes), listed->cursor,
-                              Listings::kRecordsAtOnce};
+                              listings_.records_at_once()};
   with_range(range, [this, range, listed, session_bytes] {
     const std::vector<services::Record> records = host_.state().list(range);
     for (const services::Record& record : records) {

@@ -31,7 +31,7 @@ Tree::~Tree() { *alive_ = false; }
 
 void Tree::start(services::Host& host) {
   host_ = &host;
-  listings_.emplace(host);
+  listings_.emplace(host, options_.records_at_once);
   outbox_.emplace(host, machine_, [this](std::vector<std::string> operations) {
     return take(std::move(operations), Origin::kOwn);
   });
@@ -59,6 +59,13 @@ void Tree::tell_metrics(metrics::Page& page) const {
             now.sessions);
   page.only("ticketd_tree_watches", Kind::kGauge,
             "Watches of the ZooKeeper clients connected to this node.", watches_.size());
+}
+
+void Tree::check_invariants() const {
+  std::size_t bytes = 0;
+  for (const std::string& operation : queue_) bytes += operation.size();
+  ENSURE_EQ(queued_bytes_, bytes);
+  listings_->check_invariants();
 }
 
 // --- Starting and resuming sessions --------------------------------------------------------------

@@ -39,6 +39,8 @@ struct Options {
   std::function<std::uint64_t()> random;
   /// Returns the number of milliseconds since 1970.
   std::function<std::uint64_t()> wall_clock_ms;
+  /// Maximum number of records to read at a time, so that other work does not wait long.
+  std::size_t records_at_once = Listings::kRecordsAtOnce;
 };
 
 /// The tree service: ZooKeeper's data model, with nodes, sessions, ephemeral nodes and watches.
@@ -119,6 +121,7 @@ class Tree final : public services::Service {
     return {operations_applied_, outbox_->size()};
   }
   void tell_metrics(metrics::Page& page) const override;
+  void check_invariants() const override;
   bool serve(std::string_view request, raft::Micros timeout,
              std::function<void(services::LeaderReply)> reply) override;
 

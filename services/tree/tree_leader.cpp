@@ -16,8 +16,6 @@ namespace {
 constexpr std::size_t kQueueBytesMax = 64 << 20;
 /// Maximum size of an entry, unless a single operation is longer.
 constexpr std::size_t kEntryBytes = 256 << 10;
-/// Maximum number of records to read at a time.
-constexpr std::size_t kRecordsAtOnce = 1'000;
 /// Maximum interval, in entries, between two checks for uncached records (see cache_records()).
 constexpr std::uint32_t kCheckIntervalMax = 16;
 /// Maximum number of sessions to expire per tick.
@@ -285,7 +283,8 @@ void Tree::begin_to_lead() {
 }
 
 void Tree::load_sessions(std::string after) {
-  const services::Range range{std::string(kSessionsPrefix), std::move(after), kRecordsAtOnce};
+  const services::Range range{std::string(kSessionsPrefix), std::move(after),
+                              options_.records_at_once};
   host_->cache(range, [this, range] {
     if (!leads_) return;
     const std::vector<services::Record> records = state().list(range);
@@ -294,7 +293,7 @@ void Tree::load_sessions(std::string after) {
       const tree::Session session = decode_session(record.value).value();
       if (!expiry_.knows(id)) expiry_.keep(host_->now(), id, session.epoch, session.timeout_ms);
     }
-    if (records.size() == kRecordsAtOnce) load_sessions(records.back().key);
+    if (records.size() == range.limit) load_sessions(records.back().key);
   });
 }
 
@@ -341,7 +340,8 @@ void Tree::end_sessions(const std::vector<Expiry::Silent>& silent) {
 }
 
 void Tree::sweep(std::string after) {
-  const services::Range range{std::string(kUnusedPrefix), std::move(after), kRecordsAtOnce};
+  const services::Range range{std::string(kUnusedPrefix), std::move(after),
+                              options_.records_at_once};
   host_->cache(range, [this, range] {
     if (!leads_) return;
     const std::vector<services::Record> records = state().list(range);
@@ -353,7 +353,7 @@ void Tree::sweep(std::string after) {
     }
     if (paths.empty()) return;
     host_->cache(std::move(keys), [this, paths = std::move(paths)] { sweep_nodes(paths); });
-    if (records.size() == kRecordsAtOnce) sweep(records.back().key);
+    if (records.size() == range.limit) sweep(records.back().key);
   });
 }
 
