@@ -46,12 +46,18 @@ void Faults::strike() {
   if (!enabled.empty()) (this->*enabled[random_.below(enabled.size())].strike)();
 }
 
-Micros Faults::longest(const Knobs& knobs) { return 2 * LivenessChecks::timeout(knobs); }
+Micros Faults::longest(const Plan& plan, const Knobs& knobs) {
+  const Micros locks = plan.lock_clients > 0 ? LockCalls::timeout(knobs, 0) : 0;
+  const Micros sessions = plan.tree_clients > 0 ? TreeClients::longest_session() : 0;
+  const Micros clients = std::max({knobs.request_timeout, locks, sessions});
+  return std::max(2 * LivenessChecks::timeout(knobs),
+                  clients + 2 * knobs.raft.election_timeout_max);
+}
 
 /// Draws a duration: sometimes too short for an election, mostly long enough for one or two.
 Micros Faults::span() {
   if (random_.chance(1, 32)) {
-    const Micros longest = Faults::longest(simulation_.knobs);
+    const Micros longest = Faults::longest(simulation_.plan, simulation_.knobs);
     return random_.between(longest / 2, longest);
   }
   return random_.chance(1, 3) ? log_uniform(random_, 1'000, 200'000)

@@ -24,6 +24,11 @@ Micros wait_of(const LockCall& call) {
 
 }  // namespace
 
+Micros LockCalls::timeout(const Knobs& knobs, Micros wait) {
+  const Micros limit = wait + kTimeoutsPerCall * knobs.request_timeout;
+  return limit + limit / 16;  // allows for the slowest clock
+}
+
 void LockCalls::send(Process& process, const std::shared_ptr<LockCall>& call) {
   ++simulation_.statistics.requests;
   call->process = &process;
@@ -110,11 +115,9 @@ void LockCalls::check_deadlines() const {
   for (const auto& call : open_) {
     if (!call->received_at || call->process->paused()) continue;
     const Micros since = std::max(*call->received_at, call->process->resumed_at());
-    const Micros limit = wait_of(*call) + kTimeoutsPerCall * simulation_.knobs.request_timeout;
-    // The extra limit / 16 allows for the slowest clock.
-    require(now - since <= limit + limit / 16, "process ", call->process->index(),
-            " has not answered a lock request of kind ", call->request.index(), " for ",
-            now - since, " us");
+    require(now - since <= timeout(simulation_.knobs, wait_of(*call)), "process ",
+            call->process->index(), " has not answered a lock request of kind ",
+            call->request.index(), " for ", now - since, " us");
   }
 }
 

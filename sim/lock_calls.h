@@ -46,6 +46,9 @@ class LockCalls {
  public:
   explicit LockCalls(Simulation& simulation) : simulation_(simulation) {}
 
+  /// Time limit for answering a call that asks to wait for `wait`.
+  static Micros timeout(const Knobs& knobs, Micros wait);
+
   /// Requires a running process.
   void send(Process& process, const std::shared_ptr<LockCall>& call);
   /// Checks and delivers the answers that were given during the event that just ended. Returns

@@ -97,11 +97,17 @@ TEST_CASE("a third of the runs have three to eight related faults") {
   CHECK(few < 1'200);
 }
 
-TEST_CASE("the longest faults outlast every liveness timeout") {
+TEST_CASE("the longest faults outlast the time limit of every check that runs during faults") {
   for (std::uint64_t seed = 1; seed <= 1'000; ++seed) {
-    const Knobs knobs = draw_knobs(draw_plan(seed));
-    CHECK(Faults::longest(knobs) >
-          LivenessChecks::timeout(knobs) + knobs.raft.election_timeout_max);
+    const Plan plan = draw_plan(seed);
+    const Knobs knobs = draw_knobs(plan);
+    // The checks are periodic, so they may notice a violation an election timeout late.
+    const Micros observed = Faults::longest(plan, knobs) - knobs.raft.election_timeout_max;
+    CAPTURE(seed);
+    CHECK(observed > LivenessChecks::timeout(knobs));
+    CHECK(observed > knobs.request_timeout);
+    if (plan.lock_clients > 0) CHECK(observed > LockCalls::timeout(knobs, 0));
+    if (plan.tree_clients > 0) CHECK(observed > TreeClients::longest_session());
   }
 }
 
