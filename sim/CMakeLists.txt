@@ -1,6 +1,7 @@
 # The simulator. Everything except main() is a library, so that tests can link it.
 ticketd_library(sim
   SOURCES audit.cpp clients.cpp clients_requests.cpp command.cpp convergence_checks.cpp disk.cpp
+          drills.cpp drills_clients.cpp drills_leader.cpp drills_operators.cpp
           durable_state.cpp election_checks.cpp engine.cpp events.cpp executor.cpp faults.cpp
           file.cpp founding.cpp founding_world.cpp liveness_checks.cpp lock_audit.cpp
           lock_calls.cpp lock_checks.cpp lock_clients.cpp lock_model.cpp minority.cpp network.cpp

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "replica/replica.h"
+#include "sim/drills.h"
 #include "sim/lock_checks.h"
 #include "sim/probes.h"
 #include "sim/simulation.h"
@@ -42,6 +43,7 @@ void ConvergenceChecks::run() {
   check_locks_after_faults(simulation_);
   await_stable_leader();
   check_isolated_successor();
+  Drills(simulation_, [this] { await_convergence(); }).run();
 }
 
 bool ConvergenceChecks::has_healthy_leader() const {
@@ -105,7 +107,7 @@ void ConvergenceChecks::await_answers() {
   const TreeAudit& tree = simulation_.oracle.tree;
   require(simulation_.run_until([&] { return tree.sessions() == 0; },
                                 kElectionTimeouts * simulation_.knobs.raft.election_timeout_max +
-                                    simulation_.tree_clients.longest_session()),
+                                    TreeClients::longest_session()),
           tree.sessions(),
           " sessions of silent clients did not expire after the end of the faults:",
           describe_problems());

@@ -426,6 +426,7 @@ void Network::cut(std::uint32_t from, std::uint32_t to) {
 void Network::clog(std::uint32_t from, std::uint32_t to, Micros until) {
   Micros& clogged = path(from, to).clogged_until;
   clogged = std::max(clogged, until);
+  clogged_until_ = std::max(clogged_until_, until);
 }
 
 void Network::heal(std::uint32_t from, std::uint32_t to) {

@@ -118,6 +118,8 @@ class Network {
   /// Returns when the last cut or clog of this link ended, which may be in the future for a clog.
   /// Returns nullopt if the link is cut now.
   std::optional<Micros> free_since(std::uint32_t from, std::uint32_t to) const;
+  /// Returns when the last clog of any link ends. Healing does not release the delayed frames.
+  Micros clogged_until() const { return clogged_until_; }
   void calm_down() { calm_ = true; }
 
  private:
@@ -159,6 +161,7 @@ class Network {
   std::vector<std::uint32_t> free_;
   std::vector<Path> paths_;
   std::uint32_t cut_paths_ = 0;
+  Micros clogged_until_ = 0;
   bool calm_ = false;
 };
 

@@ -24,13 +24,13 @@ Probes::Probes(Simulation& simulation) : simulation_(simulation) {
   for (const auto& process : simulation.processes()) {
     if (!simulation.is_member(*process) || simulation.minority.includes(*process)) continue;
     if (process->up() && !simulation.is_reachable(*process)) continue;
-    const std::string key = "probe-" + std::to_string(process->index());
-    add(*process, "ticket", ticket::Request{});
-    add(*process, "keyed", {ticket::Kind::kTake, "probe", 2, key});
-    add(*process, "read", ticket::Lookup{{"probe", ""}}, false);
-    add(*process, "stale read", ticket::Lookup{{"probe"}}, true);
-    add(*process, "list", ticket::Listing{"", "", 4}, false);
+    add(*process, Kinds::kAll);
   }
+}
+
+Probes::Probes(Simulation& simulation, const std::vector<Process*>& members, Kinds kinds)
+    : simulation_(simulation) {
+  for (Process* member : members) add(*member, kinds);
 }
 
 Probes::Probes(Simulation& simulation, Process& process) : simulation_(simulation) {
@@ -38,11 +38,24 @@ Probes::Probes(Simulation& simulation, Process& process) : simulation_(simulatio
   add(process, "read", ticket::Lookup{{"probe"}}, false);
 }
 
+void Probes::add(Process& process, Kinds kinds) {
+  if (kinds == Kinds::kAll) {
+    const std::string key = "probe-" + std::to_string(process.index());
+    add(process, "ticket", ticket::Request{});
+    add(process, "keyed", {ticket::Kind::kTake, "probe", 2, key});
+  }
+  add(process, "read", ticket::Lookup{{"probe", ""}}, false);
+  add(process, "stale read", ticket::Lookup{{"probe"}}, true);
+  add(process, "list", ticket::Listing{"", "", 4}, false);
+}
+
 void Probes::add(Process& process, std::string what, ticket::Request request) {
   Probe& probe = probes_.emplace_back();
   probe.process = &process;
   probe.what = std::move(what);
-  probe.asked = SentRequest{std::move(request), {}};
+  SentRequest sent{std::move(request), {}};
+  sent.forwarded = true;
+  probe.asked = std::move(sent);
 }
 
 void Probes::add(Process& process, std::string what, ticket::Query query, bool stale) {

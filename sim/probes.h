@@ -25,6 +25,9 @@ class Probes {
   /// Sends only a change and a read, and only to this process. Destroy the probes before the
   /// process ends.
   Probes(Simulation& simulation, Process& process);
+  enum class Kinds { kAll, kOnlyReads };
+  /// Sends requests only to these members.
+  Probes(Simulation& simulation, const std::vector<Process*>& members, Kinds kinds);
 
   /// Runs the simulation until all requests have succeeded. Throws a Violation if that takes too
   /// long.
@@ -50,6 +53,7 @@ class Probes {
     bool done = false;
   };
 
+  void add(Process& process, Kinds kinds);
   void add(Process& process, std::string what, ticket::Request request);
   void add(Process& process, std::string what, ticket::Query query, bool stale);
   void go_on(Probe& probe);

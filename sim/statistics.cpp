@@ -125,6 +125,7 @@ std::string Statistics::describe(double seconds, double processor) const {
       "after the faults: nodes still in trouble %llu  probes %llu  time to a leader %.3f s per run",
       number(troubled), number(probes),
       static_cast<double>(time_to_leader) / 1e6 / static_cast<double>(std::max(seeds, one)));
+  text.line("  drills %llu in %llu runs", number(drills), number(drilled));
   text.line("%-12s %10s %14s %10s %10s %10s   %10s %10s", "fault", "follower", "pre-candidate",
             "candidate", "leader", "down", "saving", "installing");
   for (std::size_t i = 0; i < kFaults; ++i) {

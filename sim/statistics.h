@@ -75,6 +75,8 @@ struct Statistics {
   std::uint64_t upgrades = 0, outdated_nodes = 0;
   /// Nodes that stayed in trouble after the others had healed, and requests sent by Probes.
   std::uint64_t troubled = 0, probes = 0;
+  /// Runs that were ready for drills, and the drills that began.
+  std::uint64_t drilled = 0, drills = 0;
   /// How often LivenessChecks probed a healthy majority, and how often the check of `ticketd
   /// recover` ran.
   std::uint64_t liveness_checks = 0, recoveries = 0;

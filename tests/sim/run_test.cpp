@@ -111,6 +111,28 @@ TEST_CASE("the longest faults outlast the time limit of every check that runs du
   }
 }
 
+TEST_CASE("a leadership transfer that is too slow for its drill is a violation") {
+  Overrides overrides;
+  overrides.faults.emplace().set(Fault::kTransfers, true);
+  overrides.voters = 3;
+  overrides.operations = 50;
+  overrides.learners = overrides.tree_clients = overrides.lock_clients = 0;
+  for (const bool slow : {false, true}) {
+    Simulation simulation(draw_plan(1, overrides));
+    std::function<void()> slow_down = [&] {
+      if (simulation.healed()) simulation.knobs.write_min = simulation.knobs.write_max = 20'000;
+      simulation.events.after(1'000, slow_down);
+    };
+    if (slow) {
+      slow_down();
+      CHECK_THROWS_AS(simulation.run(), Violation);
+    } else {
+      simulation.run();
+    }
+    CHECK(simulation.statistics.drills == 1);
+  }
+}
+
 // --- Liveness, and disks that may be lost --------------------------------------------------------
 
 namespace {

@@ -1,0 +1,129 @@
+// Drills for what locks and sessions promise about time.
+#include <limits>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "replica/replica.h"
+#include "services/tree/tree.h"
+#include "sim/drills.h"
+#include "sim/simulation.h"
+#include "sim/violation.h"
+
+namespace ticketd::sim {
+
+namespace {
+
+constexpr Micros kSessionTimeout = 4'000'000;
+
+/// A client that opens a session with kSessionTimeout, and then does nothing.
+class IdleClient final : public tree::Client {
+ public:
+  explicit IdleClient(Process& member) : tree::Client(std::numeric_limits<std::uint64_t>::max()) {
+    member.on_loop([this, &member] { member.tree().open(*this, kSessionTimeout / 1'000); });
+  }
+
+  void on_attached(const std::optional<tree::Attached>& attached) override {
+    is_attached = attached.has_value();
+  }
+  void on_written(const tree::Outcome& /*outcome*/) override {}
+  void on_event(const tree::Event& /*event*/, tree::Zxid /*zxid*/) override {}
+  void on_settled() override {}
+  void on_contact() override {}
+  void on_lost(std::string_view /*why*/) override { is_lost = true; }
+  const tree::Identities& identities() const override { return identities_; }
+
+  bool is_attached = false;
+  /// True once the member has closed the connection, and no longer refers to this object.
+  bool is_lost = false;
+
+ private:
+  const tree::Identities identities_;
+};
+
+}  // namespace
+
+/// One owner takes a lock and abandons it. A second one waits too briefly, and a third one gets it.
+void Drills::time_lock() {
+  // The waiters of other clients may have used up the leader's limit.
+  if (simulation_.leader()->locks().table().waiting() > 0) return;
+  const std::uint64_t ttl_ms = random_.between(100, 200);
+  const std::uint64_t wait_ms = ttl_ms / 4;
+  const auto take = [&](const char* owner, std::uint64_t wait, Window window,
+                        lock::Verdict expected) {
+    const auto call = std::make_shared<LockCall>();
+    call->request = lock::Take{"drill", owner, ttl_ms, wait};
+    simulation_.lock_clients.calls.send(pick(), call);
+    // Other clients may have used up the member's long polls, which are refused immediately.
+    if (wait > 0 && call->answer && std::holds_alternative<services::Refusal>(*call->answer)) {
+      return;
+    }
+    await(std::string("the ") + owner + " of a lock is answered", window,
+          [&call] { return call->answer.has_value(); });
+    const auto* outcome = std::get_if<lock::Outcome>(&*call->answer);
+    require(outcome != nullptr && outcome->verdict == expected, "drill: the ", owner,
+            " of a lock gets a wrong answer");
+  };
+  const Micros taken = simulation_.events.now();
+  take("holder", 0, {0, kAtOnce}, lock::Verdict::kDone);
+  take("first-waiter", wait_ms, {shortest(wait_ms * 1'000), longest(wait_ms * 1'000) + kAtOnce},
+       lock::Verdict::kRefused);
+  const Micros passed = simulation_.events.now() - taken;
+  const Micros ttl = ttl_ms * 1'000;
+  take("second-waiter", 10 * ttl_ms, {shortest(ttl) - passed, longest(ttl) + kAtOnce - passed},
+       lock::Verdict::kDone);
+}
+
+/// A session expires 1.25 timeouts after its client's last message. The leader rounds that up by
+/// 100 ms, and looks for such sessions every 200 ms, so 1.5 timeouts are enough on any clock.
+void Drills::time_session() {
+  Process& member = pick();
+  IdleClient client(member);
+  await("a session is opened", {0, kAtOnce}, [&client] { return client.is_attached; });
+  simulation_.run_for(random_.below(kSessionTimeout / 2));
+  member.on_loop([&] { member.tree().heard(client); });
+  await("a silent session expires", {shortest(kSessionTimeout * 5 / 4), kSessionTimeout * 3 / 2},
+        [&client] { return client.is_lost; });
+}
+
+/// The leader looks for unused znodes once a minute, and deletes all of them, however many pages
+/// they fill. It may have looked just before the last time to live ended.
+void Drills::await_sweep() {
+  constexpr Micros kSweepInterval = 60'000'000;
+  constexpr Micros kTicks = 1'000'000;
+  const Process& member = pick();
+  const auto are_deleted = [&member] {
+    return member.replica().state().list({std::string(tree::kUnusedPrefix), "", 1}).empty();
+  };
+  const Micros latest = longest(TreeClients::kMaxTtlMs * 1'000 + kSweepInterval + kTicks);
+  require(simulation_.run_until(are_deleted, latest),
+          "drill: a znode outlives its time to live by more than a minute");
+}
+
+/// Cuts all links for as long as the longest fault. A member closes a client's connection after
+/// half of the session's timeout, and the length of the outage must not delay the next election.
+void Drills::isolate_everybody() {
+  const raft::Term term = simulation_.leader()->replica().node().current_term();
+  const Micros end =
+      simulation_.events.now() + Faults::longest(simulation_.plan, simulation_.knobs);
+  std::optional<IdleClient> client;
+  // With tiny limits, the leader may refuse to confirm its contact with a member.
+  if (simulation_.plan.tree_clients > 0 && !simulation_.plan.faults.has(Fault::kTinyLimits)) {
+    client.emplace(pick());
+    await("a session is opened", {0, kAtOnce}, [&client] { return client->is_attached; });
+  }
+  cut(links_of(running()));
+  if (client) {
+    // The member's last contact with the leader may be 200 ms old, and it checks every 200 ms.
+    await("an isolated member disconnects its client",
+          {kSessionTimeout * 3 / 8, kSessionTimeout * 5 / 8},
+          [&client] { return client->is_lost; });
+  }
+  simulation_.run_for(end - simulation_.events.now());
+  heal(links_of(running()));
+  await_successor(term, {0, elections()});
+}
+
+}  // namespace ticketd::sim

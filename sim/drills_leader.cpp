@@ -1,0 +1,148 @@
+// Drills in which the leader leaves or falls sick. All require at least three voters.
+#include <utility>
+
+#include "replica/replica.h"
+#include "sim/drills.h"
+#include "sim/simulation.h"
+#include "sim/violation.h"
+
+namespace ticketd::sim {
+
+namespace {
+
+/// Longer than any drill.
+constexpr Micros kUntilHealed = 3'600'000'000;
+
+}  // namespace
+
+void Drills::await_successor(raft::Term term, Window window) {
+  await("a new leader is ready", window, [this, term] {
+    const Process* leader = simulation_.leader();
+    return leader != nullptr && leader->replica().node().current_term() > term &&
+           leader->replica().node().ready_to_serve();
+  });
+}
+
+// --- Leaders that leave --------------------------------------------------------------------------
+
+/// Checks that `cause` leads to a new leader within `latest`, in a single election.
+void Drills::replace_leader(Micros latest, const std::function<void(Process&)>& cause) {
+  Process& leader = *simulation_.leader();
+  const raft::Term term = leader.replica().node().current_term();
+  cause(leader);
+  await_successor(term, {0, latest});
+  const raft::Term next = simulation_.leader()->replica().node().current_term();
+  require(next == term + 1, "drill: the leader of term ", term, " is replaced only in term ", next);
+}
+
+void Drills::transfer_leadership() {
+  replace_leader(kAtOnce, [this](Process& leader) {
+    simulation_.network.client_call(leader, net::TransferCall{}, kAtOnce, [](const auto&) {});
+  });
+}
+
+/// The process restarts by itself.
+void Drills::stop_leader() {
+  replace_leader(kAtOnce, [](Process& leader) { leader.stop(); });
+}
+
+/// The voters notice the closed connections, and campaign one after the other, a sixteenth of a
+/// heartbeat interval apart. That is at least 780 us, which is enough for a whole election.
+void Drills::kill_leader() {
+  Process& leader = *simulation_.leader();
+  const Micros turns = configuration().voter_count() * simulation_.knobs.raft.heartbeat_interval;
+  replace_leader(longest(turns / 16) + kAtOnce, [](Process& killed) { killed.crash(); });
+  demand_service("the former leader is down", running());
+  simulation_.operators.restart(leader);
+}
+
+// --- Leaders that stay sick ----------------------------------------------------------------------
+
+/// Returns the time limit for an election after timeouts. Two timeouts may pass until a leader has
+/// stepped down, or until nodes have reconnected. An attempt takes one timeout, and fails only if
+/// two voters campaign within about 100 us. Their timeouts are spread over at least 80 ms, so that
+/// happens in 1% of the attempts, and never six times in a row.
+Micros Drills::elections() const {
+  return longest((2 + 6) * simulation_.knobs.raft.election_timeout_max);
+}
+
+/// Makes the leader deaf, mute, or both.
+void Drills::cut_off_leader() {
+  const raft::Options& raft = simulation_.knobs.raft;
+  Process& leader = *simulation_.leader();
+  Cuts cuts = links_of({&leader});
+  if (random_.chance(2, 3)) {
+    std::erase_if(cuts, [&leader, is_deaf = random_.chance(1, 2)](const Cut& each) {
+      return (is_deaf ? each.from : each.to) == leader.index();
+    });
+  }
+  cut(cuts);
+  // The followers' timeouts began with the last heartbeat.
+  const Micros earliest = shortest(raft.election_timeout_min) - longest(raft.heartbeat_interval);
+  await_successor(leader.replica().node().current_term(), {earliest - kAtOnce, elections()});
+  demand_service("the former leader is cut off", running({&leader}));
+  heal(cuts);
+}
+
+/// If clients only read, the leader has no save that could time out.
+void Drills::hang_leader() {
+  Process& leader = *simulation_.leader();
+  leader.disk().hang_until(simulation_.events.now() + kUntilHealed);
+  demand_service("the leader's disk hangs", running({&leader}),
+                 random_.chance(1, 2) ? Probes::Kinds::kAll : Probes::Kinds::kOnlyReads);
+  leader.disk().heal();
+}
+
+/// Hangs the disk of a new leader that has saved its first entry, but cannot commit it before some
+/// followers have received a snapshot. So the leader has nothing to write. Requires five voters.
+void Drills::hang_successor() {
+  Process& leader = *simulation_.leader();
+  const raft::Term term = leader.replica().node().current_term();
+  std::vector<Process*> laggards = running({&leader});
+  std::erase_if(laggards, [this](const Process* each) {
+    return !configuration().is_voter(each->durable().member());
+  });
+  while (laggards.size() > configuration().voter_count() - configuration().quorum_size()) {
+    std::swap(laggards[random_.below(laggards.size())], laggards.back());
+    laggards.pop_back();
+  }
+  cut(links_of(laggards));
+  // A checkpoint discards the entries that the checkpoint before it has stored.
+  const std::uint64_t log_tail = std::exchange(simulation_.knobs.log_tail, 0);
+  for (int checkpoints = 0; checkpoints < 2; ++checkpoints) {
+    demand_service("a minority is cut off", {&leader});
+    simulation_.run_for(simulation_.knobs.checkpoint_interval + kAtOnce);
+  }
+  simulation_.knobs.log_tail = log_tail;
+  heal(links_of(laggards));
+  cut(links_of({&leader}));
+  await("a new leader saves its first entry", {0, kPatience}, [this, term] {
+    const Process* next = simulation_.leader();
+    return next != nullptr && next->replica().node().current_term() > term &&
+           !next->disk().writing();
+  });
+  Process& successor = *simulation_.leader();
+  successor.disk().hang_until(simulation_.events.now() + kUntilHealed);
+  demand_service("the new leader's disk hangs", running({&leader, &successor}));
+  successor.disk().heal();
+  heal(links_of({&leader}));
+}
+
+/// The cluster refuses changes while a voter is low on space, but not after that voter has died.
+void Drills::kill_full_leader() {
+  // A node learns its free space in a checkpoint, at most a second after a change, and reports it
+  // every five heartbeats.
+  constexpr Micros kReported = 2'000'000;
+  // Requests in the 10 s for which the report counts would only cost processor time.
+  constexpr Micros kOutdated = 10'000'000;
+  Process& leader = *simulation_.leader();
+  demand_service("all nodes are healthy", {&leader});
+  leader.disk().set_space(true, false);
+  simulation_.run_for(kReported);
+  leader.crash();
+  simulation_.run_for(kOutdated);
+  demand_service("a voter that was low on space is down", running());
+  simulation_.operators.restart(leader);
+}
+
+}  // namespace ticketd::sim

@@ -1,0 +1,91 @@
+// Drills in which operators ask for nonsense. Any answer is fine, but the membership must make
+// sense afterwards.
+#include <algorithm>
+#include <set>
+
+#include "replica/replica.h"
+#include "sim/drills.h"
+#include "sim/simulation.h"
+#include "sim/violation.h"
+
+namespace ticketd::sim {
+
+namespace {
+
+/// An id that no node has yet.
+constexpr raft::NodeId kStranger(1'000'000);
+
+}  // namespace
+
+/// Asks to admit a node that cannot work. If the cluster did, it would have a member without a
+/// process.
+void Drills::request_impossible_join() {
+  net::JoinCall call;
+  call.node = kStranger;
+  call.join_token = 1;
+  call.replace = random_.chance(1, 2);
+  call.learner = random_.chance(1, 2);
+  call.addresses.peer = "10.9.9.9:9000";
+  call.newest_format = raft::kNewestLogFormat;
+  switch (random_.below(4)) {
+    case 0:
+      call.addresses.peer = pick().address();
+      break;
+    case 1:
+      call.addresses.peer = "10.9.9.9:port";
+      break;
+    case 2:
+      call.newest_format = raft::kOldestLogFormat;
+      break;
+    default:
+      call.is_member = true;
+  }
+  simulation_.network.client_call(*simulation_.leader(), call, kAtOnce, [](const auto&) {});
+  simulation_.run_for(kAtOnce);
+  await_convergence_();
+}
+
+/// Sends requests about one node in quick succession, so that each finds the previous one half
+/// done: other nodes join with its id or replace it although it is alive, as voters or learners,
+/// and one of its incarnations is removed or asked to lead.
+void Drills::request_conflicting_changes() {
+  const raft::NodeId node = random_.chance(1, 4) ? kStranger : pick().node_id();
+  std::set<raft::NodeId> voters;
+  for (const raft::Member& member : configuration().members()) {
+    if (member.voter) voters.insert(member.id.node);
+  }
+  Operators& operators = simulation_.operators;
+  for (std::uint64_t left = random_.between(2, 5); left > 0; --left) {
+    Process& asked = simulation_.leader() != nullptr ? *simulation_.leader() : pick();
+    const std::uint64_t request = random_.below(6);
+    if (request == 0) {
+      const auto oldest = std::ranges::find(configuration().members(), node,
+                                            [](const raft::Member& each) { return each.id.node; });
+      const bool is_known = oldest != configuration().members().end();
+      const raft::MemberId victim = is_known ? oldest->id : raft::MemberId{node, {}};
+      operators.request_removal(asked, victim, random_.chance(1, 2));
+      voters.erase(node);
+    } else if (request == 1) {
+      simulation_.network.client_call(asked, net::TransferCall{node}, kAtOnce, [](const auto&) {});
+    } else {
+      const bool replace = random_.chance(7, 8);
+      operators.join(simulation_.add_process(node), replace, random_.chance(1, 3));
+    }
+    // An admission takes about 1 ms, and the new node catches up in 10 ms or more.
+    simulation_.run_for(log_uniform(random_, 200, 50'000));
+  }
+  simulation_.run_for(kAtOnce);
+  await_convergence_();
+  await("each node is a member only once, and each voter that was not removed still votes",
+        {0, kPatience}, [&] {
+          std::set<raft::NodeId> nodes;
+          std::set<raft::NodeId> lost = voters;
+          for (const raft::Member& member : configuration().members()) {
+            if (!nodes.insert(member.id.node).second) return false;
+            if (member.voter) lost.erase(member.id.node);
+          }
+          return lost.empty();
+        });
+}
+
+}  // namespace ticketd::sim
