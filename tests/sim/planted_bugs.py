@@ -13,13 +13,13 @@ Usage: planted_bugs.py list
 import sys
 from pathlib import Path
 
-from bugs import founding, lock, lock_routes, node, process, raft, tree
+from bugs import blind_spots, founding, lock, lock_routes, node, process, raft, tree
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 
 # BUGS are the bugs that the simulator finds. TESTED_BUGS name the test that finds them. ALL_BUGS
 # adds those that ticketd-jepsen finds.
-BUGS = raft.BUGS + node.BUGS + tree.BUGS + lock.BUGS + founding.BUGS
+BUGS = raft.BUGS + node.BUGS + tree.BUGS + lock.BUGS + founding.BUGS + blind_spots.BUGS
 TESTED_BUGS = process.BUGS
 ALL_BUGS = BUGS + TESTED_BUGS + tree.FRONT_END_BUGS + lock_routes.FRONT_END_BUGS
 
