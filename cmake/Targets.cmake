@@ -8,6 +8,7 @@
 #
 # A test has its folder's name as a label. Tests with the label "threads" also run with the thread
 # sanitizer. Tests that need no real nodes, simulator, disk or linters get the label "quick".
+# `scripts/test` runs tests with the label "long" only with --all.
 #
 # With a sanitizer, or with TICKETD_WHOLE_LIBRARIES, each library is compiled as one file, which
 # takes half the time. List sources under APART if their local names conflict with another source.

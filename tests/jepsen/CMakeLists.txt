@@ -26,7 +26,7 @@ function(jepsen_run_test name)  # runs the given classes or tests of run_test.py
   ticketd_script_test(${name}
     COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/run_test.py
             $<TARGET_FILE:ticketd-jepsen> ${ARGN}
-    DEPENDS ticketd-jepsen ticketd LABELS jepsen process TIMEOUT 400)
+    DEPENDS ticketd-jepsen ticketd LABELS jepsen process long TIMEOUT 400)
 endfunction()
 if(TICKETD_SANITIZE)  # two runs are enough to show nodes under faults
   jepsen_run_test(jepsen_run Run.test_a_run_on_virtual_hosts_with_tls_passes InTurn)

@@ -10,10 +10,10 @@ package_test(install)
 package_test(version)
 # Builds with a sanitizer are not packaged.
 if(NOT TICKETD_SANITIZE)
-  package_test(deb tools)
-  package_test(root tools)
-  package_test(first_cluster tools)
-  package_test(tarball tools)
+  package_test(deb tools long)
+  package_test(root tools long)
+  package_test(first_cluster tools long)
+  package_test(tarball tools long)
   # Compiles a clone, which takes long if the compiler cache is empty.
   set_tests_properties(package_root PROPERTIES TIMEOUT 900)
   # Downloads a Debian system.

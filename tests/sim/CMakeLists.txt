@@ -4,19 +4,16 @@ ticketd_test(sim
           scenario_test.cpp
   LINKS sim replica net store ticket lock raft base)
 
-# Seeds derived from the commit, as many as fit into the time limit. The sanitizers are slow and run
-# fewer. One process only, because other tests run at the same time.
-set(minutes 1)
-if(TICKETD_SANITIZE)
-  set(minutes 0.5)
-endif()
+# Seeds derived from the commit, as many as fit into the time limit. One process only, because other
+# tests run at the same time. .ci/run tries more seeds.
+set(minutes 0.5)
 ticketd_script_test(sim_fresh_seeds
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py $<TARGET_FILE:ticketd-sim>
           fresh 5000 ${minutes} 0 --jobs 1
   DEPENDS ticketd-sim LABELS sim TIMEOUT 400)
 ticketd_script_test(sim_founding
   COMMAND ticketd-sim --founding --seeds 1..20000 --minutes ${minutes} --jobs 1 --quiet
-  DEPENDS ticketd-sim LABELS sim TIMEOUT 400)
+  DEPENDS ticketd-sim LABELS sim long TIMEOUT 400)
 # Seeds that once found a bug.
 if(NOT TICKETD_SANITIZE)
   ticketd_script_test(sim_regression_seeds

@@ -6,7 +6,6 @@ Usage: seeds_test.py EXECUTABLE fresh COUNT MINUTES AFTER [OPTION...]
        seeds_test.py EXECUTABLE usage
 """
 
-import os
 import re
 import subprocess
 import sys
@@ -19,9 +18,7 @@ def run(arguments):
 
 def fresh(executable, count, minutes, after, *options):
     """Derives the seeds from the commit, so that every commit tests new ones and a run can be
-    repeated. Skips the first `after` seeds, which other tests run. TICKETD_SIM_MINUTES replaces
-    the time limit."""
-    minutes = os.environ.get("TICKETD_SIM_MINUTES", minutes)
+    repeated. Skips the first `after` seeds, which other tests run."""
     commit = subprocess.run(["git", "rev-parse", "HEAD"], capture_output=True, text=True,
                             check=True).stdout.strip()
     first = int(commit[:10], 16) + int(after)
