@@ -100,8 +100,10 @@ void ReadySet::tell() {
     // Skip events of members that an earlier callback has removed, even if the slot was reused.
     if (Member* member = find(events[static_cast<std::size_t>(i)].data.u64)) {
       const std::uint32_t seen = events[static_cast<std::size_t>(i)].events;
-      const bool ended = (seen & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
-      member->ready(ended || (seen & EPOLLIN) != 0, ended || (seen & EPOLLOUT) != 0,
+      const bool broken = (seen & (EPOLLHUP | EPOLLERR)) != 0;
+      // A client that has only stopped sending has made no room for output.
+      const bool ended = broken || (seen & EPOLLRDHUP) != 0;
+      member->ready(ended || (seen & EPOLLIN) != 0, broken || (seen & EPOLLOUT) != 0,
                     ended || (seen & EPOLLPRI) != 0);
     }
   }

@@ -5,6 +5,7 @@ import json
 import os
 import socket
 import stat
+import time
 import unittest
 
 from certificates import Certificate
@@ -85,6 +86,9 @@ class Clients(ProcessTest):
         for target in "/", "/seq/a":
             self.assertEqual(307, curl("-X", "POST", f"http://{follower.http}{target}").status)
             self.assertEqual(200, post(follower, target).status)
+        with connect(follower, "redis") as connection:
+            connection.sendall(b"TICKET b\r\n")
+            self.assertEqual(b":0\r\n", connection.recv(100))
 
     def test_permissions_apply_but_tls_is_optional(self):
         cluster = self.new_cluster()
@@ -117,6 +121,10 @@ class Clients(ProcessTest):
             request = b"GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n"
             connection.sendall(request * 100)
             connection.shutdown(socket.SHUT_WR)
+            connection.recv(1, socket.MSG_PEEK)
+            before = node.cpu_s()
+            time.sleep(1)
+            self.assertLess(node.cpu_s() - before, 0.3, "the node spins while it waits for room")
             self.assertEqual(100, read_to_end(connection).count(b"HTTP/1.1 200 OK\r\n"))
 
 
