@@ -44,6 +44,11 @@ bool Connection::defer_read(Request& request) {
 void Connection::on_operation(const tree::FindNode& find) {
   const bool was_advancing = std::exchange(advancing_, true);  // on_settled() advances
   while (sent_ > 0 && queue_.front().is_deferred) {
+    const bool may_read = !is_certificate_void() && principal_.may(access::Permission::kTree);
+    if (queue_.front().op != Op::kPing && !may_read) {
+      end("a client's permission to use the tree was removed from the access file");
+      break;
+    }
     --sent_;
     --deferred_;
     start_read(queue_.front(), find);

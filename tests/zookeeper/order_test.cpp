@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "access/file.h"
 #include "tests/zookeeper/members.h"
 
 namespace ticketd::zookeeper {
@@ -208,6 +209,26 @@ std::uint64_t entries_for(Op read, std::size_t data_bytes, bool is_cached = true
 TEST_CASE("writes share an entry although there are reads of small nodes between them") {
   for (const Op read : {Op::kGetData, Op::kExists, Op::kPing}) CHECK(entries_for(read, 10) < 16);
   CHECK(entries_for(Op::kGetData, 10, false) < 16);
+}
+
+TEST_CASE("a read between two writes gets no data if its permission is removed while it waits") {
+  testing::Members members(1);
+  tree::Tree& tree = members.at(1).services->tree;
+  const Options options;
+  auto opened = Server::open(members.loop, options);
+  REQUIRE(opened);
+  members.ports[1] = *std::move(opened);
+  members.ports[1]->start(tree, [] { return Role{"leader", 1, 0, 0}; });
+  Client client(members, 1);
+  REQUIRE(client.error_of(client.create("/a")) == 0);
+  client.set("/a", "first");
+  const std::int32_t read = client.send(Op::kGetData, "/a");
+  client.set("/a", "second");
+  // Virtual time stands still, so neither write is committed.
+  REQUIRE(
+      serve::testing::run_until(members.loop, [&] { return tree.request_counts().waiting == 2; }));
+  options.guard->install(*access::parse_rules("* - observe", "file"));
+  while (const auto message = client.receive()) REQUIRE(message->xid != read);
 }
 
 TEST_CASE("the answers that wait for one entry are limited in number and in size") {
