@@ -10,6 +10,8 @@
 
 namespace ticketd::replica {
 
+using Code = net::ErrorReply::Code;
+
 namespace {
 
 bool continues_run(const ticket::Request& run, const ticket::Request& request) {
@@ -33,7 +35,7 @@ ticket::Answer part_of(const ticket::Answer& run, std::uint32_t offset, std::uin
 /// previous attempt.
 void send_alone(Replica& replica, const ticket::Request& request, raft::Micros timeout,
                 const net::ErrorReply& earlier, ticket::AnswerDone done) {
-  const bool may_be_done = earlier.code == net::ErrorReply::Code::kUnknown;
+  const bool may_be_done = earlier.code == Code::kUnknown;
   replica.ask_leader(net::ChangeCall{request.kind, request.sequence, request.value, request.key, 0},
                      timeout, [may_be_done, done = std::move(done)](const net::Reply& reply) {
                        if (!may_be_done || net::is_verdict(reply)) {
@@ -121,7 +123,6 @@ void Forwarder::answer(Replica* replica, const Batch& batch, const net::Reply& r
 /// idempotency key lets any leader report the outcome.
 void Forwarder::on_error(Replica* replica, const ticket::Request& request, const Caller& caller,
                          const net::ErrorReply& error) {
-  using Code = net::ErrorReply::Code;
   const bool repeats =
       error.code == Code::kRefused || (error.code == Code::kUnknown && !request.key.empty());
   const raft::Time deadline = caller.waiter.deadline;
