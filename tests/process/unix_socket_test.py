@@ -3,9 +3,9 @@
 
 import json
 import os
+import select
 import socket
 import stat
-import time
 import unittest
 
 from certificates import Certificate
@@ -121,11 +121,18 @@ class Clients(ProcessTest):
             request = b"GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n"
             connection.sendall(request * 100)
             connection.shutdown(socket.SHUT_WR)
-            connection.recv(1, socket.MSG_PEEK)
-            before = node.cpu_s()
-            time.sleep(1)
-            self.assertLess(node.cpu_s() - before, 0.3, "the node spins while it waits for room")
             self.assertEqual(100, read_to_end(connection).count(b"HTTP/1.1 200 OK\r\n"))
+
+    def test_a_half_closed_client_that_reads_nothing_is_disconnected_without_spinning(self):
+        node = add_with_sockets(self.new_cluster(), 1).start()
+        with connect(node, "http") as connection:
+            connection.sendall(b"GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n" * 100)
+            connection.shutdown(socket.SHUT_WR)
+            before = node.cpu_s()
+            closed = select.poll()
+            closed.register(connection, select.POLLHUP)
+            self.assertTrue(closed.poll(40_000 * SLOWDOWN), "the stall timeout did not fire")
+            self.assertLess(node.cpu_s() - before, 3)
 
 
 class Files(ProcessTest):
