@@ -1,10 +1,14 @@
 """Runs ticketd as a process: nodes, and commands that talk to them."""
 
+import atexit
+import functools
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
+import tempfile
 import threading
 import time
 from pathlib import Path
@@ -64,11 +68,24 @@ class Log:
             return value
 
 
+@functools.cache
+def _for_other_users(program):
+    """Returns the program, or a copy of it if other users may not enter its directory."""
+    if all(parent.stat().st_mode & 0o001 for parent in Path(program).parents):
+        return program
+    directory = tempfile.mkdtemp(prefix="ticketd-test-")
+    atexit.register(shutil.rmtree, directory)
+    os.chmod(directory, 0o755)
+    return shutil.copy(program, directory)
+
+
 def spawn(arguments, under=(), env=None, program=TICKETD, **options):
     """Starts ticketd in its own process group, through the command `under` if given. The kernel
     kills it when this process dies."""
     # The kernel kills the child when the thread that forked it ends, so fork from the main thread.
     assert threading.current_thread() is threading.main_thread()
+    if any(str(word).startswith("--reuid") for word in under):
+        program = _for_other_users(program)
     environment = {**os.environ, **(env or {})}
     for sanitizer in ("ASAN", "LSAN", "TSAN", "UBSAN"):
         name = f"{sanitizer}_OPTIONS"
