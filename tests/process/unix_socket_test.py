@@ -17,7 +17,7 @@ from users import Users
 from zookeeper_wire import Client, create
 
 try:
-    import redis
+    from redis import Redis
     NO_REDIS = None
 except ImportError:
     NO_REDIS = absent("python3-redis")
@@ -62,7 +62,7 @@ class Clients(ProcessTest):
     def test_all_protocols_work_without_their_ports(self):
         node = add_with_sockets(self.new_cluster(), 1).start()
         first = int(post(node, "/seq/a").text)
-        with redis.Redis(unix_socket_path=str(path_of(node, "redis"))) as client:
+        with Redis(unix_socket_path=str(path_of(node, "redis"))) as client:
             self.assertEqual(first + 1, client.execute_command("TICKET", "a"))
             self.assertEqual(0, client.info("server")["tcp_port"])
         keeper = Client(str(path_of(node, "zookeeper")))
