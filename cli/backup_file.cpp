@@ -88,7 +88,7 @@ Result<store::SnapshotReader> BackupReader::snapshot() const {
 
 Error BackupReader::unusable(const Error& reason) const {
   return Error{reason.message + ". Use another backup. This one was written by ticketd " +
-               escaped(preface().program) + ": if yours is older, use that version"};
+               escaped(preface().program) + ": if your ticketd is older, use that version"};
 }
 
 std::string summary(const store::SnapshotHeader& header) {

@@ -54,7 +54,7 @@ class BackupReader {
   const store::BackupPreface& preface() const { return backup_->preface(); }
   /// Returns a new reader at the beginning of the snapshot.
   Result<store::SnapshotReader> snapshot() const;
-  /// Returns the snapshot reader's error `reason`, with advice added.
+  /// Appends advice to `reason`, an error from reading the snapshot.
   Error unusable(const Error& reason) const;
 
  private:
@@ -66,8 +66,9 @@ class BackupReader {
 
 /// Describes the contents, as in "4 sequences, 2 idempotency keys, log index 17".
 std::string summary(const store::SnapshotHeader& header);
-/// Describes where the backup comes from, as in "cluster 00000000000000aa, from
-/// 2026-12-20T07:12:03Z (3 h ago), written by ticketd 1.2.0".
+/// Describes where the backup comes from, as in "cluster 00000000000000aa and was made at
+/// 2026-12-20T07:12:03Z (3 h ago) by ticketd 1.2.0". Callers put "The backup is from" or similar
+/// words in front.
 std::string origin(const store::BackupPreface& preface);
 
 }  // namespace ticketd::cli

@@ -1,4 +1,4 @@
-// The clock on which `ticketd lock` counts the time to live.
+// The clock that `ticketd lock` uses to measure a lock's time to live.
 #pragma once
 
 #include <chrono>

@@ -54,8 +54,8 @@ struct Runner {
   int secured(Then then) const {
     return with(read_security(security, given_token), then);
   }
-  /// Like secured(), but never uses a token. For commands that send member-to-member requests,
-  /// which require a cluster key or certificate.
+  /// Like secured(), but never uses a token. Use this for member-to-member requests, which require
+  /// a cluster key or certificate.
   template <class Then>
   int as_member(Then then) const {
     return with(server::read_peer_security(security), then);

@@ -9,7 +9,8 @@
 
 namespace ticketd::cli {
 
-/// Exit codes of `ticketd lock`. Few programs use them, so they stand out from the command's own.
+/// Exit codes of `ticketd lock`. Few programs use these values, so a script can tell them apart
+/// from the exit code of the command that runs under the lock.
 inline constexpr int kExitNotTaken = 75;
 inline constexpr int kExitLockLost = 76;
 inline constexpr int kExitLockError = 125;
@@ -33,7 +34,7 @@ int live(const LiveCommand& command);
 int remove(const RemoveCommand& command, RpcClient& rpc);
 int transfer(const TransferCommand& command, RpcClient& rpc);
 int upgrade(const UpgradeCommand& command, RpcClient& rpc);
-/// Calls `on_barred` after an error that a missing or wrong key has caused.
+/// Calls `on_barred` if a member refused the connection because the key is missing or wrong.
 int run_with_lock(const LockCommand& command, const Result<net::Security>& security,
                   const std::function<void()>& on_barred);
 int bench(const BenchCommand& command);

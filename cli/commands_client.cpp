@@ -16,8 +16,8 @@
 namespace ticketd::cli {
 namespace {
 
-/// Asks for the status of the leader that `node` names. Returns nullopt if `node` names no leader,
-/// or if the named member does not answer or does not lead this cluster.
+/// Returns the status of the member that `node` reports as the leader. Returns nullopt if `node`
+/// knows no leader, or if that member does not answer or is not the leader of this cluster.
 std::optional<net::StatusReply> leader_status(RpcClient& rpc, const net::StatusReply& node) {
   if (node.role == raft::Role::kLeader) return node;
   const auto leader =
@@ -75,8 +75,8 @@ Result<std::string> address_to_check(const LiveCommand& command) {
     return Error{"no node is running in the data directory '" + path +
                  "'; choose another directory with --path, or a node with --peer HOST:PORT"};
   }
-  // The node may have been started with another --path, or this user may lack the permission to
-  // open its lock file.
+  // Fall back to the port. The node may run with a different --path, or this user may lack
+  // permission to open its lock file.
   return address_by_port(target);
 }
 

@@ -23,7 +23,7 @@ struct Leaver {
   raft::MemberId self;
   /// The node's cluster. Answers from other clusters are ignored.
   std::uint64_t cluster_id = 0;
-  /// Addresses that may know the leader: the other members, and the node itself while it runs.
+  /// Nodes to ask for the leader: the other members, and the leaving node if it is running.
   Addresses contacts;
   /// Address of the running node. Empty if it is stopped.
   std::string running_at;
@@ -40,7 +40,7 @@ Error last_voter(raft::NodeId node, const Directory& directory) {
       directory.commands.stop_first() + ", then run " + drop_advice(directory)};
 }
 
-/// Checks that the answering node is the one that is leaving, because two nodes may advertise the
+/// Checks that the node at `address` is really the one that is leaving. Two nodes may advertise the
 /// same address by mistake.
 Status check_answering(const net::StatusReply& node, const std::string& address,
                        const std::string& path) {
@@ -96,7 +96,8 @@ Result<Leaver> stopped_leaver(const StoredNode& stored, const Directory& directo
 Result<Leaver> find_leaver(const LeaveCommand& command, RpcClient& rpc) {
   const std::string& path = command.directory.path;
   if (Status access = store::check_access(path); !access) return access.error();
-  // Try twice, because a node may start after we have read the lock and before we take it.
+  // Try twice, because a node may start between our check of the directory lock and our attempt to
+  // take the lock.
   for (int attempt = 0; attempt < 2; ++attempt) {
     if (const auto holder = running_node(path, command.timeout)) {
       return running_leaver(*holder, path, rpc);

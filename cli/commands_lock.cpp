@@ -27,19 +27,20 @@ using lock::Verdict;
 
 /// Upper bound for the time between renewals, so that a lost lock is noticed soon.
 constexpr std::chrono::seconds kRenewalIntervalMax{10};
-/// A waiter polls the lock after a tenth of the time that it has waited, within these bounds.
+/// Bounds for the interval at which a waiting process polls the lock. Within these bounds, the
+/// interval is a tenth of the time waited so far.
 constexpr std::chrono::milliseconds kPollIntervalMin{10};
 constexpr std::chrono::milliseconds kPollIntervalMax{500};
 
-/// The times that follow from the time to live.
+/// Derives the renewal interval and the watchdog's deadlines from the lock's time to live.
 struct Lease {
   BootClock::duration ttl;
 
   BootClock::duration interval() const {
     return std::min<BootClock::duration>(ttl / 6, kRenewalIntervalMax);
   }
-  /// `sent` is when the last successful renewal was sent. The last tenth of the time to live is a
-  /// margin for a leader whose clock runs faster.
+  /// `sent` is when the last successful renewal was sent. The job is killed after 90% of the time
+  /// to live, which leaves a margin in case the leader's clock runs faster than ours.
   Watchdog::Deadlines deadlines(BootClock::time_point sent) const {
     return {sent + ttl / 3 * 2, sent + ttl / 10 * 9};
   }
@@ -64,8 +65,8 @@ std::string holder_text(const lock::View& view) {
          utc(view.since_ms / 1'000) + (view.text.empty() ? "" : ": " + escaped(view.text));
 }
 
-/// Renews the lock on its own thread, so that a slow member does not delay signals for the command.
-/// The client must not be used by another thread until finish() has returned.
+/// Renews the lock on a separate thread, so that a slow member cannot delay the forwarding of
+/// signals to the command. No other thread may use the LockClient until finish() has returned.
 class Renewer {
  public:
   Renewer(LockClient& client, lock::Renew renew, Lease lease, BootClock::time_point sent,
@@ -77,7 +78,7 @@ class Renewer {
         thread_([this, sent] { keep_renewing(sent); }) {}
   ~Renewer() { finish(); }
 
-  /// Stops renewing. Returns why the last renewal has failed, or an empty string.
+  /// Stops renewing. Returns the error of the last renewal, or an empty string if it succeeded.
   std::string finish() {
     {
       const std::lock_guard guard(mutex_);
@@ -89,7 +90,7 @@ class Renewer {
   }
 
  private:
-  /// Returns false if there is no reason to renew any more.
+  /// Sleeps, and returns false if finish() was called or the watchdog has fired.
   bool sleep(BootClock::duration time) {
     std::unique_lock guard(mutex_);
     return !finished_.wait_for(guard, time, [this] { return is_finished_; }) &&
@@ -169,11 +170,12 @@ class LockedRun {
                        [this](BootClock::duration time) { return sleep(time); });
   }
 
-  /// Returns a renewal with the verdict kDone if the lock was taken, and otherwise the last answer.
+  /// Takes the lock and renews it once. On success, returns the answer to the renewal, with the
+  /// verdict kDone. Otherwise returns the last answer or error.
   Result<LockClient::Answer> acquire() {
     const BootClock::time_point began = BootClock::now();
     const auto end = command_.wait ? began + *command_.wait : BootClock::time_point::max();
-    // Ask for a place in the queue for one time to live only, so that a dead waiter loses it.
+    // Queue for only one time to live per request, so that a dead waiter drops out of the queue.
     const std::uint64_t wait_ms =
         end == began ? 0 : std::min(whole_ms(lease_.ttl), lock::kWaitMsMax);
     const lock::Take take{command_.name, owner_, whole_ms(lease_.ttl), wait_ms, command_.text};
@@ -182,13 +184,15 @@ class LockedRun {
       Result<LockClient::Answer> answer = ask(take);
       if (answer) client_.learn_members();
       if (answer && answer->verdict == Verdict::kDone) {
-        // The lock may have been granted long ago. The renewal also applies --hold.
+        // Renew immediately, because the lock may have been granted long ago and be about to
+        // expire. This renewal also extends the lock to cover --hold.
         answer = ask(lock::Renew{command_.name, owner_, answer->view.number,
                                  whole_ms(std::max(command_.ttl, command_.hold))});
         if (answer && answer->verdict == Verdict::kRefused) continue;
       }
       if (answer && answer->verdict != Verdict::kQueued) return answer;
-      // A waiter outlasts an outage of the cluster, but the first request reports it.
+      // Fail if the cluster is unreachable from the start. Once queued, keep trying through
+      // outages, unless the request is rejected.
       if (!answer && (!has_queued || client_.is_rejected())) return answer;
       if (signal_ != 0 || BootClock::now() >= end) return answer;
       if (!answer) continue;
@@ -200,7 +204,8 @@ class LockedRun {
     }
   }
 
-  /// Polls with reads, which need no log entry. Returns when the Take should be repeated.
+  /// Polls the lock with reads, which add nothing to the Raft log. Returns when it is time to send
+  /// the Take request again.
   void wait_for_turn(BootClock::time_point began, BootClock::time_point until) {
     while (true) {
       const BootClock::time_point now = BootClock::now();
@@ -283,7 +288,8 @@ int run_with_lock(const LockCommand& command, const Result<net::Security>& secur
     print_error(contacts.error().message);
     return kExitLockError;
   }
-  // Leave time to try other members, both for a single request and before the lock is lost.
+  // Limit the wait for one member, so that there is time to try other members before the request
+  // times out or the lock expires.
   const BootClock::duration timeout = command.target.timeout;
   LockClient client(*contacts, *security, std::min(timeout / 2, Lease{command.ttl}.ttl / 5));
   const int code = LockedRun(command, client).carry_out();

@@ -49,7 +49,7 @@ Status check_others(const replica::RecoveryPlan& plan, const net::Security& secu
   if (reply && std::holds_alternative<net::MembersReply>(*reply)) {
     return Error{
         "the other members still have a leader, and a second cluster would issue the same numbers. "
-        "Just start this node: the cluster takes it back"};
+        "Just start this node, and it will rejoin the cluster"};
   }
   const bool is_refused = reply ? is_forbidden(reply) : client.was_barred();
   if (is_refused) {

@@ -32,8 +32,8 @@ namespace {
 constexpr std::chrono::seconds kMemberSearchTime{2};
 /// Maximum clock skew between two machines.
 constexpr std::uint64_t kClockSkewS = 60;
-/// Minimum time that the statistics for --forward auto must cover. A full day includes the busiest
-/// hours.
+/// --forward auto needs traffic statistics for at least a full day, so that they include the
+/// busiest hours.
 constexpr std::uint64_t kDayS = 86'400;
 
 Status check_directory(const Directory& directory) {
@@ -47,8 +47,8 @@ Status check_directory(const Directory& directory) {
                directory.commands.with_options("ticketd drop") + "`"};
 }
 
-/// How far to move every sequence forward, and an explanation of that distance. The explanation is
-/// empty if the user gave the distance.
+/// How far to move every sequence forward. `reason` explains how --forward auto chose the distance,
+/// and is empty if the user gave a number.
 struct Forward {
   std::uint64_t numbers = 0;
   std::string reason;

@@ -57,8 +57,8 @@ int run_here(const RunCommand& command, const ReadAgain& read_again,
   return published ? code : server::kExitError;
 }
 
-/// Returns true if the node cannot start. In that case the command stays in the foreground, where
-/// the user sees the error, and does not create a directory or a log.
+/// Returns true if the node cannot start. The caller then stays in the foreground, so that the user
+/// sees the error and no directory or log file is created.
 bool cannot_run(const RunCommand& command) {
   const bool nothing =
       command.begin.how == server::Begin::How::kRejoin && !store::holds_data(command.node.path);

@@ -28,7 +28,7 @@ std::string_view without_comment(std::string_view line) {
 }
 
 /// Returns true if the text contains non-ASCII spaces, such as no-break spaces copied from a web
-/// page. They would become part of a value.
+/// page. Such spaces would silently become part of a value.
 bool has_hidden_blank(std::string_view text) {
   constexpr std::string_view kHidden[] = {"\u00a0", "\u2007", "\u200b", "\u202f", "\ufeff"};
   return std::any_of(std::begin(kHidden), std::end(kHidden), [&](std::string_view blank) {

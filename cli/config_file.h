@@ -18,8 +18,8 @@ struct ConfigLine {
   std::size_t number;
 };
 
-/// Returns all lines that set options, in their order in the file. Errors contain the line number
-/// and `name`, which is the name of the file. Does not validate values.
+/// Returns all lines that set options, in their order in the file. Errors contain the file name
+/// `name` and the line number. Does not validate values.
 Result<std::vector<ConfigLine>> parse_config(std::string_view text, const std::string& name);
 
 /// Returns a line that parse_config() can read, without a newline. If the value cannot be written

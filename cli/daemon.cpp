@@ -99,8 +99,8 @@ Status detach(int log) {
   } else {
     code = body([&pipe] {
       const char serving = 1;
-      // Ignore errors, because the parent may have exited. There is no SIGPIPE, because the child
-      // has inherited the read end.
+      // Ignore errors, because the parent may have exited. The write cannot raise SIGPIPE, because
+      // this process still has the pipe's read end open.
       [[maybe_unused]] const ssize_t written = ::write(pipe.number(), &serving, 1);
       pipe.close();
     });

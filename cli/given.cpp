@@ -165,7 +165,7 @@ Status check_uses(const Given& given) {
   return {};
 }
 
-/// A word may have one typo for every kLettersForSlip letters.
+/// A suggestion tolerates one typo per this many letters.
 constexpr std::size_t kLettersForSlip = 3;
 
 /// Returns the number of typos between `a` and `b` (the optimal string alignment distance).

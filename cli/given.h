@@ -1,4 +1,4 @@
-// The given options as text, before their values are parsed.
+// The options that the user gave, as text that is not parsed yet.
 #pragma once
 
 #include <cstdint>

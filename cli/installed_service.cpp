@@ -62,7 +62,7 @@ std::string mended(const std::string& path, const User& user, bool is_file) {
       ::stat(path.c_str(), &status) == 0 && status.st_gid != 0 && (status.st_mode & right) != 0
           ? ::getgrgid(status.st_gid)
           : nullptr;
-  // Add the user to the file's group. Giving the file another group could lock out other users.
+  // Prefer adding the user to the file's group. Changing the file's group could lock out others.
   if (owners != nullptr) return "usermod -a -G " + std::string(owners->gr_name) + " " + user.name;
   const std::string word = for_shell(path);
   return is_file ? "chgrp " + user.group_name() + " " + word + "; chmod 640 " + word

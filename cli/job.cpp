@@ -21,8 +21,8 @@ constexpr int kExitNotExecutable = 126;
 constexpr int kExitNotFound = 127;
 constexpr int kExitBySignal = 128;
 
-/// Interval of the check for remaining processes. No signal reports that a process has left the
-/// job.
+/// Interval for polling whether the job still has processes. Polling is needed because no signal is
+/// sent when a process leaves the job.
 constexpr std::chrono::milliseconds kGroupCheck{100};
 
 void mask_signals(int how, std::initializer_list<int> signals) {
@@ -32,7 +32,7 @@ void mask_signals(int how, std::initializer_list<int> signals) {
   ::pthread_sigmask(how, &set, nullptr);
 }
 
-/// Adds the variables of this process that `variables` does not define.
+/// Appends this process's environment to `variables`, except for names that are already there.
 void inherit_environment(std::vector<std::string>& variables) {
   const std::vector<std::string> own = variables;
   for (char** entry = environ; *entry != nullptr; ++entry) {
@@ -61,8 +61,8 @@ Interrupts::Interrupts() {
     if (action.sa_handler != SIG_IGN) ::sigaddset(&signals_, signal);
   }
   ::pthread_sigmask(SIG_BLOCK, &signals_, &original_mask_);
-  // Block SIGCHLD now, so that no thread can take it from Job::wait(). A closed standard error must
-  // not end this process.
+  // Block SIGCHLD before any thread starts, so that only Job::wait() receives it. Block SIGPIPE, so
+  // that writing to a closed standard error does not kill this process.
   mask_signals(SIG_BLOCK, {SIGCHLD, SIGCONT, SIGPIPE});
   std::signal(SIGCHLD, SIG_DFL);  // the kernel discards exit codes if SIGCHLD is ignored
 }
@@ -98,13 +98,13 @@ Status Job::start(std::vector<std::string> words, std::vector<std::string> varia
   inherit_environment(variables);
   const std::vector<char*> arguments = null_terminated(words);
   const std::vector<char*> environment = null_terminated(variables);
-  // With SIGTTOU blocked, this process may take the terminal back from the background.
+  // Block SIGTTOU, so that this process can reclaim the terminal while it is in the background.
   mask_signals(SIG_BLOCK, {SIGTSTP, SIGTTOU});
-  // Adopt the command's orphans, so that the end of each one is noticed and no zombie remains.
+  // Adopt the command's orphaned processes, so that we see them exit and can reap them.
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   terminal_ = ::open("/dev/tty", O_RDWR | O_CLOEXEC);
-  // In a pipeline, another process such as a pager may need the terminal. The command then gets it
-  // only when it tries to use it.
+  // In a pipeline, another process such as a pager may need the terminal. So in that case, the
+  // command gets the terminal only once it tries to use it.
   wants_terminal_ = ::isatty(STDIN_FILENO) != 0 && ::isatty(STDOUT_FILENO) != 0;
 
   std::array<int, 2> ends{};
@@ -121,7 +121,8 @@ Status Job::start(std::vector<std::string> words, std::vector<std::string> varia
     processes_ = {group_, ::getsid(0), variables.front()};
     status = watchdog_.start(processes_, deadlines);
   }
-  // The child waits for a byte, so that the command never runs without the watchdog.
+  // The child waits for a byte from us before it runs the command. This ensures that the watchdog
+  // is running first.
   if (status && !watchdog_.has_fired()) {
     resume();
     ::send(ends[0], "!", 1, MSG_NOSIGNAL);
@@ -135,7 +136,7 @@ Status Job::start(std::vector<std::string> words, std::vector<std::string> varia
 
 /// Runs after fork(), so it may only make system calls.
 void Job::execute(char* const* words, char* const* environment, int socket) const {
-  // This covers the case that the watchdog is killed together with its parent.
+  // Die with the parent, in case the parent and the watchdog are killed at the same time.
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   char go = 0;
   if (::recv(socket, &go, 1, 0) != 1) ::_exit(kExitNotExecutable);
@@ -163,7 +164,7 @@ Job::Ending Job::wait() {
     } else if (signal > 0 && signal != SIGCHLD) {
       has_forwarded_sigint_ = has_forwarded_sigint_ || signal == SIGINT;
       processes_.signal(signal);
-      if (signal != SIGTSTP) processes_.signal(SIGCONT);  // a stopped process cannot handle it
+      if (signal != SIGTSTP) processes_.signal(SIGCONT);  // wake stopped processes to handle it
     }
   }
 }
@@ -187,8 +188,8 @@ void Job::reap() {
 
 // --- The terminal --------------------------------------------------------------------------------
 
-/// If the terminal has stopped the command, stops this process's group too, so that the shell shows
-/// its prompt. The lock is not renewed until the shell continues the job.
+/// If the command was stopped from the terminal (as with Ctrl-Z), also stops our own process group,
+/// so that the shell shows its prompt. The lock is not renewed until the shell continues the job.
 void Job::on_stop(int signal) {
   if (terminal_ < 0 || (signal == SIGSTOP && !is_foreground(group_))) return;
   const bool needs_terminal = signal == SIGTTIN || signal == SIGTTOU;
@@ -198,8 +199,8 @@ void Job::on_stop(int signal) {
   ::kill(0, SIGTSTP);
   mask_signals(SIG_UNBLOCK, {SIGTSTP});  // the process stops here
   mask_signals(SIG_BLOCK, {SIGTSTP});
-  // Without a shell that could continue this process, the kernel ignores SIGTSTP, and no SIGCONT
-  // follows. A command that needs the terminal would only stop again.
+  // If there is no shell to continue this process, the kernel ignores SIGTSTP and no SIGCONT will
+  // arrive. So resume the command here, unless it needs the terminal and would stop again.
   if (!needs_terminal) resume();
 }
 

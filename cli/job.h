@@ -1,4 +1,4 @@
-// Runs the command of `ticketd lock` as a shell runs a job.
+// Runs the command of `ticketd lock` with shell-like job control.
 #pragma once
 
 #include <sys/types.h>
@@ -23,8 +23,8 @@ class Interrupts {
 
   /// Returns the next of these signals, or 0 if none arrives within `time`.
   int wait(BootClock::duration time) const;
-  /// Ends this process by the signal. A shell aborts its script only if a command dies of SIGINT,
-  /// not if the command exits with 130.
+  /// Kills this process with `signal`. Calling exit(130) is not enough, because a shell aborts its
+  /// script only if a command really dies of SIGINT.
   [[noreturn]] static void die_of(int signal);
 
  private:
@@ -33,8 +33,8 @@ class Interrupts {
   sigset_t original_mask_{};
 };
 
-/// A command in its own process group, with a Watchdog. The job forwards signals to the group, and
-/// lends it the terminal. Use it on the main thread.
+/// Runs a command in its own process group, guarded by a Watchdog. Forwards signals to the group,
+/// and lets the group use the terminal. Use only on the main thread.
 ///
 ///   Job job(interrupts);
 ///   if (job.start(words, variables, deadlines)) code = job.wait().code;
@@ -44,7 +44,7 @@ class Job {
     /// The exit code as a shell reports it: 128 + N after signal N.
     int code = 0;
     bool died_of_sigint = false;
-    /// True if SIGINT probably came from the terminal, so that only the command has received it.
+    /// True if SIGINT probably came from Ctrl-C, which reaches the command but not this process.
     bool by_keyboard = false;
   };
 
@@ -59,7 +59,8 @@ class Job {
   /// is set, and the job ends with 126 or 127.
   Status start(std::vector<std::string> words, std::vector<std::string> variables,
                const Watchdog::Deadlines& deadlines);
-  /// Waits until all of the JobProcesses have ended, and returns how the first one did.
+  /// Waits until all processes of the job have exited. Returns how the command's first process
+  /// ended.
   Ending wait();
 
   /// Returns false if the command was never executed.
@@ -78,7 +79,7 @@ class Job {
 
   const Interrupts& interrupts_;
   Watchdog watchdog_;
-  /// The id of the command's process and of its group. 0 unless the group exists.
+  /// The command's process id, which is also its process group id. 0 if the group does not exist.
   pid_t group_ = 0;
   JobProcesses processes_;
   bool has_run_ = false;

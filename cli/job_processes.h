@@ -7,13 +7,13 @@
 
 namespace ticketd::cli {
 
-/// The command's process group, and the processes that have left this group but are still in the
-/// same session. For example, `timeout` moves itself and its child to a new group. Such processes
-/// are recognized by a variable in their environment, even after their parents have died. Daemons
-/// begin a new session, so they are not included.
+/// The processes of a job: the command's process group, plus processes that left the group but
+/// stayed in the same session. For example, `timeout` moves itself and its child to a new group.
+/// Such processes are recognized by a variable in their environment, even after their parents have
+/// died. Daemons begin a new session, so they are not included.
 struct JobProcesses {
-  /// Sends the signal to all of the processes. Returns false if there are none. The signal 0 only
-  /// checks that.
+  /// Sends the signal to all processes of the job. Returns false if there are none. Pass 0 to only
+  /// check whether any process is left.
   bool signal(int number) const;
 
   /// The id of the command's first process, and of its group.

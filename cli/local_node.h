@@ -1,5 +1,5 @@
-// Finds the node that a data directory belongs to, running or stopped, and the addresses of
-// members.
+// Finds the node (running or stopped) that owns a data directory, and the addresses of its
+// cluster's members.
 #pragma once
 
 #include <chrono>
@@ -45,8 +45,9 @@ StoredNode stored_node(const store::Opened& opened);
 /// known about the node's address.
 Result<std::string> address_by_port(const Target& target);
 
-/// Returns the addresses for a client command, from the first of these sources that has any:
-/// --peer, the running node, the members in the data, --cluster, this machine at --raft-port.
+/// Returns the addresses that a client command should contact. Uses the first source that has any:
+/// --peer, the running node, the members stored in the data directory, --cluster, and finally this
+/// machine at --raft-port.
 Result<Addresses> contacts_of(const Target& target);
 
 }  // namespace ticketd::cli

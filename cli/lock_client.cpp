@@ -17,7 +17,7 @@ namespace {
 /// Pause after each round of failed attempts at all members.
 constexpr std::chrono::milliseconds kBetweenRounds{50};
 
-/// The part of a service's traits that services::Proposer::to_answer() needs.
+/// The types and functions that services::Proposer::to_answer() needs to decode lock replies.
 struct LockReplies {
   using Request = lock::Request;
   using Outcome = lock::Outcome;
@@ -47,7 +47,8 @@ LockClient::LockClient(std::vector<std::string> members, net::Security security,
     : members_(std::move(members)),
       security_(std::move(security)),
       patience_(patience),
-      // A token may lack the permission for the status, and the node would count a denied request.
+      // A token may lack permission to read the status, and the node would count the request as
+      // denied. So with a token, ask for the status only if we know just one member.
       learns_members_(security_.token.empty() || members_.size() == 1) {}
 
 Result<LockClient::Answer> LockClient::ask(const lock::Request& request,
@@ -55,7 +56,8 @@ Result<LockClient::Answer> LockClient::ask(const lock::Request& request,
   const auto timeout_us = static_cast<std::uint64_t>(patience_ / std::chrono::microseconds(1));
   const net::Call service_call =
       net::ServiceCall{lock::kServiceNumber, lock::encode(request), timeout_us};
-  // A member's own reason says more than the failure to reach another member.
+  // The error to report. A member's refusal is preferred to a connection error, because it is more
+  // informative.
   std::string reason;
   bool is_from_member = false;
   for (std::size_t attempts = 1;; ++attempts) {
@@ -100,7 +102,8 @@ void LockClient::learn_members() {
 Result<net::Reply> LockClient::call(const net::Call& call, BootClock::time_point deadline) {
   const BootClock::duration left = deadline - BootClock::now();
   const net::Clock::time_point now = net::Clock::now();
-  // A node that hangs does not answer the handshake, which needs no disk. Give up on it sooner.
+  // Allow the handshake only half the time. It needs no disk access, so a node that is slow to
+  // answer it is probably hung.
   net::Outcome outcome =
       net::ask(members_[current_], call, cluster_id_, now + std::min(left, patience_ / 2),
                now + std::min(left, patience_), security_);

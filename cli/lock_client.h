@@ -18,7 +18,7 @@ namespace ticketd::cli {
 
 /// A client of the lock service on the peer port. Unlike net::Client, it repeats requests whose
 /// outcome is unknown, which is safe for locks. It also remembers the leader and the other members,
-/// because it may outlive the node that the user has named. Not thread-safe.
+/// so that it keeps working if the node that the user named goes away. Not thread-safe.
 class LockClient {
  public:
   /// Sleeps between two attempts. Returns false to give up.
@@ -31,7 +31,7 @@ class LockClient {
     BootClock::time_point sent;
   };
 
-  /// `patience` is the time after which a member that does not reply is given up for the next one.
+  /// `patience` is how long to wait for a member's reply before trying the next member.
   LockClient(std::vector<std::string> members, net::Security security,
              BootClock::duration patience);
 
@@ -60,14 +60,14 @@ class LockClient {
   std::vector<std::string> members_;
   const net::Security security_;
   const BootClock::duration patience_;
-  /// False if the status is not worth asking for, or if this user may not see it.
+  /// True if learn_members() should ask for the status. False if the user may lack permission.
   bool learns_members_;
   /// Position of the member to ask next. After an answer, that member is the leader.
   std::size_t current_ = 0;
   std::optional<std::size_t> learned_from_;
-  /// The cluster of the first member that has answered. Nodes of other clusters get no requests.
+  /// The cluster id of the first member that answered. Requests are never sent to other clusters.
   std::optional<std::uint64_t> cluster_id_;
-  /// Number of consecutive calls that were barred.
+  /// Number of consecutive calls that were refused because the key is missing or wrong.
   std::size_t barred_calls_ = 0;
   bool is_rejected_ = false;
   bool was_barred_ = false;

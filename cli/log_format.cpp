@@ -26,8 +26,8 @@ void append(spdlog::memory_buf_t& out, std::string_view text) {
 }
 
 /// Returns true if systemd's journal reads standard error. The variable JOURNAL_STREAM contains the
-/// device and inode of the journal's stream (systemd.exec(5)). They are compared with those of
-/// standard error, because a child process may inherit the variable but not the stream.
+/// device and inode of the journal's stream (systemd.exec(5)). Standard error must match both,
+/// because a child process may inherit the variable but not the stream.
 bool journal_reads_stderr() {
   const char* named = std::getenv("JOURNAL_STREAM");
   struct stat stream {};

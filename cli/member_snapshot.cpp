@@ -9,7 +9,7 @@
 namespace ticketd::cli {
 namespace {
 
-/// Delay between requests while a snapshot is being made, or a member does not answer.
+/// Delay between retries while the member is preparing the snapshot or does not answer.
 constexpr std::chrono::milliseconds kBetweenRequests{50};
 
 /// Time limit for the linearizable read on the leader. The command's own timeout may be shorter.

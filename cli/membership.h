@@ -17,14 +17,14 @@ inline constexpr std::chrono::milliseconds kBetweenPolls{250};
 /// Reads the committed configuration from the leader (linearizable).
 Result<raft::Configuration> read_members(RpcClient& rpc, const Addresses& contacts);
 
-/// Adds advice to `reason`, an error of read_members(), in case the cluster has no leader.
+/// Appends advice for a cluster without a leader to `reason`, an error from read_members().
 Error without_leader(const RpcClient& rpc, const Error& reason);
 
 /// Removes this incarnation of a node, and no other. Succeeds if a linearizable read confirms that
 /// it is no longer a member, even if the reply to the request was lost.
 Status remove_member(RpcClient& rpc, const Addresses& contacts, raft::MemberId member);
 
-/// Transfers leadership to `target`, and returns a message.
+/// Transfers leadership to `target`. Returns a message for the user.
 Result<std::string> transfer_leadership(RpcClient& rpc, const Addresses& contacts,
                                         const raft::Member& target);
 

@@ -1,4 +1,4 @@
-// Describes how far a new cluster moves each sequence.
+// Describes how far `recover` and `restore` move each sequence forward.
 #pragma once
 
 #include <string>

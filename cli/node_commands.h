@@ -30,12 +30,12 @@ class NodeCommands {
   /// the nodes whose ids are in `others`. Commands are on indented lines.
   std::string new_cluster(const std::string& address,
                           const std::vector<std::uint64_t>& others) const;
-  /// Tells how to start the node from now on, after it has joined.
+  /// Returns advice on how to start the node in the future, now that it has joined.
   std::string after_joining() const;
-  /// Tells how to let the node join its cluster again after its data was destroyed.
+  /// Returns advice on how to rejoin the cluster after the node's data was destroyed.
   std::string after_drop() const;
-  /// Tells how to keep the node out of the cluster that it has left. Empty if nothing has to be
-  /// done.
+  /// Returns advice on how to keep the node from rejoining the cluster that it has left. Empty if
+  /// no action is needed.
   std::string after_leaving() const;
 
  private:

@@ -26,8 +26,8 @@ Result<std::pair<std::string, std::uint64_t>> parse_line(std::string_view line) 
   const std::string_view written = line.substr(0, tab);
   Result<std::string> key = unescaped(written);
   if (!key) return key.error();
-  // Reject raw bytes that number_line() would have escaped, because they come from an editor or
-  // another system. To detect such bytes, escape the text again and compare the lengths. In valid
+  // Reject raw bytes that number_line() would have escaped. An editor or another system must have
+  // put them there. To detect such bytes, escape the text again and compare the lengths. In valid
   // text, only the backslashes grow: each becomes \x5c.
   constexpr std::size_t kAddedByEscape = 3;
   const auto escapes = static_cast<std::size_t>(std::count(written.begin(), written.end(), '\\'));

@@ -15,9 +15,9 @@ using Numbers = std::map<std::string, std::uint64_t>;
 
 std::string number_line(std::string_view key, std::uint64_t last);
 
-/// Parses lines that number_line() has written, even if an editor has changed their line ends since
-/// (see plain_text()). Accepts empty lines and a missing final newline. If a key occurs twice, uses
-/// the higher number. The error contains the line number.
+/// Parses lines in the format of number_line(), with any style of line ending (see plain_text()).
+/// Accepts empty lines and a missing final newline. If a key occurs twice, uses the higher number.
+/// The error contains the line number.
 Result<Numbers> parse_numbers(std::string_view text);
 
 /// Like parse_numbers(), but requires a final newline, which proves that the list is complete.

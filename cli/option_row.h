@@ -21,8 +21,8 @@ enum class Scope : std::uint8_t {
   kCommandLine,
   /// On the command line or in the environment. The configuration file is only for node options.
   kEnvironment,
-  /// Also in the environment and the configuration file, because it describes a node. A change
-  /// takes effect when the node is restarted.
+  /// On the command line, in the environment or in the configuration file. Used for node options. A
+  /// change takes effect when the node is restarted.
   kSetting,
   /// Like kSetting, but a running node applies changes after SIGHUP.
   kReloaded,

@@ -58,7 +58,7 @@ inline constexpr OptionRow kOptions[] = {
     {kNode, "path", 'P', "DIR", "store", FIELD(node.path), "data directory"},
     {kNode, "host", 'H', "HOST", "127.0.0.1", FIELD(node.host),
      "name or address to listen on. With --cluster the default is 0.0.0.0, or 127.0.0.1 if all "
-     "nodes are there"},
+     "nodes are on this machine"},
     {kNode, "advertise", 0, "HOST", nullptr, FIELD(node.advertise),
      "address that members and redirected clients use instead of --host"},
     {kNode, "advertise_peer", 0, "HOST[:PORT]", nullptr, FIELD(node.advertise_peer),
@@ -86,7 +86,7 @@ inline constexpr OptionRow kOptions[] = {
     {kNode, "socket_mode", 0, "OCTAL", "660", FIELD(node.socket_mode),
      "permissions of the Unix sockets, as for chmod; a client needs write permission"},
     {kNode, "zookeeper_super", 0, "USER:DIGEST", nullptr, FIELD(node.zookeeper_super),
-     "ZooKeeper user who passes every ACL; the digest is base64 of the SHA-1 of USER:PASSWORD"},
+     "ZooKeeper user who bypasses all ACLs; the digest is base64 of the SHA-1 of USER:PASSWORD"},
     {kNode, "zookeeper_min_timeout", 0, "TIME", "4s", FIELD(node.zookeeper_timeout_min, .least = 1),
      "shortest timeout of a ZooKeeper session"},
     {kNode, "zookeeper_max_timeout", 0, "TIME", "40s",
@@ -103,20 +103,20 @@ inline constexpr OptionRow kOptions[] = {
      "let web pages of this site, such as http://shop.example, use the HTTP interface; may be "
      "repeated, or a list separated by commas"},
     {kNode, "http_idle_timeout", 0, "TIME", "620s", FIELD(node.http_idle_time, .unit = 1'000),
-     "close an HTTP connection after this long without a request; 0 never does. Must be longer "
+     "close an HTTP connection after this long without a request; 0 means never. Must be longer "
      "than the load balancer's timeout"},
     {kNode, "redis_idle_timeout", 0, "TIME", "0", FIELD(node.redis_idle_time, .unit = 1'000),
-     "close a Redis connection after this long without a request; 0 never does"},
+     "close a Redis connection after this long without a request; 0 means never"},
     {kNode, "db_size", 's', "MB", "1000",
      FIELD(node.map_bytes, .least = 10, .most = 1 << 20, .unit = 1 << 20),
      "maximum size of log and state"},
     {kNode, "durability", 0, "LEVEL", "high", FIELD(node.durability, .choices = "high medium low"),
-     "when a write counts: high, once it is flushed to disk; medium, up to 200 ms before; low, up "
-     "to a checkpoint before. Below high, a node must rejoin after a power cut"},
+     "when writes reach the disk: high (before the reply), medium (within 200 ms) or low (by the "
+     "next checkpoint). With medium or low, a node must rejoin after a power cut"},
     {kNode, "election_timeout", 0, "MS", "500",
      FIELD(node.election_timeout, .least = 10, .most = 600'000, .unit = 1'000),
-     "longest silence of the leader before an election; each node waits for a random time between "
-     "half of it and all of it"},
+     "maximum time without a message from the leader before an election; each node picks a random "
+     "timeout between half this value and the full value"},
     {kNode, "heartbeat", 0, "MS", "50",
      FIELD(node.heartbeat, .least = 1, .most = 300'000, .unit = 1'000),
      "interval of the leader's heartbeats; at most a third of --election-timeout"},
@@ -140,7 +140,7 @@ inline constexpr OptionRow kOptions[] = {
      "peer addresses of all nodes, including this one, separated by commas; the same on each node. "
      "A node without data starts the cluster with the others, or joins it"},
     {kNode, "found", 0, "ANSWER", "yes", FIELD(node.found, .choices = "yes no"),
-     "no: never start a new cluster, even if all nodes of --cluster are empty. Set this once the "
+     "whether empty nodes of --cluster may start a new cluster: yes or no. Set it to no once the "
      "cluster is complete, so that it cannot start over at 1 after all disks are lost"},
     {kNode, "shutdown_delay", 0, "TIME", "0", FIELD(node.shutdown_delay),
      "after SIGTERM, serve for this long while /readyz returns 503, so that load balancers notice "
@@ -161,8 +161,8 @@ inline constexpr OptionRow kOptions[] = {
      "by commas"},
     {kSecurity, "peer_tls", 0, "MODE", nullptr,
      FIELD(node.security.peer_tls, .choices = "off accept prefer require"),
-     "TLS between members: off, plain text; accept, both, but connect in plain text; prefer, both, "
-     "but connect with TLS; require, only TLS [require with a key or certificate, otherwise off]"},
+     "TLS between members: off, accept (TLS is optional; connect without it), prefer (TLS is "
+     "optional; connect with it) or require [require with a key or certificate, otherwise off]"},
     {kSecurity, "tls_cert", 0, "FILE", nullptr, FIELD(node.security.client_certificate.certificate),
      "certificate of this node for clients of all protocols (PEM, followed by intermediate "
      "certificates)"},
@@ -172,7 +172,7 @@ inline constexpr OptionRow kOptions[] = {
      "authorities that sign clients' certificates, with which clients can then authenticate"},
     {kSecurity, "client_tls", 0, "MODE", nullptr,
      FIELD(node.security.client_tls, .choices = "off accept require"),
-     "TLS for clients: off, plain text; accept, both on the same port; require, only TLS [require "
+     "TLS for clients: off, accept (TLS and plain text on the same port) or require [require "
      "with --tls-cert, otherwise off]"},
     {kSecurity, "access", 0, "FILE", nullptr, FIELD(node.security.access),
      "file with users and permissions, the same on all nodes"},
@@ -191,11 +191,11 @@ inline constexpr OptionRow kOptions[] = {
     {membership(only(kDrop, kRecover, kRestore)), "yes", 0, nullptr, nullptr, kNoField,
      "do not ask for confirmation"},
     {membership(only(kRecover, kRestore)), "forward", 0, "N", "1000000", kNoField,
-     "how far to move every sequence: more than may have been lost. `restore` has no default, and "
-     "accepts auto"},
+     "how far to advance every sequence; must exceed the count of numbers that may have been lost. "
+     "`restore` has no default, and accepts auto"},
     {membership(only(kRestore)), "floor", 0, "LIST", nullptr, FIELD(restore.floor),
-     "file with the true last numbers of some sequences, as written by `ticketd export`; they "
-     "continue from there, whatever --forward"},
+     "file with the true last numbers of some sequences, as written by `ticketd export`; these "
+     "sequences continue from there, and ignore --forward"},
     {client(only(kBackup)), "verify", 0, nullptr, nullptr, kNoField,
      "check an existing backup instead of making one"},
     {client(kClientCommands), "peer", 0, "HOST:PORT", nullptr, FIELD(peers, .repeats = true),
@@ -263,7 +263,7 @@ inline constexpr OptionRow kOptions[] = {
     {kBenchmark, "rate", 0, "R", nullptr,
      FIELD(bench.load.rate, .least = 1, .most = load::kRateMax),
      "send R requests per second on a schedule, and count latency from when a request was due "
-     "[each response makes room for the next request]"},
+     "[send the next request when a response arrives]"},
     {kBenchmark, "warmup", 0, "S", "1", FIELD(bench.load.warm_up, .most = kDay),
      "seconds to run before the measurement, 0 to 86400"},
     {kBenchmark, "sequence", 0, "KEY", nullptr, FIELD(bench.load.work.sequence),
@@ -273,7 +273,8 @@ inline constexpr OptionRow kOptions[] = {
      "spread the requests over N sequences, KEY-00000000 and so on, up to 100000000"},
     {kBenchmark, "locks", 0, "N", nullptr,
      FIELD(bench.load.work.locks, .least = 1, .most = load::kClientsMax),
-     "take and release N locks instead, which the clients share; add --target /v3 for etcd"},
+     "benchmark locks instead of tickets, with N locks shared by the clients; add --target /v3 for "
+     "etcd"},
     {kBenchmark, "command", 0, "WORDS", nullptr, FIELD(bench.load.work.command),
      "with --redis: send this command to any server, such as \"INCR k\""},
     {kBenchmark, "target", 0, "PATH", nullptr, FIELD(bench.load.work.target),
@@ -322,8 +323,8 @@ inline constexpr OptionRow kOptions[] = {
      "WHICH",
      nullptr,
      {.choices = "copied all"},
-     "delete nodes that only the target has: copied, if an earlier run with the same --record saw "
-     "them at the source; or all"},
+     "which nodes to delete if only the target has them: all, or copied (those that an earlier run "
+     "with the same --record saw at the source)"},
     {kCopying, "record", 0, "FILE", nullptr, FIELD(copy.copy.record),
      "file that remembers the nodes of the source, for --delete copied"},
     {kCopying, "follow", 0, nullptr, nullptr, FIELD(copy.copy.follow),

@@ -32,8 +32,9 @@ class Values {
   }
   bool is_json() const { return fields.output == LogOptions::Format::kJson; }
 
-  /// Returns the value of `result`. On an error, records the message with the place where the
-  /// option was given, and returns T{}. Requires that the option was given if `result` is an error.
+  /// Returns the value of `result`. If `result` is an error, records it together with the place
+  /// where the option was set, and returns T{}. Only an option that the user has set may have an
+  /// error.
   template <class T>
   T parsed(Option option, Result<T> result) {
     if (result) return *std::move(result);

@@ -255,7 +255,7 @@ std::vector<std::string> files_of(const Given& given) {
 
 Result<Invocation> parse_arguments(const std::vector<std::string>& arguments,
                                    const Surroundings& surroundings) {
-  // This is only for building packages, so the help does not mention it.
+  // --print is used only to build packages, so the help does not mention it.
   if (arguments.size() == 2 && arguments.front() == "--print") {
     const Result<std::string> text = generated(arguments.back());
     return text ? Result<Invocation>(Invocation{{}, HelpCommand{*text}}) : text.error();
@@ -292,7 +292,7 @@ Result<Invocation> parse_arguments(const std::vector<std::string>& arguments,
   if (values.fault()) return *values.fault();
   if (runs) std::get<RunCommand>(invocation.command).ignored = *ignored;
   if (shows) {
-    // `ticketd config` does not read key files, because its user may lack the permission.
+    // `ticketd config` does not read key files, because the user may lack permission to read them.
     invocation.command = ConfigCommand{config_text(settings_of(*given), *ignored), checks,
                                        directory(values), files_of(*given)};
   }

@@ -38,9 +38,9 @@ struct RunCommand {
   server::NodeOptions node;
   server::Begin begin;
   bool daemonize = false;
-  /// May be empty.
+  /// Empty if no pid file is wanted.
   std::string pid_file;
-  /// May be empty.
+  /// Empty if no configuration file is used.
   std::string config_file;
   /// Advice on how to start the node from now on. Empty unless the command is `join`.
   std::string next_start{};
@@ -86,7 +86,7 @@ struct VerifyCommand {
   std::string path;
 };
 
-/// The nodes for a client command.
+/// Tells a client command which nodes to contact.
 struct Target {
   /// The addresses given with --peer, each as HOST:PORT. If there are none, the command looks for a
   /// node in `directory`, then in `cluster`, then on this machine at `raft_port`.
@@ -114,7 +114,7 @@ struct RestoreCommand {
   /// Options of the new node: its directory and addresses.
   server::NodeOptions node;
   raft::NodeId id;
-  /// Unset to compute the distance from the backup's age.
+  /// How far to move each sequence. If unset, it is computed from the backup's age.
   std::optional<std::uint64_t> forward;
   /// File with the known last numbers. May be empty.
   std::string floor;
@@ -136,7 +136,7 @@ struct NextCommand {
   std::uint64_t count = 1;
   /// Empty for the unnamed sequence.
   std::string sequence;
-  /// May be empty.
+  /// Empty if the request has no idempotency key.
   std::string idempotency_key;
 };
 
@@ -165,7 +165,7 @@ struct StatusCommand {
   bool may_found = false;
 };
 
-/// status --live
+/// The command `status --live`.
 struct LiveCommand {
   Target target;
   /// True if --path was given on the command line. The check then fails if no node is running in
@@ -214,7 +214,7 @@ struct CopyTreeCommand {
   copy::Options copy;
   std::string from_auth;
   std::string to_auth;
-  /// TLS is used if `ca` is set.
+  /// Each side uses TLS if its `ca` is set.
   tls::CertificateFiles from_tls;
   tls::CertificateFiles to_tls;
   bool json = false;

@@ -94,7 +94,7 @@ BenchCommand bench_command(Values& values) {
   }
   check_work(work, values);
   if (given.has("zookeeper") && work.command.empty()) work.command = "create /t-";
-  // If no count is given, requests do not contain one.
+  // Requests contain a count only if --count is given.
   if (given.has("count")) work.count = values.fields.next.count;
   if (load.nodes.empty()) load.nodes = {kDefaultNode};
   for (const std::string& node : load.nodes) {

@@ -70,7 +70,7 @@ int lock_unpublished(const std::string& path, const std::string& unpublished,
       return -1;
     }
     if (still_named(descriptor, unpublished)) return descriptor;
-    ::close(descriptor);  // published or removed between our open and our lock
+    ::close(descriptor);  // the file was renamed or removed before we locked it
   }
 }
 

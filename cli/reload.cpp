@@ -16,7 +16,7 @@ namespace ticketd::cli {
 namespace {
 
 std::string value_of(const Setting& setting) {
-  // Readers of the log could use the digest to guess the password.
+  // Hide the digest, because readers of the log could use it to guess the password.
   if (*setting.option == Option("zookeeper_super")) return "(not shown)";
   std::string text;
   for (const std::string& value : setting.values) {

@@ -32,8 +32,8 @@ class RpcClient {
   virtual bool is_over() const = 0;
   /// Restarts the timeout.
   virtual void renew() = 0;
-  /// Returns true if the caller authenticates with a token, so that the access file limits its
-  /// permissions.
+  /// Returns true if the caller authenticates with a token. The access file then limits what the
+  /// caller may do.
   virtual bool has_token() const { return false; }
 };
 
@@ -72,8 +72,8 @@ class PeerRpcClient : public RpcClient {
 /// Returns the message of an error reply, with advice on what to do next.
 std::string words(const net::ErrorReply& error);
 
-/// Returns a reply of type T. Fails for error replies, for other types and if the call itself has
-/// failed.
+/// Extracts a reply of type T. Fails if the call failed, or if the reply is an error or has a
+/// different type.
 template <class T>
 Result<T> expect(Result<net::Reply> reply) {
   if (!reply) return std::move(reply).error();

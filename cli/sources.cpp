@@ -62,9 +62,9 @@ std::vector<std::string> add_environment(Given& given,
   return ignored;
 }
 
-/// Returns true if no option selects a node, so that the command applies to the installed service.
-/// Returns false with --yes. Scripts must name the node explicitly, because without a confirmation
-/// prompt nobody would notice that the wrong node was chosen.
+/// Returns true if the command applies to the installed service, because no option selects a node.
+/// Always returns false with --yes: without a confirmation prompt nobody would notice a wrong node,
+/// so scripts must name the node explicitly.
 bool means_service(const Given& given, const Surroundings& surroundings) {
   constexpr Option kTelling[] = {"config", "path", "peer", "raft_port", "cluster", "verify", "yes"};
   const bool checks = given.command == CommandName::kRejoin && given.flag("check_config");
@@ -74,8 +74,8 @@ bool means_service(const Given& given, const Surroundings& surroundings) {
                       [&](Option option) { return given.has(option); });
 }
 
-/// Returns true if this user cannot read a key or certificate that the service's configuration
-/// names. Client commands then ignore that configuration.
+/// Returns true if the service's configuration names a key or certificate that this user cannot
+/// read. Client commands then ignore that configuration.
 bool is_closed(const Given& file, const Surroundings& surroundings) {
   constexpr Option kKeys[] = {"cluster_key", "peer_cert", "peer_key"};
   return std::any_of(std::begin(kKeys), std::end(kKeys), [&](Option option) {

@@ -96,7 +96,7 @@ void Watchdog::watch(const JobProcesses& job, int socket) const {
     job.signal(SIGCONT);  // a stopped process cannot handle SIGTERM
     is_either_ready(socket, kill_timer_, -1);
   }
-  // Repeat, because a process outside the group may start another one meanwhile.
+  // Send SIGKILL repeatedly, because a process outside the group may fork while we are killing.
   constexpr int kRoundsMax = 10;
   for (int round = 0; round < kRoundsMax && job.signal(SIGKILL);) ++round;
   ::_exit(0);

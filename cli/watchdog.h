@@ -9,10 +9,10 @@
 
 namespace ticketd::cli {
 
-/// A child process that waits for two timers. It sends SIGTERM to the job when the first
-/// one expires, and SIGKILL when the second one expires or when this process dies. The timers are
-/// shared with this process, which postpones them after each renewal of the lock. Owned by a Job.
-/// set() and has_fired() may be called from any thread.
+/// A child process that ends the job if the lock is not renewed in time. It sends SIGTERM when the
+/// first of two timers expires. It sends SIGKILL when the second timer expires or `ticketd lock`
+/// dies. `ticketd lock` postpones both timers after each renewal. Owned by a Job. set() and
+/// has_fired() may be called from any thread.
 class Watchdog {
  public:
   struct Deadlines {
@@ -39,8 +39,8 @@ class Watchdog {
   pid_t process_ = 0;
   int terminate_timer_ = -1;
   int kill_timer_ = -1;
-  /// The watchdog writes a byte to this socket when it fires. It sees the end of the stream when
-  /// this process dies.
+  /// Socket to the watchdog, which writes a byte to it on firing. If this process dies, the
+  /// watchdog reads end-of-file from the socket.
   int socket_ = -1;
 };
 

@@ -16,7 +16,8 @@ Acl sorted(Acl acl) {
   return acl;
 }
 
-/// Returns true if a password digest is masked. Servers mask digests unless we may change the ACL.
+/// Returns true if the server has hidden a password digest in the ACL. Servers hide digests from
+/// clients that lack the ADMIN permission.
 bool is_masked(const Acl& acl) {
   return std::any_of(acl.begin(), acl.end(), [](const AclEntry& entry) {
     return entry.scheme == "digest" && entry.id.ends_with(":x");
@@ -92,7 +93,7 @@ Status Copier::scan(const std::vector<std::string>& paths, Reach reach) {
   return reach == Reach::kNone ? Status() : scan_below(nodes, reach);
 }
 
-/// Returns nullopt if the node is not to be copied, for instance because it is ephemeral or was
+/// Returns nullopt if the node must be skipped, for instance because it is ephemeral or was
 /// deleted.
 std::optional<Copier::Node> Copier::compare(const std::string& path, const Answer& from,
                                             const Answer& to) {
@@ -175,8 +176,8 @@ Status Copier::copy_nodes(std::span<Node> all) {
       continue;
     }
     nodes.push_back(&node);
-    // A dry run does not need the data of new nodes. Request the list of children instead, because
-    // that requires the same permission.
+    // A dry run only checks that a new node is readable. Listing its children needs the same
+    // permission as reading its data, and avoids transferring the data.
     const bool is_planned = options_.dry_run && !node.to;
     from.push_back(is_planned ? get_children(node.path) : get_data(node.path));
     if (node.to) to.push_back(from.back());
@@ -213,8 +214,8 @@ Status Copier::copy_nodes(std::span<Node> all) {
     const bool same_data = old && old->data == data->data;
     const bool same_acl = sorted(node.from.acl) == sorted(node.to->acl);
     if (same_data && same_acl) ++report_.unchanged;
-    // If a node has a time to live, write its data even if the data is unchanged. The write
-    // restarts the timer, and a client may be keeping the source node alive in the same way.
+    // Rewrite a node with a time to live even if its data is unchanged. The write restarts the
+    // node's timer, just as a client may be doing to keep the source node alive.
     const bool renews = same_data && kind.ttl_ms > 0 && !options_.dry_run;
     if (!same_data || renews)
       add(Write::What::kData, node, client::set_data(node.path, data->data));
@@ -268,7 +269,7 @@ Status Copier::scan_below(std::span<const Node> nodes, Reach reach) {
   auto theirs = answers->to.begin();
   const auto names_in = [this](const Node& node, const Answer& answer, const auto& explain) {
     auto names = answer.code == kOk ? read_children(answer.body) : std::nullopt;
-    // If the node was deleted meanwhile, the next pass handles that.
+    // kNoNode is not a failure: the node was just deleted, and the next pass will notice that.
     if (!names && answer.code != kNoNode) fail(node.path, explain(answer.code));
     if (names) std::sort(names->begin(), names->end());
     return names;

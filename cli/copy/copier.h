@@ -23,13 +23,13 @@
 
 namespace ticketd::copy {
 
-/// Makes one copy, as described at the top of this file. Not thread-safe.
+/// Runs one `copy-tree` command, as described at the top of this file. Not thread-safe.
 class Copier {
  public:
   /// `on_progress` is called periodically.
   Copier(Options options, std::function<void(const Report&)> on_progress);
 
-  /// Fails if it was interrupted. Changes that were already made remain.
+  /// Runs the copy. If interrupted, it fails and does not undo the changes made so far.
   Status run();
   const Report& report() const { return report_; }
 
@@ -61,7 +61,8 @@ class Copier {
     std::vector<Answer> from;
     std::vector<Answer> to;
   };
-  /// A parent whose counter for sequential names is lower at the target than at the source.
+  /// A parent node whose counter for sequential child names is lower at the target than at the
+  /// source.
   struct Behind {
     std::string path;
     std::uint32_t number = 0;
@@ -69,8 +70,8 @@ class Copier {
 
   // Defined in passes.cpp.
   Status follow();
-  /// Saves record_ if nodes were deleted since the last save. Call this periodically. The minimum
-  /// interval between saves grows with the time that a save takes.
+  /// Saves record_ if nodes were deleted since the last save. Call this periodically. The longer a
+  /// save takes, the longer the pause before the next one.
   Status save_deletions();
   Status copy_all();
   /// Creates the missing ancestors of the top node.
@@ -123,11 +124,11 @@ class Copier {
   std::vector<std::string> extras_;
   /// Number of nodes below the top node that this pass has found at the source.
   std::uint64_t found_ = 0;
-  /// Size of the largest request that the target is known to accept, and size of the smallest
-  /// request that the target is known to refuse.
+  /// The largest request size known to be accepted by the target, and the smallest known to be
+  /// refused.
   std::size_t taken_bytes_ = kRequestBytesMax;
   std::size_t refused_bytes_ = std::numeric_limits<std::size_t>::max();
-  /// Used in a dry run: maps each ACL that was tested to true if the target refuses it.
+  /// Caches whether the target refuses each ACL tested so far. Used only in a dry run.
   std::map<Acl, bool> refused_acls_;
   /// True if the target is a ticketd, which can advance counters directly. Unset if not known yet.
   std::optional<bool> advances_;

@@ -48,7 +48,7 @@ inline std::uint32_t creations(const Stat& stat) {
          2;
 }
 
-/// Properties that a node gets when it is created, and that servers never report.
+/// Node properties that are chosen at creation and cannot be read back from a server.
 struct Kind {
   bool container = false;
   /// 0 for a node that does not expire.

@@ -15,12 +15,12 @@ namespace {
 constexpr std::size_t kAtOnce = 5'000;
 constexpr std::chrono::milliseconds kNap{100};
 /// If the source does not support persistent watches, the copy pauses between passes. The pause is
-/// kPauses times as long as the last pass, and at least kBetweenPasses.
+/// kPauses times the duration of the last pass, but never shorter than kBetweenPasses.
 constexpr std::chrono::seconds kBetweenPasses{1};
 constexpr int kPauses = 3;
 /// The minimum delay between two saves of the record, as a multiple of the last save's duration.
 constexpr int kSavePauses = 100;
-/// Maximum size of a request of use_up(), which creates and deletes children to advance a counter.
+/// Maximum size of a use_up() request, which advances a counter by creating and deleting children.
 constexpr std::size_t kRequestBytes = 800'000;
 constexpr std::size_t kPairBytes = 120;
 
@@ -52,7 +52,7 @@ Status Copier::copy_all() {
   extras_.clear();
   behind_.clear();
   found_ = 0;
-  // Let the servers catch up first, because they may be followers that lag.
+  // Sync both servers first, because either may be a follower that lags behind its leader.
   const Result<Answers> synced = ask_both({client::sync("/")}, {client::sync("/")});
   if (!synced) return synced.error();
   const Result<Answer> top = from_.ask(get_stat(options_.top));
@@ -118,8 +118,8 @@ Status Copier::advance_counters() {
       const Answer& answer = (*answers)[i - begin];
       const std::optional<Stat> stat = answer.code == kOk ? read_stat(answer.body) : std::nullopt;
       if (!stat || creations(*stat) >= behind[i].number) continue;
-      // Skip empty containers. With an advanced counter they would look as if they had lost all
-      // children, and servers delete such containers.
+      // Skip empty containers. Advancing the counter would make the container look as if its last
+      // child had been deleted, and the server would then delete the container.
       if (stat->children == 0 && kind_of(behind[i].path, options_.kinds).container) continue;
       if (!advances_) {
         // Only ticketd supports this request. Both success and a permission error show that the
@@ -150,8 +150,8 @@ Status Copier::advance_counters() {
   return {};
 }
 
-/// Advances a counter on a ZooKeeper server. This requires creating children, because ZooKeeper has
-/// no request for it.
+/// Advances a counter on a ZooKeeper server by creating and deleting children. ZooKeeper has no
+/// request that sets the counter directly.
 Status Copier::use_up_names(const Behind& behind, std::uint32_t known) {
   const auto most =
       static_cast<std::uint32_t>(kRequestBytes / (kPairBytes + 2 * behind.path.size()));

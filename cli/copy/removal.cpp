@@ -46,7 +46,7 @@ Result<std::vector<Found>> find_all(Session& session, std::vector<std::string> t
       found.push_back({paths[i], stat->children, stat->owner != 0});
       const Answer& listed = (*answers)[2 * i + 1];
       const auto names = listed.code == kOk ? read_children(listed.body) : std::nullopt;
-      if (!names) continue;  // not listed, so its children and the node itself stay
+      if (!names) continue;  // the children are unknown, so this subtree is not deleted
       for (const std::string& name : *names) tops.push_back(paths[i] + "/" + name);
     }
   }

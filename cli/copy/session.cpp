@@ -13,11 +13,11 @@ namespace ticketd::copy {
 namespace {
 
 constexpr std::int32_t kSessionTimeoutMs = 30'000;
-/// Delay between connection attempts. Doubles with each attempt, and starts over after a connection
-/// that lasted longer than kLasting.
+/// Bounds for the delay between connection attempts. The delay doubles with each attempt, and is
+/// reset once a connection has lasted longer than kLasting.
 constexpr std::chrono::milliseconds kPauseMin{100}, kPauseMax{5'000};
 constexpr std::chrono::seconds kLasting{30};
-/// Maximum number of pending requests, and of bytes to send.
+/// Limits for the number of pending requests and for the bytes waiting to be sent.
 constexpr std::size_t kUnderWay = 5'000;
 constexpr std::size_t kUnsentBytes = 1 << 20;
 /// After a connection breaks, the limit on pending requests is divided by this factor. Sending

@@ -35,14 +35,13 @@ class Session {
     std::vector<std::string> proofs;
     /// Null for plain text.
     std::shared_ptr<const tls::Context> tls{};
-    /// Time after which a silent server is abandoned.
+    /// Give up on a server that has sent nothing for this long.
     std::chrono::milliseconds silence{5'000};
     /// Time limit for finding a working server, once the first connection has succeeded.
     std::chrono::milliseconds timeout{60'000};
     /// Once this flag is set, `silence` replaces `timeout` as the time limit. May be null.
     const std::atomic<bool>* stop = nullptr;
-    /// Called once per outage, when no server is available. If this function is empty, outages are
-    /// not reported.
+    /// Called once per outage, when no server is available. Optional.
     std::function<void(const std::string& why)> on_trouble;
   };
 
@@ -57,7 +56,7 @@ class Session {
   Status listen(Clock::time_point until);
   /// Returns the paths that watches have reported since the last call.
   std::set<std::string> take_changed() { return std::exchange(changed_, {}); }
-  /// Number of connections so far. Watches end with their connection.
+  /// Number of connections made so far. When it changes, the caller must set its watches again.
   std::uint64_t connects() const { return connects_; }
 
   /// Ends the session, if a server answers.
@@ -89,7 +88,7 @@ class Session {
   std::uint64_t connects_ = 0;
 
   client::SessionKey key_;
-  /// The newest change that the session has seen. The session must never see an older state.
+  /// The zxid of the newest change seen. After reconnecting, the session must not see older state.
   std::int64_t zxid_ = 0;
   /// Time of the last successful connection.
   Clock::time_point connected_at_;

@@ -24,7 +24,7 @@ void Generator::connect_clients(Nanos at) {
     for (Client& client : clients_) {
       const bool open = client.state == ClientState::kOpen && client.node == nodes_.current();
       if (open && client.waiting.empty()) {
-        fill(client, at);  // in an open loop, the schedule sends requests
+        fill(client, at);  // at a fixed rate, requests are sent on schedule instead
       }
       if (open || client.state == ClientState::kConnecting) {
         return;  // only one client searches for the leader
@@ -120,7 +120,7 @@ void Generator::drop(Client& client, Outcome outcome, Nanos at) {
   ++closed_;
 }
 
-/// If the connection is no longer used for new requests, closes it once all replies have arrived.
+/// Closes a connection that takes no new requests and has received all its replies.
 void Generator::close_drained(Client& client, Nanos at) {
   drop(client, Outcome::kBroken, at);
   if (client.node == nodes_.current()) {
@@ -286,9 +286,9 @@ void Generator::take_reply(Client& client, const Reply& reply, Nanos at) {
   }
 }
 
-/// Handles the reply to one of the requests in opening_. A node that does not redirect these
-/// requests counts as the leader, even if it refuses them. The Redis protocol is an exception:
-/// every node answers AUTH, so only the first regular request identifies the leader.
+/// Handles the reply to one of the requests in opening_. A node counts as the leader if it answers
+/// or refuses these requests instead of redirecting them. The Redis protocol is an exception: every
+/// node answers AUTH, so only the first regular request identifies the leader.
 void Generator::take_opening_reply(Client& client, const Reply& reply, Nanos at) {
   --client.opening;
   if (reply.outcome == Outcome::kDone || reply.outcome == Outcome::kRefused) {

@@ -1,5 +1,5 @@
-// The functions of Generator that take and release locks. A whole cycle counts as one request: it
-// has one entry in Client::waiting, and one outcome.
+// The functions of Generator that take and release locks. One cycle (take, then release) counts as
+// one request: it has one entry in Client::waiting, and one outcome.
 #include <random>
 
 #include "base/digest.h"
@@ -66,8 +66,8 @@ void Generator::hold(Client& client) {
   holders_.push_back(&client);
 }
 
-/// Called after all replies of a turn were read. If a holder released its lock at once, hold()
-/// could never see a second holder.
+/// Releases the locks only after all replies of this event loop iteration were read. If locks were
+/// released immediately, hold() could never detect two simultaneous holders.
 void Generator::release_locks() {
   for (Client* client : holders_) {
     client->lock->is_held = false;
@@ -79,9 +79,9 @@ void Generator::release_locks() {
   holders_.clear();
 }
 
-/// Tries a busy lock again, once per tick. Clients that tried without a pause would slow down the
-/// holder. When the time is over, the client gives up and its cycle does not count, because waiting
-/// for one holder per tick would lower the measured rate.
+/// Retries a busy lock. Called once per tick, because retrying without a pause would slow down the
+/// holder. At the end of a timed run, the client gives up and its attempt is not counted. Otherwise
+/// the waiters would finish at only one per tick, which would lower the measured rate.
 void Generator::resume(Client& client, Nanos at) {
   client.is_paused = false;
   if (phase_ == Phase::kEnding && options_.requests == 0) {

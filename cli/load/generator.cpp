@@ -130,8 +130,8 @@ void Generator::advance(Nanos at) {
       if (at >= warm_at_ || stopped) {
         phase_ = Phase::kMeasuring;
         if (schedule_) {
-          // Requests that the warm-up could not send are dropped, so that the measurement starts
-          // without a backlog.
+          // Drop the requests that are still unsent after the warm-up, so that the measurement
+          // starts without a backlog.
           schedule_.emplace(options_.rate, warm_at_);
         }
       }

@@ -31,9 +31,9 @@ Result<Report> generate(const Options& options, const Watch& watch);
 ///
 /// A run finds the leader with one connection, opens the others, warms up, measures, and waits for
 /// pending answers. If the leader fails, one connection at a time searches for the new leader.
-/// Requests without an answer are counted as such, and not repeated.
+/// Unanswered requests are counted, but not retried.
 ///
-/// Uses epoll instead of Asio. Asio makes the same system calls, but needs a tenth more processor
+/// Uses epoll instead of Asio. Asio makes the same system calls, but needs about 10% more CPU
 /// time. More importantly, the open loop can wait until the exact nanosecond at which the next
 /// request is due, without setting a timer.
 class Generator {
@@ -52,9 +52,9 @@ class Generator {
 
   struct Lock {
     std::string name;
-    /// True from the reply that grants the lock until its holder sends the release.
+    /// Set when a reply grants the lock, and cleared when the holder sends the release.
     bool is_held = false;
-    /// The number of the last holder.
+    /// The fencing number of the most recent holder.
     std::uint64_t number = 0;
   };
 
@@ -63,7 +63,7 @@ class Generator {
     /// The due times of pending requests. Replies arrive in the same order.
     std::deque<Nanos> waiting;
     ClientState state = ClientState::kClosed;
-    /// Index in nodes_ of the node to which the client is connected, or was connected last.
+    /// Index in nodes_ of the client's current node, or of its last one if it is disconnected.
     std::size_t node = 0;
     /// Number of requests from opening_ that have no reply yet.
     std::size_t opening = 0;
@@ -141,14 +141,14 @@ class Generator {
   const Work opening_work_;
   Tally tally_;
   std::vector<Lock> locks_;
-  /// The clients that got their lock in this turn.
+  /// The clients that got their lock in this iteration of the event loop.
   std::vector<Client*> holders_;
 
   Phase phase_ = Phase::kFinding;
   /// True if nodes_.current() has answered. While this is false, only one client searches for a
   /// node.
   bool found_ = false;
-  /// Number of clients that are not connected, and number of clients that have never connected.
+  /// Number of clients that are disconnected now, and number that have never been connected.
   std::size_t closed_ = 0;
   std::size_t never_open_ = 0;
   /// Number of requests sent in the measurement.

@@ -15,8 +15,8 @@ std::size_t Histogram::place(std::uint64_t value) {
   if (value < kSteps) {
     return value;
   }
-  // The leading one bit determines the power of two, and the next kStepBits bits the step within
-  // it.
+  // The highest set bit selects the power of two. The next kStepBits bits select the bucket within
+  // that power of two.
   const unsigned shift = static_cast<unsigned>(std::bit_width(value)) - 1 - kStepBits;
   return (shift + 1) * kSteps + ((value >> shift) - kSteps);
 }

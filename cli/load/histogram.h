@@ -9,7 +9,7 @@ namespace ticketd::load {
 
 /// Counts values in buckets whose width grows with the values, like HdrHistogram. Each power of two
 /// is split into kSteps equal buckets, so the width of a bucket is at most 1/kSteps of any value in
-/// it. Values below 2 * kSteps have buckets of their own.
+/// it. Each value below 2 * kSteps has its own bucket.
 class Histogram {
  public:
   static constexpr unsigned kStepBits = 7;

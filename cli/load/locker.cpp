@@ -12,7 +12,8 @@
 namespace ticketd::load {
 namespace {
 
-/// Time to live of a lock, and the longest wait for it. A ZooKeeper session has the same timeout.
+/// Time to live of a lock, and also the maximum wait for it. Equals the session timeout that the
+/// ZooKeeper benchmark uses.
 constexpr const char* kTtlMs = "30000";
 
 /// Base of the lockers that use HTTP.
@@ -58,8 +59,8 @@ class TicketdLocker final : public HttpLocker {
   bool is_releasing_ = false;
 };
 
-/// Uses etcd's lock service through its JSON gateway, with one lease for all cycles. The number is
-/// the revision at which the client got the lock.
+/// Uses etcd's lock service through its JSON gateway, with one lease for all cycles. The fencing
+/// number is the revision at which the client got the lock.
 class EtcdLocker final : public HttpLocker {
  public:
   EtcdLocker(const Work& work, const LockNames& names)
@@ -97,8 +98,8 @@ class EtcdLocker final : public HttpLocker {
  private:
   enum class Asked : std::uint8_t { kLease, kLock, kUnlock };
 
-  /// Returns the text between `opening` and the next quote, or an empty string. A JSON parser would
-  /// make this client more expensive than the others.
+  /// Returns the text between `opening` and the next quote, or an empty string. Avoids a JSON
+  /// parser, which would make the etcd benchmark use more client CPU than the other benchmarks.
   static std::string_view field(std::string_view json, std::string_view opening) {
     const std::size_t at = json.find(opening);
     if (at == std::string_view::npos) return {};
@@ -159,8 +160,8 @@ class RedisLocker final : public Locker {
 };
 
 /// Sends the same requests as kazoo's Lock. The client creates an ephemeral sequential node, and
-/// lists its siblings. If one has a lower number, the client watches the nearest such node, and
-/// lists them again when that node is gone.
+/// lists its siblings. If any sibling has a lower number, the client watches its immediate
+/// predecessor, and lists the siblings again when the predecessor is gone.
 class ZookeeperLocker final : public Locker {
  public:
   explicit ZookeeperLocker(const LockNames& names)

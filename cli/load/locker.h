@@ -12,9 +12,9 @@
 namespace ticketd::load {
 
 /// Encodes the requests of one client for one lock, and interprets their replies. It does no I/O:
-/// each function appends at most one request to `out`. The Generator owns one for each client, and
-/// calls take(), on_reply() until kHeld, release(), and on_reply() until kReleased. After a failure
-/// it begins again with take().
+/// each function appends at most one request to `out`. The Generator owns one Locker per client. It
+/// calls take(), then on_reply() until that returns kHeld. Next it calls release(), then on_reply()
+/// until that returns kReleased. After a failure it starts over with take().
 class Locker {
  public:
   enum class Step : std::uint8_t {
@@ -34,8 +34,8 @@ class Locker {
   virtual void release(std::string& out) = 0;
   virtual Step on_reply(const Reply& reply, std::string& out) = 0;
 
-  /// After kHeld, returns the holder's number, which must never decrease from holder to holder.
-  /// Returns 0 if the server has no such numbers.
+  /// Returns the holder's fencing number, which must never decrease from one holder to the next.
+  /// Valid after kHeld. Returns 0 if the server has no fencing numbers.
   std::uint64_t number() const { return number_; }
 
  protected:
@@ -54,7 +54,8 @@ struct LockNames {
   std::string owner;
 };
 
-/// Returns the Locker for the protocol of `work`. Over HTTP, a Work::target selects etcd.
+/// Returns the Locker for the protocol of `work`. For HTTP, returns the etcd locker if
+/// `work.target` is set.
 std::unique_ptr<Locker> make_locker(const Work& work, const LockNames& names);
 
 }  // namespace ticketd::load

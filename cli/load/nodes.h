@@ -11,8 +11,8 @@
 
 namespace ticketd::load {
 
-/// The nodes that the user has given, and those that a reply has named as the leader. Each host
-/// name is resolved once, which blocks the thread.
+/// The servers to connect to: the addresses that the user gave, plus leaders learned from
+/// redirects. Each host name is resolved only once, with a blocking call.
 class Nodes {
  public:
   /// Resolves addresses of the form HOST:PORT or unix:PATH. Requires at least one.
@@ -26,8 +26,8 @@ class Nodes {
 
   /// Call this when the node has answered.
   void answered(std::size_t place) { current_ = place; }
-  /// Call this when the node did not answer or knows no leader. If it is the current one, switches
-  /// to the next.
+  /// Call this when the node did not answer or knows no leader. If it is the current node, the next
+  /// node becomes current.
   void failed(std::size_t place);
   /// Call this when a node has named HOST:PORT as the leader. Returns false if `name` is not an
   /// address.

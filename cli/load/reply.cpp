@@ -56,7 +56,7 @@ Parsed take_http(const Work& work, std::string_view& input, Reply& reply) {
 
 // --- Redis protocol ------------------------------------------------------------------------------
 
-/// Determines the outcome from the first word of an error. The rest is for people.
+/// Determines the outcome from the first word of a Redis error.
 Outcome outcome_of_error(std::string_view text, Reply& reply) {
   const std::string_view code = text.substr(0, text.find(' '));
   if (code == "MOVED" || code == "ASK") {
@@ -68,8 +68,8 @@ Outcome outcome_of_error(std::string_view text, Reply& reply) {
   return code == "UNKNOWN" ? Outcome::kUnknown : Outcome::kRefused;
 }
 
-/// Reads the tickets: one number or, if the request had a COUNT, an array with the first and the
-/// last one.
+/// Reads the tickets in a reply. The reply is a single number, or the array [first, last] if the
+/// request had a COUNT.
 bool read_tickets(const Work& work, const client::RedisReply& said, Reply& reply) {
   if (work.count == 0) {
     const auto ticket = client::parse_number<std::uint64_t>(said.text);

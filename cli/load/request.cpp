@@ -107,8 +107,9 @@ void RequestWriter::append_to(std::string& out) {
 std::string leader_probe(const Work& work, std::string_view host) {
   constexpr std::int32_t kSessionTimeoutMs = 30'000;
   if (work.protocol == Protocol::kZookeeper) return client::greeting({}, 0, kSessionTimeoutMs);
-  // Followers forward requests for /seq, so such requests do not reveal the leader. But followers
-  // redirect a PUT to /. This PUT changes nothing, because it advances the sequence to 0.
+  // Followers forward requests for /seq, so those requests do not reveal the leader. Probe with a
+  // PUT to /, which followers redirect. The PUT is harmless, because advancing a sequence to 0
+  // changes nothing.
   const bool needed =
       work.protocol == Protocol::kHttp && work.takes_tickets() && !work.sequence.empty();
   if (!needed) return "";

@@ -1,4 +1,4 @@
-// Encodes the requests of a load.
+// Encodes the requests of a benchmark.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// The schedule of an open-loop load.
+// The schedule for sending requests at a fixed rate (open loop).
 #pragma once
 
 #include "base/check.h"
@@ -8,8 +8,8 @@ namespace ticketd::load {
 
 /// Schedules `rate` requests per second at equal intervals, beginning at `start`. The schedule does
 /// not wait for replies. A request that cannot be sent on time stays due, and its latency counts
-/// from its due time. So a stall of the server affects the latency of all requests that were due
-/// meanwhile, not just of one.
+/// from its due time. So when the server stalls, the stall shows in the latency of every request
+/// that was due during it.
 class Schedule {
  public:
   /// Requires rate >= 1.

@@ -12,13 +12,13 @@
 
 namespace ticketd::load {
 
-/// The results. Only requests that were due after the warm-up count.
+/// The results of a benchmark. Requests that were due during the warm-up are not counted.
 struct Report {
   /// From the end of the warm-up to the last request or answer, whichever is later.
   Nanos duration = 0;
   /// Number of requests by Outcome.
   std::array<std::uint64_t, kOutcomes> outcomes{};
-  /// Number of requests of an open loop that were never sent, because no connection was free.
+  /// Number of scheduled requests (open loop) that were never sent because no connection was free.
   std::uint64_t unsent = 0;
   /// Latency in nanoseconds, from the due time (open loop) or from sending (closed loop) to the
   /// reply. Only for requests with the outcome kDone.

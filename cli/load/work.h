@@ -1,4 +1,4 @@
-// Describes the requests of a load.
+// Describes the requests of a benchmark.
 #pragma once
 
 #include <cstdint>
@@ -22,20 +22,21 @@ struct Work {
   /// SEQUENCE-00000000, SEQUENCE-00000001 and so on. They are used in a scattered order, and none
   /// is used again before all others were used. Requires a `sequence`.
   std::uint64_t keys = 1;
-  /// Number of tickets per request. 0 sends requests without a count, which take one ticket.
+  /// Number of tickets per request. If 0, requests omit the count and take one ticket each.
   std::uint64_t count = 0;
 
-  /// Redis: the command, with spaces between the words. ZooKeeper: "create PATH" creates sequential
-  /// nodes, and "get PATH" reads a node.
+  /// For Redis, the command to send, with spaces between the words. For ZooKeeper, either
+  /// "create PATH" to create sequential nodes, or "get PATH" to read a node.
   std::string command;
   /// HTTP: path and query.
   std::string target;
   std::string method = "GET";
   std::string body;
-  /// Text that a good answer must contain. Empty accepts everything except errors.
+  /// Text that a successful answer must contain. If empty, any answer except an error is accepted.
   std::string expect;
 
-  /// If not 0, each client takes and releases one of this many locks instead (see Locker).
+  /// Number of locks. If nonzero, each client takes and releases one of these locks instead of
+  /// taking tickets (see Locker).
   std::uint64_t locks = 0;
 
   bool takes_tickets() const { return command.empty() && target.empty() && locks == 0; }

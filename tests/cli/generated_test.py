@@ -39,7 +39,7 @@ class Shell:
             command, stdin=terminal, stdout=terminal, stderr=terminal, cwd=directory,
             env=environment, start_new_session=True)
         os.close(terminal)
-        # The quotes keep the shell's echo from looking like its prompt.
+        # Split the prompt with quotes, so that the echo of this line is not mistaken for it.
         self.type("PS1='<rea''dy>'")
         self.type("ticketd() { printf '[%s]' \"$@\"; echo; }")
 
@@ -84,7 +84,7 @@ class Generated(unittest.TestCase):
     def test_man_formats_the_manual_pages_without_warnings(self) -> None:
         self.need("man")
         for name, expected in (("man", "--election-timeout MS"), ("man5", "raft_port = PORT")):
-            # man formats for this width, and prints groff's warnings to standard error.
+            # MANWIDTH sets the line width. --warnings sends groff's warnings to standard error.
             done = subprocess.run(["man", "--warnings", "-l", self.write(name)], check=True,
                                   capture_output=True, text=True,
                                   env={**os.environ, "MANWIDTH": "100", "LC_ALL": "C.UTF-8"})
@@ -92,7 +92,7 @@ class Generated(unittest.TestCase):
             self.assertIn(expected, done.stdout)
 
     def assert_completes(self, shell: Shell) -> None:
-        """Types lines in which TAB has exactly one completion."""
+        """Checks TAB completion on lines that have exactly one possible completion."""
         (self.directory / "data directory").mkdir()
         (self.directory / "data.conf").touch()
         for typed, expected in (("ticketd stat\t", "[status]"),

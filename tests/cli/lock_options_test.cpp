@@ -18,7 +18,7 @@ TEST_CASE("all words after '--' belong to the command that runs with the lock") 
   CHECK_FALSE(command.wait);
 }
 
-TEST_CASE("the options of lock may come before or after the name") {
+TEST_CASE("options of the lock command may come before or after the lock's name") {
   const auto command =
       parsed<LockCommand>("lock --wait 2m --hold 1h a --time-to-live 30d --text t --quiet -- b");
   CHECK(command.wait == seconds(120));
@@ -29,7 +29,7 @@ TEST_CASE("the options of lock may come before or after the name") {
   CHECK(parsed<LockCommand>("lock a --no-wait -- b").wait == seconds(0));
 }
 
-TEST_CASE("a wrong command line of lock is refused with advice") {
+TEST_CASE("the lock command refuses invalid arguments, and gives advice") {
   const std::string too_long(256, 'x');
   for (const auto& row : std::vector<std::pair<std::string, std::string>>{
            {"lock a", "needs a name and a command"},

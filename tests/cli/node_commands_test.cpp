@@ -47,7 +47,7 @@ TEST_CASE("a suggested command passes TICKETD_PATH as --path, because sudo clear
   CHECK(NodeCommands(*given).start() == "ticketd --path store2");
 }
 
-TEST_CASE("the suggested command to start the node of the installed service uses systemctl") {
+TEST_CASE("for the installed service, the suggested start command uses systemctl") {
   for (const std::vector<std::string>& line :
        {std::vector<std::string>{"recover"}, {"recover", "--config", kServiceFile}}) {
     const NodeCommands commands = commands_of(line, kPath);

@@ -35,7 +35,7 @@ TEST_CASE("a list of sequences may have the line ends and the byte order mark of
   CHECK(parse_numbers("").value().empty());
 }
 
-TEST_CASE("a list of floors is refused if its last line may be truncated") {
+TEST_CASE("a --floor file is refused if its last line may be truncated") {
   CHECK(parse_floors("a\t15\n").value() == Numbers{{"a", 15}});
   CHECK(parse_floors("a\t15\r").value() == Numbers{{"a", 15}});
   CHECK(parse_floors("").value().empty());
@@ -43,7 +43,7 @@ TEST_CASE("a list of floors is refused if its last line may be truncated") {
         std::string::npos);
 }
 
-TEST_CASE("a floor is refused if the backup already has a higher number for that sequence") {
+TEST_CASE("a number from --floor is refused if the backup already has a higher one") {
   replica::RecoveryPlan plan;
   plan.sequences = {{"", 7}, {"invoices", 1'000}, {"new", std::nullopt}};
   plan.floors = {{"", 7}, {"invoices", 1'000}, {"new", 1}};

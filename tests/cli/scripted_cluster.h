@@ -28,7 +28,7 @@ class ScriptedCluster : public RpcClient {
   std::vector<std::string> contacts;
   int pauses = 0;
 
-  // The behavior of the cluster.
+  // Tests set the following fields to control how the cluster behaves.
   bool leader_reachable = true;
   /// True if a removal changes the membership.
   bool removes = true;

@@ -224,7 +224,7 @@ TEST_CASE("the list command prints all pages as a single JSON object") {
   CHECK(run_list(cluster, command).out == "{\"sequences\": [], \"more\": false}\n");
 }
 
-TEST_CASE("special characters in sequence names are escaped, and JSON output uses JSON's escapes") {
+TEST_CASE("the list command escapes special characters in names, in both text and JSON output") {
   ScriptedCluster cluster(kTwo);
   cluster.query_answer = [](const ticket::Query&) {
     return net::QueryReply{raft::Index(7), {{"a\tb\n\x1b[2J\xff", 1}}, false};

@@ -71,7 +71,7 @@ std::string sample(const OptionRow& row) {
   return row.value == nullptr ? "yes" : kByForm.at(row.value);
 }
 
-/// Returns the other lines that a file needs for this option to be valid.
+/// Returns the additional configuration lines that the option `name` requires.
 std::string others_of(std::string_view name) {
   std::string ports = "redis_port = 7001\nzookeeper_port = 7002\n";
   if (name == "peer_tls") return ports + "cluster_key = a\n";
@@ -218,7 +218,7 @@ std::string directory_of(const Result<Invocation>& invocation) {
       invocation->command);
 }
 
-TEST_CASE("commands default to the installed service's data, and say which file set the path") {
+TEST_CASE("commands use the installed service's data directory by default") {
   for (const char* line : {"status --check", "next", "get", "list", "upgrade", "transfer 1",
                            "export", "remove 1", "import f", "backup f", "drop", "recover",
                            "verify", "restore f --id 1 --forward 0", "--check-config"}) {
@@ -230,7 +230,7 @@ TEST_CASE("commands default to the installed service's data, and say which file 
         "'/var/lib/ticketd' (/etc/ticketd/ticketd.conf:1)");
 }
 
-TEST_CASE("a command ignores the installed service if it starts a node or selects another one") {
+TEST_CASE("the installed service is ignored by commands that start or explicitly select a node") {
   for (const char* line :
        {"", "start --id 1", "join a:1 --id 1", "next --peer a:1", "drop -P store", "next -p 9001",
         "drop --yes", "leave", "status --cluster a:1", "status --config other"}) {

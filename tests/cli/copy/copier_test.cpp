@@ -157,7 +157,7 @@ TEST_CASE_FIXTURE(Copies, "nothing is deleted if the source is empty") {
 }
 
 TEST_CASE_FIXTURE(Copies,
-                  "after a copy, the target continues the sequential node names of the source") {
+                  "after a copy, sequential node numbers continue where the source left off") {
   source.make("/queue");
   const auto next = [](Cluster& cluster) {
     const Request request =

@@ -27,7 +27,7 @@ class FakeZookeeper {
     std::int32_t data_bytes = 0;
     std::vector<std::string> children{};
     Acl acl{{31, "world", "anyone"}};
-    /// If true, clients may read only the ACL of this node.
+    /// If true, clients can read this node's ACL, but not its data or children.
     bool is_closed = false;
   };
   using Nodes = std::map<std::string, Node>;

@@ -47,9 +47,9 @@ TEST_CASE("the server can parse copy-tree's requests to change nodes and counter
   CHECK(written->changes.size() == 6);
 }
 
-TEST_CASE("creations() computes from a node's stat how many children it has ever had") {
+TEST_CASE("creations() derives the number of children ever created from a node's stat") {
   Stat stat;
-  // A new root has a child that no request has created.
+  // A new root already has one child (/zookeeper), which does not count as created.
   stat.children = 1;
   stat.children_version = -1;
   CHECK(creations(stat) == 0);

@@ -40,7 +40,7 @@ TEST_CASE("the record of copied nodes can be saved and loaded, and other files a
     record.add("/gone");
     record.remove("/gone");
     REQUIRE(record.save().ok());
-    CHECK(flushed == file + ".new");  // before it replaces the old file
+    CHECK(flushed == file + ".new");  // flushed before the rename
   }
   const Record record = Record::open(file).value();
   CHECK(record.has("/a b"));

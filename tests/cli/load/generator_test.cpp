@@ -34,7 +34,7 @@ std::uint64_t count(const Report& report, Outcome outcome) {
   return report.outcomes[static_cast<std::size_t>(outcome)];
 }
 
-TEST_CASE("a load without a fixed rate counts every request once") {
+TEST_CASE("a benchmark without a fixed rate counts every request once") {
   for (const std::uint64_t clients : {1u, 7u}) {
     for (const std::uint64_t pipeline : {1u, 16u}) {
       std::uint64_t given = 0;
@@ -63,7 +63,7 @@ TEST_CASE("the load generator stops at the requested total, even if pipelines ha
   }
 }
 
-TEST_CASE("a load with a fixed rate sends its requests on schedule, and counts all of them") {
+TEST_CASE("a fixed-rate benchmark sends its requests on schedule, and counts all of them") {
   std::uint64_t given = 0;
   StandIn leader(kTicketBytes, [&] { return simple(++given); });
   Options wanted = options({leader.name()}, 2000);
@@ -76,11 +76,11 @@ TEST_CASE("a load with a fixed rate sends its requests on schedule, and counts a
   CHECK(report.duration >= 1999 * kSecond / 20'000);
 }
 
-TEST_CASE("a load with a fixed rate also counts requests that it could not send in time") {
+TEST_CASE("a fixed-rate benchmark also counts requests that it could not send in time") {
   std::atomic<bool> stop{false};
   std::uint64_t given = 0;
   StandIn silent(kTicketBytes, [&]() -> std::optional<std::string> {
-    // Answers only the first request, which looks for the leader.
+    // Answer only the first request, which the generator uses to find the leader.
     if (++given == 1) {
       return simple(1);
     }
@@ -107,7 +107,7 @@ TEST_CASE("requests that could not be sent during the warm-up are not sent later
   const Report report = run(wanted);
   CHECK(report.done() > 0);
   CHECK(report.done() + report.unsent + count(report, Outcome::kTimedOut) ==
-        kRateMax / 20);  // in 50 ms
+        kRateMax / 20);  // requests due in 50 ms
 }
 
 TEST_CASE("the load generator follows a redirect to the leader") {

@@ -54,7 +54,7 @@ TEST_CASE("a benchmark uses every key once before it repeats any key") {
       CAPTURE(keys);
       Work work;
       work.protocol = protocol;
-      work.sequence = "s-00000000";  // already ends like the name of a key
+      work.sequence = "s-00000000";  // looks like the suffix that is appended for each key
       work.keys = keys;
       RequestWriter writer(work, "h:1");
       std::set<std::string> names;

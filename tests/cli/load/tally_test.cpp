@@ -54,7 +54,7 @@ TEST_CASE("replies that arrive after the last request extend the measured durati
   CHECK(tally.finish(2000).duration == 3000);
 }
 
-TEST_CASE("the longest silence may come before the first reply or after the last reply") {
+TEST_CASE("the longest gap between replies includes the gaps at the start and end of a run") {
   const auto silence = [](std::initializer_list<Nanos> answers) {
     Tally tally;
     tally.begin(100);
