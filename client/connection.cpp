@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::size_t kRoomBytes = 256 << 10;
 
-/// Converts an errno value. Errors that only mean "not yet" count as success.
+/// Converts an errno value to a Status. EAGAIN and EINTR count as success.
 Status status_of(int fault) {
   if (fault == EAGAIN || fault == EWOULDBLOCK || fault == EINTR) return {};
   return Error{std::strerror(fault)};
@@ -109,7 +109,7 @@ Status Connection::receive() {
   }
   Status opened = channel_->open(bytes, received_, sealed_);
   is_tls_fault_ = !opened;
-  // Send the alert even after an error, so that the server learns the reason.
+  // Send even after a TLS error, so that the server receives the alert with the reason.
   Status sent = send();
   return opened ? sent : opened;
 }

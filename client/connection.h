@@ -15,7 +15,7 @@
 namespace ticketd::client {
 
 struct Endpoint {
-  /// HOST:PORT in canonical form, or unix:PATH, which does not work with TLS.
+  /// HOST:PORT in canonical form, or unix:PATH. Unix sockets cannot be used with TLS.
   std::string name;
   sockaddr_storage address{};
   socklen_t address_bytes = 0;

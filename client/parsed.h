@@ -13,7 +13,7 @@ namespace ticketd::client {
 /// the message from its input only if it returns kWhole.
 enum class Parsed : std::uint8_t { kWhole, kNeedMore, kMalformed };
 
-/// Maximum length of a body, or of a text in a reply.
+/// Maximum length of an HTTP body, or of a string in a reply.
 inline constexpr std::uint64_t kTextBytesMax = 1 << 20;
 
 /// Converts a text to a number. Returns nullopt unless the whole text is a number.

@@ -9,8 +9,8 @@ namespace {
 using jute::Op;
 
 constexpr std::size_t kLengthBytes = 4, kPasswordBytes = 16;
-/// Maximum size of a frame. Also detects a server that speaks a different protocol, because its
-/// first bytes decode to a larger size.
+/// Maximum size of a frame. The limit also catches servers that speak a different protocol, because
+/// their first bytes decode to a size above it.
 constexpr std::uint32_t kFrameBytesMax = 1 << 28;
 constexpr std::int32_t kAllPermissions = 31;
 
@@ -44,7 +44,7 @@ std::optional<ConnectResponse> read_connect_response(std::string_view frame) {
   SessionKey session;
   session.id = in.i64();
   session.password = in.text();
-  // Allow one more byte, which shows whether the server is read-only. Old servers do not send it.
+  // Allow one extra byte for the server's read-only flag, which old servers omit.
   const bool is_good = in.ok() && in.remaining() <= 1 && session.password.size() == kPasswordBytes;
   return is_good ? std::optional(ConnectResponse{std::move(session), is_expired}) : std::nullopt;
 }

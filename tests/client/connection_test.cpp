@@ -104,7 +104,7 @@ TEST_CASE("long requests and answers are transferred in parts, with and without 
   }
 }
 
-TEST_CASE("an error explains why there is no connection") {
+TEST_CASE("a failed connection attempt reports its cause") {
   CHECK_FALSE(resolve("nobody").ok());
   Echo server(nullptr);
   Connection connection;
