@@ -86,7 +86,7 @@ class File {
       if (words.empty()) continue;
       if (Status read = read_line(words); !read) return read.error();
     }
-    // Refuse an empty file. A file that is being overwritten in place is empty for a moment.
+    // Refuse an empty file, because it may be in the middle of being overwritten.
     if (lines_.empty())
       return Error{name_ + ": the file has no entries, so nobody would have access"};
     return std::move(rules_);

@@ -14,7 +14,7 @@ struct Subject {
   bool is_beginning = false;
 };
 
-/// A set of names and prefixes. A lookup takes two searches, however large the set is.
+/// A set of names and prefixes. A lookup takes O(log n) time.
 class Patterns {
  public:
   void add_name(std::string name) { names_.insert(std::move(name)); }
@@ -23,7 +23,7 @@ class Patterns {
   void add_beginning(std::string beginning);
 
   bool empty() const { return names_.empty() && beginnings_.empty(); }
-  /// Returns true if the set contains every sequence of the subject.
+  /// Returns true if the set contains every name that `subject` refers to.
   bool cover(const Subject& subject) const;
   /// Returns a prefix in the set that is longer than `beginning` and starts with it, or nullopt if
   /// there is none.
@@ -31,8 +31,8 @@ class Patterns {
 
  private:
   std::set<std::string, std::less<>> names_;
-  /// No element is a prefix of another element. So the only prefix that can match a name is the
-  /// last element that sorts at or before that name.
+  /// Invariant: no element is a prefix of another. So a name can only match the last element that
+  /// sorts at or before it.
   std::set<std::string, std::less<>> beginnings_;
 };
 

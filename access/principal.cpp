@@ -16,7 +16,7 @@ bool is_loopback(std::string_view address) {
   return address.starts_with("127.") || address == "::1";
 }
 
-/// Describes a permission as the end of a sentence that begins with "may not".
+/// Returns the action that a permission allows, such as "observe this node", for error messages.
 std::string in_words(Permission permission, const Subject& subject) {
   switch (permission) {
     case Permission::kObserve:

@@ -31,8 +31,8 @@ class Principal {
 
   /// Returns true if there is an access file. Without one, tokens are ignored.
   bool has_access_file() const { return guard_.rules().has_file; }
-  /// Sets the client's token, or removes it if `token` is empty. If `name` is empty, the token may
-  /// belong to any user.
+  /// Sets the client's token, or removes it if `token` is empty. The token must belong to the user
+  /// `name`, unless `name` is empty.
   void set_token(std::string_view name, std::string_view token);
   void forget() { set_token({}, {}); }
   /// Sets the names in the client's verified certificate. They are ignored if the client sends a
@@ -48,8 +48,8 @@ class Principal {
   /// Returns nullopt if the client has the permission. Otherwise returns a refusal, and counts it.
   std::optional<Refusal> authorize(Permission permission, const Subject& subject = {});
 
-  /// Like authorize(), but any permission is enough. Use this for requests about the cluster's
-  /// nodes, because every client needs that information.
+  /// Like authorize(), but any permission is enough. Use this for requests that ask which nodes the
+  /// cluster has, because every client needs to know that.
   std::optional<Refusal> authorize_as_client();
 
   /// Returns true if the client must authenticate before it may do anything.

@@ -32,7 +32,7 @@ const Grants& may(const Rules& rules, char digit) {
 
 }  // namespace
 
-TEST_CASE("a user has the permissions in its line, and no others") {
+TEST_CASE("a user has exactly the permissions listed for it in the access file") {
   const Rules rules =
       rules_of("# name tokens grants\n\n  web\t" + kOne + "," + kTwo +
                "  take:orders*,invoices,\"\" read observe # more\r\n* - read:a%2A%2c*");

@@ -145,7 +145,7 @@ TEST_CASE("without an access file, permissions depend on the address, and tokens
   }
 }
 
-TEST_CASE("a guard without rules allows everything, but a guard with empty rules allows nothing") {
+TEST_CASE("a default Guard allows everything, but a Guard with empty rules allows nothing") {
   Guard open;
   CHECK(Principal(open, "10.0.0.1").may(Permission::kAdmin));
   Guard closed{Rules()};
