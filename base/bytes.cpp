@@ -41,8 +41,8 @@ std::uint64_t ByteReader::long_varint() {
   for (std::size_t i = 0; i < kVarintBytesMax && i < rest_.size(); ++i) {
     const auto byte = static_cast<unsigned char>(rest_[i]);
     const bool last = (byte & 0x80) == 0;
-    // The tenth byte can only contain bit 63. Also reject a trailing zero byte, because only the
-    // shortest encoding is valid.
+    // Reject a tenth byte above 1, which would overflow 64 bits. Also reject a trailing zero byte,
+    // because only the shortest encoding is valid.
     if ((i + 1 == kVarintBytesMax && byte > 1) || (last && i > 0 && byte == 0)) {
       break;
     }

@@ -37,7 +37,7 @@ std::string base64(std::string_view bytes) {
 }
 
 std::optional<std::string> from_base64(std::string_view text) {
-  if (text.empty()) return "";  // OpenSSL would read a byte anyway
+  if (text.empty()) return "";  // OpenSSL reads one byte even from empty input
   std::string bytes(text.size() / 4 * 3, '\0');
   const int size = EVP_DecodeBlock(out(bytes), in(text), static_cast<int>(text.size()));
   if (size < 0) return std::nullopt;

@@ -29,8 +29,8 @@ class LogWriter {
   /// Returns the line that reports the number of lost lines. Called on the writer thread.
   using LostNote = std::function<std::string(std::uint64_t lines)>;
 
-  /// Never close the descriptor. A blocked writer thread outlives this object, and may still write
-  /// to the descriptor later.
+  /// The caller must never close the descriptor. A blocked writer thread outlives this object, and
+  /// may still write to it.
   LogWriter(int descriptor, LostNote lost_note);
   /// Calls flush().
   ~LogWriter();
@@ -42,7 +42,7 @@ class LogWriter {
 
   /// Queues one or more complete lines.
   void write(std::string_view lines);
-  /// Queues the last lines of a process, even if the queue is full, and calls flush().
+  /// Queues the lines even if the queue is full, and calls flush(). Use this just before exiting.
   void write_and_flush(std::string_view lines);
   /// Waits until all lines queued so far are written or lost. Returns false if some are still
   /// waiting after kTimeout.

@@ -11,8 +11,8 @@ namespace ticketd {
 /// What a '+' in the encoded text stands for: a plus in a path, but a space in a query or a form.
 enum class Plus { kPlus, kSpace };
 
-/// Decodes %XX. Fails if the result is not valid UTF-8. The error message has no subject ("is not
-/// UTF-8"), so the caller must prepend a name for the text.
+/// Decodes %XX. Fails if the result is not valid UTF-8. Error messages are fragments such as "is
+/// not UTF-8", so the caller must prepend what was being decoded.
 Result<std::string> percent_decoded(std::string_view text, Plus plus);
 
 /// Encodes all ASCII characters as %XX, except letters, digits and -._~/.

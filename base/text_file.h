@@ -9,7 +9,7 @@
 
 namespace ticketd {
 
-/// Maximum size of a file. People do not edit larger files by hand.
+/// Default size limit, which is ample for files that are edited by hand.
 inline constexpr std::size_t kTextBytesMax = 1 << 20;
 
 /// Reads the whole file, which may be a pipe. Fails if it is larger than `bytes_max`.

@@ -10,7 +10,8 @@ namespace ticketd {
 std::uint64_t now_s();
 /// Returns a time like "2026-12-20T07:12:03Z".
 std::string utc(std::uint64_t unix_s);
-/// Formats a duration as "90 s", "5 min", "3 h" or "2 d", in the largest unit that fits twice.
+/// Formats a duration as "90 s", "5 min", "3 h" or "2 d". Uses the largest unit in which the value
+/// is at least 2.
 std::string span(std::uint64_t seconds);
 
 }  // namespace ticketd

@@ -21,7 +21,7 @@ std::string_view name_of(Operation operation) {
     case Operation::kWrite:
       return "write";
   }
-  UNREACHABLE("kinds that are not counted have no name");
+  UNREACHABLE("name_of() was called for an operation that is not counted");
 }
 
 std::string_view name_of(Outcome outcome) {

@@ -16,7 +16,7 @@ namespace ticketd::metrics {
 using Clock = std::chrono::steady_clock;
 
 enum class Operation : std::uint8_t {
-  /// Not counted, because the request concerns neither a sequence nor the tree.
+  /// Not counted, because the request concerns neither a sequence nor the ZooKeeper tree.
   kNone,
   kTake,
   kRead,

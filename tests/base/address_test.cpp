@@ -5,7 +5,7 @@
 namespace ticketd {
 namespace {
 
-TEST_CASE("an address has a port and a host: a name, an IPv4 or a bracketed IPv6 address") {
+TEST_CASE("the host in HOST:PORT may be a name, an IPv4 address or a bracketed IPv6 address") {
   CHECK(*parse_address("localhost:9000") == Address{"localhost", 9000});
   CHECK(*parse_address("node-1.example_x.com:1") == Address{"node-1.example_x.com", 1});
   CHECK(*parse_address("127.0.0.1:65535") == Address{"127.0.0.1", 65535});

@@ -132,7 +132,7 @@ TEST_CASE("arguments are evaluated once") {
   CHECK(evaluated == 2);
 }
 
-TEST_CASE("reading the value of a failed result or the error of a successful one aborts") {
+TEST_CASE("value() aborts on a failed Result, and error() aborts on a successful one") {
   check_aborts_with([] { static_cast<void>(Result<int>(Error{"no disk"}).value()); }, "no disk");
   check_aborts_with([] { static_cast<void>(Result<int>(1).error()); }, "!ok()");
   check_aborts_with([] { static_cast<void>(Status().error()); }, "!ok()");

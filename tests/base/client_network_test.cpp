@@ -4,7 +4,7 @@
 
 namespace ticketd {
 
-TEST_CASE("a client's network is its IPv4 address, or the first half of its IPv6 address") {
+TEST_CASE("network_of() keeps an IPv4 address, and reduces an IPv6 address to its /64") {
   const auto network = [](const char* address) {
     return network_of(asio::ip::make_address(address)).to_string();
   };

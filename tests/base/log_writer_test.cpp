@@ -70,8 +70,7 @@ TEST_CASE("a stalled reader does not block writers, and the dropped lines are co
   constexpr std::size_t kLines = 3 * LogWriter::kWaitingBytesMax / 1024;
   for (std::size_t i = 0; i < kLines; ++i) log.write(line);
   CHECK_FALSE(log.flush());
-  // The writer thread may have freed buffer space several times, so there may be several notes
-  // about lost lines.
+  // The queue may have filled up several times, so there may be several notes about lost lines.
   std::size_t read = 0;
   std::size_t lost = 0;
   while (read + lost < kLines) {

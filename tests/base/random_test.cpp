@@ -12,7 +12,7 @@ namespace ticketd {
 namespace {
 
 TEST_CASE("a seed always gives the same numbers") {
-  // Reference values of xoshiro256** with a state that splitmix64 filled from seed 0.
+  // Reference output of xoshiro256** when it is seeded by splitmix64(0).
   Random random(0);
   CHECK(random.next() == 0x99ec5f36cb75f2b4);
   CHECK(random.next() == 0xbf6e1f784956452a);

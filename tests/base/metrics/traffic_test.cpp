@@ -64,7 +64,7 @@ TEST_CASE("the p99 estimate is an upper bound for 99% of the answers") {
   CHECK(p99(90, 10) == 95'000);  // in the bucket from 50 ms to 100 ms
 }
 
-TEST_CASE("if all answers are slower than the last bucket limit, that limit is the p99 estimate") {
+TEST_CASE("the p99 estimate is capped at the highest bucket limit") {
   TrafficBook book;
   TrafficBook::Second slow{.known = true};
   slow.answers.durations.back() = 1;
