@@ -21,7 +21,7 @@ std::string origin(std::string_view host, bool secure);
 
 /// 400 with the reason.
 Response bad_request(const Error& why);
-/// 401 if a different token may help, otherwise 403.
+/// Returns 401 if a different token may help, otherwise 403.
 Response denied(const access::Refusal& refusal);
 /// 403 for a cross-site request from a web page (CSRF). GET and HEAD are exempt.
 Response of_foreign_page();

@@ -22,8 +22,8 @@ struct Credentials {
   std::string token;
 };
 
-/// Parses an Authorization header: Bearer (RFC 6750) or Basic (RFC 7617). Any other scheme gives an
-/// invalid token.
+/// Parses an Authorization header: Bearer (RFC 6750) or Basic (RFC 7617). For any other scheme,
+/// returns a token that is never valid.
 Credentials read_credentials(std::string_view authorization) {
   if (authorization.empty()) return {};
   const std::size_t blank = std::min(authorization.find(' '), authorization.size());
@@ -36,8 +36,8 @@ Credentials read_credentials(std::string_view authorization) {
   return {pair->substr(0, colon), pair->substr(colon + 1)};
 }
 
-/// Returns true for a CORS preflight: a browser's request for permission on behalf of a page whose
-/// origin is in --web-pages. Preflights contain no credentials.
+/// Returns true for a CORS preflight request from a page whose origin is listed in --web-pages.
+/// Browsers send no credentials with a preflight.
 bool is_preflight(const Request& request, Framing framing) {
   return request.method == Method::kOptions && !framing.site.empty();
 }

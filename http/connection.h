@@ -38,8 +38,8 @@ class Connection final : public serve::Protocol {
     ~Owner() = default;
   };
 
-  /// `connection` owns this object. If `owner` is destroyed before this object, it must close the
-  /// connection first.
+  /// `connection` owns this object. `owner` must either outlive this object, or close the
+  /// connection before being destroyed.
   Connection(serve::Connection& connection, Owner& owner);
 
  private:

@@ -48,8 +48,9 @@ class Exchange {
   const Request& request() const { return request_; }
   /// Returns the path segment at "{key}" in the route, still percent-encoded.
   std::string_view key() const { return key_segment(route_, request_.path()); }
-  /// Returns false for a client of a Unix socket, which cannot reach another node. Also returns
-  /// false for a web page in --web-pages, because browsers hide the page's origin after a redirect.
+  /// Returns true if the client can follow a redirect to another node. Clients of a Unix socket
+  /// cannot. Neither can web pages in --web-pages, because browsers hide the page's origin after a
+  /// redirect.
   bool may_redirect() const;
 
   /// Returns true if the client has the permission.

@@ -1,4 +1,4 @@
-// Splits an HTTP head into lines, and is stricter than llhttp.
+// Splits the request line and headers into lines, with stricter checks than llhttp.
 #pragma once
 
 #include <cstddef>

@@ -28,7 +28,8 @@ using lock::View;
 constexpr std::uint64_t kTtlMsDefault = 30'000;
 constexpr std::uint64_t kListedDefault = 100;
 constexpr std::uint64_t kFencingNumberMax = std::numeric_limits<std::int64_t>::max();
-/// Upper bound for one lock in a response. JSON may escape each byte of three texts as \u0000.
+/// Maximum size of one lock in a response. A lock has three strings (name, owner and text), and
+/// JSON may escape each of their bytes as six (\u0000).
 constexpr std::size_t kViewBytes = lock::kTextBytesMax * 3 * 6 + 256;
 
 // --- Requests ------------------------------------------------------------------------------------
@@ -73,7 +74,8 @@ class Parameters {
     if (!error_) error_ = Error{std::move(message)};
     return {};
   }
-  /// If the request is invalid or the client lacks the permission, answers it and returns true.
+  /// If the request is invalid or the client lacks the permission, sends an error response and
+  /// returns true.
   bool refuse(const access::Subject& subject) const {
     const Request& request = exchange_.request();
     std::optional<Response> refusal;
@@ -119,7 +121,7 @@ Json json_of(const View& view, std::uint64_t now_us) {
           {"waiting", view.waiting}};
 }
 
-/// Returns one line for people, without a line end.
+/// Describes the lock in one human-readable line, without a newline.
 std::string text_of(const View& view, std::uint64_t now_us) {
   if (!view.is_held()) return escaped(view.name) + " is free";
   std::string text = escaped(view.name) + " is held by " + escaped(view.owner) + " with number " +
@@ -137,14 +139,14 @@ Response json_response(Status status, const Json& json) {
           .type = ContentType::kJson};
 }
 
-/// Describes the lock in the outcome. In plain text, `preface` comes first.
+/// Returns a response that describes the lock in `outcome`. Plain text starts with `preface`.
 Response described(Status status, const Outcome& outcome, bool as_json, std::string preface = {}) {
   const View& view = outcome.locks.at(0);
   if (as_json) return json_response(status, json_of(view, outcome.time_us));
   return {.status = status, .body = line(preface.append(text_of(view, outcome.time_us)))};
 }
 
-/// The response to a Take or a Renew. In plain text, a holder gets just its number.
+/// Returns the response to a Take or a Renew. On success, plain text has only the fencing number.
 Response held(const Outcome& outcome, bool as_json, std::string refused) {
   if (outcome.verdict == Verdict::kQueueFull) {
     return nothing_done(
@@ -174,7 +176,7 @@ Response released(const Outcome& outcome, bool as_json) {
 Response dequeued(const Outcome& outcome, bool as_json) {
   if (outcome.verdict == Verdict::kDone) return released(outcome, as_json);
   return described(Status::kConflict, outcome, as_json,
-                   "Not released: you hold the lock, so add its number: ");
+                   "Not released: you hold the lock, so add its number to the request: ");
 }
 
 Response shown(const Outcome& outcome, bool as_json) {
@@ -251,7 +253,7 @@ void renew_lock(const Exchange& exchange, lock::Locks& locks) {
   locks.ask(std::move(renew), Responder(exchange, renewed));
 }
 
-/// Without a number, the owner only leaves the queue.
+/// Releases the lock. If the request has no fencing number, only removes the owner from the queue.
 void release_lock(const Exchange& exchange, lock::Locks& locks) {
   Parameters given(exchange);
   const std::string name = given.name();
@@ -268,7 +270,7 @@ void show_lock(const Exchange& exchange, lock::Locks& locks) {
   const auto number = given.number("number", 0, kFencingNumberMax);
   const std::uint64_t wait_ms = given.wait_ms();
   if (wait_ms != 0 && !number) {
-    given.fail("wait_ms needs number: the holder's number that you know, or 0 for a free lock");
+    given.fail("wait_ms needs number: add the last lock number that you saw, or 0 if it was free");
   }
   if (given.refuse({name})) return;
   const Responder responder(exchange, shown);

@@ -68,7 +68,8 @@ std::vector<Route> monitor_routes(Monitor& monitor) {
     exchange.answer({.body = monitor.metrics(), .type = ContentType::kMetrics});
   });
   Route live = get("/livez", [](Exchange& exchange) {
-    // The liveness check passes whenever the node responds, because a restart only fixes a hang.
+    // Pass whenever the node responds. A failed liveness check causes a restart, and a restart
+    // helps only if the node hangs.
     exchange.answer({.body = is_verbose(exchange.request().query()) ? "ok event loop\n" : "ok\n"});
   });
   Route ready = get("/readyz", [&monitor](Exchange& exchange) {

@@ -20,7 +20,7 @@ struct Check {
   std::string fault;
 };
 
-/// The interface of these routes to the node.
+/// The interface through which the monitoring routes query the node.
 class Monitor {
  public:
   virtual ~Monitor() = default;

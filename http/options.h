@@ -26,9 +26,9 @@ struct MessageLimits {
   std::size_t body_bytes = kBodyBytesMax;
 };
 
-/// Must exceed the idle timeout of load balancers, which is 60 s for nginx and AWS, and up to 600 s
-/// for others. If the server closed an idle connection first, a request could already be on its
-/// way, and the load balancer would return an error to its client.
+/// Default idle timeout. It must exceed the load balancer's: 60 s for nginx and AWS, and up to
+/// 600 s for others. If the server closed an idle connection first, a request could already be on
+/// its way, and the load balancer would return an error to its client.
 inline constexpr std::chrono::milliseconds kIdleTime{620'000};
 
 /// How a follower answers a request that the leader must handle.
@@ -43,7 +43,7 @@ enum class RedirectMode {
 };
 
 struct Options {
-  /// An address or a name that resolves to one.
+  /// The IP address or host name to listen on.
   std::string host = "127.0.0.1";
   /// 0 chooses a free port.
   std::uint16_t port = 0;

@@ -235,7 +235,7 @@ bool Parser::on_body(std::string_view data) {
   framing_bytes_ = 0;
   fields_.body_bytes += data.size();
   chunk_bytes_left_ -= data.size();
-  // Check the line end after the data here, because llhttp accepts any two bytes.
+  // Check the CR LF after a chunk ourselves, because llhttp accepts any two bytes there.
   empty_line_due_ = chunk_bytes_left_ == 0;
   return true;
 }

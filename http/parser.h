@@ -1,4 +1,4 @@
-// Parses requests with llhttp, after stricter checks.
+// Parses HTTP requests with llhttp, and adds stricter checks of its own.
 #pragma once
 
 #include <llhttp.h>
@@ -41,8 +41,8 @@ class Parser {
   Parser(const Parser&) = delete;
   Parser& operator=(const Parser&) = delete;
 
-  /// Parses and removes data from the front of `input`, which is empty after NeedMore. Do not call
-  /// this again after a RequestError.
+  /// Parses data from the front of `input`, and removes it. If the result is NeedMore, all input
+  /// was consumed. Do not call this again after a RequestError.
   Parsed next(std::string_view& input);
 
   /// Returns true if only a part of a request has arrived.
@@ -61,8 +61,8 @@ class Parser {
     Request request;
     /// Name of the header whose value comes next.
     std::string_view name;
-    /// Host from a target in absolute form. Takes precedence over the Host header (RFC 9112,
-    /// 3.2.2).
+    /// The host in an absolute target such as http://host/path. Takes precedence over the Host
+    /// header (RFC 9112, 3.2.2).
     std::string_view authority;
     Accept accept;
     Provenance provenance;
@@ -106,7 +106,7 @@ class Parser {
   bool on_header_value(std::string_view value);
   bool on_chunk_header();
   bool on_body(std::string_view data);
-  /// Checks the framing of a chunked body from the end of the last data to `end`.
+  /// Checks the chunk framing between the end of the previous chunk data and `end`.
   bool check_framing(const char* end);
 
   const MessageLimits limits_;

@@ -113,7 +113,7 @@ bool Parser::read_target(std::string_view target) {
 }
 
 bool Parser::on_header_field(std::string_view name) {
-  // Ignore trailers, whose names may also arrive in pieces.
+  // Ignore trailers. Unlike a header name, a trailer name may arrive in several pieces.
   fields_.name = phase_ == Phase::kHead ? name : std::string_view();
   if (!consists_of(name, kToken)) {
     return refuse(Status::kBadRequest, "malformed header name");

@@ -46,7 +46,7 @@ class Pipeline {
   void take_ready(std::string& out, const ResponseWriter& writer, metrics::Requests& requests,
                   metrics::Clock::time_point now);
 
-  /// Frees the memory of a long pipeline if the queue is empty.
+  /// If the queue is empty, frees the memory left over from a long pipeline.
   void give_back_memory() { ring_.give_back(); }
 
   bool empty() const { return ring_.empty(); }
@@ -62,7 +62,7 @@ class Pipeline {
     metrics::Request counted;
     const Route* route = nullptr;
     std::uint64_t number = 0;
-    /// The part of held_bytes_ for this request.
+    /// This request's share of held_bytes_.
     std::size_t held_bytes = 0;
     /// The target of a pending request, or the complete response.
     std::string text;

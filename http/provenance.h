@@ -1,4 +1,4 @@
-// Detects requests that a web page made the browser send (CSRF).
+// Detects requests that a browser sends on behalf of a web page (CSRF).
 #pragma once
 
 #include <string_view>
@@ -10,10 +10,10 @@ class Provenance {
   /// Call this for every header. The strings must outlive this object.
   void add(std::string_view name, std::string_view value);
 
-  /// Returns true if a web page sent the request, and the headers do not prove that the page came
-  /// from `host`, the host of the request. Browsers send Sec-Fetch-Site only over HTTPS or to a
-  /// node on the same machine. In all other cases, the Origin header is the only evidence of where
-  /// the page came from.
+  /// Returns true if the request may come from a web page of a site other than `host`, the
+  /// request's own host. Browsers send Sec-Fetch-Site only over HTTPS or to a node on the same
+  /// machine. In all other cases, the Origin header is the only evidence of where the page came
+  /// from.
   bool is_of_foreign_page(std::string_view host) const;
   /// The site of the page, such as "http://shop.example". Empty if the headers do not contain it.
   std::string_view origin() const { return origin_; }

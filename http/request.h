@@ -10,7 +10,7 @@
 
 namespace ticketd::http {
 
-/// The methods that routes use or that have special responses.
+/// The methods that the server distinguishes. All others are kOther.
 enum class Method : std::uint8_t { kGet, kHead, kPost, kPut, kDelete, kOptions, kOther };
 
 /// A complete and well-formed request. The views are valid until the next call of Parser::next().

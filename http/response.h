@@ -36,7 +36,7 @@ struct Response {
   bool wrong_token = false;
   /// True for the response to a CORS preflight that permits the page to send its request.
   bool preflight = false;
-  /// Adds "Retry-After: 1". The request was not carried out, and may succeed soon.
+  /// Adds "Retry-After: 1". Set this if the request was not carried out and a retry may succeed.
   bool retry = false;
   /// True if the response never changes while this program runs. All other responses get
   /// Cache-Control: no-store. That includes errors, because caches may otherwise store a 404 or 405

@@ -36,9 +36,9 @@ struct Route {
 /// Returns the method's name as it appears in a request line. Requires a method other than kOther.
 std::string_view method_name(Method method);
 
-/// Returns the element of `routes` that matches the request. If none matches, returns the response
-/// to send: a 404, a 405, or, for a browser that opens "/", a redirect to the status page. Every
-/// node calls this before it redirects to the leader, so invalid requests fail immediately.
+/// Returns the element of `routes` that matches the request. If none matches, returns a 404 or 405
+/// response. A browser that opens "/" gets a redirect to the status page instead. Every node calls
+/// this before it redirects to the leader, so invalid requests fail immediately.
 std::variant<const Route*, Response> find_route(std::span<const Route> routes,
                                                 const Request& request);
 

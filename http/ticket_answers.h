@@ -21,9 +21,9 @@ Response empty_lookup();
 Response delete_forbidden();
 /// 415, because the keys must be sent as a form.
 Response not_a_form();
-/// 403, 409, 422, 503 or 507. Nothing was changed.
+/// Returns 403, 409, 422, 503 or 507 for a request that changed nothing.
 Response not_done(const ticket::NotDone& answer);
-/// 504. A ticket may have been taken.
+/// Returns 504 for a request that may or may not have taken a ticket.
 Response outcome_unknown(const ticket::Unknown& answer);
 
 }  // namespace ticketd::http

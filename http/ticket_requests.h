@@ -17,19 +17,19 @@ namespace ticketd::http {
 enum class Shape : std::uint8_t {
   /// The first number.
   kNumber,
-  /// FIRST-LAST.
+  /// A range, written as FIRST-LAST.
   kRange,
-  /// {"first":...}
+  /// JSON with a range of tickets: {"first":...}
   kTicketJson,
   /// The last number of the deleted sequence, or 404.
   kRemoved,
   /// The last number of one sequence, or -1.
   kLast,
-  /// {"a":1}
+  /// JSON with the last number of each sequence: {"a":1}
   kLookup,
-  /// {"a":"1"}
+  /// Like kLookup, with the numbers as strings: {"a":"1"}
   kLookupOfStrings,
-  /// {"sequences":...}
+  /// JSON with one page of the list of sequences: {"sequences":...}
   kPage,
 };
 

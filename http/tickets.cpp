@@ -98,7 +98,8 @@ class Handler {
         asked.shape, redirect_status(exchange.request().method, mode_)};
     auto* change = std::get_if<ticket::Request>(&asked.what);
     if (change != nullptr && done.shape == Shape::kNumber && !redirects) {
-      // The most frequent request. A callback that holds only the Reply needs no allocation.
+      // Fast path for the most frequent request. A callback that captures only the Reply is small
+      // enough to avoid an allocation.
       const auto answered = [reply = done.reply](const ticket::Answer& answer) {
         Answerer{reply, Shape::kNumber, Status::kTemporaryRedirect}(answer);
       };

@@ -30,7 +30,7 @@ TEST_CASE("JSON is preferred if the Accept header names it and gives text no hig
   }
 }
 
-TEST_CASE("plain text is preferred if the Accept header omits or rejects JSON, or prefers text") {
+TEST_CASE("JSON is not chosen if the Accept header omits it, rejects it, or ranks text higher") {
   for (const char* value :
        {"", "*/*", "application/*", "text/plain", "application/json;q=0", "application/json;q=0.0",
         "application/json;q=0.8, text/plain", "application/json;q=0.8, text/*",

@@ -15,8 +15,9 @@ namespace ticketd::http {
 /// Returns true for targets that begin with "/body". The parser keeps their bodies.
 inline bool keeps_body(const Request& request) { return request.target.starts_with("/body"); }
 
-/// Describes a request, for example "POST /x?y host=h keep". "close" instead of "keep" means that
-/// the connection ends, and "1.0" is added for HTTP/1.0. Other headers and the body follow.
+/// Describes a request, for example as "POST /x?y host=h keep". The last word is "keep" or "close",
+/// depending on whether the connection stays open. HTTP/1.0 adds "1.0". Other headers and the body
+/// are appended.
 inline std::string describe(const Request& request) {
   static constexpr const char* kNames[] = {"GET",    "HEAD",    "POST", "PUT",
                                            "DELETE", "OPTIONS", "other"};
@@ -75,7 +76,8 @@ inline std::vector<std::string> parse_whole(std::string_view bytes, const Messag
   return parse_all(bytes, bytes.size(), bytes.size(), limits);
 }
 
-/// Checks the result for every split into two pieces, and byte by byte.
+/// Checks the result when the input is split in two at every position, and when it arrives byte by
+/// byte.
 inline void check_every_cut(std::string_view bytes, const std::vector<std::string>& expected,
                             const MessageLimits& limits = {}) {
   CAPTURE(bytes);

@@ -162,7 +162,7 @@ TEST_CASE("malformed chunks are refused") {
   }
 }
 
-TEST_CASE("an unknown expectation is refused") { check_refused(post("Expect: tea\r\n"), "417"); }
+TEST_CASE("an unknown Expect header is refused") { check_refused(post("Expect: tea\r\n"), "417"); }
 
 TEST_CASE("a request head of maximum size is accepted, and one more byte is refused") {
   const std::string head = post("A: 0123456789\r\n");
@@ -189,7 +189,7 @@ TEST_CASE("chunk extensions and trailers have the same limit as a request head")
   check_refused(post(chunked, "0\r\nA: " + std::string(200, 'a')), "431", limits);
 }
 
-TEST_CASE("a different protocol is refused at its first control character") {
+TEST_CASE("a TLS handshake is refused at its first control character") {
   CHECK(parse_whole("\x16\x03\x01\x02").at(0).substr(0, 3) == "400");
 }
 

@@ -122,15 +122,15 @@ TEST_CASE("Expect: 100-continue is reported once") {
       "POST / HTTP/1.1\r\nHost: h\r\nExpect: 100-Continue\r\nContent-Length: 3\r\n\r\n";
   const std::vector<std::string> expected{"continue", "POST / host=h keep"};
   CHECK(parse_all(head + "abc", head.size(), 1, {}, true) == expected);
-  SUBCASE("not if the body has already arrived") {
+  SUBCASE("Expect: 100-continue is ignored if the body has already arrived") {
     CHECK(parse_all(head + "abc", head.size() + 1, 1, {}, true) ==
           std::vector<std::string>{"POST / host=h keep"});
   }
-  SUBCASE("not without a body") {
+  SUBCASE("Expect: 100-continue is ignored if the request has no body") {
     CHECK(parse_all("POST / HTTP/1.1\r\nHost: h\r\nExpect: 100-continue\r\n\r\n", 1, 1, {}, true) ==
           std::vector<std::string>{"POST / host=h keep"});
   }
-  SUBCASE("not for HTTP/1.0") {
+  SUBCASE("Expect: 100-continue is ignored in HTTP/1.0") {
     CHECK(parse_all("POST / HTTP/1.0\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\nx", 1, 1,
                     {}, true) == std::vector<std::string>{"POST / host= 1.0 close"});
   }

@@ -19,7 +19,7 @@ bool is_foreign(const Headers& headers, std::string_view host) {
 
 }  // namespace
 
-TEST_CASE("requests without browser headers are not treated as web pages") {
+TEST_CASE("a request without browser headers is not treated as cross-site") {
   for (const std::string_view host : {"", "tickets.example:8000", "localhost"}) {
     CHECK_FALSE(is_foreign({}, host));
     CHECK_FALSE(is_foreign({{"Accept", "x"}, {"X-Forwarded-Host", "shop.example"}}, host));
@@ -46,7 +46,8 @@ TEST_CASE("over plain HTTP a host name in Origin is not trusted (DNS rebinding)"
     const std::string origin = "http://" + std::string(host);
     CHECK(is_foreign({{"Origin", origin}}, host));
     CHECK(is_foreign({{"Origin", origin}, {"Sec-Fetch-Site", "same-origin"}}, host));
-    // An HTTPS page is foreign, because HTTP and HTTPS may lead to different servers on one host.
+    // An HTTPS page counts as a different site, because one host may run different servers for HTTP
+    // and HTTPS.
     CHECK(is_foreign({{"Origin", "https://" + std::string(host)}}, host));
   }
   for (const std::string_view host :

@@ -47,7 +47,8 @@ TEST_CASE_FIXTURE(
   CHECK(ticket(1, kKeep).find("Connection:") == std::string::npos);
 }
 
-TEST_CASE_FIXTURE(Fixture, "the response to HEAD has the headers of a body, but no body") {
+TEST_CASE_FIXTURE(Fixture,
+                  "the response to HEAD has the Content-Length of the body, but omits the body") {
   const std::string out = write(not_found("/a"), {.persistent = true, .without_body = true});
   CHECK(out.find("Content-Length: 0") == std::string::npos);
   CHECK(out.ends_with("\r\n\r\n"));

@@ -14,7 +14,8 @@ namespace {
 const Route kTestRoutes[] = {
     {"/", Method::kPost, {}}, {"/numbers", Method::kGet, {}}, {"/numbers", Method::kPost, {}}};
 
-/// Returns the route's position, as "route 0", or the status and the Allow header.
+/// Returns the index of the matching route, as in "route 0". If no route matches, returns the
+/// status and the Allow header.
 std::string found(std::span<const Route> routes, Method method, std::string_view target) {
   const auto result = find_route(routes, {.method = method, .target = target, .host = "h"});
   if (const auto* route = std::get_if<const Route*>(&result)) {
@@ -73,7 +74,7 @@ TEST_CASE("an unknown path gets 404 with every method") {
   }
 }
 
-TEST_CASE("the target * lists the methods of all routes, each once") {
+TEST_CASE("the response to OPTIONS * lists each supported method once") {
   CHECK(routed(Method::kOptions, "*") == "405 POST, PUT, GET, HEAD, DELETE");
   CHECK(found(kTestRoutes, Method::kOptions, "*") == "405 POST, GET, HEAD");
   CHECK(found(kTestRoutes, Method::kOther, "/numbers") == "405 GET, HEAD, POST");

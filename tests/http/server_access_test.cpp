@@ -143,7 +143,7 @@ TEST_CASE_FIXTURE(GuardedServer, "a client that does not authenticate is disconn
   REQUIRE(user->wait_for("200 OK"));
   CHECK(anonymous->wait_for_end());
   CHECK(status_of(anonymous->received) == "200 OK");
-  // The authenticated connection is just as old, but stays open.
+  // The authenticated connection was opened at the same time, but stays open.
   user->send(last_request("POST /seq/orders", bearer()));
   CHECK(user->wait_for("Connection: close"));
 }

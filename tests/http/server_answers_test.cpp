@@ -90,7 +90,7 @@ TEST_CASE_FIXTURE(ServerFixture,
   CHECK(client->wait_for("\r\n\r\n1"));
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "the error says that the leader has no HTTP address") {
+TEST_CASE_FIXTURE(ServerFixture, "a follower returns 503 if the leader has no HTTP address") {
   service.leader = services::LeaderThere{{"", {{"redis", "redis:1"}}}};
   start();
   const std::string answer = exchange(kPostAndClose);
@@ -171,7 +171,7 @@ TEST_CASE_FIXTURE(ServerFixture, "Expect: 100-continue is answered before the bo
   CHECK(client->wait_for("\r\n\r\n1"));
 }
 
-TEST_CASE("the error for an unavailable address contains the address") {
+TEST_CASE("if the server cannot listen on an address, the error names the address") {
   asio::io_context loop;
   FakeMonitor monitor;
   const auto first = Server::open(loop, {}, monitor);
@@ -202,7 +202,7 @@ TEST_CASE_FIXTURE(ServerFixture,
     if (!missing) {
       probe.bind({address, 0}, missing);
     }
-    // Skip addresses that the name resolves to but that this machine does not have.
+    // Skip resolved addresses that this machine does not have.
     if (!missing) {
       Client client(loop, server->port(), true, address);
       client.send(kPost);

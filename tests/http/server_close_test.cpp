@@ -138,7 +138,7 @@ TEST_CASE_FIXTURE(ServerFixture, "answers are dropped if the client or the serve
   auto client = connect();
   client->send(kPost + kPost);
   REQUIRE(until([&] { return service.waiting.size() == 2; }));
-  SUBCASE("the client is gone") {
+  SUBCASE("the client disconnects before the service answers") {
     client.reset();
     loop.run_for(10ms);
     service.waiting[0](ticket::Done{1, 1});
@@ -146,7 +146,7 @@ TEST_CASE_FIXTURE(ServerFixture, "answers are dropped if the client or the serve
     service.waiting[1](ticket::Done{2, 1});
     CHECK(until([&] { return server->connections() == 0; }));
   }
-  SUBCASE("the server is gone") {
+  SUBCASE("the server is destroyed before the service answers") {
     server.reset();
     service.waiting[1](ticket::Done{2, 1});
     service.waiting[0](ticket::Done{1, 1});

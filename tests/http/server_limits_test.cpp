@@ -24,14 +24,14 @@ namespace {
 
 TEST_CASE_FIXTURE(ServerFixture, "a request that does not arrive in time gets 408") {
   start({.limits = {.request_time = 50ms}});
-  SUBCASE("an incomplete head") {
+  SUBCASE("incomplete headers time out") {
     CHECK(exchange("POST / HTTP/1.1\r\n").starts_with("HTTP/1.1 408 Request Timeout\r\n"));
   }
-  SUBCASE("an incomplete body") {
+  SUBCASE("an incomplete body times out") {
     CHECK(exchange("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 5\r\n\r\nabc")
               .starts_with("HTTP/1.1 408 Request Timeout\r\n"));
   }
-  SUBCASE("after a complete request") {
+  SUBCASE("an incomplete request times out after a complete one was answered") {
     const std::string answer = exchange(kPost + "P");
     CHECK(answer.find("\r\n\r\n1HTTP/1.1 408 Request Timeout\r\n") != std::string::npos);
   }
@@ -95,9 +95,9 @@ TEST_CASE_FIXTURE(ServerFixture,
 
 TEST_CASE_FIXTURE(ServerFixture, "an idle connection is closed without a response") {
   start({.limits = {.idle_time = 50ms}});
-  SUBCASE("before the first request") { CHECK(exchange("") == ""); }
-  SUBCASE("after empty lines") { CHECK(exchange("\r\n\r\n") == ""); }
-  SUBCASE("after a request") { CHECK(exchange(kPost).ends_with("\r\n\r\n1")); }
+  SUBCASE("the client sends nothing") { CHECK(exchange("") == ""); }
+  SUBCASE("the client sends only empty lines") { CHECK(exchange("\r\n\r\n") == ""); }
+  SUBCASE("the client goes idle after a request") { CHECK(exchange(kPost).ends_with("\r\n\r\n1")); }
 }
 
 TEST_CASE_FIXTURE(ServerFixture, "a connection with a pending request is not idle") {
@@ -317,8 +317,8 @@ int serve_out_of_descriptors() {
   std::ostringstream log;
   spdlog::set_default_logger(std::make_shared<spdlog::logger>(
       "test", std::make_shared<spdlog::sinks::ostream_sink_st>(log)));
-  // UBSan opens a pipe when it first sees a type, so log something while there are still free file
-  // descriptors.
+  // UBSan opens a pipe the first time it checks a type. Log something now to trigger that, while
+  // file descriptors are still available.
   spdlog::warn("{}", asio::error_code().message());
   log.str("");
   const int spare = open("/dev/null", O_RDONLY);

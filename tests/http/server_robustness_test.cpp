@@ -150,27 +150,27 @@ TEST_CASE_FIXTURE(Robustness, "responses to HEAD have no body, even for errors")
 
 TEST_CASE_FIXTURE(Robustness, "100 Continue is sent only if the body will be accepted") {
   const std::string expecting = "PUT /seq/a HTTP/1.1\r\nHost: h\r\nExpect: 100-continue\r\n";
-  SUBCASE("a body with a length") {
+  SUBCASE("100 Continue is sent for a body with a Content-Length") {
     auto client = connect();
     client->send(expecting + "Content-Length: 2\r\n\r\n");
     REQUIRE(client->wait_for("HTTP/1.1 100 Continue\r\n\r\n"));
     client->send("42");
     CHECK(client->wait_for("\r\n\r\n42"));
   }
-  SUBCASE("a chunked body") {
+  SUBCASE("100 Continue is sent for a chunked body") {
     auto client = connect();
     client->send(expecting + "Transfer-Encoding: chunked\r\n\r\n");
     REQUIRE(client->wait_for("HTTP/1.1 100 Continue\r\n\r\n"));
     client->send("2\r\n42\r\n0\r\n\r\n");
     CHECK(client->wait_for("\r\n\r\n42"));
   }
-  SUBCASE("not if the body is too large") {
+  SUBCASE("a body that is too large gets 413 instead of 100 Continue") {
     check_refused(expecting + "Content-Length: 65537\r\n\r\n", "413 Content Too Large");
   }
-  SUBCASE("not for an unknown expectation") {
+  SUBCASE("an unknown Expect header gets 417 instead of 100 Continue") {
     check_refused("POST / HTTP/1.1\r\nHost: h\r\nExpect: tea\r\n\r\n", "417 Expectation Failed");
   }
-  SUBCASE("not for HTTP/1.0, which does not support it") {
+  SUBCASE("100 Continue is not sent to HTTP/1.0 clients") {
     CHECK(body_of(exchange("PUT /seq/a HTTP/1.0\r\nExpect: 100-continue\r\n"
                            "Content-Length: 2\r\n\r\n42")) == "42");
   }

@@ -339,8 +339,8 @@ TEST_CASE_FIXTURE(Routes, "requests with large responses run one at a time, and 
   while (answered < 20) {
     REQUIRE(until([&] { return !service.queries_waiting.empty(); }));
     loop.poll();
-    // Only one request runs at a time, because the server expects a full page to use up the
-    // connection's memory budget.
+    // Only one request runs at a time, because the server reserves memory for a full page of
+    // results, which uses up the connection's budget.
     REQUIRE(service.queries_waiting.size() == 1);
     ++answered;
     std::exchange(service.queries_waiting, {})[0](ticket::QueryResult{});

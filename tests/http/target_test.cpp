@@ -26,7 +26,7 @@ TEST_CASE("percent encoding is decoded once, in upper and lower case") {
   CHECK(decoded("%00%0d%0A%7f") == std::string("\0\r\n\x7f", 4));
 }
 
-TEST_CASE("a plus is a plus in a path and a space in a query") {
+TEST_CASE("'+' decodes to a space in a query, but not in a path") {
   CHECK(decoded("a+b%2B", Plus::kPlus) == "a+b+");
   CHECK(decoded("a+b%2B", Plus::kSpace) == "a b+");
 }
@@ -81,7 +81,7 @@ bool is_utf8_slowly(const std::string& text) {
 }
 
 TEST_CASE("is_utf8() agrees with a simple decoder") {
-  // These bytes are the boundaries of UTF-8's byte ranges, which makes most strings almost valid.
+  // Use bytes at the boundaries of UTF-8's ranges, so that most strings are valid or nearly valid.
   const std::string edges(
       "\x00\x7f\x80\x8f\x90\x9f\xa0\xbf\xc0\xc1\xc2\xdf\xe0\xe1\xec\xed\xee\xef"
       "\xf0\xf1\xf3\xf4\xf5\xff",

@@ -246,7 +246,7 @@ TEST_CASE("sequences are listed page by page") {
   check_name("after");
 }
 
-TEST_CASE("the maximum memory for a request is known in advance") {
+TEST_CASE("bytes_at_most() gives an upper bound for the memory that a request needs") {
   CHECK(bytes_at_most(ParsedRequest{}) == 0);
   CHECK(bytes_at_most(std::get<ParsedRequest>(parse(kPost, "/seq/abc", {.keys = {"de"}}))) == 5);
   // The estimate is not less than the size of the largest response.
