@@ -25,8 +25,8 @@ inline constexpr bool kIsNumber = false;
 template <class Kind>
 inline constexpr bool kIsNumber<raft::Number<Kind>> = true;
 
-/// Returns the maximum value of a field of type T. Pass `reads` = true when decoding, because
-/// received terms and indexes have a lower maximum.
+/// Returns the maximum value of a field of type T. Set `reads` when decoding: terms and indexes
+/// have a lower maximum when they are received than when they are sent.
 template <class T>
 constexpr std::uint64_t varint_max(bool reads) {
   if constexpr (std::is_same_v<T, raft::Term> || std::is_same_v<T, raft::Index>) {
@@ -118,7 +118,8 @@ class Writer : public Archive<Writer> {
     append_string(value.substr(0, kProseBytesMax));
   }
   void bytes(const char*, const raft::Payload& value) { append_string(value.view()); }
-  /// Peers that use a protocol version below 3 can read only the oldest log format.
+  /// Uses the oldest log format if the protocol version is below 3. Such peers cannot read newer
+  /// formats.
   void configuration(const char*, const raft::Configuration& value) {
     append_string((since(3) ? value : value.in_format(raft::kOldestLogFormat)).encode());
   }
@@ -226,7 +227,7 @@ class Reader : public Archive<Reader> {
     value = read.empty() ? raft::Payload() : raft::Payload(std::string(read));
   }
   void configuration(const char* name, raft::Configuration& value);
-  /// Checks that the payload contains a configuration with members, and stores the decoded
+  /// Checks that the payload holds a configuration with at least one member. Caches the decoded
   /// configuration in the payload.
   void check_configuration(const char* name, raft::Payload& value);
 

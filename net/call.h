@@ -1,4 +1,4 @@
-// The requests that members and commands send to the peer port, and the replies.
+// Requests that members and command-line tools send to the peer port, and their replies.
 #pragma once
 
 #include <cstdint>
@@ -53,16 +53,16 @@ struct MembersCall {
   bool operator==(const MembersCall&) const = default;
 };
 
-/// Admits a node (see raft::Node::add_learner).
+/// Asks the leader to add a node to the cluster (see raft::Node::add_learner).
 struct JoinCall {
   raft::NodeId node;
   std::uint64_t join_token = 0;  // random, so that a repeated request admits the node only once
-  /// true if `node` replaces its earlier incarnation, which has lost its data
+  /// True if `node` has lost its data, and replaces the existing member with the same id.
   bool replace = false;
   raft::Addresses addresses;
   /// The newest log format that the joining node can read.
   raft::LogFormat newest_format = 0;
-  /// True to refuse the request if the member to replace is alive.
+  /// If true, the request is refused if the member that it would replace is still alive.
   bool spare_living = false;
   /// True to join as a permanent learner. If false, a node that is already a permanent learner is
   /// promoted to voter.
@@ -100,7 +100,7 @@ struct UpgradeCall {
 };
 
 /// Sends a request to a service at the leader (see services::Service::serve()). The service defines
-/// the format of the request. Ticket requests other than imports have calls of their own.
+/// the format of the request. The ticket service uses this call only for imports.
 struct ServiceCall {
   /// See services::StateMachine::number().
   std::uint8_t service = 0;
@@ -111,7 +111,7 @@ struct ServiceCall {
   bool operator==(const ServiceCall&) const = default;
 };
 
-/// Requests a chunk of a snapshot file with the member's state. Any member can answer.
+/// Requests a chunk of a snapshot of the contacted member's state. Any member can answer.
 struct BackupCall {
   /// The snapshot must include the log up to this index.
   raft::Index at_least;
@@ -132,7 +132,7 @@ struct OverviewCall {
 };
 
 /// Identifies a call that a member may repeat if the connection breaks before the reply. The leader
-/// uses it to execute the call only once.
+/// uses this id to execute the call only once.
 struct CallId {
   /// Random id of the calling member's process.
   std::uint64_t asker = 0;
@@ -145,10 +145,10 @@ struct CallId {
   bool operator==(const CallId&) const = default;
 };
 
-/// Carries the changes that a member's clients have asked for. The leader carries them out in
+/// Forwards changes from a member's clients to the leader. The leader executes the changes in
 /// order, in one log entry. Only members may send this call.
 struct ForwardCall {
-  /// 1 to ticket::kMaxGroup requests, counting each as ticket::Request::times.
+  /// The sum of Request::times over all requests must be between 1 and ticket::kMaxGroup.
   std::vector<ticket::Request> requests;
   /// How long the caller waits for the reply, in microseconds.
   std::uint64_t timeout_us = 0;
@@ -262,8 +262,8 @@ struct OverviewReply {
   bool operator==(const OverviewReply&) const = default;
 };
 
-/// Answers each request of a ForwardCall that reached the state machine. If the call did not get
-/// that far, its reply is one ErrorReply instead.
+/// The reply to a ForwardCall, with one answer per request. If the call failed before it reached
+/// the state machine, the leader sends a single ErrorReply instead.
 struct ForwardReply {
   using Answer = std::variant<ChangeReply, ErrorReply>;
   std::vector<Answer> answers;

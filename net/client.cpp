@@ -17,8 +17,8 @@ namespace {
 constexpr std::chrono::milliseconds kPause{50};
 /// Each member gets 1/kHandshakePart of the timeout to answer the handshake.
 constexpr int kHandshakePart = 4;
-/// Repeat idempotent calls on another member after 1/kAnswerPart of the remaining time, because the
-/// first member may be partitioned from the cluster.
+/// An idempotent call waits 1/kAnswerPart of the remaining time for a reply, and then moves on to
+/// another member. The first member may be cut off from the cluster.
 constexpr int kAnswerPart = 2;
 
 bool certainly_not_done_yet(const ErrorReply& error) {
@@ -104,8 +104,8 @@ class Search {
     return ErrorReply{ErrorReply::Code::kUnknown, message, "", false};
   }
 
-  /// Adjusts `reply` for the case that an earlier attempt may have carried out the call. For a
-  /// change, an inconclusive error (see is_verdict()) becomes "outcome unknown".
+  /// Call this if an earlier attempt may have succeeded. If the call is a change and `reply` is an
+  /// inconclusive error (see is_verdict()), returns "outcome unknown". Otherwise returns `reply`.
   static Reply in_view_of_earlier(const Call& call, Reply reply) {
     if (!std::holds_alternative<ChangeCall>(call) || is_verdict(reply)) {
       return reply;
@@ -113,8 +113,8 @@ class Search {
     return unknown_outcome(std::get<ErrorReply>(reply).message);
   }
 
-  /// Moves on to the next member. Pauses after each round. Also pauses if the last attempt followed
-  /// a redirect to the leader (`hinted`) and still failed, because an election may be under way.
+  /// Moves on to the next member, and pauses once all members have been tried. Also pauses if the
+  /// failed attempt followed a redirect (`hinted`), because an election may be under way.
   void advance(bool hinted) {
     next_ = (next_ + 1) % addresses_.size();
     if (next_ == 0) {
@@ -143,8 +143,8 @@ class Search {
   std::size_t next_ = 0;
   std::optional<std::string> hint_;
   std::string last_;
-  /// leaderless_ is set if a member in this round has had no leader for longer than an election
-  /// takes. hopeful_ is set if a member returned any other error that is worth a retry.
+  /// leaderless_ is set if a member reported in this round that the cluster has had no leader for
+  /// longer than an election takes. hopeful_ is set if a member returned any other retryable error.
   bool leaderless_ = false, hopeful_ = false;
   bool gives_up_ = false;
   /// barring_ counts the members in this round whose cluster key differs from this client's.

@@ -35,7 +35,8 @@ Status check(const Call& call, std::uint8_t version = kProtocolVersion);
 
 FrameType type_of(const Frame& frame);
 
-/// Decodes a payload whose checksum is correct. The error names the message and the fault.
+/// Decodes a payload whose checksum was already verified. An error names the message type and says
+/// what is wrong.
 Result<Frame> decode(FrameType type, std::string_view payload,
                      std::uint8_t version = kProtocolVersion);
 /// Like the function above, but constructs the result in place. `frame` is unspecified after an
@@ -43,7 +44,7 @@ Result<Frame> decode(FrameType type, std::string_view payload,
 Status decode(FrameType type, std::string_view payload, std::uint8_t version,
               std::optional<Frame>& frame);
 
-/// Computes the check field of the header from the other fields.
+/// Computes the header's 16-bit `check` field from its version, type and length.
 std::uint16_t header_check(std::uint8_t version, std::uint8_t type, std::uint32_t length);
 /// `header` must contain at least the first kChecksumOffset bytes of the frame.
 std::uint64_t payload_checksum(std::string_view header, std::string_view payload);

@@ -12,7 +12,7 @@ namespace ticketd::net {
 
 namespace {
 
-/// Size of the first reads, which is enough for a handshake. expect() increases it for members.
+/// Initial read size, large enough for a handshake. expect() increases it for members.
 constexpr std::size_t kFirstReadBytes = 4 << 10;
 /// Empty buffers that have grown beyond this size are freed.
 constexpr std::size_t kKeptBytes = 1 << 20;
@@ -98,7 +98,7 @@ void Connection::read() {
 
 void Connection::take_read(std::string_view received) {
   if (finishing_) {
-    return;  // not committed to the decoder, so the next read overwrites the data
+    return;  // discard the data by not committing it to the decoder
   }
   last_heard_ = Clock::now();
   if (speech_ == Speech::kOpen) {
@@ -121,8 +121,8 @@ void Connection::take_frames() {
   while (is_open() && !finishing_) {
     Result<std::optional<Frame>> next = decoder_.next();
     if (!next) {
-      // Warnings are rate-limited by kind. Use only the text before the colon as the kind, because
-      // the rest quotes received bytes and so varies.
+      // Warnings are rate-limited per kind. The text before the colon serves as the kind, because
+      // the rest quotes received bytes and differs each time.
       const std::string& reason = next.error().message;
       warnings_->warn(reason.substr(0, reason.find(':')),
                       "closed the connection with " + remote_ + ": " + reason);

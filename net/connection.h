@@ -34,8 +34,8 @@ class ConnectionHandler {
 /// enough: it does not fire in every state, and ignores bytes that are still queued in this object.
 /// A slow connection stays open as long as the peer keeps acknowledging data.
 ///
-/// With TLS, frames are encrypted when the two buffers swap. The byte counters thus count encrypted
-/// bytes, as the kernel does.
+/// With TLS, frames are encrypted when the buffers are swapped. So the byte counters count
+/// encrypted bytes, and match the kernel's counters.
 ///
 /// Use only on the event loop's thread. Keeps itself and its handler alive while open.
 class Connection : public std::enable_shared_from_this<Connection> {
@@ -45,10 +45,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Connection(asio::ip::tcp::socket socket, Expected expected, Clock::duration stall_limit,
              std::shared_ptr<Warnings> warnings);
 
-  /// For accepted connections: uses TLS if the peer's first byte starts a TLS handshake. See
-  /// tls::Channel::accept() for the contexts; if both are null, TLS is refused. If the handshake
-  /// fails, `refused` is called with the reason. Later messages follow the TLS alert in plain text.
-  /// Call this before start().
+  /// Call this before start() on an accepted connection. Enables TLS if the peer's first byte
+  /// starts a TLS handshake. tls::Channel::accept() describes the two contexts; if both are null,
+  /// TLS is refused. If the handshake fails, `refused` is called with the reason, and any messages
+  /// sent afterward go out in plain text.
   void accept_tls(std::shared_ptr<const tls::Context> members,
                   std::shared_ptr<const tls::Context> callers, tls::Handshakes& handshakes,
                   std::function<void(const std::string& reason)> refused);
@@ -58,7 +58,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   void start(std::shared_ptr<ConnectionHandler> handler);
 
-  /// Sets the frame types to accept, starting with the next frame, and the size of reads.
+  /// Sets the read size, and the frame types to accept from the next frame on.
   void expect(Expected expected, std::size_t read_bytes);
   void set_stall_limit(Clock::duration limit) { stall_limit_ = limit; }
 
@@ -146,8 +146,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool write_scheduled_ = false;
 
   Clock::duration stall_limit_;
-  /// Number of bytes that were passed to the kernel, and the number of bytes that the peer had
-  /// acknowledged at the last sweep().
+  /// written_ counts the bytes that were passed to the kernel. acknowledged_ counts the bytes that
+  /// the peer had acknowledged at the last sweep().
   std::uint64_t written_ = 0;
   std::uint64_t acknowledged_ = 0;
   Clock::time_point progress_at_;

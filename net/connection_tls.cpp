@@ -69,7 +69,8 @@ void Connection::take_step(const std::string& received, tls::Handshakes::Step st
     gathering_ = std::move(step.to_send);
     refused_(step.status.error().message);
   } else {
-    // Lets the peer log the reason too. The socket buffer has room for these few bytes.
+    // Send the TLS alert, so that the peer can log the reason too. The alert is small enough to fit
+    // into the socket buffer.
     ::send(socket_.native_handle(), step.to_send.data(), step.to_send.size(),
            MSG_DONTWAIT | MSG_NOSIGNAL);
     return fail(failure_in_words(step.status.error(), *step.channel, received));

@@ -31,7 +31,7 @@ constexpr FrameType type_for(const MemberStatus&) { return FrameType::kMemberSta
 constexpr FrameType type_for(const Request&) { return FrameType::kRequest; }
 constexpr FrameType type_for(const Response&) { return FrameType::kResponse; }
 
-// Avoids loops, so that the compiler generates a single load or store.
+// Uses a fold expression instead of a loop, so that the compiler generates a single store.
 template <class Unsigned, std::size_t... I>
 void put_bytes(char* place, Unsigned value, std::index_sequence<I...>) {
   ((place[I] = static_cast<char>((value >> (8 * I)) & 0xff)), ...);

@@ -27,7 +27,7 @@ Result<Endpoints> resolve_by(const Address& address, Clock::time_point deadline)
   if (const auto literal = literal_endpoint(address)) {
     return Endpoints{*literal};
   }
-  // Shared with the thread, which may still run after the timeout.
+  // The promise is shared with the resolver thread, which may still run after the timeout.
   const auto promise = std::make_shared<std::promise<Result<Endpoints>>>();
   std::future<Result<Endpoints>> found = promise->get_future();
   resolve_on_thread(address,
@@ -77,7 +77,7 @@ class Exchange {
     while (status && !channel_->is_open()) {
       status = read(deadline);
     }
-    barred_ = barred_ || hung_up_;  // a node whose release has no TLS closes the connection
+    barred_ = barred_ || hung_up_;  // releases without TLS support just close the connection
     declined_ = declined_ || hung_up_;
     return status;
   }
@@ -140,7 +140,7 @@ class Exchange {
   /// Returns true if the peer is on this machine.
   bool stays_here() const { return stays_here_; }
   bool connected() const { return connected_; }
-  /// See Outcome.
+  /// See Outcome::barred.
   bool barred() const { return barred_; }
   /// Cluster id of the node that answered the handshake.
   std::optional<std::uint64_t> cluster_id() const { return cluster_id_; }
@@ -308,8 +308,8 @@ Status open(std::optional<Exchange>& exchange, const std::string& name,
 }
 
 /// Like the function above, but a caller with a token falls back to plain text if the node is on
-/// the same machine and refuses TLS. Callers that have specified a certificate authority never fall
-/// back.
+/// the same machine and refuses TLS. There is no fallback if the caller has specified a certificate
+/// authority.
 Status open(std::optional<Exchange>& exchange, const std::string& name,
             const asio::ip::tcp::endpoint& endpoint, std::optional<std::uint64_t> cluster_id,
             Clock::time_point deadline, const Security& security) {

@@ -32,9 +32,9 @@ struct Outcome {
 Outcome ask(const std::string& address, const Call& call, std::optional<std::uint64_t> cluster_id,
             Clock::time_point handshake_by, Clock::time_point deadline, const Security& security);
 
-/// Like the function above, but takes resolved addresses, and uses the first one that answers the
-/// handshake. Each address gets a share of the time until `handshake_by`, so that one silent
-/// address cannot keep the others from being tried.
+/// Like the function above, but takes resolved addresses and uses the first one that answers the
+/// handshake. The time until `handshake_by` is split among the addresses, so that an unresponsive
+/// address leaves time for the others.
 Outcome ask(const std::string& name, const Endpoints& endpoints, const Call& call,
             std::optional<std::uint64_t> cluster_id, Clock::time_point handshake_by,
             Clock::time_point deadline, const Security& security);
@@ -46,14 +46,14 @@ struct ProbedAt {
   Result<Probed> node;
 };
 
-/// Identifies the node at each address of HOST:PORT, even if the node belongs to no cluster. Fails
-/// if the name has no address. A cluster member whose release is too old to support Probe is
+/// Asks the node at each address of HOST:PORT to identify itself. Nodes answer even if they belong
+/// to no cluster. Fails if HOST does not resolve. Members that are too old to support Probe are
 /// reported with the state kOpen.
 Result<std::vector<ProbedAt>> probe(const std::string& address, Clock::time_point deadline,
                                     const Security& security);
 
-/// Checks that the process at HOST:PORT is alive, like GET /livez. Needs neither a key nor a
-/// permission, because it sends nothing and only waits until the node closes the connection.
+/// Checks that the process at HOST:PORT is alive, like GET /livez. Connects, sends nothing, and
+/// waits for the node to close the connection. So this needs no key or permission.
 Status check_live(const std::string& address, Clock::time_point deadline);
 
 }  // namespace ticketd::net

@@ -120,7 +120,7 @@ void fields(A& wire, M& m) {
   wire.configuration("configuration", m.configuration);
 }
 
-/// Returns true for a valid log position, in which both values are 0 or neither is.
+/// Returns true for a valid log position: index and term are either both 0 or both nonzero.
 inline bool is_place(raft::Index index, raft::Term term) {
   return (index.value == 0) == (term.value == 0);
 }

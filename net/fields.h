@@ -168,8 +168,7 @@ void change_fields(A& wire, M& m) {
   wire("value", m.value);
   wire.text("key", m.key, ticket::kMaxKeyBytes);
   wire.require(m.key.empty() || ticket::is_key(m.key), "key is not visible ASCII");
-  wire.require(m.kind != ticket::Kind::kRaiseBeginning,
-               "clients cannot request a recovery's change");
+  wire.require(m.kind != ticket::Kind::kRaiseBeginning, "only a recovery may make this change");
   if (m.kind == ticket::Kind::kTake) {
     wire.require(m.value >= 1 && m.value <= ticket::kMaxCount, "value is not in [1, 1000000]");
   } else if (m.kind == ticket::Kind::kRemove) {
@@ -190,7 +189,7 @@ void fields(A& wire, M& m) {
   wire.varint("times", m.times, ticket::kMaxTimes);
   wire.require(m.times > 0, "times is 0");
   wire.require(m.times == 1 || (m.kind == ticket::Kind::kTake && m.key.empty()),
-               "only a take without a key can be repeated");
+               "times must be 1, except for a take without a key");
 }
 
 template <class A, Like<ForwardCall> M>
@@ -203,7 +202,7 @@ void fields(A& wire, M& m) {
   for (const ticket::Request& request : m.requests) {
     size += request.times;
   }
-  wire.require(size >= 1 && size <= ticket::kMaxGroup, "there are not 1 to 4096 requests");
+  wire.require(size >= 1 && size <= ticket::kMaxGroup, "the request count is not in [1, 4096]");
 }
 
 template <class A, Like<ticket::Lookup> M>
@@ -459,7 +458,7 @@ void fields(A& wire, M& m) {
   const auto* error = std::get_if<ErrorReply>(&m);
   wire.require(error == nullptr || error->code == Code::kOverflow || error->code == Code::kBehind ||
                    error->code == Code::kKeyReused || error->code == Code::kKeysFull,
-               "this error cannot answer a single request");
+               "this error code is not allowed in a ForwardReply");
 }
 
 template <class A, Like<ForwardReply> M>
@@ -468,8 +467,8 @@ void fields(A& wire, M& m) {
   wire.list("answers", m.answers, ticket::kMaxGroup);
 }
 
-/// The kind of a call or reply is its position in the list of alternatives, counted from 1. So
-/// ChangeCall has the kind 1.
+/// On the wire, the kind of a call or reply is its 1-based position in the Call or Reply variant.
+/// For example, ChangeCall has kind 1.
 template <class A, Like<Request> M>
 void fields(A& wire, M& m) {
   wire("id", m.id);

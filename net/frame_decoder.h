@@ -20,10 +20,10 @@ enum class Expected : std::uint8_t {
   kHelloAnswer,
   /// The dialer awaits Probed or Refused.
   kProbeAnswer,
-  /// The listener awaits frames of a member on the control lane: MemberStatus, Request, and all
+  /// The listener awaits frames from a member on the control lane: MemberStatus, Request, and all
   /// Raft messages except SnapshotRequest.
   kControl,
-  /// The listener awaits frames of a member on the bulk lane: SnapshotRequest and AppendRequest.
+  /// The listener awaits frames from a member on the bulk lane: SnapshotRequest and AppendRequest.
   kBulk,
   /// The listener awaits Request from a client.
   kRequests,
@@ -31,8 +31,8 @@ enum class Expected : std::uint8_t {
   kResponses,
 };
 
-/// Takes bytes in pieces of any size and returns complete, validated frames. Buffers at most one
-/// valid frame and one piece, and never allocates memory for bytes that have not arrived.
+/// Accepts input in chunks of any size, and returns complete, validated frames. Buffers at most one
+/// frame plus one chunk. Never allocates memory for bytes that have not arrived.
 class FrameDecoder {
  public:
   explicit FrameDecoder(Expected expected) : expected_(expected) {}
@@ -65,7 +65,7 @@ class FrameDecoder {
 
  private:
   std::string_view unread() const { return {buffer_.get() + begin_, buffered()}; }
-  /// Checks the received part of the header.
+  /// Validates as much of the header as has arrived.
   Status check_header(std::string_view bytes) const;
   /// Stores the next frame in `frame`, if it is complete.
   Status take(std::optional<Frame>& frame);

@@ -59,10 +59,10 @@ struct Welcome {
 struct Refused {
   enum class Reason : std::uint8_t {
     kWrongCluster = 1,
-    /// `Hello::to` is not the member that listens here.
+    /// The listener is not the member that the dialer expected (`Hello::to`).
     kWrongMember = 2,
-    /// The dialer was removed from the cluster: it is missing from a committed configuration that
-    /// is newer than its admission.
+    /// The dialer was removed from the cluster. It is missing from a configuration that was
+    /// committed after it joined.
     kRemoved = 3,
     kUnknownMember = 4,
     kStarting = 5,
@@ -82,19 +82,21 @@ struct Probe {
   bool operator==(const Probe&) const = default;
 };
 
-/// The answer to Probe, even from a node without a cluster. The listener closes the connection
-/// afterwards.
+/// The answer to Probe. Nodes send it even if they belong to no cluster, and then close the
+/// connection.
 struct Probed {
   enum class State : std::uint8_t {
     /// The node belongs to no cluster.
     kEmpty = 0,
-    /// The node's disk proves that the cluster has never opened, so no numbers were issued.
+    /// The node knows from its disk that its cluster has never opened, that is, has never issued
+    /// numbers.
     kClosed = 1,
-    /// The node belongs to a cluster, but cannot tell whether that cluster has opened.
+    /// The node belongs to a cluster, but cannot tell whether that cluster has begun to issue
+    /// numbers.
     kFull = 2,
     kOpen = 3,
   };
-  /// Random id of the process. Two addresses with the same value lead to the same node.
+  /// Random id of the process. If two addresses return the same id, they lead to the same node.
   std::uint64_t process = 0;
   State state = State::kEmpty;
   /// 0 if the state is kEmpty.

@@ -83,7 +83,7 @@ void PeerLink::dial() {
 void PeerLink::resolve() {
   if (lost_at_ && !endpoints_.empty()) {
     next_ = 0;
-    return connect_next();  // use known addresses, because resolving the name may take too long
+    return connect_next();  // reuse the known addresses, because a name lookup may be too slow
   }
   const Result<Address> address = parse_address(peer_.address);
   if (!address) {
@@ -111,8 +111,8 @@ void PeerLink::resolve() {
   });
 }
 
-/// Saves the result of a slow name lookup for the next attempt. Otherwise a peer would stay
-/// unreachable if every lookup outlasted the attempt that started it.
+/// Saves the result of a name lookup that finished too late for its connection attempt. The next
+/// attempt uses this result, so that the peer is reachable even if all lookups are slow.
 void PeerLink::resolved_late(Result<Endpoints> found) {
   if (!found || found->empty() || state_ == State::kReady || state_ == State::kClosed) {
     return;
@@ -223,7 +223,7 @@ void PeerLink::refused(const Refused& refused) {
   connection_->close();
   let_go();
   backlog_.clear();
-  // nodes start quickly, so this needs no warning
+  // Do not warn about a peer that is still starting, because it will be ready soon.
   if (refused.reason != Refused::Reason::kStarting) {
     tell(refused.message, name() + " refused the connection: " + refused.message);
   }
@@ -244,9 +244,9 @@ void PeerLink::attempt_failed(const std::string& reason) {
   const bool lost = !backlog_.empty();
   backlog_.clear();
   wait();
-  // Report lost bulk messages, because a snapshot chunk would otherwise be resent only after a long
-  // timeout. The control lane needs no report here: its disconnection was already reported, and its
-  // messages are resent soon.
+  // Report dropped bulk messages. Otherwise a snapshot chunk would be resent only after a long
+  // timeout. The control lane needs no report here, because its disconnection was already reported
+  // and its messages are resent soon.
   if (lost && lane_ == Lane::kBulk) {
     core_->later([self = shared_from_this()] {
       if (self->state_ != State::kClosed && self->core_->events() != nullptr) {
@@ -299,7 +299,8 @@ void PeerLink::on_broken(const std::string& reason) {
   let_go();
   if (state_ == State::kHandshake &&
       version_ > (by_tls ? kOldestVersionOverTls : kOldestProtocolVersion)) {
-    // An older release closes the connection without an answer if it does not support this version.
+    // Older releases silently close the connection if they do not support our protocol version.
+    // Retry with an older one (but see speaks_newest_).
     if (!std::exchange(speaks_newest_, false)) --version_;
     return connect();
   }
@@ -370,8 +371,8 @@ void PeerLink::sweep(Clock::time_point now) {
     case State::kReady:
       break;
   }
-  // Close an idle bulk connection before the peer's idle timeout closes it, so that neither side
-  // reports a failure. Also close it if the TLS settings for new connections have changed.
+  // Close an idle bulk connection before the peer times it out, so that neither side reports a
+  // failure. Also close the connection if it uses outdated TLS settings.
   if (lane_ == Lane::kBulk &&
       (now - last_sent_ > to_duration(core_->options().idle_timeout) / 2 ||
        protection() != core_->security().dials_with()) &&

@@ -33,13 +33,13 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   const std::string& fault() const { return told_; }
   /// Returns true if the last attempt failed and the next one is not due yet.
   bool has_failed() const { return state_ == State::kWaiting; }
-  /// See net/security.h. Requires is_ready().
+  /// See protection_of() in net/security.h. Requires is_ready().
   std::string protection() const { return protection_of(connection_->channel()); }
   /// Number of pending calls.
   std::size_t calls() const { return pending_.size(); }
   /// Takes over the counters of `before`, the link that this one replaces.
   void succeed(const PeerLink& before);
-  /// Closes the connection, and then acts as if it had broken for this reason.
+  /// Closes the connection, and handles that like a connection failure with the given reason.
   void break_off(const std::string& reason);
   /// Number of bytes in the queue.
   std::size_t queued_bytes() const;
@@ -52,16 +52,17 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   /// Dials if an attempt is due. Call this after the transport has started, and again after this
   /// node's identity was set.
   void wake();
-  /// Dials immediately, for example because that peer has just connected to this node.
+  /// Skips the backoff and dials now. Used, for example, when the peer has just connected to this
+  /// node.
   void nudge();
-  /// Call this when the last connection with the peer has ended. Dials the peer, which may still be
-  /// alive: a proxy may have closed the connections. Calls TransportCore::lost() if the peer does
-  /// not answer soon.
+  /// Call this when the last connection with the peer has ended. Dials the peer to check whether it
+  /// is still alive, because a proxy may have closed the connections. Calls TransportCore::lost()
+  /// if the peer does not answer soon.
   void check_peer();
 
-  /// Queues a message. Before the link is ready, messages wait for the current attempt and are
-  /// dropped if it fails. If the queue is full, drops the new message instead of older ones,
-  /// because the peer would reject entries after a gap.
+  /// Queues a message. If the link is still connecting, the message waits, and is dropped if the
+  /// attempt fails. If the queue is full, the new message is dropped. Dropping an older one would
+  /// leave a gap, and the peer would reject all entries after it.
   template <class Message>
   void send(const Message& message, bool small) {
     const std::size_t queue_max =
@@ -164,9 +165,8 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
 
   /// Protocol version of the current handshake.
   std::uint8_t version_ = kProtocolVersion;
-  /// True if the peer supported the newest version on the last connection. If so, a failed
-  /// handshake is retried once before falling back to an older version, because a proxy may have
-  /// closed the connection.
+  /// True if the peer supported the newest version on the last connection. In that case a failed
+  /// handshake may be a proxy's fault, so the link retries once before it tries an older version.
   bool speaks_newest_ = false;
 
   /// Frames to send once the link is ready. They use the oldest protocol version, because the

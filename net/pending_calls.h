@@ -26,11 +26,11 @@ class PendingCalls {
     return first_ + calls_.size() - 1;
   }
 
-  /// Returns true if add() has returned that number.
+  /// Returns true if `id` was assigned by an earlier add().
   bool knows(std::uint64_t id) const { return id > 0 && id < first_ + calls_.size(); }
 
-  /// Removes and returns the callback of the call with that number. The callback is empty if the
-  /// call is no longer waiting.
+  /// Removes the call `id` and returns its callback. Returns an empty callback if the call is no
+  /// longer pending.
   Done take(std::uint64_t id) {
     if (id < first_ || id - first_ >= calls_.size()) {
       return nullptr;

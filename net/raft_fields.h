@@ -47,7 +47,8 @@ void entry_fields(A& wire, M& m) {
     wire.require(entry.index == m.prev_log_index + i + 1, "entries are not consecutive");
     std::uint64_t step = entry.term.value - before.value;
     wire("term_step", step);
-    wire.require(step <= m.term.value - before.value, "the term of an entry is above term");
+    wire.require(step <= m.term.value - before.value,
+                 "the term of an entry is above the message's term");
     if constexpr (A::kReads) {
       entry.term = before + step;
     }

@@ -15,7 +15,7 @@ namespace {
 
 constexpr const char* kByCertificate = "certificate";
 constexpr const char* kByToken = "secret";
-/// Maximum length of unauthenticated text in messages.
+/// Maximum length of a peer's unauthenticated text that an error message quotes.
 constexpr std::size_t kWordsMax = 200;
 
 bool same_name(std::string_view one, std::string_view other) {

@@ -15,8 +15,8 @@
 
 namespace ticketd::net {
 
-/// The TLS settings of the peer protocol. Replaced when an option or a file changes; open
-/// connections keep the old ones.
+/// The TLS settings of the peer protocol. They are replaced when an option or a file changes. Open
+/// connections keep the old settings.
 struct Security {
   tls::Mode mode = tls::Mode::kOff;
   /// The cluster key or certificate. Null if there is neither.
@@ -24,11 +24,10 @@ struct Security {
   /// The host names that members' certificates may contain. In "*.tickets.example", the * matches
   /// exactly one label. If the list is empty, all names are allowed.
   std::vector<std::string> names{};
-  /// The context with which a node accepts callers that have a token, but neither a key nor a
-  /// certificate (see Context::for_clients()). Null if the node refuses such callers. Only nodes
-  /// use this field.
+  /// The context for accepting callers that have only a token, not a key or certificate (see
+  /// Context::for_clients()). Null if the node refuses such callers. Only nodes use this field.
   std::shared_ptr<const tls::Context> callers{};
-  /// Only for callers without a key or certificate: their token. Otherwise empty.
+  /// The token of a caller that has no key or certificate. Empty for all other callers.
   std::string token{};
 
   bool takes_tls() const { return context != nullptr && mode != tls::Mode::kOff; }
@@ -54,14 +53,14 @@ struct Security {
 /// with neither a key nor a certificate), or an empty string (plain text).
 std::string protection_of(const tls::Channel* channel);
 
-/// When a TLS handshake fails, a node sends an alert, followed by a Refused message in plain text.
-/// Returns the text of that message, to be appended to an error message, or an empty string if
-/// there is none. The text is not authenticated, so use it only for display.
+/// Extracts a node's explanation for a failed TLS handshake. The node sends it as a plain-text
+/// Refused message after the TLS alert. Returns a suffix for an error message, or an empty string
+/// if there is no explanation. The text is not authenticated, so use it only for display.
 std::string words_behind_alert(std::string_view received);
 
 /// Returns an error message for `channel`, which failed with `error` after receiving `received`.
-/// Appends the remote node's explanation, if any, unless the node refused our certificate. In that
-/// case the explanation is just a list of the kinds of credentials that the node accepts.
+/// Appends the remote node's explanation, if any. Omits the explanation if the node refused our
+/// certificate, because it then only lists the kinds of credentials that the node accepts.
 std::string failure_in_words(const Error& error, const tls::Channel& channel,
                              std::string_view received);
 

@@ -147,8 +147,8 @@ void Session::take(const ClientHello& hello) {
   welcome(Expected::kRequests, kClientReadBytes);
 }
 
-/// Callers with the cluster key have all permissions. On a plain-text port, callers without a token
-/// also have all permissions, because they could impersonate a member anyway.
+/// Determines the caller's permissions. Callers with the cluster key have all permissions. So do
+/// plain-text callers without a token, because they could impersonate a member anyway.
 Status Session::learn_rights(const ClientHello& hello) {
   const tls::Channel* const channel = connection_->channel();
   const bool is_stranger = channel == nullptr ? !hello.token.empty() : channel->is_caller();
@@ -216,7 +216,7 @@ void Session::refuse_unauthenticated(const std::string& reason, const std::strin
 // --- Messages and requests -----------------------------------------------------------------------
 
 void Session::take(raft::Message message) {
-  if (member_) {  // otherwise a newer connection has replaced this one
+  if (member_) {  // unset if a newer connection has replaced this one
     core_->events()->on_message({member_->id, member_->to, std::move(message)});
   }
 }
@@ -231,8 +231,8 @@ void Session::take(Request request) {
   if (auto refusal = rights_ ? rights_->refuse(request.call) : std::nullopt) {
     return respond(request.id, *std::move(refusal));
   }
-  // The leader remembers call ids for only a limited number of callers: enough for every member,
-  // but not for every client.
+  // Clients may not forward requests. The leader remembers the call ids of each caller, and only
+  // has room for the members.
   if (is_client_ && std::holds_alternative<ForwardCall>(request.call)) {
     return respond(request.id,
                    ErrorReply{ErrorReply::Code::kForbidden, "only members forward requests", ""});
@@ -266,7 +266,7 @@ void Session::respond(std::uint64_t id, Reply reply) {
     return;
   }
   if (long_one) {
-    // kBusy would claim that the call was not carried out.
+    // If the call may have changed something, kBusy would wrongly tell the caller that it has not.
     const auto code = may_have_changed ? ErrorReply::Code::kUnknown : ErrorReply::Code::kBusy;
     return respond(id, ErrorReply{code, "too many unread responses", ""});
   }

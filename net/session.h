@@ -17,8 +17,8 @@ namespace ticketd::net {
 /// the connection ends. Use only on the event loop's thread.
 class Session : public ConnectionHandler, public std::enable_shared_from_this<Session> {
  public:
-  /// Stall limit for clients. It is longer than the limit for members, because no election depends
-  /// on clients.
+  /// How long a client may leave data unacknowledged. This is longer than the limit for members,
+  /// because no election depends on clients.
   static constexpr std::chrono::seconds kClientStall{10};
   /// Maximum number of pending requests. Further requests are answered with kBusy.
   static constexpr std::size_t kRequestsMax = 10'000;
@@ -47,27 +47,29 @@ class Session : public ConnectionHandler, public std::enable_shared_from_this<Se
     /// The id that the member expects this node to have (Hello::to).
     raft::MemberId to;
     Lane lane;
-    /// The member's IP address and advertised address. Used to detect, and refuse, a second process
-    /// that has the same member id because it runs on a copy of the data directory.
+    /// The member's IP address and advertised address. Used to detect and refuse a duplicate: a
+    /// second process that runs on a copy of the member's data directory.
     std::string origin;
   };
   /// Unset for a client, and after make_way().
   const std::optional<Member>& member() const { return member_; }
   /// Call this when the member has opened a newer connection on this lane. If both are control
-  /// connections with the same origin, returns true. The old connection then answers its pending
-  /// requests, but ignores Raft messages. In all other cases, closes the old one and returns false.
+  /// connections with the same origin, keeps this one open and returns true. It then still answers
+  /// pending requests, but ignores Raft messages. Otherwise closes this connection and returns
+  /// false.
   bool make_way(const Member& newer);
   /// Undoes make_way(), after the member has closed the newer connection instead of this one.
   void come_back() {
     if (former_) member_ = std::exchange(former_, std::nullopt);
   }
-  /// Returns true if this is a connection from that member on the same lane, even after make_way().
+  /// Returns true if this connection has the same member id and lane as `member`. Works even after
+  /// make_way().
   bool is_of(const Member& member) const;
-  /// See net/security.h.
+  /// See protection_of() in net/security.h.
   std::string protection() const { return protection_of(connection_->channel()); }
   /// Closes the connection because the new security settings do not allow it.
   void end_unprotected() {
-    end("it does not meet the current settings of --peer-tls and the keys");
+    end("the current --peer-tls mode or keys no longer allow this connection");
   }
   bool is_client() const { return is_client_; }
 

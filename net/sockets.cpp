@@ -79,8 +79,8 @@ bool is_local(const asio::ip::address& address) {
 
 namespace {
 
-/// Uses only the C library, because the thread may still run while the process exits and destroys
-/// static objects, including Asio's.
+/// Uses only the C library. The resolver thread may still be running at process exit, when Asio's
+/// static objects are destroyed.
 Result<Endpoints> resolve(const Address& address) {
   addrinfo hints{};
   hints.ai_family = AF_UNSPEC;

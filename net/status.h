@@ -44,8 +44,8 @@ struct MemberStatus {
   raft::Addresses addresses{};
   /// Time since the sender started. Unset if the sender's release does not report it.
   std::optional<std::uint64_t> uptime_us{};
-  /// If space_low is set, true means that the disk is nearly full, and false means that the
-  /// database map (--db-size) is. Unset if the sender's release does not report this.
+  /// Says what is nearly full if space_low is set: the disk (true) or the database map, whose size
+  /// is --db-size (false). Unset if the sender's release does not report this.
   std::optional<bool> disk_short{};
   /// Version of ticketd that the sender runs. Empty if the sender's release does not report it.
   std::string version{};
@@ -84,8 +84,7 @@ struct MemberView {
   /// Why the answering node cannot connect to the member's peer address. Empty if it can connect,
   /// has not tried, or does not report the reason.
   std::string unreachable{};
-  /// True if this member is missing from the answering node's --cluster list. Always false if the
-  /// answering node is missing from that list too.
+  /// True if the answering node is on its own --cluster list, but this member is not.
   bool unlisted = false;
 
   bool operator==(const MemberView&) const = default;
@@ -119,13 +118,13 @@ struct StatusReply {
   std::uint64_t sequences = 0;
   /// Number of remembered idempotency keys.
   std::uint64_t keys = 0;
-  /// See ticket::Counters::beginning.
+  /// The first number of new named sequences (see ticket::Counters::beginning).
   std::uint64_t beginning = 0;
   std::uint64_t map_bytes = 0;
   std::uint64_t used_bytes = 0;
   std::uint64_t free_bytes = 0;
   bool space_low = false;
-  std::uint64_t journal_flushes = 0;  // since the node started, like the counts below
+  std::uint64_t journal_flushes = 0;  // this and the counters below reset on restart
   std::uint64_t checkpoints = 0;
   std::uint64_t checkpoint_bytes = 0;
   std::uint64_t last_checkpoint_bytes = 0;
@@ -142,7 +141,8 @@ struct StatusReply {
   /// Why the cluster does not issue numbers yet, for instance because founding members are missing.
   /// Empty if the cluster is open.
   std::string closed{};
-  /// Traffic of the whole cluster. Covers 0 seconds if the node's release does not report it.
+  /// Traffic of the whole cluster. Its `seconds` field is 0 if the node's release does not report
+  /// traffic.
   metrics::Traffic last_minute{};
   /// Numbers of held locks and of waiters. Both are 0 if the node's release has no locks.
   std::uint64_t locks_held = 0;

@@ -44,9 +44,9 @@ class TransportEvents {
   virtual ~TransportEvents() = default;
   virtual void on_message(raft::Envelope envelope) = 0;
   virtual void on_status(raft::MemberId from, const MemberStatus& status) = 0;
-  /// Called when the connection to that peer has broken. Messages to the peer may be lost.
+  /// Called when the outgoing connection to `peer` has broken. Messages to the peer may be lost.
   virtual void on_unreachable(raft::MemberId peer) = 0;
-  /// Called when the connection from that peer has ended. Responses of the peer may be lost.
+  /// Called when the incoming connection from `peer` has ended. The peer's responses may be lost.
   virtual void on_answers_lost(raft::MemberId peer) = 0;
   /// Called when there is no connection with that peer in either direction, and the peer does not
   /// accept a new one. Usually its process has died, and the kernel has closed its connections.

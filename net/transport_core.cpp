@@ -375,9 +375,9 @@ void TransportCore::later(std::function<void()> event) {
   }
 }
 
-/// Runs the events in later_. Events added meanwhile wait for the next turn, so that immediate
-/// retries do not block the loop. Pops events one at a time, because an event may call close(),
-/// which runs the remaining ones.
+/// Runs the callbacks in later_. Callbacks that are added meanwhile wait for the next turn of the
+/// event loop, so that retries cannot block the loop. Removes one callback at a time, because a
+/// callback may call close(), which runs the remaining ones.
 void TransportCore::run_later() {
   for (std::size_t count = later_.size(); count > 0 && !later_.empty(); --count) {
     const std::function<void()> event = std::move(later_.front());

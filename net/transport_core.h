@@ -37,9 +37,9 @@ class TransportCore final : public TcpTransport,
   /// out.
   static constexpr std::size_t kMemberReserve = 2 * raft::Configuration::kMaxMembers;
   /// Maximum number of additional connections that are still in their handshake. At this limit, the
-  /// address with the most such connections loses its oldest one. So a flood of unauthenticated
-  /// connections cannot lock out a member. At worst, the flood slightly delays the member's TLS
-  /// handshake.
+  /// transport closes the oldest such connection from the address that has the most. So a flood of
+  /// unauthenticated connections can slightly delay a member's TLS handshake, but cannot lock the
+  /// member out.
   static constexpr std::size_t kUnknownConnectionsMax = 64;
 
   TransportCore(asio::io_context& loop, TcpOptions options);
@@ -163,7 +163,7 @@ class TransportCore final : public TcpTransport,
   std::shared_ptr<PeerLink> successor_;
   /// Links that were replaced, but still wait for replies.
   std::vector<std::shared_ptr<PeerLink>> former_links_;
-  /// The peer whose link was renewed last. The next renewal is for the peer after it.
+  /// The peer whose link was renewed last. Renewal continues with the next peer.
   raft::MemberId renewed_last_;
   Clock::time_point next_renewal_;
   Clock::time_point renewals_end_ = Clock::time_point::max();

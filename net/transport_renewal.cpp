@@ -82,8 +82,8 @@ void TransportCore::follow_renewal(Clock::time_point now) {
   successor->close();
 }
 
-/// If `link` is successor_, switches to it immediately, because the peer accepts messages only on
-/// the newest connection.
+/// Switches to `link` if it is the replacement link (successor_). This must happen immediately,
+/// because the peer accepts messages only on the newest connection.
 void TransportCore::is_ready(PeerLink& link) {
   const auto found = links_.find(link.peer().id);
   if (successor_.get() != &link || found == links_.end() ||
@@ -94,13 +94,13 @@ void TransportCore::is_ready(PeerLink& link) {
   former_links_.push_back(std::exchange(found->second.control, std::move(successor_)));
 }
 
-/// Closes connections that the current settings do not allow. Closes the connection of at most one
-/// member per call, so that the members are not all disconnected at the same time.
+/// Closes connections that the current settings do not allow. Handles at most one member per call,
+/// so that the members are not all disconnected at the same time.
 void TransportCore::close_unprotected() {
   for (const auto& [id, links] : links_) {
     if (links.control->is_ready() && !security_.takes(links.control->protection())) {
       const std::shared_ptr<PeerLink> link = links.control;
-      return link->break_off("it does not meet the current settings of --peer-tls and the keys");
+      return link->break_off("the current --peer-tls mode or keys no longer allow this connection");
     }
   }
   bool is_first = true;

@@ -17,7 +17,8 @@ class Warnings {
   /// Once this many warnings have been logged in a window, a further warning is logged only if it
   /// is the first of its kind.
   static constexpr std::size_t kBurst = 10;
-  /// Maximum number of distinct kinds per window, because remote peers can provoke new ones.
+  /// Maximum number of distinct kinds of warnings per time window. Without a limit, remote peers
+  /// could flood the log by provoking new kinds.
   static constexpr std::size_t kKindsMax = 50;
   static constexpr std::chrono::seconds kWindow{10};
 

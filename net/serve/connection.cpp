@@ -15,8 +15,7 @@ namespace {
 constexpr std::size_t kBufferBytesKept = 4096;
 /// The buffers of a client are freed after it has been idle for this long.
 constexpr std::chrono::seconds kMemoryKept{1};
-/// Sent bytes stay at the front of the output buffer until there are this many. Then they are
-/// removed together.
+/// Sent bytes are removed from the front of the output buffer only when this many have accumulated.
 constexpr std::size_t kSentBytesKept = std::size_t{64} * 1024;
 
 void give_back(std::string& buffer) {
@@ -122,8 +121,7 @@ void Connection::later() {
   }
 }
 
-/// Does nothing while requests are being parsed, because advance() writes the output right
-/// afterwards.
+/// Does nothing during parsing, because advance() writes the output as soon as parsing ends.
 void Connection::write_soon() {
   if (serving() && !parsing_) {
     later();
@@ -298,8 +296,8 @@ void Connection::check_time(Clock::time_point now) {
   }
 }
 
-/// If a refused client stays silent, sends the reason and ends the connection. Such clients must
-/// not stay long, because only a limited number of refused connections may be open at once.
+/// Disconnects a refused client that stays silent, after sending it the reason. This frees its
+/// place, because only a limited number of refused connections may be open at a time.
 void Connection::check_refused(Clock::duration idle) {
   if (idle >= limits_.linger_time) {
     end(*refusal_);
@@ -430,7 +428,7 @@ void Connection::on_bytes(std::string_view bytes) {
   if (refusal_ && !protocol_->answers_refused()) {
     return end(*refusal_);
   }
-  // The connection does not read while input_ contains data, so the order is kept.
+  // No older input is waiting, because reading pauses while input_ contains data.
   ENSURE(input_.empty());
   parse(bytes);
   input_.assign(bytes);

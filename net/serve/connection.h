@@ -45,12 +45,12 @@ class Connection final : public std::enable_shared_from_this<Connection>,
     virtual ReadySet& ready_set() = 0;
     /// Returns the TLS settings and state, or null if the server does not use TLS.
     virtual Encryption* encryption() = 0;
-    /// Called when a client is rejected because TLS was unexpected, missing or failed. `why` is a
-    /// clause about the client, such as "it did not finish the TLS handshake".
+    /// Called when a client is rejected because of a TLS problem: unexpected TLS, missing TLS, or a
+    /// failed handshake. `why` is text for the log, such as "it did not finish the TLS handshake".
     virtual void turned_away(const Connection& connection, const std::string& why) = 0;
     /// Calls resume() soon, but not from within this call.
     virtual void resume_later(std::shared_ptr<Connection> connection) = 0;
-    /// Called when the connection has been closed. This is its last call to the owner.
+    /// Called when the connection has been closed. The connection never calls its owner again.
     virtual void closed(Connection& connection) = 0;
 
    protected:
@@ -71,8 +71,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   void resume();
   /// Enforces the timeouts. Call this periodically.
   void check_time(Clock::time_point now);
-  /// Call this when there is no room for another client. Closes the connection and returns true if
-  /// the client is still silent or unauthenticated after a grace period.
+  /// Call this when there is no room for another client. If this connection's client is still
+  /// silent or unauthenticated after a grace period, closes the connection and returns true.
   bool give_way(Clock::time_point now);
   /// Makes the next response the last one, if the protocol can announce that (HTTP: `Connection:
   /// close`).
@@ -86,7 +86,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   std::size_t output_bytes() const { return out_.size(); }
   /// Index in the owner's list of connections.
   std::size_t index = 0;
-  /// The address under which the owner counts this connection, for Limits::connections_of_address.
+  /// The client address that the owner charges this connection to (see
+  /// Limits::connections_of_address).
   asio::ip::address counted_for;
 
   // --- For the protocol --------------------------------------------------------------------------
@@ -121,10 +122,10 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   /// Returns the output buffer. A protocol may append a response directly if no earlier response is
   /// still pending.
   std::string& output() { return out_; }
-  /// Schedules Protocol::write_ready(), for output that is not the result of a call into a service.
+  /// Schedules Protocol::write_ready(). Use this for output that no service call has triggered.
   void write_soon();
-  /// Call this before a call into a service. Keeps the connection and its protocol alive until
-  /// call_ended(), which may destroy both.
+  /// Call this before calling a service. Keeps the connection and its protocol alive until
+  /// call_ended(). Both may be destroyed during call_ended().
   void call_begun();
   void call_ended();
 
@@ -203,8 +204,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   std::size_t calls_ = 0;
   std::shared_ptr<Connection> held_by_calls_;
 
-  /// Start of the idle period. A request or response only clears this field, and the next
-  /// check_time() sets it, so that requests need not read the clock.
+  /// Start of the idle period. To avoid reading the clock, requests and responses just clear this
+  /// field. The next check_time() sets it again.
   std::optional<Clock::time_point> idle_since_;
   /// When the first byte of a partial request arrived. Unset if there is no partial request.
   std::optional<Clock::time_point> request_began_;

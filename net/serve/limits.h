@@ -8,8 +8,9 @@ namespace ticketd::serve {
 
 inline constexpr std::size_t kConnectionsMax = 10'000;
 
-/// Timeouts are checked periodically, so they may fire late. The delay is at most 5 ms or a quarter
-/// of the shortest timeout, whichever is longer. For the idle timeout, it may be twice that.
+/// Limits and timeouts of a server. Timeouts are checked periodically, so they may fire late, by up
+/// to a quarter of the shortest timeout or 5 ms, whichever is longer. The idle timeout may be late
+/// by twice that amount.
 struct Limits {
   /// Maximum number of open connections. At this limit, a new client displaces one that has sent
   /// nothing yet or has not authenticated. If no such client is found, the new one is refused with
@@ -20,19 +21,18 @@ struct Limits {
   std::size_t connections_of_address = 0;
   /// Maximum number of pending requests per connection. Reading pauses at this limit.
   std::size_t pipeline = 1024;
-  /// Maximum number of bytes per connection: unsent responses, and the space reserved for responses
-  /// to pending requests. Reading pauses at this limit.
+  /// Maximum number of output bytes per connection. Counts unsent responses, and space reserved for
+  /// the responses to pending requests. Reading pauses at this limit.
   std::size_t output_bytes = std::size_t{256} * 1024;
   /// Time limit for receiving a request, from its first to its last byte.
   std::chrono::milliseconds request_time{10'000};
   /// Connections that send no request for this long are closed. 0 disables this timeout, but TCP
   /// keep-alive still detects dead clients (see Listener).
   std::chrono::milliseconds idle_time{0};
-  /// How long a client without any permission may take to authenticate. When the server is at its
-  /// connection limit, the client gets only a tenth of this time.
+  /// Time limit for authenticating, if the client has no permissions until then. When the server is
+  /// at its connection limit, the client gets only a tenth of this time.
   std::chrono::milliseconds authentication_time{30'000};
-  /// The connection is closed if the client does not read any part of a pending response for this
-  /// long.
+  /// The connection is closed if a response is pending and the client reads nothing for this long.
   std::chrono::milliseconds stalled_time{10'000};
   /// After the last response, the server reads and drops further input, until this much time has
   /// passed or linger_bytes have arrived. Otherwise the client might receive a reset instead of the

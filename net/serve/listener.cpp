@@ -144,7 +144,7 @@ void Listener::accept_waiting() {
   if (!on_accept_ || stopped_) {
     return;
   }
-  file_.reset();  // so that no further client enters the backlog
+  file_.reset();  // remove the socket file, so that no new client can connect
   for (Door& door : doors_) {
     asio::error_code error;
     door.acceptor.non_blocking(true, error);

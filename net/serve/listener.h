@@ -23,8 +23,8 @@ namespace ticketd::serve {
 /// Pause after a failed accept(). Clients wait in the backlog.
 inline constexpr std::chrono::milliseconds kAcceptPause{100};
 
-/// Minimum interval between warnings. Without it, a process with only one free descriptor would log
-/// a failed accept() after every accepted client.
+/// Minimum interval between warnings about accept(). A process with only one free descriptor would
+/// otherwise log a warning after every accepted client.
 inline constexpr std::chrono::seconds kBetweenWarnings{10};
 
 /// TCP keep-alive detects a dead client after kKeepAliveSeconds + kKeepAliveProbes *
@@ -47,8 +47,9 @@ struct Endpoint {
 /// event loop's thread.
 class Listener : public std::enable_shared_from_this<Listener> {
  public:
-  /// A client of the Unix socket also arrives as a tcp::socket, which only carries the descriptor.
-  /// Get its address with client_of(), not with remote_endpoint().
+  /// Receives an accepted client. A Unix socket connection is also passed as a tcp::socket, which
+  /// then merely wraps the descriptor. So get the client's address with client_of(), not with
+  /// remote_endpoint().
   using OnAccept = std::function<void(asio::ip::tcp::socket)>;
 
   /// Binds and listens. Skips addresses that this machine does not have, but fails if no address

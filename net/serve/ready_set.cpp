@@ -101,7 +101,8 @@ void ReadySet::tell() {
     if (Member* member = find(events[static_cast<std::size_t>(i)].data.u64)) {
       const std::uint32_t seen = events[static_cast<std::size_t>(i)].events;
       const bool broken = (seen & (EPOLLHUP | EPOLLERR)) != 0;
-      // A client that has only stopped sending has made no room for output.
+      // EPOLLRDHUP only means that the client has stopped sending, so it makes the socket readable
+      // but not writable.
       const bool ended = broken || (seen & EPOLLRDHUP) != 0;
       member->ready(ended || (seen & EPOLLIN) != 0, broken || (seen & EPOLLOUT) != 0,
                     ended || (seen & EPOLLPRI) != 0);

@@ -12,10 +12,10 @@
 
 namespace ticketd::serve {
 
-/// Waits for all sockets of a server together. Asio would cost an extra system call per request, to
-/// register the socket again or to try a read that finds nothing. This class registers each socket
-/// once, and reports only changes (edge-triggered). A read that does not fill the buffer has
-/// emptied the socket, so no second read is needed.
+/// Waits for all sockets of a server with one epoll instance. Asio would make an extra system call
+/// per request, either to register the socket again or for a read that finds nothing. This class
+/// registers each socket once, and reports only changes (edge-triggered). A read that does not fill
+/// the buffer has emptied the socket, so no second read is needed.
 ///
 /// Use only on the event loop's thread.
 class ReadySet : public std::enable_shared_from_this<ReadySet> {
@@ -42,7 +42,7 @@ class ReadySet : public std::enable_shared_from_this<ReadySet> {
   /// `member` must stay alive until remove(). Returns false if the kernel cannot register another
   /// socket.
   [[nodiscard]] bool add(int socket, Member& member, Ticket& ticket);
-  /// Sets whether a member is notified when its socket becomes writable, as it is after add().
+  /// Turns notifications about a writable socket on or off. They are on after add().
   void report_room(int socket, Ticket ticket, bool reports);
   /// May be called before or after closing the socket.
   void remove(Ticket ticket);

@@ -10,7 +10,7 @@
 
 namespace ticketd::serve {
 
-/// Maximum capacity that a string in a reused element may keep.
+/// Maximum capacity that a string may keep when its ring element is reused.
 inline constexpr std::size_t kTextKept = 128;
 
 /// A queue whose elements have consecutive numbers, called places. It is a ring buffer, so that a
@@ -45,7 +45,7 @@ class Ring {
       slots_ = std::vector<Slot>();  // assigning `{}` would clear the vector but keep its memory
     }
   }
-  /// The place after the last element.
+  /// The place (number) that the next element will get.
   std::uint64_t end() const { return first_ + count_; }
   bool empty() const { return count_ == 0; }
   std::size_t size() const { return count_; }
@@ -62,7 +62,7 @@ class Ring {
     slots_ = std::move(larger);
   }
 
-  /// The size is a power of two. The element at a place is in the slot with the index place % size.
+  /// The size is a power of two. Element number n is stored in slots_[n % size].
   std::vector<Slot> slots_;
   std::uint64_t first_ = 0;
   std::size_t count_ = 0;

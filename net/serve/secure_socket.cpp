@@ -75,8 +75,8 @@ std::vector<std::string> SecureSocket::proven_names() const {
 
 bool SecureSocket::readable() const {
   if (!tls_ || tls_->ends) return socket_.readable();
-  // If a client closes its side before the server's first answer, it has abandoned the handshake. A
-  // client that closes later may simply have nothing more to send.
+  // A client that closes its side before the server's first answer has abandoned the handshake. If
+  // it closes later, it may just be done sending, and still expect a response.
   if (!tls_->channel) return !tls_->answered && socket_.reads_on();
   return !tls_->fault.empty() || !tls_->early.empty() || tls_->channel->ended() ||
          socket_.readable();

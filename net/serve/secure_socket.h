@@ -55,14 +55,14 @@ class SecureSocket final : private Socket::User {
   Clock::duration handshake_time(Clock::time_point now) const;
   /// Returns the names in the client's verified certificate, or an empty list if it has sent none.
   std::vector<std::string> proven_names() const;
-  /// Returns why the handshake failed, as a clause that calls the client "it". Returns an empty
-  /// string if the handshake has not failed.
+  /// Returns why the handshake failed, or an empty string if it has not failed. The text refers to
+  /// the client as "it".
   std::string handshake_fault() const { return tls_ ? tls_->fault : std::string(); }
 
   // --- Like Socket -------------------------------------------------------------------------------
   [[nodiscard]] bool join(ReadySet& set) { return socket_.join(set); }
   bool readable() const;
-  /// The returned bytes are in `buffer` or in Encryption::buffer().
+  /// The result points into `buffer` or into Encryption::buffer().
   Read read(std::span<char> buffer);
   bool ended() const;
   /// Returns true if the client has closed its side, even if some of its data is still unread.
@@ -93,7 +93,7 @@ class SecureSocket final : private Socket::User {
     std::unique_ptr<tls::Channel> channel{};
     /// Encrypted data that was not passed to the kernel yet.
     std::string to_send{};
-    /// Number of bytes that are already encrypted, although write() has not reported them accepted.
+    /// Number of bytes that write() has already encrypted, but not yet reported as accepted.
     std::size_t sealed = 0;
     /// How many bytes of the current message are not encrypted yet.
     std::size_t message_left = 0;

@@ -18,8 +18,8 @@ namespace {
 
 /// Maximum size of a read.
 constexpr std::size_t kReadBytes = std::size_t{64} * 1024;
-/// Maximum number of refused connections that receive a message at the same time. Further refused
-/// connections are closed without a message.
+/// Maximum number of refused connections that are kept open to tell the client the reason. Further
+/// refused connections are closed without a message.
 constexpr std::size_t kRefusedAtOnce = 100;
 /// Minimum interval between warnings about TLS, because clients with the wrong settings keep
 /// reconnecting.
@@ -126,7 +126,7 @@ Server::Inside::Inside(asio::io_context& loop, const Limits& limits,
 void Server::Inside::start(Server& server) {
   ENSURE(!serving_);
   serving_ = true;
-  if (server_ == nullptr) {  // otherwise set by turn_away()
+  if (server_ == nullptr) {  // turn_away() may have started accepting already
     open_doors(server);
   }
 }
@@ -139,7 +139,7 @@ void Server::Inside::turn_away(Server& server) {
 void Server::Inside::open_doors(Server& server) {
   server_ = &server;
   ready_set_->start();
-  // The listener is owned by `this` and stopped in destroy().
+  // Capturing `this` is safe, because this object owns the listener and stops it in destroy().
   listener_->start([this](asio::ip::tcp::socket socket) { on_accept(std::move(socket)); });
 }
 
@@ -276,8 +276,8 @@ void Server::Inside::check_later() {
 /// request.
 void Server::Inside::check() {
   const Connection::Clock::time_point now = Connection::Clock::now();
-  // Iterate backward. Closing a connection moves the last one in the list into the gap, and in this
-  // order the moved connection has already been checked.
+  // Iterate backward. When a connection closes, the last one in the list takes its place. Going
+  // backward, that last connection has already been checked, so none is skipped.
   for (std::size_t i = connections_.size(); i > 0; --i) {
     const std::shared_ptr<Connection> connection = connections_[i - 1];
     connection->check_time(now);

@@ -53,11 +53,11 @@ class Server {
 
   /// Connections that the server rejected since it started.
   struct Refusals {
-    /// Because of Limits::connections.
+    /// Rejected because of Limits::connections.
     std::uint64_t above_limit = 0;
-    /// Because of Limits::connections_of_address.
+    /// Rejected because of Limits::connections_of_address.
     std::uint64_t above_limit_of_address = 0;
-    /// Because TLS was unexpected or missing, or because the handshake failed.
+    /// Rejected because TLS was unexpected or missing, or because the handshake failed.
     std::uint64_t tls = 0;
   };
   const Refusals& refusals() const;
@@ -91,8 +91,8 @@ class Server {
 
   /// Starts to serve. Call this once.
   void start();
-  /// Closes all connections immediately. If the protocols use members of a derived class, call this
-  /// in the destructor of that class.
+  /// Closes all connections immediately. If Protocol objects use fields of a derived server class,
+  /// the destructor of that class must call this.
   void abandon();
 
   /// Calls `see` for the protocol of each open connection, in no particular order.

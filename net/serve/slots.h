@@ -12,8 +12,8 @@
 namespace ticketd::serve {
 
 /// Limits how many clients can do something at the same time. An address gets another slot only if
-/// the free slots outnumber the slots that it already holds. So no address holds more than half of
-/// all slots. Clients without a slot wait for one.
+/// it holds fewer slots than are free. So no address holds more than half of all slots. Clients
+/// without a slot wait for one.
 ///
 /// Not thread-safe.
 class Slots {
@@ -63,7 +63,8 @@ class Slots {
     if (clients->second.slots == 0 && clients->second.waiting.empty()) clients_.erase(clients);
     let_in();
   }
-  /// Guards against reentry, because a `begin` callback may release a slot and so end up here.
+  /// Hands free slots to waiting clients. Ignores nested calls, which occur when a `begin` callback
+  /// releases a slot.
   void let_in() {
     if (std::exchange(letting_in_, true)) return;
     // An address is skipped only if it holds at least `free_` slots. Few addresses can hold that

@@ -19,10 +19,10 @@ namespace ticketd::serve {
 /// Logs slow requests of all front ends. Use only on the event loop's thread.
 class SlowRequests {
  public:
-  /// Maximum number of lines per second. Further requests are only counted.
+  /// Maximum number of log lines per second. Further slow requests are counted but not logged.
   static constexpr std::uint64_t kLinesMax = 10;
 
-  /// What a request is about: a "sequence" or a "path".
+  /// The sequence or path that a request refers to.
   struct Subject {
     std::string_view kind = "sequence";
     /// Name of the sequence or path. Empty for the unnamed sequence, and for a request with several

@@ -31,7 +31,7 @@ ssize_t uninterrupted(Call call) {
 
 asio::ip::tcp::endpoint client_of(asio::ip::tcp::socket& socket) {
   asio::ip::tcp::endpoint client;
-  // The kernel truncates a longer address, but its family remains.
+  // A Unix socket address may not fit and is then truncated, but its family is still valid.
   auto bytes = static_cast<socklen_t>(client.capacity());
   if (::getpeername(socket.native_handle(), client.data(), &bytes) != 0) return {};
   return client.data()->sa_family == AF_UNIX ? unix_client() : client;
@@ -54,8 +54,9 @@ bool Socket::join(ReadySet& set) {
   return true;
 }
 
-/// TCP reports room only after the buffer was full. A Unix socket reports it whenever the client
-/// reads, which would wake the event loop once more for each response.
+/// Turns "writable" events on or off, for Unix sockets only. A Unix socket reports such an event
+/// whenever the client reads, which would cost an extra wakeup per response. TCP reports one only
+/// after the buffer was full.
 void Socket::report_room(bool reports) {
   if (is_unix_) ready_set_->report_room(socket_, ticket_, reports);
 }
@@ -75,7 +76,7 @@ Socket::Read Socket::read(std::span<char> buffer) {
   const ssize_t size =
       uninterrupted([&] { return ::recv(socket_, buffer.data(), buffer.size(), MSG_DONTWAIT); });
   const bool nothing = size < 0 && is_not_ready();
-  // A short read has emptied the socket, unless read_on_ is set.
+  // A short read means that the socket is now empty, unless read_on_ is set.
   readable_ = read_on_ ? !nothing : size == static_cast<ssize_t>(buffer.size());
   if (size > 0) {
     return {Read::Outcome::kBytes, {buffer.data(), static_cast<std::size_t>(size)}};

@@ -12,8 +12,8 @@
 
 namespace ticketd::serve {
 
-/// Returns the address of the client, which is unspecified if the client has disconnected. A client
-/// of a Unix socket has 127.0.0.1 and port 0, so that rules for loopback clients apply to it.
+/// Returns the client's address, or the unspecified address if the client has disconnected. For a
+/// Unix socket, returns 127.0.0.1 and port 0, so that the rules for loopback clients apply.
 asio::ip::tcp::endpoint client_of(asio::ip::tcp::socket& socket);
 
 /// Uses the events of a ReadySet to track whether the socket is readable or writable. This avoids
@@ -67,8 +67,8 @@ class Socket final : private ReadySet::Member {
 
   /// Returns the number of bytes that the kernel accepted, or nullopt if the connection is broken.
   std::optional<std::size_t> write(std::string_view bytes);
-  /// Returns when the socket buffer became full, or nullopt if there is room. Whenever
-  /// takes_bytes() detects progress, the result is reset to the current time.
+  /// Returns the time at which the socket buffer became full, or nullopt if there is room.
+  /// takes_bytes() resets this time whenever it detects progress.
   std::optional<Clock::time_point> full_since() const { return full_since_; }
   /// Returns true if the socket buffer is full, but the client has received data since the last
   /// call. This detects progress sooner than epoll, which reports room only when a third of the
@@ -103,7 +103,7 @@ class Socket final : private ReadySet::Member {
   bool read_on_ = false;
   bool ended_ = false;
   std::optional<Clock::time_point> full_since_;
-  /// Number of unacknowledged bytes at full_since_.
+  /// Number of bytes that were unacknowledged at the time full_since_.
   int untaken_ = 0;
 };
 

@@ -61,7 +61,8 @@ Status remove_stale(const sockaddr_un& address) {
   return {};
 }
 
-/// Does not follow links, in case somebody who may write to the directory has replaced the file.
+/// Does not follow symlinks, because anybody with write access to the directory could have replaced
+/// the socket with one.
 Status set_permissions(const UnixEndpoint& endpoint) {
   const char* const path = endpoint.path.c_str();
   if (::fchmodat(AT_FDCWD, path, endpoint.mode, AT_SYMLINK_NOFOLLOW) != 0) {
@@ -73,7 +74,7 @@ Status set_permissions(const UnixEndpoint& endpoint) {
   if (::lchown(path, owner->user, owner->group) != 0) {
     const std::string why = std::strerror(errno);
     return Error{"cannot change its owner to " + endpoint.owner + ": " + why +
-                 ". Only root may choose another user, or a group that it is not a member of"};
+                 ". Unless ticketd runs as root, choose its own user and one of its groups"};
   }
   return {};
 }

@@ -28,12 +28,13 @@ struct FileOwner {
 /// Looks up USER, USER:GROUP or :GROUP. Each part is a name or a number.
 Result<FileOwner> find_owner(const std::string& owner);
 
-/// Owns the file through which clients reach a Unix socket, and removes it in the destructor.
-/// Destroy this object before closing the socket: until then, no other file can get the same inode.
+/// Owns the file of a Unix socket, and removes it in the destructor. Destroy this object before
+/// closing the socket. The file is recognized by its inode number, which may be reused once the
+/// socket is closed.
 class SocketFile {
  public:
-  /// Binds `socket`, sets the owner and mode of its file, and only then listens, so that no client
-  /// connects under other permissions. Replaces a socket on which nobody listens, but no other
+  /// Binds `socket`, sets the owner and mode of its file, and only then listens. So no client can
+  /// connect before the permissions are set. Replaces a stale socket file, but no other kind of
   /// file.
   static Result<std::unique_ptr<SocketFile>> listen(int socket, const UnixEndpoint& endpoint);
   /// Called only by listen(), which creates the file.

@@ -27,7 +27,8 @@ const unsigned char* raw(std::string_view bytes) {
   return reinterpret_cast<const unsigned char*>(bytes.data());
 }
 
-/// All channels of a thread share OpenSSL's error queue. Clearing it is slow even if it is empty.
+/// Clears OpenSSL's error queue, which all channels of a thread share. Peeks first, because
+/// clearing is slow even if the queue is empty.
 void clear_old_errors() {
   if (ERR_peek_error() != 0) ERR_clear_error();
 }
@@ -303,8 +304,8 @@ void Channel::seal(std::string_view plain, std::string& to_send) {
   clear_old_errors();
   wire_ = {{}, &to_send};
   std::size_t taken = 0;
-  // Writing to memory fails only if the peer has put OpenSSL into an error state. A peer must not
-  // be able to abort this process, so leave the failure for the next open() to report.
+  // Writing to memory fails only if the peer has put OpenSSL into an error state. Do not assert
+  // success, or a peer could crash this process. The next open() reports the failure.
   failed_ = SSL_write_ex(ssl_, plain.data(), plain.size(), &taken) != 1;
   wire_ = {};
 }

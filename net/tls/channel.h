@@ -47,8 +47,8 @@ class Channel {
   /// Appends the TLS close message to `to_send`.
   void finish(std::string& to_send);
 
-  /// Returns true if the handshake with a caller (see is_caller()) has paused before its expensive
-  /// step. Call open() to continue, once no member is waiting for a handshake.
+  /// Returns true if the handshake is paused before its expensive step. This happens only for
+  /// callers without a key (see is_caller()), so that members can go first. Call open() to resume.
   bool is_paused() const { return paused_; }
   /// Returns true if the handshake is complete.
   bool is_open() const { return open_; }
@@ -67,7 +67,7 @@ class Channel {
   /// Returns true if the peer's certificate contains `host`, which is a name or an address.
   bool other_is(const std::string& host) const;
 
-  /// Only for Context: called by OpenSSL with the first message of the peer.
+  /// OpenSSL's ClientHello callback. Only Context should use this function.
   static int check_client_hello(SSL* ssl, int* alert, void* unused);
 
  private:

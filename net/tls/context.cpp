@@ -90,7 +90,7 @@ Context::Made Context::for_clients(const CertificateFiles& files) {
   SSL_CTX_set_min_proto_version(made->context_, TLS1_2_VERSION);
   SSL_CTX_set_num_tickets(made->context_, 1);
   constexpr std::string_view kService =
-      "ticketd";  // otherwise clients with a certificate could not resume sessions
+      "ticketd";  // session id context; clients with a certificate need it to resume sessions
   SSL_CTX_set_session_id_context(made->context_,
                                  reinterpret_cast<const unsigned char*>(kService.data()),
                                  static_cast<unsigned>(kService.size()));
@@ -133,8 +133,7 @@ Status Context::trust(const std::string& ca) {
   if (SSL_CTX_load_verify_file(context_, ca.c_str()) != 1) {
     return Error{ca + " contains no certificate in PEM format: " + last_failure()};
   }
-  // Trust an intermediate authority in the file even if the file does not contain the authority's
-  // issuer.
+  // Trust an intermediate authority in the CA file even if the file lacks its root.
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context_), X509_V_FLAG_PARTIAL_CHAIN);
   authorities_ = authorities_of(*SSL_CTX_get_cert_store(context_), ca);
   return {};

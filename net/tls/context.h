@@ -16,7 +16,8 @@
 
 namespace ticketd::tls {
 
-/// The ALPN protocol of callers without a key or certificate. It distinguishes them from members.
+/// The ALPN protocol name by which callers without a key or certificate distinguish themselves from
+/// members.
 inline constexpr std::string_view kCallerProtocol = "ticketd-caller";
 
 /// An OpenSSL context: the key or certificate of this side, and what it accepts from peers. Threads
@@ -35,7 +36,7 @@ class Context {
   /// For the client ports. Uses TLS 1.2 or later. Clients may authenticate with a certificate if
   /// `files.ca` is set.
   static Made for_clients(const CertificateFiles& files);
-  /// For `ticketd bench`, which acts as a client of any server. See for_callers() for `ca`.
+  /// For `ticketd bench`, which acts as a client of any server. `ca` works as in for_callers().
   static Made for_load(const std::string& ca);
   /// For commands without a key or certificate, which authenticate with a token after the
   /// handshake. The node's certificate must come from an authority in the file `ca` or, if `ca` is

@@ -17,10 +17,10 @@
 namespace ticketd::tls {
 
 /// Runs TLS handshakes on a separate thread. A handshake takes about half a millisecond of CPU
-/// time. After a failover, all clients connect to the new leader. On the event loop, their
-/// handshakes could delay heartbeats so long that another election would begin. So connections lend
-/// their channels to this thread until the handshake is complete. Sockets, limits and timeouts stay
-/// on the event loop.
+/// time, and after a failover all clients connect to the new leader at once. On the event loop,
+/// that many handshakes could delay heartbeats enough to trigger another election. So a connection
+/// hands its channel to this thread until the handshake is complete. Sockets, limits and timeouts
+/// stay on the event loop.
 class Handshakes {
  public:
   /// The result of one Channel::open().
@@ -46,8 +46,7 @@ class Handshakes {
   /// thread at a time.
   ///
   /// Skips both calls if `wanted` returns false when the thread gets to this job. Under load,
-  /// clients time out and reconnect. Skipping their abandoned handshakes keeps the new handshakes
-  /// from being delayed.
+  /// clients time out and reconnect. Their abandoned handshakes would otherwise delay the new ones.
   void take(std::unique_ptr<Channel> channel, std::string received, Done done,
             std::function<bool()> wanted = {});
 

@@ -10,9 +10,9 @@
 
 namespace ticketd::tls {
 
-/// Loads the private key for the certificate that `context` already has. `option` is the
-/// command-line option for a separate key file, to be mentioned in errors. It may be empty. Errors
-/// name the file and say what to do.
+/// Loads the private key for the certificate that `context` already has. Errors name the file and
+/// say what to do. They may suggest `option`, the command-line option for a separate key file.
+/// `option` may be empty.
 Status use_private_key(SSL_CTX* context, const CertificateFiles& files, const std::string& option);
 
 /// Loads the certificate and the private key from one file.

@@ -299,7 +299,7 @@ TEST_CASE(
   CHECK(other.ready());
 }
 
-TEST_CASE("a flood of connections without a handshake does not evict those of other addresses") {
+TEST_CASE("a flood of silent connections from one address does not evict other addresses") {
   asio::io_context loop;
   TcpOptions options = TestNode::defaults();
   options.election_timeout = 60'000'000;  // no handshake times out

@@ -90,7 +90,7 @@ TEST_CASE("replies may arrive in any order, and each reaches its own call") {
   }
 }
 
-TEST_CASE("a call without a connection fails as not sent, and never before call() returns") {
+TEST_CASE("without a connection, a call fails with kNotSent after call() has returned") {
   asio::io_context loop;
   BareListener listener(loop);
   TestNode a(loop, 1);
@@ -178,7 +178,7 @@ TEST_CASE("pending calls fail when the peer is removed or the transport closes")
   }
 }
 
-TEST_CASE("a callback may close the transport that calls it") {
+TEST_CASE("a callback may close its own transport") {
   asio::io_context loop;
   TestNode a(loop, 1);
   TestNode b(loop, 2);

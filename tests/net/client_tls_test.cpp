@@ -115,8 +115,8 @@ TEST_CASE("a client that prefers TLS does not fall back to plain text") {
   CHECK(node.ask(keyed(Mode::kAccept, tls::new_cluster_key())) == "done");
 }
 
-/// Clients that have a token instead of the cluster key. `clients` contains the certificate that
-/// nodes present to these clients.
+/// Fixture for clients that have a token instead of the cluster key. The field `clients` holds the
+/// certificate that nodes present to them.
 struct TokenClients {
   tls::Authority authority{"Shop CA"};
   std::shared_ptr<const tls::Context> clients =
@@ -149,7 +149,7 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(TokenClients, "on the local machine a token may be sent in plain text") {
   NodeThread node({});
   Security client = with_token(kToken);
-  // A client that is given a certificate authority requires TLS, so that it can verify the node.
+  // A client with a CA file refuses plain text, because it needs TLS to verify the node.
   CHECK(contains(node.ask(client), "no TLS with the node"));
   client.context = *tls::Context::for_callers("");
   CHECK(node.ask(client) == "done");

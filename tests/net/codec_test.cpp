@@ -235,7 +235,7 @@ TEST_CASE("an AppendRequest with impossible values is refused") {
   CHECK(fault_of(kType, {5, 9, 4, 8, 1, 1, 2, 2, 9, 9}).find("log format 9") != std::string::npos);
   CHECK(fault_of(kType, {5, 9, 4, 8, 1, 1, 2, 2, 1, 0}).find("without members") !=
         std::string::npos);
-  // An entry count that is larger than the number of remaining bytes, and a term step of 2^64 - 1.
+  // First, an entry count above the number of remaining bytes. Second, a term step of 2^64 - 1.
   CHECK(fault_of(kType, {5, 9, 4, 8, 0x7f, 1, 0, 0}).find("entry_count is 127") !=
         std::string::npos);
   CHECK(fault_of(kType, {5, 9, 4, 8, 1, 255, 255, 255, 255, 255, 255, 255, 255, 255, 1, 0, 0})
@@ -256,7 +256,8 @@ TEST_CASE("other messages with impossible values are refused") {
         std::string::npos);
   CHECK(fault_of(FrameType::kHeartbeatRequest, {0, 1, 1}).find("term is 0") != std::string::npos);
   CHECK(fault_of(FrameType::kTimeoutNowRequest, {0}).find("term is 0") != std::string::npos);
-  // The fields are term, index, term, file_id, total_bytes, offset and data.
+  // The fields are the message's term, the snapshot's index and term, file_id, total_bytes, offset
+  // and data.
   const auto chunk = [](int index, int term, int total, int offset) {
     return fault_of(FrameType::kSnapshotRequest,
                     {5, index, term, 0, 0, 0, 0, 0, 0, 0, 0, total, offset, 2, 'a', 'b'});
@@ -308,7 +309,7 @@ TEST_CASE("an invalid change is refused by both the sender and the receiver") {
   refused({Kind::kRemove, "", 0, "", 0}, "the unnamed sequence cannot be deleted");
   refused({Kind::kRemove, "a", 1, "", 0}, "a value or a key");
   refused({Kind::kRemove, "a", 0, "k", 0}, "a value or a key");
-  refused({Kind::kRaiseBeginning, "", 1, "", 0}, "clients cannot request a recovery's change");
+  refused({Kind::kRaiseBeginning, "", 1, "", 0}, "only a recovery may make this change");
   // The fields are id, kind, change, sequence, value, key and timeout_us.
   const auto change = [](std::initializer_list<int> rest) {
     std::string payload = {5, 1};
@@ -340,7 +341,7 @@ TEST_CASE("forwarded requests must be valid, and fit into one log entry") {
   CHECK_FALSE(is_valid({run, {.kind = ticket::Kind::kAdvance, .times = 2}}));
 }
 
-TEST_CASE("only the state machine's errors can answer one request of a forwarded call") {
+TEST_CASE("a ForwardReply may contain only errors that come from the state machine") {
   const auto is_valid = [](ErrorReply::Code code) {
     // The fields are id, kind, the number of answers, and one Error.
     const std::string payload = {5, 11, 1, 2, static_cast<char>(code), 0, 0, 0, 0};

@@ -24,7 +24,7 @@ struct DialedTwice {
   BareSocket second = BareSocket::dial(loop, b.port());
 };
 
-TEST_CASE("messages arrive complete and in order, with the member ids of the handshake") {
+TEST_CASE("messages arrive complete, in order, and with the right sender and recipient") {
   asio::io_context loop;
   TestNode a(loop, 1);
   TestNode b(loop, 2);
@@ -177,7 +177,7 @@ TEST_CASE("a peer counts as disconnected when no connection in either direction 
   a.connect_to(*b);
   REQUIRE(run_until(loop, [&] { return a.ready(); }));
 
-  Hello hello = a.hello();  // the test sends this handshake on behalf of b
+  Hello hello = a.hello();  // the test uses this Hello to pose as the peer
   hello.from = id;
   hello.to = a.id();
   const auto dial = [&](Lane lane) {
@@ -192,7 +192,7 @@ TEST_CASE("a peer counts as disconnected when no connection in either direction 
   BareSocket control = dial(Lane::kControl);
   control.close();
   run_for(loop, moment);
-  CHECK(a.disconnected.empty());  // a's own connection remains
+  CHECK(a.disconnected.empty());  // the outgoing connection is still open
   CHECK(a.answers_lost == std::vector{id});
 
   control = dial(Lane::kControl);
@@ -200,7 +200,7 @@ TEST_CASE("a peer counts as disconnected when no connection in either direction 
   b.reset();
   REQUIRE(run_until(loop, [&] { return !a.unreachable.empty(); }));
   run_for(loop, moment);
-  CHECK(a.disconnected.empty());  // the accepted connection remains
+  CHECK(a.disconnected.empty());  // the incoming connection is still open
   control.close();
   REQUIRE(run_until(loop, [&] { return !a.disconnected.empty(); }));
   CHECK(a.disconnected == std::vector{id});
@@ -218,7 +218,7 @@ TEST_CASE("a peer counts as disconnected only if a new connection to it also fai
   std::optional<BareSocket> connection = listener->welcome(loop, welcome);
   const std::chrono::milliseconds soon(kElectionTimeout / 1'000 / 2);
   REQUIRE(run_until(loop, [&] { return a.ready(); }));
-  // Keep the connection up for a while. After a short-lived one, the node redials more slowly.
+  // Keep the connection up for a while, because the node backs off after a short-lived connection.
   run_for(loop, 3 * soon);
   connection->close();
   connection = listener->welcome(loop, welcome);

@@ -74,7 +74,7 @@ TEST_CASE("each state of a connection accepts only certain messages") {
   }
 }
 
-TEST_CASE("a new connection state applies from the next frame on") {
+TEST_CASE("expect() takes effect with the next frame") {
   FrameDecoder decoder(Expected::kHello);
   decoder.feed(encoded(ClientHello{}) + encoded(sample("Request Change")));
   CHECK(decoder.next()->has_value());

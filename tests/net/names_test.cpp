@@ -57,8 +57,8 @@ TEST_CASE("a node tries the next address of a host name if a different node answ
 TEST_CASE("the result of a slow name lookup is used for the next connection attempt") {
   asio::io_context loop;
   TestNode b(loop, 2);
-  // The control lane resolves the name first. For the bulk lane, the lookup takes longer than the
-  // connection attempt.
+  // The first lookup, for the control lane, is fast. The second one, for the bulk lane, outlasts
+  // its connection attempt.
   int asked = 0;
   std::function<void(Result<Endpoints>)> slow;
   TcpOptions options = TestNode::defaults();

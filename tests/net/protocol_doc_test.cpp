@@ -103,7 +103,7 @@ TEST_CASE("docs/protocol.md lists every message") {
     const std::string type = to_string(type_of(each.frame));
     const std::string listed = "0x" + hex(bytes.substr(kTypeOffset, 1)) + type;
     CHECK_MESSAGE(text.find(listed) != std::string::npos, "docs/protocol.md lacks ", listed);
-    if (each.name != type) {  // as for "Request Join", whose kind follows the id in the payload
+    if (each.name != type) {  // requests and responses also have a kind, after the id
       const std::string kind =
           " " + std::to_string(int{bytes[kHeaderBytes + 1]}) + each.name.substr(type.size());
       CHECK_MESSAGE(between(text, listed, "\n").find(kind) != std::string::npos,

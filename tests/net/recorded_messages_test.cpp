@@ -26,7 +26,7 @@ path folder_of(std::uint8_t version) {
   return path(TICKETD_SOURCE_DIR) / "tests/fuzz/codec/corpus" / std::to_string(version);
 }
 
-/// For example, "Request Change" is in the file request-change.
+/// Returns the file name for a message, such as "request-change" for "Request Change".
 std::string file_name(std::string name) {
   std::transform(name.begin(), name.end(), name.begin(), [](unsigned char c) {
     return c == ' ' ? '-' : static_cast<char>(std::tolower(c));
@@ -34,7 +34,7 @@ std::string file_name(std::string name) {
   return name;
 }
 
-/// Returns the version, the type and the payload.
+/// Encodes the frame as in a recorded file: version, type and payload.
 std::string recorded_form(const Frame& frame, std::uint8_t version) {
   std::string bytes;
   encode(frame, bytes, version);
@@ -55,7 +55,8 @@ TEST_CASE("there is a sample of every message") {
                                        : response ? response->reply.index()
                                                   : 0);
   }
-  // Three alternatives of Frame are variants themselves.
+  // Count the message types. Three of Frame's alternatives hold variants, so count their
+  // alternatives instead.
   CHECK(found.size() == std::variant_size_v<Frame> - 3 + std::variant_size_v<raft::Message> +
                             std::variant_size_v<Call> + std::variant_size_v<Reply>);
 }

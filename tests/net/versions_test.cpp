@@ -17,7 +17,7 @@ std::optional<BareSocket> accept_handshake(asio::io_context& loop, BareListener&
   return accepted_one ? std::move(accepted) : std::nullopt;
 }
 
-TEST_CASE("a member that closes the connection is dialed again with an older version") {
+TEST_CASE("if a member hangs up during the handshake, it is redialed with an older protocol") {
   asio::io_context loop;
   BareListener listener(loop);
   TestNode a(loop, 1);

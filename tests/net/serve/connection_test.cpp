@@ -139,7 +139,8 @@ TEST_CASE_FIXTURE(Fixture, "a client's address is known even after it has discon
 TEST_CASE_FIXTURE(Fixture,
                   "data after an urgent byte is read immediately, and the urgent byte is skipped") {
   Client client(loop, server->port());
-  // Everything arrives before the server reads.
+  // Send directly, without running the event loop, so that all bytes arrive before the server
+  // reads.
   const auto send = [&](const char* byte, int flags) {
     REQUIRE(::send(client.socket().native_handle(), byte, 1, flags) == 1);
   };
@@ -207,7 +208,7 @@ TEST_CASE("a slow client is disconnected only if it stops reading") {
   loop.poll();
 }
 
-TEST_CASE("excess clients are disconnected even if the protocol has no message for them") {
+TEST_CASE("clients above the limit are disconnected even if the protocol has no error message") {
   asio::io_context loop{1};
   {
     EchoServer server(loop, {.connections = 1});

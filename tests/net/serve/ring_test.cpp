@@ -44,7 +44,7 @@ TEST_CASE("give_back() releases the memory of a large ring once it is empty") {
   ring.give_back();
   CHECK(ring.back().value == 999);
   ring.pop();
-  CHECK(Counted::alive >= 1000);  // kept for the next elements
+  CHECK(Counted::alive >= 1000);  // popped elements are kept for reuse
   ring.give_back();
   CHECK(Counted::alive == 0);
   const std::uint64_t slot = ring.push();
@@ -62,7 +62,7 @@ TEST_CASE("a ring behaves like a deque whose elements keep their numbers") {
     Ring<std::string> ring;
     std::deque<std::string> expected;
     std::uint64_t first = 0;
-    // The ring becomes long enough to grow, and empty enough to shrink.
+    // Random pushes (+) and pops (-) make the ring both grow and shrink.
     const auto steps =
         *rc::gen::container<std::string>(200, rc::gen::elementOf(std::string("++-")));
     for (const char step : steps) {

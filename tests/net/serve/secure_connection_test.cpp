@@ -170,7 +170,7 @@ TEST_CASE_FIXTURE(Secured, "one port serves clients with and without TLS") {
   CHECK(server->refusals().tls == 0);
 }
 
-TEST_CASE_FIXTURE(Secured, "a client that reads late receives everything, in order") {
+TEST_CASE_FIXTURE(Secured, "a client that delays reading still receives everything, in order") {
   speak_tls();
   server->start();
   TlsClient client(loop, server->port(), dialer);
@@ -268,7 +268,7 @@ TEST_CASE_FIXTURE(Secured, "a plain-text client is told that TLS is required") {
   CHECK(after.wait_for_end());
   CHECK(after.received == "speak TLS");
   CHECK(server->refusals().tls == 1);
-  // The connection existed before TLS was required.
+  // A plain-text connection from before TLS became required keeps working.
   before.send("c\n");
   CHECK(before.wait_for("c\n"));
 }
@@ -315,7 +315,7 @@ TEST_CASE("a client that does not finish its handshake is disconnected") {
 }
 
 TEST_CASE("at the handshake limit, a new client waits until another handshake ends") {
-  Secured secured({}, 4);  // at most two for each address
+  Secured secured({}, 4);  // four handshake slots, so at most two per address
   secured.speak_tls();
   secured.server->start();
   const Slots& slots = secured.encryption.slots();
@@ -347,7 +347,7 @@ TEST_CASE("silent clients do not delay a client from a different address") {
   REQUIRE(run_until(secured.loop, [&] { return slots.are_scarce(); }));
   TlsClient client(secured.loop, secured.server->port(), secured.dialer);
   REQUIRE(client.begin());
-  CHECK(slots.are_scarce());  // the others are still waiting
+  CHECK(slots.are_scarce());  // the silent clients are still waiting
 }
 
 TEST_CASE("a client's certificate is known before its first request") {

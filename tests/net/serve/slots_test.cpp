@@ -16,7 +16,7 @@ struct Clients {
   void come(const asio::ip::address& from, char name) {
     slots.take(from, [this, name](std::unique_ptr<Slots::Slot> slot) {
       came += name;
-      if (name != 'x') taken.push_back(std::move(slot));  // x has disconnected meanwhile
+      if (name != 'x') taken.push_back(std::move(slot));  // 'x' gives its slot back immediately
     });
   }
 
@@ -57,7 +57,7 @@ TEST_CASE_FIXTURE(Clients, "many clients from one address do not block a client 
   for (const char name : {'a', 'b', 'c', 'd'}) come(kHere, name);
   come(kThere, 'T');
   CHECK(came == "abT");
-  // One slot is free, but the last slot goes only to an address that holds none.
+  // One slot is free, but U must wait, because its address already holds a slot.
   come(kThere, 'U');
   CHECK(came == "abT");
   std::swap(taken.front(), taken.back());

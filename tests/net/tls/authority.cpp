@@ -83,8 +83,8 @@ std::string Authority::issue(const Wanted& wanted) {
       unsigned_certificate(key.get(), "ignored.example", wanted.begins, wanted.ends);
   X509_set_issuer_name(made.get(), X509_get_subject_name(certificate_.get()));
   if (!wanted.names.empty()) extend(made.get(), NID_subject_alt_name, wanted.names);
-  // By default this is "serverAuth", because public authorities no longer sign certificates for
-  // clients.
+  // The extended key usage defaults to "serverAuth", because public authorities no longer sign
+  // client certificates.
   extend(made.get(), NID_ext_key_usage, wanted.use);
   ENSURE(X509_sign(made.get(), key_.get(), EVP_sha256()) != 0);
   std::string file = path();

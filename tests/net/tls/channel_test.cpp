@@ -101,7 +101,7 @@ TEST_CASE("a cluster key can be replaced in three steps, during which nodes can 
   }
 }
 
-TEST_CASE("a side without the cluster key is refused, whatever certificate it has") {
+TEST_CASE("a peer without the cluster key is refused, even if it has a certificate") {
   Authority authority("Stranger CA");
   const auto certified = members(authority, authority.issue({"DNS:a.example"}));
   const auto keyed = Context::for_members(keys(new_cluster_key()));
@@ -242,7 +242,7 @@ TEST_CASE("if the other side refuses our certificate, the error describes that c
     at_client.carry();
     check(at_client.dialer, complaint, *faulty);
   }
-  // A side without a certificate is told that one is required.
+  // If the dialer has no certificate, its error says that a certificate is required.
   Pair without(members(ours, good), *Context::for_load(ours.file()), "a.example");
   without.carry();
   REQUIRE_FALSE(without.dialer.status);

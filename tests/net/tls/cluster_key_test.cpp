@@ -49,8 +49,8 @@ TEST_CASE("an error in a key file names the line, but does not reveal the key") 
         "cluster.key: the file is encoded in UTF-16: convert it with `iconv -f UTF-16 -t UTF-8`");
   CHECK(error_of(good + "A").starts_with("line 1 of"));
   CHECK(error_of(good.substr(0, 45)).starts_with("line 1 of"));
-  // The last character encodes only four bits, so some characters are invalid there. Accepting them
-  // would allow several encodings of the same key.
+  // The last base64 character of a key carries only four bits, so its unused bits must be 0.
+  // Otherwise one key would have several encodings.
   CHECK(error_of(good.substr(0, 45) + "B").starts_with("line 1 of"));
   CHECK(error_of("password").find("password") == std::string::npos);
   std::string many;

@@ -34,7 +34,7 @@ TEST_CASE("a valid certificate can be replaced only by a valid one") {
   CHECK(check_successor(*renewed, good.get(), now()));
   CHECK_FALSE(check_successor(*early, good.get(), now()));
   CHECK_FALSE(check_successor(*expired, good.get(), now()));
-  // An invalid certificate is accepted if there is no valid one to keep.
+  // An invalid certificate is accepted if the current one is missing or also invalid.
   CHECK(check_successor(*early, nullptr, now()));
   CHECK(check_successor(*early, expired.get(), now()));
   CHECK(check_successor(*renewed, expired.get(), now()));
