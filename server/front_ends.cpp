@@ -31,8 +31,8 @@ rlim_t raise_descriptor_limit(rlim_t needed) {
   return setrlimit(RLIMIT_NOFILE, &most) == 0 ? limit.rlim_max : limit.rlim_cur;
 }
 
-/// Returns the connection limit of each front end, which leaves enough descriptors for peers and
-/// files.
+/// Returns the connection limit for each front end. The limit leaves enough descriptors for peers
+/// and files.
 std::size_t connection_limit(rlim_t front_ends) {
   const rlim_t needed = kOwnDescriptors + front_ends * serve::kConnectionsMax;
   const rlim_t descriptors = raise_descriptor_limit(needed);

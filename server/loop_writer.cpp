@@ -124,8 +124,8 @@ void LoopWriter::run_loop() {
 
 void LoopWriter::wake_standby() {
   changed_.notify_all();
-  // Post from the worker thread. If this thread posted the event, Asio might hold the event in a
-  // thread-private queue until the current handler has returned.
+  // Wake the standby thread with an empty event, posted from the worker thread. If this thread
+  // posted it, Asio might keep it in a thread-private queue until the current handler returns.
   worker_.post([&loop = loop_] { asio::post(loop, [] {}); });
 }
 

@@ -26,7 +26,7 @@ namespace ticketd::server {
 /// answer clients. Exactly one thread runs the loop at any time. While jobs take longer than
 /// `quick` on average, they run on a worker thread.
 ///
-/// io_uring with O_DIRECT, which needs no thread, was not measurably faster with 1, 64 and 256
+/// io_uring with O_DIRECT would need no thread. But it was not measurably faster with 1, 64 or 256
 /// clients, and most containers forbid it.
 class LoopWriter final : public store::Executor {
  public:
@@ -69,8 +69,8 @@ class LoopWriter final : public store::Executor {
 
   asio::io_context& loop_;
   const Limits limits_;
-  /// Becomes false in stop(), so that turns that are still in the loop's queue do nothing. Use only
-  /// on the event loop's thread.
+  /// Set to false by stop(), so that this object's handlers do nothing if they are still queued on
+  /// the event loop. Use only on the event loop's thread.
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   int timer_ = -1;
 

@@ -64,16 +64,16 @@ int exit_code(replica::End why) {
   return why == replica::End::kRemoved ? kExitRemoved : kExitError;
 }
 
-/// One run of a node, from opening its ports to the exit code. Exactly one thread runs the event
-/// loop: the one that called open() and run(), or the standby thread of LoopWriter.
+/// One run of a node, from opening its ports until it exits. Exactly one thread runs the event loop
+/// at a time: either the caller of open() and run(), or LoopWriter's standby thread.
 class NodeProcess {
  public:
   NodeProcess(const NodeOptions& options, const Begin& begin, Signals& signals,
               std::function<void()> serving)
       : options_(options), begin_(begin), signals_(signals), serving_(std::move(serving)) {}
   ~NodeProcess() {
-    // The node has stopped, so ignore stop signals. But if the node is about to start over, a stop
-    // signal must end the process immediately, until the next run() installs a new handler.
+    // The node has stopped, so ignore stop signals. But if it is about to start over, clear the
+    // handler instead, so that a stop signal ends the process immediately.
     signals_.on_stop(begins_again() ? std::function<void()>() : [] {});
     signals_.on_new_options([](const NodeOptions&) {});
     signals_.on_hang_up([] {});
@@ -176,7 +176,7 @@ Status NodeProcess::open() {
   if (auto read = permissions_.install(options_.security, reloads_); !read) return read;
   const auto listening = listen();
   if (!listening) return listening.error();
-  // Destroy the data only after all steps that can fail because of a wrong option.
+  // Destroy the data only after the steps above, so that a wrong option cannot cause data loss.
   if (begin_.force) {
     lock = start_over(std::move(*lock));
     if (!lock) return lock.error();
@@ -384,8 +384,8 @@ void NodeProcess::log_serving() const {
                zookeeper_port ? " zookeeper port " + std::to_string(*zookeeper_port) : "");
 }
 
-/// Searches for members of the old cluster that do not know this node's address. Members that know
-/// the address connect by themselves.
+/// Searches for members of the cluster that a recovery or restore has replaced. This finds old
+/// members that do not know this node's address; the others connect by themselves.
 void NodeProcess::look_for_old_members() {
   replica::Peers& peers = member_->replica().peers();
   if (member_->replica().options().old_addresses.empty()) return;
@@ -393,7 +393,8 @@ void NodeProcess::look_for_old_members() {
                      [this, &peers](const std::vector<replica::ProbeResult>& results) {
                        for (std::size_t i = 0; i < results.size(); ++i) {
                          const auto& there = results[i].answer;
-                         // A node that is not in an open cluster may be waiting to join this one.
+                         // Skip nodes that are not in an open cluster, because they may be waiting
+                         // to join ours.
                          if (!there || there->state != net::Probed::State::kOpen) continue;
                          peers.told_of_other_cluster(there->cluster_id, there->member.node,
                                                      old_places_[i]);

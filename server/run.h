@@ -70,7 +70,7 @@ struct NodeOptions {
   raft::Micros election_timeout = 500'000;
   raft::Micros heartbeat = 50'000;
   raft::Micros request_timeout = 5'000'000;
-  /// How followers answer requests to "/" and to "/seq".
+  /// How followers answer requests: `redirect` applies to "/", and `redirect_sequences` to "/seq".
   http::RedirectMode redirect = http::RedirectMode::k301;
   http::RedirectMode redirect_sequences = http::RedirectMode::kProxy;
   /// If true, the node never switches to a newer log format automatically.
@@ -106,25 +106,25 @@ struct Begin {
     kByList,
   };
   How how = How::kRejoin;
-  /// kStart, kJoin: the id of this node.
+  /// For kStart and kJoin: the id of this node.
   raft::NodeId node;
-  /// kJoin: the peer address of any member.
+  /// For kJoin: the peer address of any member.
   std::string contact;
-  /// kJoin: true if the node takes over the id of a member that lost its data.
+  /// For kJoin: true if the node takes over the id of a member that lost its data.
   bool replace = false;
-  /// kJoin: true if the node never becomes a voter.
+  /// For kJoin: true if the node never becomes a voter.
   bool learner = false;
-  /// kStart, kJoin: true if existing data in the directory is destroyed first.
+  /// For kStart and kJoin: true if existing data in the directory is destroyed first.
   bool force = false;
-  /// kRejoin: advice to append to the error if the directory contains no node. Begins with a space,
-  /// or is empty.
+  /// For kRejoin: advice to append to the error if the directory contains no node. Begins with a
+  /// space, or is empty.
   std::string advice{};
 };
 
 class Signals;
 
-/// Runs a node until a signal stops it, it is removed from the cluster, or an error occurs. Returns
-/// the exit code.
+/// Runs a node until it gets a stop signal, is removed from the cluster, or fails. Returns the exit
+/// code.
 ///
 /// `serving` is called once, normally when the node begins to serve clients. With kJoin, the call
 /// comes when the node is a voter or a learner that has caught up. With kByList, the call comes as

@@ -41,7 +41,7 @@ void hold_signals() {
 
 Signals::Signals(Handlers handlers)
     : handlers_(std::move(handlers)), thread_([this] { listen(); }) {
-  running_.wait();  // see the constructor of LogWriter
+  running_.wait();  // wait for the thread to start, for the same reason as in LogWriter
 }
 
 Signals::~Signals() {

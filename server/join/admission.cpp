@@ -56,7 +56,7 @@ Result<store::DirectoryLock> take(const std::string& path) {
 
 std::string number(raft::NodeId node) { return std::to_string(node.value); }
 
-/// Returns the addresses of the other members in all configurations that are on the disk.
+/// Returns the addresses of all other members, collected from every configuration on the disk.
 std::string addresses_of_others(const store::Opened& opened) {
   // The node has lost its whole log, so use the contacts that it stored when it joined.
   if (opened.restored.last_index.value == 0) return opened.identity->contacts;
@@ -80,9 +80,8 @@ struct Standing {
   bool learner = false;
 };
 
-/// Asks the cluster whether the node is still a member. The cluster may have no leader, or may have
-/// been replaced by `ticketd recover`. In both cases there is no answer, and the node is assumed to
-/// be a member.
+/// Asks the cluster whether the node is still a member. Assumes that it is if there is no answer.
+/// That happens if the cluster has no leader, or was replaced by `ticketd recover`.
 Standing standing_of(const store::Identity& before, const store::Identity& asking,
                      const PeerSecurity& security) {
   Standing standing{false, asking.learner};
@@ -119,7 +118,7 @@ std::variant<net::JoinReply, Admission> wait_for_decision(const std::vector<std:
   }
 }
 
-/// Asks to join with the identity `asking`. On admission, passes the new identity to `store`.
+/// Asks to join with the identity `asking`. If admitted, calls `store` with the new identity.
 Result<Admission> ask(store::Identity asking, const raft::Addresses& addresses,
                       const RunAside& aside, const PeerSecurity& security,
                       const std::function<Status(const store::Identity&)>& store) {
@@ -199,14 +198,14 @@ Status settle_identity(store::LmdbDisk& disk, const std::string& path, const Beg
   self.id = {identity.node, identity.incarnation};
   self.voter = true;
   self.addresses = addresses;
-  // Use the newest log format. There is no older release to go back to, because the cluster is new.
+  // Use the newest log format. A new cluster never needs a rollback to an older release.
   return disk.bootstrap(identity, raft::Configuration({self}, raft::kNewestLogFormat));
 }
 
 bool needs_admission(const store::Opened& opened) {
-  // A node that was admitted but has no log entries asks again. Such a node does not know the
-  // members yet, and the members may have an outdated address for the node. Asking again with the
-  // same token is harmless: the cluster only updates the address.
+  // An admitted node also asks again if its log is still empty. It does not know the members yet,
+  // and they may have an outdated address for it. Asking again with the same token is harmless,
+  // because the cluster only updates the address.
   return opened.identity->incarnation.value == 0 || opened.restored.last_index.value == 0;
 }
 

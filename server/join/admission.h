@@ -15,8 +15,8 @@
 
 namespace ticketd::server {
 
-/// Locks the directory. Fails if it is in use, or if `begin` is a rejoin and there is no data.
-/// Error messages are for the operator.
+/// Locks the data directory. Fails if it is in use, or if `begin` says to rejoin but the directory
+/// has no data. Error messages are written for the operator.
 Result<store::DirectoryLock> take_directory(const std::string& path, const Begin& begin);
 
 /// Destroys the data in the directory, and locks it again.
@@ -45,9 +45,9 @@ struct Admission {
 /// Runs a blocking job on another thread, and returns when it is done.
 using RunAside = std::function<void(const std::function<void()>&)>;
 
-/// Asks the members until one admits or refuses this node, and stores the new incarnation. Runs the
-/// blocking calls through `aside`, and logs what it is waiting for. Options in `begin` take
-/// precedence over those stored in the directory. Fails only on disk errors.
+/// Asks the members until one admits or refuses this node, and stores the new incarnation. Logs
+/// what the node is waiting for. `aside` runs the blocking calls on another thread. Options in
+/// `begin` override the ones stored in the directory. Fails only on disk errors.
 Result<Admission> ask_for_admission(store::LmdbDisk& disk, const raft::Addresses& addresses,
                                     const Begin& begin, const RunAside& aside,
                                     const PeerSecurity& security);

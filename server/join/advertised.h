@@ -1,5 +1,5 @@
-// The addresses that a node advertises. With port mappings they differ from those on which it
-// listens.
+// The addresses that a node advertises. With port mappings, they differ from its listening
+// addresses.
 #pragma once
 
 #include <cstdint>
@@ -14,9 +14,9 @@
 
 namespace ticketd::server {
 
-/// Returns the advertised address of one protocol. `own` is the option that overrides --advertise
-/// for this protocol. `port` is the port on which the node listens. That port is advertised unless
-/// `own` specifies a different port.
+/// Returns the advertised address for one protocol. `own` is the protocol's own option, which
+/// overrides --advertise. The advertised port is the listening port `port`, unless `own` specifies
+/// one.
 std::string advertised(const NodeOptions& options, const std::optional<Address>& own,
                        std::uint16_t port);
 
@@ -25,8 +25,8 @@ std::string advertised(const NodeOptions& options, const std::optional<Address>&
 std::string advertised_to_clients(const NodeOptions& options, const std::optional<Address>& own,
                                   std::uint16_t port);
 
-/// Returns the addresses of a node whose list entry is `entry`. Clients use the same host unless
-/// the options specify a different one.
+/// Returns the addresses to advertise if `entry` is this node's address on the --cluster list.
+/// Clients are given the same host, unless the options specify a different one.
 raft::Addresses at_entry(const NodeOptions& options, raft::Addresses listening,
                          const std::string& entry);
 

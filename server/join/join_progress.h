@@ -9,8 +9,8 @@
 
 namespace ticketd::server {
 
-/// Reports what a joining node is waiting for, every second, and calls `joined` once it is a voter,
-/// or has caught up as a permanent learner. Use only on the event loop's thread.
+/// Reports every second what a joining node is waiting for. Calls `joined` once the node is a
+/// voter, or has caught up as a permanent learner. Use only on the event loop's thread.
 class JoinProgress {
  public:
   /// `votes` is true if the node is joining as a voter.

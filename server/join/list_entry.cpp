@@ -26,8 +26,8 @@ constexpr std::chrono::seconds kSayAgain{10};
 constexpr std::chrono::seconds kWrongAtMost{15};
 constexpr std::chrono::seconds kAskFor{3};
 
-/// Returns true if `entry` is an address on which this node itself listens, and not the address of
-/// a load balancer.
+/// Returns true if this node listens directly on the address `entry`, which rules out a load
+/// balancer.
 bool listens_at(const NodeOptions& options, const std::string& entry) {
   Address address = parse_address(entry).value();
   if (address.host == "localhost") address.host = "127.0.0.1";
@@ -63,9 +63,10 @@ ListEntry::ListEntry(const NodeOptions& options, const PeerSecurity& security,
   node_.may_found = options.found;
 }
 
-/// Two kinds of nodes have an identity but have acknowledged nothing, so they may still use the
-/// list. The first kind was started by `ticketd join` and is not admitted yet. The second kind
-/// founded its cluster or joined early, and has no join token and no log entries (see enter()).
+/// A node with an identity may still use the --cluster list if it has acknowledged nothing. There
+/// are two cases: `ticketd join` started the node, but it is not admitted yet. Or the node founded
+/// a cluster or joined one before it opened, and has no join token and no log entries (see
+/// enter()).
 bool ListEntry::is_needed(const store::Opened& opened) {
   return !opened.identity || opened.identity->incarnation.value == 0 ||
          (opened.restored.last_index.value == 0 && opened.identity->join_token == 0);
@@ -160,8 +161,8 @@ Result<ListEntry::Entered> ListEntry::enter(
     identity.node = joined->self.node;
     identity.incarnation = joined->self.incarnation;
     identity.cluster_id = joined->cluster_id;
-    // Do not store the join token while the cluster is closed, because the cluster may never open.
-    // Without a token, the node consults the list again after a restart (see is_needed()).
+    // Do not store the join token before the cluster has opened, because it may never open. Without
+    // a token, the node consults the --cluster list again after a restart (see is_needed()).
     const State state = replica::state_of(configuration, joined->self, true);
     if (state != State::kClosed) {
       identity.join_token = configuration.find(joined->self)->join_token;
@@ -240,8 +241,8 @@ std::string ListEntry::find_again(const store::Opened& opened) {
   for (const raft::ConfigurationAt& at : opened.restored.configurations) see(at.configuration);
   const std::vector<std::string>& list = options_.cluster;
   if (!node_.place && std::find(list.begin(), list.end(), before) != list.end()) {
-    // Try the previous address first. It is usually still right, and then there is no need to wait
-    // for nodes that do not answer.
+    // Try this node's previous address first. It is usually still right, which saves waiting for
+    // unresponsive nodes on the list.
     const std::optional<net::Probed> there = probe({before}).front().answer;
     if (there && there->process == node_.self.process) return before;
   }

@@ -1,5 +1,5 @@
-// Brings a node with a --cluster list into a cluster: founds one with the other nodes on the list,
-// or joins theirs.
+// Startup with a --cluster list: the node founds a cluster with the other listed nodes, or joins
+// their existing cluster.
 #pragma once
 
 #include <chrono>
@@ -18,12 +18,12 @@
 
 namespace ticketd::server {
 
-/// Returns the index of the entry on the list that equals this node's advertised address. Returns
-/// nullopt if there is none, or if the options do not set that address.
+/// Returns the index of this node's advertised address in the --cluster list. Returns nullopt if
+/// the address is not listed, or if the options do not set it.
 std::optional<std::size_t> place_said(const NodeOptions& options);
 
 /// Founds or joins a cluster with the nodes on the --cluster list. Use only on the event loop's
-/// thread. Blocking work runs through `aside`.
+/// thread. `aside` runs blocking work on another thread.
 class ListEntry {
  public:
   /// The node's address, and the members that admitted it.
@@ -32,19 +32,19 @@ class ListEntry {
     std::vector<net::Peer> members{};
   };
 
-  /// `process` is the id by which Probes recognize this process. `waits` is called whenever the
-  /// reason for waiting changes, and with an empty string when the wait is over.
+  /// `process` is the random id that this process reports to probes. `waits` is called with the
+  /// reason for waiting whenever that changes, and with an empty string when the wait is over.
   ListEntry(const NodeOptions& options, const PeerSecurity& security, std::uint64_t process,
             RunAside aside, std::function<void(const std::string&)> waits);
 
   /// Returns true if the node on this disk has never been a member of an open cluster, and so must
   /// call enter().
   static bool is_needed(const store::Opened& opened);
-  /// Fails if the node could found an unprotected cluster without --open-access. An existing
-  /// cluster may be joined even if it is unprotected.
+  /// Fails if the node could found an unprotected cluster and --open-access is not set. Joining an
+  /// existing unprotected cluster is allowed.
   Status check_protection();
-  /// Founds or joins a cluster, and returns once the disk belongs to a member. `addresses` returns
-  /// the node's addresses for a given entry.
+  /// Founds or joins a cluster, and returns once the membership is stored on the disk. `addresses`
+  /// maps an entry of the --cluster list to the addresses that this node would advertise.
   Result<Entered> enter(store::LmdbDisk& disk,
                         const std::function<raft::Addresses(const std::string& entry)>& addresses);
   /// Call this if the node is already a member. Returns the address on the list that leads to this
@@ -54,8 +54,7 @@ class ListEntry {
  private:
   using Clock = std::chrono::steady_clock;
 
-  /// Probes all addresses of the list. All calls except the first one wait a moment before they
-  /// probe.
+  /// Probes all addresses in `list`. Pauses briefly beforehand, except on the first call.
   std::vector<replica::ProbeResult> probe(const std::vector<std::string>& list);
   /// Probes the list until the node can found or join a cluster. Fails if the list is wrong.
   Result<replica::Verdict> next_step();
@@ -76,10 +75,10 @@ class ListEntry {
   const std::function<void(const std::string&)> waits_;
   std::string reason_;
   Clock::time_point said_at_;
-  /// When two addresses on the list were first found to lead to the same node.
+  /// The time at which probes first showed that two listed addresses lead to the same node.
   std::optional<Clock::time_point> wrong_since_;
-  /// Used if the list has only one address. No probe has found another node at that address since
-  /// this time. See is_settled().
+  /// Start of the period in which probes have found no other node at our address. Used only if the
+  /// list has a single address (see is_settled()).
   std::optional<Clock::time_point> alone_since_;
   bool led_elsewhere_ = false;
   bool looked_ = false;

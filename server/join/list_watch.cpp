@@ -13,8 +13,8 @@ namespace {
 
 using State = net::Probed::State;
 
-/// The node abandons a closed cluster that has had no leader for this long, or for kElectionsMax
-/// election timeouts if that is longer.
+/// How long a cluster that has not opened yet may be without a leader before the node abandons it.
+/// The limit is at least kElectionsMax election timeouts.
 constexpr std::chrono::seconds kLeaderlessMax{5};
 constexpr int kElectionsMax = 4;
 
@@ -46,7 +46,7 @@ ListWatch::ListWatch(asio::io_context& loop, const NodeOptions& options,
                 [this](const std::vector<replica::ProbeResult>& results) { consider(results); });
 }
 
-/// Returns the addresses to probe. There are none while the node has a leader in an open cluster.
+/// Returns the addresses to probe. The list is empty if the cluster is open and has a leader.
 std::vector<std::string> ListWatch::list_to_probe() {
   const bool led = replica_.peers().leader().has_value();
   if (led) leader_seen_at_ = std::chrono::steady_clock::now();

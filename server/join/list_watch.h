@@ -1,5 +1,5 @@
-// Uses the --cluster list of a running member: searches for the others while there is no leader,
-// and gives up a closed cluster that will never open.
+// Watches the --cluster list while a member runs. Searches for the other nodes while there is no
+// leader, and abandons a cluster that will never open.
 #pragma once
 
 #include <asio/io_context.hpp>

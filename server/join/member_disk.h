@@ -18,8 +18,8 @@
 
 namespace ticketd::server {
 
-/// Owns the disk of a node. Use only on the event loop's thread. Blocking work runs through
-/// `aside`.
+/// Owns the disk of a node. Use only on the event loop's thread. `aside` runs blocking work on
+/// another thread.
 class MemberDisk {
  public:
   struct Callbacks {
@@ -32,7 +32,7 @@ class MemberDisk {
     std::function<void(const std::string& reason)> waits;
   };
 
-  /// `process` is the id by which Probes recognize this process. `aside` runs blocking jobs.
+  /// `process` is the random id that this process reports to probes. `aside` runs blocking jobs.
   MemberDisk(asio::io_context& loop, const NodeOptions& options, const Begin& begin,
              const PeerSecurity& security, std::uint64_t process, RunAside aside,
              Callbacks callbacks)
@@ -52,7 +52,7 @@ class MemberDisk {
   /// Returns true if open() failed because the node was removed from its cluster.
   bool was_removed() const { return was_removed_; }
 
-  /// Requires that open() got as far as opening the disk. A later step of open() may have failed.
+  /// Requires that open() has opened the disk, even if it failed at a later step.
   store::LmdbDisk& operator*() const { return *disk_; }
   store::LmdbDisk* operator->() const { return disk_.get(); }
 
@@ -63,8 +63,8 @@ class MemberDisk {
   /// Returns true while the node is joining a cluster.
   bool is_joining() const { return is_joining_; }
 
-  /// Deletes the data of a refused joiner, or of a cluster that never opened, so that the next
-  /// attempt starts from scratch.
+  /// Deletes the node's data, so that the next attempt starts from scratch. Used if the cluster has
+  /// refused the node, or has never opened.
   void destroy();
 
  private:

@@ -13,7 +13,7 @@ namespace {
 constexpr std::chrono::seconds kTimeout{2};
 constexpr std::chrono::seconds kInterval{1};
 
-/// Returns an address at which this node answered, or else the first address with any answer.
+/// Returns this node's own answer if there is one, or else the first answer from any node.
 const net::ProbedAt* best(const std::vector<net::ProbedAt>& answers, std::uint64_t self) {
   const net::ProbedAt* found = nullptr;
   for (const net::ProbedAt& each : answers) {
@@ -30,9 +30,9 @@ replica::ProbeResult probe_one(const std::string& address, const net::Security& 
   if (found == nullptr) return {std::nullopt, answers->back().node.error().message};
   replica::ProbeResult result{*found->node};
   for (const net::ProbedAt& each : *answers) {
-    // A name may resolve to several addresses. A silent address is assumed to belong to another
-    // node that has not started yet. The exceptions are local addresses and addresses of the other
-    // IP version, because this node may own such an address without listening on it.
+    // Check whether the name also resolves to another node. An address that does not answer may
+    // belong to a node that has not started yet, so it counts as another node. Local addresses and
+    // addresses of the other IP version do not count, because they may be this node's own.
     const bool is_another = each.node
                                 ? each.node->process != found->node->process
                                 : found->node->process == self && !net::is_local(each.address) &&
@@ -54,7 +54,7 @@ std::vector<replica::ProbeResult> probe_all(const std::vector<std::string>& list
         result = probe_one(address, security, self);
       });
     } catch (const std::system_error& error) {
-      results[i].silence = std::string("cannot start a thread to check: ") + error.what();
+      results[i].silence = std::string("cannot start a thread to probe it: ") + error.what();
     }
   }
   for (std::thread& thread : threads) thread.join();

@@ -16,7 +16,7 @@
 namespace ticketd::server {
 
 /// Probes all addresses in parallel. Blocks until all have answered, but for at most two seconds.
-/// `self` is the id of this process in net::Probed.
+/// `self` is this process's id (see net::Probed::process).
 std::vector<replica::ProbeResult> probe_all(const std::vector<std::string>& list,
                                             const net::Security& security, std::uint64_t self = 0);
 

@@ -36,7 +36,7 @@ void CertificateEnds::set(const std::string& use,
 std::uint64_t CertificateEnds::first_s() const {
   std::uint64_t first = 0;
   for (const auto& [_, certificate] : certificates_) {
-    // Use 1 for a certificate that expired before 1970, because 0 means that there is none.
+    // 0 means "no certificate", so use 1 for a certificate that expired before 1970.
     const std::int64_t since = certificate.facts.ends.time_since_epoch().count();
     const auto end = static_cast<std::uint64_t>(std::max<std::int64_t>(1, since));
     first = first == 0 ? end : std::min(first, end);

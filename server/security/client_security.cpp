@@ -13,7 +13,7 @@ namespace ticketd::server {
 
 namespace {
 
-/// Name of the group in the log and in metrics.
+/// Name of this group of reloaded files, as shown in the log and in metrics.
 constexpr const char* kCertificateGroup = "client certificate";
 constexpr const char* kUse = "clients";
 

@@ -43,7 +43,8 @@ class ClientSecurity {
   TrustedAuthorities& authorities_;
   serve::Encryption encryption_;
   SecurityOptions options_;
-  /// The active context, or null without TLS. Used only while files are loaded.
+  /// The active context, or null without TLS. Used only to check a newly loaded certificate against
+  /// the current one.
   std::shared_ptr<const tls::Context> current_;
 };
 

@@ -17,13 +17,13 @@ namespace ticketd::server {
 
 namespace {
 
-/// Names of the groups in the log and in metrics.
+/// Names of the two groups of reloaded files, as shown in the log and in metrics.
 constexpr const char *kPeerGroup = "peer", *kCallerGroup = "callers";
 /// Maximum size of a key file. Enough for all keys with comments.
 constexpr std::size_t kKeyFileBytesMax = 64 << 10;
 
-/// Returns true if the peer port accepts callers that lack the cluster key. Such callers are
-/// checked against the access file, and they verify this node by the certificate for client ports.
+/// Returns true if the peer port accepts callers that lack the cluster key. The node checks such
+/// callers against the access file, and shows them the certificate of its client ports.
 bool takes_callers(const SecurityOptions& options) {
   return !options.access.empty() && options.client_tls != Tls::kOff;
 }
@@ -92,7 +92,7 @@ Result<net::Security> read_peer_security(const SecurityOptions& options) {
 }
 
 bool is_exposed(const NodeOptions& options) {
-  // peer_tls is kOff if there is neither a key nor a certificate.
+  // This also covers a node without a key or certificate, whose peer_tls is always kOff.
   return options.security.peer_tls != Tls::kRequire && !options.security.open_access &&
          !is_loopback(options.host);
 }

@@ -24,7 +24,7 @@ bool is_exposed(const NodeOptions& options);
 /// The current TLS settings of a running node. Reloads them when options or files change.
 class PeerSecurity {
  public:
-  /// `changed` is called on any thread.
+  /// `changed` receives the new settings. It may be called on any thread.
   PeerSecurity(Reloads& reloads, TrustedAuthorities& authorities,
                std::function<void(const net::Security&)> changed);
   ~PeerSecurity();
@@ -39,8 +39,9 @@ class PeerSecurity {
   net::Security now() const;
 
  private:
-  /// The next two functions return the loaders of two groups of files. The groups are separate so
-  /// that a half-replaced certificate for clients cannot delay a change of the cluster key.
+  /// loading() loads the members' key or certificate, and loading_callers() loads the certificate
+  /// that callers see. They are separate so that a half-replaced certificate for callers cannot
+  /// delay a change of the cluster key.
   Reloads::Load loading(const SecurityOptions& options);
   Reloads::Load loading_callers(const SecurityOptions& options);
   void install(net::Security security);

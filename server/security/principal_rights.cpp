@@ -72,7 +72,7 @@ class PrincipalRights final : public net::Rights {
   /// tokens are ignored.
   Refused needs(Permission permission, const access::Subject& subject = {}) {
     if (!by_tls_ && !principal_.has_access_file()) return std::nullopt;
-    if (auto refusal = objection()) return refusal;  // the rules may have changed since the start
+    if (auto refusal = objection()) return refusal;  // the rules may have changed meanwhile
     return principal_.authorize(permission, subject);
   }
 
@@ -90,8 +90,8 @@ class PrincipalRights final : public net::Rights {
     }
     return std::nullopt;
   }
-  /// The only ServiceCall of the ticket service is an import, which requires the permission to
-  /// advance each sequence. Calls to services other than tickets and locks require the admin
+  /// A ServiceCall to the ticket service is always an import, and requires permission to advance
+  /// each imported sequence. Calls to services other than tickets and locks require the admin
   /// permission.
   Refused authorize(const net::ServiceCall& call) {
     if (call.service == lock::kServiceNumber) {
@@ -127,7 +127,8 @@ class PrincipalRights final : public net::Rights {
     }
     return std::nullopt;
   }
-  /// The remaining requests of clients name one lock. The others are internal to the cluster.
+  /// Handles all other lock requests. Requests with a lock name come from clients. Requests without
+  /// one are internal to the cluster, and require the admin permission.
   template <class Request>
   Refused authorize_lock(const Request& request) {
     if constexpr (requires { request.name; }) {

@@ -24,7 +24,8 @@ namespace ticketd::server {
 ///
 /// Related files form a group. An update may replace the files one at a time, so a group that fails
 /// to load is retried at the next check, while the previous files stay active. The failure is
-/// logged and counted only if the retry fails too. A requested reload reports its failure at once.
+/// logged and counted only if the retry fails too. After reload_now(), a failure is reported
+/// immediately.
 class Reloads {
  public:
   /// Reads and validates all files of a group, and activates them. Must change nothing if it fails.
@@ -51,8 +52,8 @@ class Reloads {
   /// Checks the files immediately. Does not wait for the result.
   void reload_now();
 
-  /// Returns how many reloads were completed and rejected since the start, for each group that ever
-  /// existed. Loads by set() are not counted.
+  /// Returns the numbers of successful and rejected reloads per group, including groups that were
+  /// removed. Loads by set() are not counted.
   std::map<std::string, Count> counts() const;
 
  private:

@@ -18,8 +18,8 @@ std::string warning_of_hosts(const tls::Context& clients, const SecurityOptions&
 /// Returns true if the certificate is valid for the hosts of all client addresses in `addresses`.
 bool is_for_all(const tls::Context& clients, const raft::Addresses& addresses);
 
-/// Checks that a node could start with the files in these options. Errors name the file. Returns
-/// warnings.
+/// Checks that a node could start with the files in these options. Returns a list of warnings, or
+/// an error that names the file.
 Result<std::vector<std::string>> check_security_files(const SecurityOptions& options);
 
 }  // namespace ticketd::server

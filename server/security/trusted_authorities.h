@@ -1,4 +1,4 @@
-// Keeps the authorities of members and of clients apart.
+// Ensures that members and clients use separate certificate authorities.
 #pragma once
 
 #include <mutex>
@@ -15,7 +15,7 @@ namespace ticketd::server {
 /// members' certificates must not also sign certificates for clients or for the public, unless
 /// --peer-names restricts the host names of members.
 ///
-/// Knows the active authorities, and checks the authorities in new files before they are used.
+/// This class tracks the active authorities, and checks new files against them before use.
 /// Thread-safe.
 class TrustedAuthorities {
  public:

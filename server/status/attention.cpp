@@ -15,14 +15,15 @@ namespace {
 
 /// Warn if the last backup is older than this. The alerts in contrib/prometheus use the same age.
 constexpr std::uint64_t kBackupAgeMaxS = 2UL * 86'400;
-/// Warn if a certificate expires within this time. The warnings in the log use the same threshold
-/// for their first message.
+/// Warn if a certificate expires within this time. The first warning in the log appears at the same
+/// threshold.
 constexpr std::uint64_t kCertificateNearS = 14UL * 86'400;
 
-/// A member counts as gone for good after this much silence, which is longer than a reboot takes.
+/// A member that is silent for this long counts as permanently gone. A reboot takes less time.
 constexpr std::uint64_t kReplacedUs = 60'000'000;
 
-/// Returns "nodes 1 and 2 run 1.2.0, node 3 runs 1.1.0", or an empty string if all are equal.
+/// Returns text such as "nodes 1 and 2 run 1.2.0, node 3 runs 1.1.0". Returns an empty string if
+/// all nodes have the same value.
 std::string differences(const std::map<std::string, std::vector<std::string>>& nodes_by_value,
                         const std::string& one_does, const std::string& several_do) {
   if (nodes_by_value.size() < 2) return {};

@@ -20,8 +20,8 @@ std::string replaced_note(const std::vector<MemberRow>& members);
 /// lost. Empty if the configuration already prevents it.
 std::string founding_note(const StatusView& view);
 
-/// Returns one sentence for each problem, without its full stop. Does not repeat the result of
-/// health_of(). `now_s` is Unix time.
+/// Returns one sentence per problem, without a final period. Omits problems that health_of()
+/// reports. `now_s` is Unix time.
 std::vector<std::string> attention(const StatusView& view, std::uint64_t now_s);
 
 }  // namespace ticketd::status

@@ -1,4 +1,4 @@
-// Charts of the last minutes.
+// Charts of the traffic in the last 15 minutes.
 #pragma once
 
 #include <vector>

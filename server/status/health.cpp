@@ -50,7 +50,7 @@ std::string without_leader(const net::StatusReply& node) {
          (unreachable.empty() ? "" : ": " + joined(unreachable));
 }
 
-/// Describes a cluster in which these voters have failed.
+/// Describes the health of a cluster of `voters` voters. `faults` has one entry per failed voter.
 std::string lacking(std::size_t voters, const std::vector<std::string>& faults) {
   const std::size_t present = voters - std::min(voters, faults.size());
   const std::size_t majority = voters / 2 + 1;
@@ -78,7 +78,7 @@ Health health_of(const StatusView& view) {
     if (!fault.empty()) faults.push_back(std::move(fault));
   }
   for (const net::MemberView& member : leader.members) {
-    // Low space on a lost member does not matter.
+    // Ignore low disk space on members that the leader has not heard from recently.
     const bool is_there =
         member.member.id == leader.self || member.last_heard_us.value_or(kSilentUs) < kSilentUs;
     if (is_there && member.member.voter && member.status && member.status->space_low) {

@@ -1,4 +1,4 @@
-// Determines whether a cluster is healthy. Makes no calls.
+// Determines from status replies whether a cluster is healthy. Does no I/O.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,7 @@ struct Health {
   };
   Level level = Level::kDown;
   bool is_well() const { return level == Level::kWell; }
-  /// A sentence without its full stop: how many voters may fail, or what is wrong.
+  /// Says how many voters may fail, or what is wrong. Has no final period.
   std::string sentence;
 };
 

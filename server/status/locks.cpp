@@ -11,7 +11,7 @@ namespace ticketd::status {
 
 namespace {
 
-/// Maximum size of the table on the page, because names, owners and texts may be long.
+/// Size limit for the table of locks on the status page. Names, owners and texts may be long.
 constexpr std::size_t kLockRowsBytes = 8'000;
 
 Html lock_row(const net::HeldLock& lock, std::uint64_t now_s) {
@@ -64,7 +64,7 @@ Html locks_html(const net::StatusReply& node, std::uint64_t now_s) {
     while (shown < node.locks.size() && rows.size() < kLockRowsBytes) {
       rows << lock_row(node.locks[shown++], now_s);
     }
-    // The class of the members' table makes the rows wrap on a narrow screen.
+    // Reuse the CSS class "members", which makes the rows wrap on a narrow screen.
     out << "<section><h2>Locks</h2><table class=\"members\"><thead><tr><th scope=\"col\">Lock</th>"
            "<th scope=\"col\">Owner</th><th scope=\"col\">Text</th>"
            "<th scope=\"col\" class=\"n\">Number</th><th scope=\"col\" class=\"n\">Held for</th>"

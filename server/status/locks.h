@@ -1,4 +1,4 @@
-// The held locks in the status: as text, as JSON and on the page.
+// Formats the held locks for the status: as text, JSON and HTML.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ std::string locks_summary(const net::StatusReply& node);
 /// Returns the cells of a table for terminals, with the headings first. All cells are escaped.
 std::vector<std::vector<std::string>> lock_cells(const net::StatusReply& node);
 nlohmann::ordered_json locks_json(const net::StatusReply& node);
-/// Returns an empty element if no lock is held. The page's script replaces it when that changes.
+/// If no lock is held, returns an empty placeholder that the page's script can replace later.
 Html locks_html(const net::StatusReply& node, std::uint64_t now_s);
 
 }  // namespace ticketd::status

@@ -18,8 +18,8 @@ namespace {
 
 std::uint64_t flag(bool value) { return value ? 1 : 0; }
 
-/// Returns the peers by node id, which is their label. While a member is being replaced, the result
-/// contains only its new incarnation.
+/// Returns the peers by node id, which is their label in metrics. While a member is being replaced,
+/// the result contains only its new incarnation.
 std::map<std::string, raft::MemberId> peers_of(const replica::Replica& replica) {
   std::map<std::string, raft::MemberId> peers;
   for (const raft::Member& member : replica.node().configuration().configuration.members()) {
@@ -62,9 +62,9 @@ void Monitor::tell_log(metrics::Page& page) {
   const replica::ReplicaCounters& counters = replica.counters();
   page.only("ticketd_term", Kind::kGauge, "Current term.", node.current_term().value);
   page.only("ticketd_leader_changes_total", Kind::kCounter,
-            "Terms in which this node knew a leader.", counters.leaders);
+            "Number of terms in which this node knew a leader.", counters.leaders);
   page.only("ticketd_elections_started_total", Kind::kCounter,
-            "Terms in which this node was a candidate.", counters.candidacies);
+            "Number of terms in which this node was a candidate.", counters.candidacies);
   page.family("ticketd_members", Kind::kGauge, "Members of the cluster, voters and learners.");
   const raft::Configuration& configuration = node.configuration().configuration;
   const std::uint64_t voters = configuration.voter_count();
@@ -79,8 +79,8 @@ void Monitor::tell_log(metrics::Page& page) {
   page.only("ticketd_entries_committed_total", Kind::kCounter,
             "Committed entries applied on this node.", counters.entries_applied);
   page.only("ticketd_entry_requests_total", Kind::kCounter,
-            "Requests in the applied entries. Divided by the number of entries: the average size "
-            "of a group commit.",
+            "Requests in the applied entries. Divide by the number of entries to get the average "
+            "size of a group commit.",
             replica.services().request_counts().applied);
   page.only("ticketd_malformed_messages_total", Kind::kCounter,
             "Inconsistent messages from other members that were dropped.",

@@ -16,7 +16,8 @@ namespace ticketd::status {
 
 namespace {
 
-/// The node refuses requests if less than 1/kReserveDivisor of the map is free (docs/recovery.md).
+/// The node refuses requests if less than 1/kReserveDivisor of the database map is free (see
+/// docs/recovery.md).
 constexpr std::uint64_t kReserveDivisor = 10;
 /// Maximum size of the table of sequences, because names may be long.
 constexpr std::size_t kRowsBytes = 16'000;
@@ -187,7 +188,7 @@ std::uint64_t share(std::uint64_t part, std::uint64_t all) {
                         1000 * (static_cast<double>(part) / static_cast<double>(all)));
 }
 
-/// Draws a bar that shows the used and the free space. The total may be smaller than the map,
+/// Draws a bar that shows the used and the free space. Their sum may be less than --db-size,
 /// because the disk may fill up first.
 Html space(const net::StatusReply& node) {
   const std::uint64_t all = node.used_bytes + node.free_bytes;

@@ -17,11 +17,11 @@ struct Page {
   StatusView view;
   /// Recent traffic of the cluster (see metrics::TrafficBook::steps()).
   std::vector<metrics::Traffic> steps;
-  /// The requested page of sequences, its contents, and whether more follow.
+  /// The request for a page of sequences, the sequences on that page, and whether more follow.
   ticket::Listing listing;
   std::vector<ticket::Found> sequences;
   bool more = false;
-  /// The last number of the unnamed sequence, on the first page. Unset if it has issued none.
+  /// The last number that the unnamed sequence has issued, if any. Shown only on the first page.
   std::optional<std::uint64_t> unnamed;
   /// The current Unix time.
   std::uint64_t now_s = 0;

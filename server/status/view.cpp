@@ -40,8 +40,8 @@ void fill(MemberRow& row, const net::MemberView& view) {
 
 }  // namespace
 
-/// Members exchange the time of the last backup, so this node's value includes backups through any
-/// member.
+/// Members tell each other the time of the last backup, so this node's value also covers backups
+/// that were made on other members.
 std::uint64_t last_backup_s(const net::StatusReply& node) {
   const net::MemberView* self = find_member(node, node.self);
   return self != nullptr && self->status ? self->status->last_backup_s : 0;
@@ -268,8 +268,8 @@ namespace {
 
 using Line = std::vector<std::string>;
 
-/// Formats a table. The first `texts` columns are aligned left, and the others, which are numbers,
-/// right.
+/// Formats a table. The first `texts` columns are left-aligned. The remaining columns hold numbers,
+/// and are right-aligned.
 std::string table(const std::vector<Line>& rows, std::size_t texts) {
   std::vector<std::size_t> widths(rows.front().size());
   for (const Line& cells : rows) {
@@ -415,9 +415,9 @@ std::string note(const StatusView& view) {
   if (view.leader) return "";
   if (view.node.leader) {
     return "\nThe leader, node " + number(view.node.leader->node) +
-           ", did not respond, so what only the leader knows is missing.\n";
+           ", did not respond, so this status is incomplete.\n";
   }
-  return "\nThis node knows no leader, so what only the leader knows is missing.\n";
+  return "\nThis node knows no leader, so this status is incomplete.\n";
 }
 
 }  // namespace

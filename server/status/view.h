@@ -1,4 +1,4 @@
-// Formats the status of a cluster for `ticketd status` and /status. Makes no calls.
+// Formats the status of a cluster for `ticketd status` and /status. Does no I/O.
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// Formats amounts for people.
+// Formats sizes, durations and rates in human-readable form.
 #pragma once
 
 #include <cstdint>

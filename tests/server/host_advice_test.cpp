@@ -22,7 +22,7 @@ TEST_CASE("a node warns if it listens on a host name that resolves to 127.0.1.1"
   CHECK(warnings[0] ==
         "the host name box resolves to 127.0.1.1 on this machine (see /etc/hosts), an address "
         "that other machines cannot reach: use --host 0.0.0.0 --advertise box");
-  // Other machines resolve the name themselves.
+  // No warning for a name in --advertise, because other machines resolve it themselves.
   CHECK(count("0.0.0.0", "box") == 0);
   CHECK(count("localhost", "") == 0);
 }

@@ -88,7 +88,8 @@ TEST_CASE("a changed file is reloaded, and an unchanged one is not read again") 
   Reloads reloads(kSoon);
   REQUIRE(pair.watch(reloads));
   CHECK(pair.active == 1);
-  // Groups are checked in the order of their names, so `second` is loaded after `pair` was checked.
+  // Groups are checked in alphabetical order. So once `second` is reloaded, `pair` has been checked
+  // too.
   FilePair second;
   REQUIRE(reloads.set("second", {second.file("one")}, notifying([&] { return second.load(); })));
   second.write("one", "1");
@@ -97,7 +98,7 @@ TEST_CASE("a changed file is reloaded, and an unchanged one is not read again") 
   pair.write("one", "2");
   pair.write("two", "2");
   CHECK(eventually([&] { return pair.active == 2; }));
-  reloads.forget("second");  // waits for the end of the check
+  reloads.forget("second");  // blocks until the running check has finished
   CHECK(reloads.counts().at("pair").done == 1);
 }
 
@@ -119,7 +120,7 @@ TEST_CASE("an explicit reload reports a rejected file immediately") {
   pair.write("one", "2");
   reloads.reload_now();
   CHECK(eventually([&] { return pair.loads == 2; }));
-  reloads.forget("pair");  // waits for the end of the check
+  reloads.forget("pair");  // blocks until the running check has finished
   CHECK(reloads.counts().at("pair").refused == 1);
 }
 
@@ -137,7 +138,7 @@ TEST_CASE("each explicit reload reports its error, even if the previous one fail
                       return Error{++loads == 1 ? "no permission" : "no key"};
                     }));
     CHECK(eventually([&] { return loads == 1; }));
-    reloads.forget("");  // waits for the end of the check
+    reloads.forget("");  // blocks until the running check has finished
     reloads.reload_now();
     CHECK(eventually([&] { return loads == 2; }));
   }

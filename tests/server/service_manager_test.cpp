@@ -45,11 +45,11 @@ class Inbox {
   int socket_;
 };
 
-TEST_CASE("a node whose disk never closes stops asking the service manager for more time") {
+TEST_CASE("a node that hangs during shutdown eventually stops asking systemd for more time") {
   Inbox inbox;
   ServiceManager manager;
   std::jthread asks_for_time = manager.keep_asking_for_time(kManagerInterval / 2);
-  asks_for_time.join();  // without a request to stop
+  asks_for_time.join();  // the thread must end by itself at its time limit
   CHECK(inbox.next() == "EXTEND_TIMEOUT_USEC=30000000");
   CHECK(inbox.next().empty());
 }

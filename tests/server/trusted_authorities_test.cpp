@@ -42,7 +42,7 @@ TEST_CASE("an authority cannot be trusted for both members and clients, even in 
   CHECK(error_of(authorities.set_members(members, kNothing)).starts_with(expected));
 }
 
-TEST_CASE("an authority and one that it has signed cannot be split between members and clients") {
+TEST_CASE("the CAs of members and clients are refused if one has signed the other") {
   const tls::Authority shop("Shop CA");
   const tls::Authority below("Tickets CA", &shop);
   for (const bool members_below : {false, true}) {
@@ -64,7 +64,7 @@ TEST_CASE("a reload cannot add an authority for clients that is already trusted 
   REQUIRE(authorities.set_members(tls::read_authorities(shop.file()), kNothing));
   CHECK(authorities.set_clients(tls::read_authorities(other.file())));
   CHECK_FALSE(authorities.set_clients(tls::read_authorities(bundle(shop, other))));
-  // The previous authorities for clients are still active.
+  // The failed change left `other` trusted for clients, so members still cannot use it.
   CHECK_FALSE(authorities.set_members(tls::read_authorities(other.file()), kNothing));
   authorities.forget_clients();
   CHECK(authorities.set_members(tls::read_authorities(other.file()), kNothing));

@@ -71,7 +71,7 @@ TEST_CASE("a learner that lacks the newest numbers is reported") {
         Notes{"node 3 silent for 40 s: this learner does not have the latest numbers"});
 }
 
-TEST_CASE("low space is reported with advice") {
+TEST_CASE("a member that is low on space is reported, with advice on what to do") {
   StatusView view = healthy();
   change(view, 1, [](net::MemberView& member) {
     member.status->space_low = true;
@@ -84,8 +84,7 @@ TEST_CASE("low space is reported with advice") {
         Notes{"node 2 has 50.0 MiB of free space left: make room on its disk"});
 }
 
-TEST_CASE(
-    "a node is reported if it could still found a second cluster after the first has opened") {
+TEST_CASE("a node of an open cluster is reported if its options still allow founding a new one") {
   StatusView view = healthy();
   view.may_found = true;
   const std::string note = founding_note(view);

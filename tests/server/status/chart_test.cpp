@@ -7,7 +7,7 @@ namespace {
 
 using metrics::Traffic;
 
-/// Returns the SVG paths of both lines.
+/// Returns the SVG paths of the lines in both charts.
 std::string lines(const std::vector<Traffic>& steps) {
   const std::string markup = charts(steps, {}).take();
   const std::string begin = "class=\"line\" d=\"";
@@ -20,7 +20,7 @@ std::string lines(const std::vector<Traffic>& steps) {
   return found;
 }
 
-TEST_CASE("a chart line has a step for each interval, and equal steps are merged") {
+TEST_CASE("a chart draws one segment per interval, and merges neighbors with equal values") {
   const Traffic one{.seconds = 5, .tickets = 50, .p99_us = 100};
   const Traffic two{.seconds = 5, .tickets = 25, .p99_us = 10'000};
   CHECK(lines({one, one, two}) == "M0 0H2V50H3;M0 100H2V50H3;");

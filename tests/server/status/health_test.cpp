@@ -36,7 +36,7 @@ std::string sentence(const StatusView& view) {
   return health.sentence;
 }
 
-TEST_CASE("a cluster with all its voters is healthy, and reports how many it can afford to lose") {
+TEST_CASE("a cluster with all voters up is healthy, and reports how many of them may fail") {
   CHECK(sentence(cluster_of(1)) == "healthy: 1 of 1 voters, may lose none");
   CHECK(sentence(cluster_of(2)) == "healthy: 2 of 2 voters, may lose none");
   CHECK(sentence(cluster_of(3)) == "healthy: 3 of 3 voters, may lose 1");

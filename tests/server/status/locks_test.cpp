@@ -23,7 +23,7 @@ bool contains(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
 }
 
-TEST_CASE("without held locks, the page has only a placeholder and the text has nothing") {
+TEST_CASE("without held locks, the HTML has only a placeholder and the text omits locks") {
   const Page page = page_with({}, 0);
   CHECK(contains(html_of(page), "<div id=\"locks\" data-live></div>"));
   CHECK_FALSE(contains(status_text(page.view), "lock"));
@@ -47,7 +47,7 @@ and 3 more; GET /lock lists all
   CHECK(contains(html_of(page), "4 held, 2 waiting. <a href=\"lock\">"));
 }
 
-TEST_CASE("names, owners and texts of locks cannot control a browser or a terminal") {
+TEST_CASE("lock names, owners and texts cannot inject HTML or terminal escapes") {
   const std::string hostile = "<img>\x1b[2J";
   const Page page = page_with({{hostile, hostile + "\xff", hostile, 1, 0, 0}}, 1);
   CHECK_FALSE(contains(html_of(page), "<img>"));

@@ -97,7 +97,7 @@ TEST_CASE("the leader's data on replication progress is merged into the node's v
   CHECK_FALSE(rows[2].status);
 }
 
-TEST_CASE("values that a leader with an older release omits are taken from the local node") {
+TEST_CASE("fields that an older leader omits are taken from the local node") {
   StatusView view{reply(id(2, 3), Role::kFollower), leader_reply()};
   view.leader->members[0].status->uptime_us.reset();
   view.node.members[0].status = net::MemberStatus();
@@ -143,7 +143,7 @@ TEST_CASE("a member without recent contact is shown as silent") {
   CHECK(role_of(view, other) == "silent");
   other.last_heard_us.reset();
   CHECK(role_of(view, other) == "silent");
-  // A new member has had no time to report.
+  // A joining member is not shown as silent, because it has had no time to report.
   other.member.voter = false;
   other.member.promote = true;
   CHECK(role_of(view, other) == "joining");
@@ -234,7 +234,7 @@ TEST_CASE("the start value of new sequences is shown if a recovery has raised it
         std::string::npos);
 }
 
-TEST_CASE("the load includes all nodes, as reported by the leader") {
+TEST_CASE("the status shows the load of the whole cluster, as reported by the leader") {
   StatusView view{reply(id(2, 3), Role::kFollower), leader_reply()};
   CHECK(nlohmann::json::parse(status_json(view))["last_minute"] ==
         nlohmann::json{{"tickets_per_second", nullptr}, {"p99_ms", nullptr}, {"failed", nullptr}});
@@ -283,7 +283,7 @@ ID  ROLE      SUFFRAGE  PEER            HTTP            REDIS           DURABILI
 )");
 }
 
-TEST_CASE("the text shows the active log format, and what blocks a newer one") {
+TEST_CASE("the status text shows the active log format, and what blocks a newer one") {
   StatusView view{reply(id(2, 3), Role::kFollower), leader_reply()};
   const auto says = [&view](const std::string& line) {
     return status_text(view).find("\nformat   " + line + "\n") != std::string::npos;
@@ -300,7 +300,7 @@ TEST_CASE("the text shows the active log format, and what blocks a newer one") {
   CHECK(says("log format 4; node 3 cannot read it: start the newer ticketd there again"));
 }
 
-TEST_CASE("the uptime is shown in the largest unit that gives a number of at least 2") {
+TEST_CASE("the uptime switches to a larger unit once it reaches two of that unit") {
   const std::vector<std::pair<std::uint64_t, std::string>> told = {
       {0, "0 s"},    {119, "119 s"},    {120, "2 min"},   {7199, "119 min"},
       {7200, "2 h"}, {172'799, "47 h"}, {172'800, "2 d"}, {8'640'000, "100 d"}};
@@ -311,7 +311,7 @@ TEST_CASE("the uptime is shown in the largest unit that gives a number of at lea
   }
 }
 
-TEST_CASE("the text reports a missing leader and low space") {
+TEST_CASE("the status text reports a missing leader and low space") {
   StatusView view{reply(id(2, 3), Role::kFollower), std::nullopt};
   CHECK(status_text(view).find("The leader, node 1, did not respond") != std::string::npos);
   view.node.leader.reset();
