@@ -21,7 +21,7 @@ bool BatchDelay::wait(raft::Time now) {
     came_ = std::max(came_, now);
   }
   if (now < *until()) return true;
-  // If requests were still arriving when the limit was reached, the wait was useful.
+  // The wait was useful if requests were still arriving when it reached kLimit.
   to_skip_ = now < came_ + kTimeout ? 0 : std::min(kSkippedMax, 2 * to_skip_ + 1);
   return false;
 }

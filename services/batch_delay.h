@@ -21,10 +21,10 @@ class BatchDelay {
  public:
   /// Stop waiting if no request arrives for this long.
   static constexpr raft::Micros kTimeout = 200;
-  /// Maximum delay of an entry. It can take milliseconds until hundreds of clients have sent their
-  /// next requests.
+  /// Maximum delay of an entry. Hundreds of clients can take milliseconds to send their next
+  /// requests.
   static constexpr raft::Micros kLimit = 5'000;
-  /// Maximum number of entries to propose immediately after useless waits.
+  /// Maximum number of entries in a row that skip the wait because earlier waits gained nothing.
   static constexpr std::uint32_t kSkippedMax = 256;
 
   /// Call this after requests have been answered. The clients may soon send their next requests.
@@ -49,7 +49,7 @@ class BatchDelay {
   raft::Time began_;
   /// Time at which the last request arrived.
   raft::Time came_;
-  std::uint32_t skipped_ = 0;  // entries since the last wait
+  std::uint32_t skipped_ = 0;  // entries proposed since the last wait
   std::uint32_t to_skip_ = 0;  // <= kSkippedMax
 };
 

@@ -28,7 +28,7 @@ class InFlight {
   using Waiter = services::Waiter<Answer>;
   using Waiters = std::vector<Waiter>;
   /// Maximum number of requests in all proposals. A Waiter counts as Waiter::times requests. A
-  /// request that has timed out counts until all other requests in its entry are answered.
+  /// request that timed out still counts until every request in its entry has been answered.
   static constexpr std::size_t kMaxHeld = std::size_t{4} * 65'536;
   std::size_t room() const { return kMaxHeld - held_; }
 
@@ -72,8 +72,8 @@ class InFlight {
     }
   }
 
-  /// Returns the time at which to call expire() next. That may be before the next deadline, but
-  /// never after it.
+  /// Returns when to call expire() next. The result may be earlier than the next deadline, but is
+  /// never later.
   std::optional<raft::Time> next_expiry() const { return next_expiry_; }
   /// Answers "unknown outcome" to the requests whose deadline has passed.
   void expire(raft::Time now) {
@@ -99,7 +99,7 @@ class InFlight {
 
  private:
   struct Proposal {
-    /// In the order of the entry's outcomes. Waiter::done is null for requests that timed out.
+    /// The waiters, in the order of the entry's outcomes. Waiter::done is null after a timeout.
     Waiters waiters;
     std::size_t size = 0;
   };

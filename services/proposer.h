@@ -58,7 +58,7 @@ class Proposer {
     std::string bytes;
     /// The command that was decoded from `bytes`.
     std::unique_ptr<const Command> command;
-    /// In the order of the entry's outcomes.
+    /// The waiters, in the order of the entry's outcomes.
     Waiters waiters;
   };
 
@@ -76,8 +76,8 @@ class Proposer {
     }
     return std::nullopt;
   }
-  /// Returns the reason to refuse this many more requests, or nullopt if there is room for them.
-  /// Requests that do not make the state grow are accepted even if space is low.
+  /// Returns a refusal if `requests` more requests cannot be accepted, and nullopt otherwise. If
+  /// `grows` is false, the requests need no new space and are accepted even if space is low.
   std::optional<Refusal> full(std::size_t requests, bool grows = true) const {
     using Why = Refusal::Why;
     if (requests > queue_.room()) {

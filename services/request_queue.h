@@ -35,7 +35,7 @@ class RequestQueue {
     std::vector<Request> requests;
     Waiters waiters;
   };
-  /// Maximum number of requests in one entry, and in the queue.
+  /// Maximum number of requests in one entry (kMaxGroup) and in the whole queue (kMaxWaiting).
   static constexpr std::size_t kMaxGroup = 4'096;
   static constexpr std::size_t kMaxWaiting = 65'536;
 
@@ -49,8 +49,9 @@ class RequestQueue {
     const std::size_t times = waiter.times;
     push({std::move(request), std::move(waiter), times});
   }
-  /// Adds requests that go into the same entry, next to each other. Requires a waiter for each, the
-  /// same deadline for all, room() for all, and at most kMaxGroup requests.
+  /// Adds requests that must go into the same entry, next to each other. Each request needs its own
+  /// waiter, and all waiters must have the same deadline. The requests must fit into room() and
+  /// must not exceed kMaxGroup.
   void add_together(std::vector<Request> requests, Waiters waiters) {
     ENSURE_EQ(requests.size(), waiters.size());
     std::size_t together = 0;
@@ -87,8 +88,8 @@ class RequestQueue {
     return group;
   }
 
-  /// Returns the time at which to call expire() next. That may be before the next deadline, but
-  /// never after it.
+  /// Returns when to call expire() next. The result may be earlier than the next deadline, but is
+  /// never later.
   std::optional<raft::Time> next_expiry() const { return next_expiry_; }
   /// Removes and returns the waiters whose deadline has passed.
   Waiters expire(raft::Time now) {

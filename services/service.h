@@ -41,8 +41,8 @@ enum class NoReply {
 using LeaderReply = std::variant<std::string, NoReply>;
 
 /// The interface through which a service uses its member. Implemented by replica::Replica. Use only
-/// on the event loop's thread. Each callback is called exactly once, even if the member shuts down
-/// first. The only exception is the callback of cache().
+/// on the event loop's thread. Each callback is called exactly once, even during shutdown, except
+/// that cache() drops its callback after the service is closed.
 class Host {
  public:
   virtual ~Host() = default;
@@ -53,11 +53,11 @@ class Host {
   virtual const StateStore& state() const = 0;
   /// The active log format (docs/raft.md), which all members can read.
   virtual raft::LogFormat log_format() const = 0;
-  /// Returns why the cluster does not accept changes yet (docs/raft.md, "Founding"), or an empty
-  /// string if it does.
+  /// Returns the reason why the cluster does not accept changes yet (docs/raft.md, "Founding").
+  /// Returns an empty string once the cluster is open.
   virtual std::string why_closed() const = 0;
-  /// Returns a message if requests that make the state grow must be refused for lack of space.
-  /// Otherwise returns an empty string.
+  /// Returns an error message if free space is too low for requests that add data. Otherwise
+  /// returns an empty string.
   virtual std::string lack_of_space() = 0;
   /// Time limit for a request, counted from the moment when the leader is known.
   virtual raft::Micros timeout() const = 0;

@@ -59,11 +59,11 @@ class StateMachine {
   virtual ~StateMachine() = default;
   /// The first byte of this service's log entries. Must never change.
   virtual std::uint8_t number() const = 0;
-  /// The log format that introduced this service. Releases without the service cannot read this
-  /// format or a later one. Must never change after a release.
+  /// The log format that introduced this service. Older releases, which lack the service, cannot
+  /// read this format. The value must never change once it has been released.
   virtual raft::LogFormat first_log_format() const = 0;
   /// Returns why the service cannot write entries in `log_format`, or an empty string if it can.
-  /// With an older format, a member may lack this service and would fail on the service's entries.
+  /// Before first_log_format() is active, some members may be unable to apply these entries.
   std::string obstacle(raft::LogFormat log_format) const;
   /// Decodes an entry that this or an earlier release wrote. The error says what to do.
   virtual Result<std::unique_ptr<Command>> decode(std::string_view entry) const = 0;
@@ -71,8 +71,8 @@ class StateMachine {
   // --- For records of a snapshot or a database that may be damaged -------------------------------
   /// Returns true if this service may have written the record.
   virtual bool accepts(std::string_view key, std::string_view value) const = 0;
-  /// Fails if `census` does not match `position`. The error message must begin with a verb, because
-  /// the caller prepends the word "it".
+  /// Fails if `census` does not match `position`. The caller puts "it" in front of the error
+  /// message, so the message must begin with a verb.
   virtual Status matches(const Census& census, const Position& position) const;
   /// Returns the part of the digest that comes from Position::counters.
   virtual std::uint64_t counters_hash(const Position& position) const;

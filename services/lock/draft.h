@@ -21,31 +21,32 @@ namespace ticketd::lock {
 /// returns true.
 class Draft {
  public:
-  /// `refused` is the outcome of the previous attempt, which has newer locks than `table` may have.
-  /// `now_us` is the replicated time, which only the leader knows.
+  /// `refused` is the outcome of the previous attempt. Its view of the locks may be newer than
+  /// `table`. `now_us` is the replicated time, which only the leader knows.
   Draft(const Table& table, const Outcome& refused, std::optional<std::uint64_t> now_us)
       : table_(table), refused_(refused), now_us_(now_us) {}
 
   /// Returns false if the transaction would use more than kStepsMax locks.
   bool has_room_for(std::string_view name) const;
-  /// Returns the holder's owner, or null if the lock is free. Valid until the lock is changed.
+  /// Returns the lock's owner, or null if the lock is free. Valid until the lock is changed.
   const std::string* owner(std::string_view name);
-  /// Returns the holder's number. Returns 0 if the lock is free, or if this attempt has given it a
-  /// new holder, whose number is assigned by the Commit.
+  /// Returns the holder's fencing number, or 0 if the lock is free. Also returns 0 for a holder
+  /// that this attempt has set, because the number is assigned only when the Commit is applied.
   std::uint64_t number(std::string_view name);
   /// Returns the time until the lock expires, or nullopt if it is free or never expires.
   std::optional<std::uint64_t> remaining_ms(std::string_view name);
 
-  /// Makes `owner` the holder for `ttl_ms` from now, or without expiry if that is 0. A new holder
-  /// gets a new number. Requires values within the limits in request.h.
+  /// Gives the lock to `owner` for `ttl_ms` from now. If `ttl_ms` is 0, the lock never expires. A
+  /// new holder gets a new fencing number. The arguments must be within the limits in request.h.
   void put(std::string_view name, std::string owner, std::uint64_t ttl_ms);
   /// Releases the lock, whoever holds it.
   void remove(std::string_view name);
 
-  /// Returns true if the attempt has used a time that this member can only estimate. The attempt
-  /// must then be repeated with the leader's time.
+  /// Returns true if the attempt depended on the replicated time, which this member could only
+  /// estimate. The attempt must then be repeated with the time that the leader reports.
   bool has_guessed() const { return has_guessed_; }
-  /// If the attempt has failed or guessed, the Commit only checks the locks that it has read.
+  /// Returns the Commit for this attempt. If `has_failed` or has_guessed() is true, the Commit
+  /// changes nothing. It only verifies that the locks that were read are still the same.
   Commit commit(bool has_failed = false) const;
 
  private:

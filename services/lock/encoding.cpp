@@ -14,7 +14,7 @@ namespace ticketd::lock {
 
 namespace {
 
-/// The second byte of a log entry.
+/// The format version, which is stored in the second byte of a log entry.
 constexpr std::uint8_t kVersion = 1;
 /// Upper bound for numbers and times, so that adding a time to live cannot overflow.
 constexpr std::uint64_t kNumberMax = std::numeric_limits<std::int64_t>::max();

@@ -1,5 +1,5 @@
-// The part that runs on every member: sends requests to the leader, and answers long polls from its
-// own table.
+// The part of the lock service that runs on every member. Sends requests to the leader, and answers
+// long polls from the member's own table of locks.
 #include "services/lock/locks.h"
 
 #include <algorithm>
@@ -17,14 +17,15 @@ namespace {
 
 constexpr const char* kShuttingDown = "this node is shutting down; try another one";
 
-/// Returns the answer to a wait that this member cannot continue. An owner keeps its place in the
-/// queue, and may still get the lock.
+/// Returns the answer to a long poll that this member must end early. If the client is queued for
+/// the lock, the outcome is unknown, because the client stays queued and may still get the lock.
 Answer interrupted(const Wait& wait, std::string why) {
   if (wait.owner.empty()) return Refusal{Refusal::Why::kBusy, std::move(why)};
   return Unknown{std::move(why)};
 }
 
-/// Decodes the leader's reply. Callers rely on an outcome having the locks that the request names.
+/// Decodes the leader's reply. Rejects an outcome that lacks the requested locks, because callers
+/// use them without checking.
 template <class Proposer>
 Answer answer_to(const Request& request, const services::LeaderReply& reply) {
   Answer answer = Proposer::to_answer(reply);
@@ -34,8 +35,8 @@ Answer answer_to(const Request& request, const services::LeaderReply& reply) {
   return Unknown{"cannot decode the leader's reply"};
 }
 
-/// Returns true if, despite this answer, an earlier attempt of the change may have taken effect.
-/// For example, a lock forgets a release after kReleasesKept others.
+/// Returns true if the answer to a retry leaves open whether the first attempt took effect. For
+/// example, a repeated Release is refused once the lock has seen kReleasesKept later releases.
 bool is_inconclusive(const Request& request, const Answer& answer) {
   const auto* outcome = std::get_if<Outcome>(&answer);
   if (outcome == nullptr) return std::holds_alternative<Refusal>(answer);
@@ -51,10 +52,11 @@ void Locks::ask(const Request& request, Done done) {
   send(request, false, host_->now() + host_->timeout(), std::move(done));
 }
 
-/// Repeats a request whose outcome is unknown, unless it is a Commit with changes.
-/// Host::ask_leader() cannot do this, because it does not understand the replies.
+/// Sends the request to the leader, and retries if the outcome is unknown. A Commit with changes is
+/// not retried. The retry is done here because Host::ask_leader() cannot interpret the replies.
 void Locks::send(Request request, bool may_be_done, raft::Time deadline, Done done) {
-  // A member that has applied nothing does not know the log format yet, so the leader decides.
+  // A member that has applied no entry does not know the log format yet, so it leaves this check to
+  // the leader.
   const bool knows_format = host_->state().position().index != raft::Index(0);
   if (std::string old = machine_.obstacle(host_->log_format()); knows_format && !old.empty()) {
     return done(Refusal{Refusal::Why::kBusy, std::move(old)});
@@ -84,13 +86,14 @@ void Locks::transact(std::function<bool(Draft&)> attempt, Done done) {
   this->attempt(std::move(attempt), {}, host_->now() + host_->timeout(), std::move(done));
 }
 
-/// The table may lag behind the leader. That is safe, because the leader checks every lock that the
-/// attempt has read. If one differs, the refusal brings the current locks for the next attempt.
+/// Runs one attempt of a transaction on the local table. The table may be stale, which is safe
+/// because the leader verifies every lock that the attempt read. If a lock has changed, the leader
+/// refuses the Commit and returns the current locks for the next attempt.
 void Locks::attempt(std::function<bool(Draft&)> run, const Outcome& refused, raft::Time deadline,
                     Done done) {
   const bool knows_time = host_->leads() && is_loaded_;
   Draft draft(table_, refused, knows_time ? std::optional(host_->time_us()) : std::nullopt);
-  // A failed attempt is checked too, because it may have failed only for an outdated lock.
+  // The leader also verifies a failed attempt, because stale data may have caused the failure.
   Commit commit = draft.commit(!run(draft));
   if (commit.steps.empty()) return done(Outcome{});
   auto answered = [this, is_open = is_open_, run = std::move(run), deadline,
@@ -163,8 +166,8 @@ void Locks::answer_fulfilled(const std::string& name) {
   }
 }
 
-/// Ends a wait whose time is over, or whose client has disconnected. Only the log can tell whether
-/// the owner got the lock at the last moment.
+/// Ends a wait that has timed out or whose client has disconnected. A queued owner is removed with
+/// a log entry, because it may have received the lock at the last moment.
 void Locks::end_wait(Wait wait) {
   if (wait.has_left()) {
     const Done done = std::exchange(wait.done, [](const Answer& /*answer*/) {});
@@ -184,7 +187,8 @@ void Locks::end_wait(Wait wait) {
   });
 }
 
-/// If the Abandon fails, the wait goes back into waits_, whose next check brings it here again.
+/// Undoes the Take of a disconnected client. If the request fails, the wait is put back into
+/// waits_, so that the next periodic check tries again.
 void Locks::abandon(Wait wait) {
   wait.has_left = [] { return true; };
   const Abandon request{wait.name, wait.owner, wait.index};
@@ -207,13 +211,13 @@ void Locks::replaced(raft::Index index) {
   proposer_.replaced(index);
   table_ = {};
   ++loads_;
-  // Without the record of the last number, no lock was ever taken.
+  // There is nothing to load if the kNumberKey record is missing, because no lock was ever taken.
   is_loaded_ = !host_->state().find(kNumberKey);
   if (!is_loaded_) load("");
 }
 
-/// Entries may be applied between two pages. applied() then updates the table as usual, so that it
-/// is complete after the last page.
+/// Loads the lock records into table_, one page at a time. Entries may be applied between pages.
+/// applied() updates table_ as usual, so the table is up to date after the last page.
 void Locks::load(std::string after) {
   const services::Range range{std::string(kLockPrefix), std::move(after), options_.records_at_once};
   host_->cache(range, [this, range, load_id = loads_] {
@@ -226,8 +230,9 @@ void Locks::load(std::string after) {
   });
 }
 
-/// This member has missed some states of the locks. An owner that does not hold its lock now may
-/// have held it meanwhile, and would then wait for nothing. So its client must repeat the request.
+/// Called once table_ is loaded. This member may have skipped entries in which a waiting owner got
+/// its lock and lost it again. Such an owner is no longer queued and would wait needlessly. So
+/// owners that are still waiting get Unknown, which makes their clients retry.
 void Locks::finish_loading() {
   is_loaded_ = true;
   for (const std::string& name : waits_.names()) answer_fulfilled(name);
@@ -249,8 +254,8 @@ void Locks::applied(services::LogPosition place, const services::Command* comman
   granted_ += effects.granted;
   expired_ += effects.expired;
   for (const Summary& summary : effects.changed) table_.update(summary);
-  // Long polls on the other members are waiting for this entry. This also wakes the leader, which
-  // then schedules the next Sweep.
+  // Long polls on other members may be waiting for this entry. announce() also wakes this member,
+  // so that it schedules the next Sweep.
   if (host_->leads() && !effects.changed.empty()) host_->announce(place.index);
   proposer_.applied(place, effects.outcomes);
   for (const Summary& summary : effects.changed) answer_fulfilled(summary.view.name);
@@ -261,10 +266,10 @@ void Locks::tell_metrics(metrics::Page& page) const {
   page.only("ticketd_locks_held", Kind::kGauge, "Locks that have a holder.", table_.held());
   page.only("ticketd_lock_waiters", Kind::kGauge, "Owners in the queues of all locks.",
             table_.waiting());
-  page.only("ticketd_locks_granted_total", Kind::kCounter, "Times that a lock got a new holder.",
-            granted_);
+  page.only("ticketd_locks_granted_total", Kind::kCounter,
+            "Number of times a lock got a new holder.", granted_);
   page.only("ticketd_locks_expired_total", Kind::kCounter,
-            "Times that a lock expired before its holder released it.", expired_);
+            "Number of times a lock expired before its holder released it.", expired_);
 }
 
 // --- Time and shutdown ---------------------------------------------------------------------------

@@ -25,8 +25,8 @@ namespace ticketd::lock {
 struct Options {
   /// Returns the number of milliseconds since 1970.
   std::function<std::uint64_t()> wall_clock_ms = [] { return std::uint64_t{0}; };
-  /// Maximum number of held locks. Also the maximum number of owners in all queues together, and of
-  /// free locks that remember their releases.
+  /// Maximum number of held locks. The same limit applies separately to the total number of queued
+  /// owners, and to the number of free locks whose past releases are remembered.
   std::size_t locks_max = 100'000;
   /// Maximum number of long polls on this member.
   std::size_t waits_max = 32'768;
@@ -59,11 +59,11 @@ class Locks final : public services::Service {
   /// Like Show, but waits for up to `wait_ms` while the lock's View::number equals `number`.
   void watch(std::string name, std::uint64_t number, std::uint64_t wait_ms, HasLeft has_left,
              Done done);
-  /// Calls `attempt`, and commits its changes if the locks that it has read are still the same.
-  /// Otherwise calls it again. If the answer is an Outcome, the last attempt has taken effect
-  /// atomically. An attempt that returns false ends the transaction without changes.
+  /// Runs `attempt`, then commits its changes unless a lock that it read has changed in the
+  /// meantime. In that case, runs `attempt` again. If `done` receives an Outcome, the last attempt
+  /// took effect atomically. If `attempt` returns false, the transaction ends without changes.
   void transact(std::function<bool(Draft&)> attempt, Done done);
-  /// The locks as this member has applied them, which may lag behind the leader.
+  /// This member's copy of the locks, which may lag behind the leader's.
   const Table& table() const { return table_; }
 
   // --- services::Service -------------------------------------------------------------------------
@@ -114,7 +114,8 @@ class Locks final : public services::Service {
   void send(Request request, bool may_be_done, raft::Time deadline, Done done);
   void attempt(std::function<bool(Draft&)> run, const Outcome& refused, raft::Time deadline,
                Done done);
-  /// Sends `request`. If `must_wait` returns true for its outcome, `wait` continues from there.
+  /// Sends `request`. If `must_wait` returns true for the outcome, adds `wait` to waits_. Otherwise
+  /// answers the client immediately.
   void begin_wait(const Request& request, Wait wait,
                   bool (*must_wait)(const Wait&, const Outcome&));
   void answer_fulfilled(const std::string& name);
@@ -133,23 +134,23 @@ class Locks final : public services::Service {
   const Options options_;
   const StateMachine machine_{};
   services::Host* host_ = nullptr;
-  /// Becomes false at close(). Replies of the leader may arrive later.
+  /// Set to false by close(). Callbacks check it, because the leader's replies may arrive later.
   const std::shared_ptr<bool> is_open_ = std::make_shared<bool>(true);
 
   Table table_;
   /// False while table_ is being loaded from the records.
   bool is_loaded_ = false;
-  /// Number of loads that have begun. A snapshot makes the previous load obsolete.
+  /// Counts the loads of table_, so that a load can detect that a snapshot has started a newer one.
   std::uint64_t loads_ = 0;
   Waits waits_;
-  /// Number of long polls, including the ones whose first request is still at the leader.
+  /// Number of open long polls, including those still waiting for the leader's first reply.
   std::size_t polls_ = 0;
   /// Counters for the metrics, since this member started.
   std::uint64_t applied_ = 0;
   std::uint64_t granted_ = 0;
   std::uint64_t expired_ = 0;
 
-  // At the leader.
+  // The following fields are used only while this member is the leader.
   Proposer proposer_;
   /// Size of the requests in proposer_.
   std::size_t pending_bytes_ = 0;

@@ -16,9 +16,10 @@ namespace {
 constexpr std::size_t kPendingBytesMax = 4 << 20;
 /// Maximum number of reads that wait for a confirmation.
 constexpr std::size_t kReadsMax = 16'384;
-/// Maximum number of Lists among these reads. Their pages are all made in one turn.
+/// Maximum number of pending List requests. Kept low because all of them are answered in the same
+/// turn of the event loop.
 constexpr std::ptrdiff_t kListsMax = 256;
-/// Delay after a Sweep that has failed.
+/// Time to wait before retrying a failed Sweep.
 constexpr raft::Micros kSweepAgain = 100'000;
 
 bool is_internal(const Request& request) {
@@ -83,7 +84,7 @@ std::optional<Refusal> Locks::refuse(const Request& request, std::size_t bytes) 
   const auto* take = std::get_if<Take>(&request);
   const Summary* held = take != nullptr ? table_.find(take->name) : nullptr;
   const bool waits = held != nullptr && take->wait_ms != 0 && held->view.owner != take->owner;
-  // Each pending request may add a lock or a waiter, too.
+  // Count pending requests toward the limits, because each of them may add a lock or a waiter.
   const std::size_t pending = proposer_.waiting();
   if (added != 0 && table_.held() + pending + added > options_.locks_max) {
     return busy("too many locks are held (limit: " + std::to_string(options_.locks_max) + ")");
@@ -161,8 +162,8 @@ void Locks::finish_reads(std::uint64_t end, const char* refusal) {
   }
 }
 
-/// A lock counts as held until an entry has expired it. This member's clock must not decide that,
-/// because a new leader could still accept a renewal.
+/// Answers a read from the table. A lock is reported as held until a log entry expires it. Going by
+/// this member's clock would be wrong, because a new leader could still accept a renewal.
 Outcome Locks::read(const Request& request) {
   Outcome outcome;
   if (const auto* list = std::get_if<List>(&request)) {

@@ -12,11 +12,11 @@
 
 namespace ticketd::lock {
 
-/// The key of a lock's record is this prefix and the name.
+/// The key of a lock's record is this prefix followed by the lock's name.
 inline constexpr std::string_view kLockPrefix = "l";
-/// The key of the record with the last number that any lock has issued.
+/// Key of the record that stores the last fencing number issued for any lock.
 inline constexpr std::string_view kNumberKey = "n";
-/// Number of releases that a lock remembers.
+/// Number of past releases that a lock remembers, so that it can recognize a retried Release.
 inline constexpr std::size_t kReleasesKept = 16;
 
 struct Holder {
@@ -26,11 +26,11 @@ struct Holder {
   std::uint64_t since_ms = 0;
   /// 0 if the lock never expires.
   std::uint64_t expires_us = 0;
-  /// The log index of the Take that waited for the lock, as long as it is the owner's only request.
-  /// Otherwise 0. See Abandon.
+  /// If the owner got the lock from the queue with a single Take and has sent nothing since, this
+  /// is the log index of that Take. Otherwise 0. See Abandon.
   std::uint64_t only_take = 0;
-  /// True if the holder got the lock before a recovery. A lost member may have given the lock to
-  /// another owner since, so this number must not be confirmed again.
+  /// True if the holder got the lock before a recovery. In the lost entries, the lock may have
+  /// passed to a different owner, so the holder's fencing number must never be confirmed again.
   bool is_revoked = false;
 };
 
@@ -45,7 +45,7 @@ struct Waiter {
   bool has_repeated = false;
 };
 
-/// A past release. If the owner repeats it, it gets the same answer.
+/// A past release, remembered so that a retry of the Release gets the same answer.
 struct Released {
   std::uint64_t number = 0;
   std::uint64_t owner_hash = 0;

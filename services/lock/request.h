@@ -13,8 +13,8 @@
 
 namespace ticketd::lock {
 
-/// Maximum length of a name, an owner and a text. Names and texts are UTF-8, and owners are any
-/// bytes. Only a text may be empty.
+/// Maximum length of the fields `name`, `owner` and `text`. `name` and `text` must be UTF-8, while
+/// `owner` may contain any bytes. Only `text` may be empty.
 inline constexpr std::size_t kTextBytesMax = 255;
 /// Maximum time to live: 30 days.
 inline constexpr std::uint64_t kTtlMsMax = 2'592'000'000;
@@ -40,8 +40,8 @@ struct Take {
   std::string text{};
 };
 
-/// Keeps the lock for at least `ttl_ms` from now. Never shortens its time, because the request may
-/// be a delayed one.
+/// Extends the lock so that it lasts at least `ttl_ms` from now. Never moves the expiry earlier,
+/// because an old Renew may arrive late.
 struct Renew {
   std::string name;
   std::string owner;
@@ -59,14 +59,14 @@ struct Release {
 struct Leave {
   std::string name;
   std::string owner;
-  /// The log index of a Take. If the owner has sent a later Take, it stays in the queue. 0 removes
-  /// the owner in any case.
+  /// Log index of the Take to cancel. An owner that has sent a later Take stays in the queue. If
+  /// this is 0, the owner is removed unconditionally.
   std::uint64_t take_index = 0;
 };
 
-/// Undoes the Take at `take_index`, whose client disconnected without an answer: removes the owner
-/// from the queue, or releases the lock. Has no effect if the owner has sent any other request,
-/// because it may then know that it holds the lock.
+/// Undoes the Take at `take_index` after its client disconnected without an answer. Removes the
+/// owner from the queue, or releases the lock. Has no effect if the owner has sent another request
+/// since, because the owner may then know that it holds the lock.
 struct Abandon {
   std::string name;
   std::string owner;
@@ -81,7 +81,7 @@ struct Step {
   std::uint64_t number = 0;
   std::uint64_t expires_us = 0;
   Action action = Action::kKeep;
-  /// For kPut. If `ttl_ms` is 0, the lock never expires.
+  /// The new owner and time to live, used only with kPut. A `ttl_ms` of 0 means no expiry.
   std::string owner{};
   std::uint64_t ttl_ms = 0;
 };
@@ -104,14 +104,14 @@ struct List {
 
 // --- Requests that only the cluster itself makes -------------------------------------------------
 
-/// Removes the holders and waiters of these locks whose time is over. Also deletes the records of
-/// free locks that were last released at or before `released_us`.
+/// Removes expired holders and waiters from the named locks. Also deletes the records of named
+/// locks that are free and were last released at or before `released_us`.
 struct Sweep {
   std::vector<std::string> names;
   std::uint64_t released_us = 0;
 };
 
-/// Written by a recovery or a restore. Skips the numbers that lost members may have issued.
+/// Written by a recovery or a restore. Skips all fencing numbers that lost members may have issued.
 struct Resume {};
 
 /// Follows a Resume. Empties the queues of these locks, and bars their holders from renewing.
@@ -168,11 +168,11 @@ enum class Verdict : std::uint8_t {
 
 struct Outcome {
   Verdict verdict = Verdict::kDone;
-  /// The locks that the request names, as it left them. For a List, one page.
+  /// The state of the requested locks after the request. For a List, one page of locks.
   std::vector<View> locks{};
   /// True if more locks follow this page.
   bool more = false;
-  /// The log index and the replicated time at which the outcome was true.
+  /// The log index and the replicated time at which the request was evaluated.
   std::uint64_t index = 0;
   std::uint64_t time_us = 0;
 };

@@ -59,13 +59,13 @@ class Execution {
     Lock lock;
   };
 
-  /// Numbers begin at the wall clock in microseconds. A cluster issues far fewer than a million
-  /// numbers a second, so the clock stays ahead of them. A cluster that has lost its last number
-  /// therefore finds a larger one on the clock.
+  /// Returns the wall clock in microseconds, which is where fencing numbers start. A cluster issues
+  /// far fewer than a million numbers per second, so the clock stays ahead of the last number. If
+  /// the last number is lost, the cluster can safely continue from the clock.
   std::uint64_t clock_number() const { return batch_.wall_clock_ms * 1'000; }
   std::uint64_t after(std::uint64_t duration_ms) const { return now_us_ + duration_ms * 1'000; }
 
-  /// Returns the lock, without the waiters whose time is over.
+  /// Returns the lock after removing its expired waiters.
   Lock& load(const std::string& name) {
     const auto [at, is_new] = loaded_.try_emplace(name);
     auto& [stored, lock] = at->second;
@@ -76,7 +76,7 @@ class Execution {
     return lock;
   }
 
-  /// Like load(), but also expires the holder if its time is over.
+  /// Like load(), but also removes an expired holder and passes the lock to the first waiter.
   Lock& find(const std::string& name) {
     Lock& lock = load(name);
     if (lock.holder && lock.holder->expires_us != 0 && lock.holder->expires_us <= now_us_) {
@@ -126,8 +126,8 @@ class Execution {
 
   Verdict enqueue(Lock& lock, const Take& take) {
     Waiter waiter{take.owner, take.text, take.ttl_ms, after(take.wait_ms), index_};
-    // The owner may have left the queue since an earlier Take in this batch. Both have the same
-    // index, so an Abandon of the earlier one would undo this one.
+    // Mark the waiter as repeated if its owner was already queued by an earlier Take in this batch.
+    // Both Takes have the same log index, so abandoning the first would otherwise undo the second.
     waiter.has_repeated = !enqueued_.emplace(take.name, take.owner).second;
     const auto place = std::ranges::find(lock.queue, take.owner, &Waiter::owner);
     if (place != lock.queue.end()) {
@@ -217,7 +217,8 @@ class Execution {
   }
 
   Verdict apply(const Resume& /*resume*/) {
-    // If the clock is behind the last number, it is wrong. Then skip a fixed amount instead.
+    // Normally continue from the clock. A clock that is behind the last number must be wrong, so in
+    // that case skip a fixed amount instead.
     constexpr std::uint64_t kSkipped = std::uint64_t{1} << 32;
     last_number_ = clock_number() > last_number_ ? clock_number() : last_number_ + kSkipped;
     return Verdict::kDone;
@@ -243,7 +244,7 @@ class Execution {
       state_.change(key_of(name), loaded.stored, std::move(record));
       effects_.changed.push_back(std::move(summary));
     }
-    // A cluster that has never issued a number keeps no record of one.
+    // Do not create the kNumberKey record until the first fencing number is issued.
     if (!stored_number_ && effects_.granted == 0) return;
     std::string number = encode_number(last_number_);
     if (number != stored_number_) state_.change(kNumberKey, stored_number_, std::move(number));

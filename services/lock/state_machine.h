@@ -21,7 +21,7 @@ struct Summary {
   /// True if the lock has a record. A free lock keeps its record while it remembers a release.
   bool has_record = false;
   std::uint64_t released_us = 0;
-  /// Replicated time at which the holder or one of the waiters runs out of time. 0 if none does.
+  /// Replicated time at which the holder or a waiter expires next. 0 if none of them expires.
   std::uint64_t due_us = 0;
 };
 
@@ -39,9 +39,9 @@ struct Effects {
   std::uint64_t expired = 0;
 };
 
-/// The requests that share a log entry. They are applied in order, all at the entry's time. A lock
-/// whose time is over expires before the first request that names it, so the log alone decides
-/// whether a late renewal counts.
+/// The requests that share a log entry. They are applied in order, all at the entry's time. An
+/// overdue lock is expired just before the first request that uses it. So only the log, not a
+/// member's clock, decides whether a late renewal succeeds.
 class BatchCommand final : public services::Command {
  public:
   explicit BatchCommand(Batch batch) : batch_(std::move(batch)) {}

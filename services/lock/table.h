@@ -50,7 +50,7 @@ class Table {
   std::map<std::string, Summary, std::less<>> held_;
   /// The free locks that have a record, with the time of their last release.
   std::map<std::string, std::uint64_t, std::less<>> free_;
-  /// The held locks whose holder or waiters can run out of time, ordered by Summary::due_us.
+  /// The held locks that have a holder or waiter with an expiry time, ordered by Summary::due_us.
   Schedule expiring_;
   /// The locks in free_, ordered by their last release.
   Schedule released_;

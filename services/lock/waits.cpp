@@ -32,13 +32,14 @@ std::vector<Wait> Waits::take_fulfilled(const std::string& name, const Table& ta
                                         std::uint64_t applied) {
   std::vector<Wait> fulfilled;
   const Summary* held = table.find(name);
-  // Takes the owner's waits whose Wait::number is at least `least` and below `end`.
+  // Moves the waits of `owner` to `fulfilled` if their Wait::number is in [least, end).
   const auto take_range = [&](const std::string& owner, std::uint64_t least, std::uint64_t end) {
     const auto last = by_lock_.lower_bound({name, owner, end});
     for (auto at = by_lock_.lower_bound({name, owner, least}); at != last;) {
       const auto each = at++;
       const std::uint64_t index = each->second.wait.index;
-      // If a different Take has won the lock, an Abandon of that Take may still release it.
+      // Keep waiting if the owner got the lock through a different Take. That Take may still be
+      // abandoned, which would release the lock.
       const bool is_own = owner.empty() || held->only_take == 0 || held->only_take == index;
       if (index <= applied && is_own) fulfilled.push_back(take(each));
     }

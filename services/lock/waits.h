@@ -15,31 +15,32 @@
 
 namespace ticketd::lock {
 
-/// Returns true if the client has disconnected. Valid until its request is answered.
+/// Returns true if the client has disconnected. Call it only until the client's request is
+/// answered.
 using HasLeft = std::function<bool()>;
 
-/// A request that waits until its owner holds a lock, or until a lock has a different holder.
+/// A long poll. Waits either for `owner` to get the lock, or for the lock's holder to change.
 struct Wait {
   std::string name;
   /// The owner that waits in the lock's queue. Empty if the request waits for a change.
   std::string owner;
-  /// If `owner` is empty: the View::number that the client knows already.
+  /// The View::number that the client last saw. Used only if `owner` is empty.
   std::uint64_t number = 0;
-  /// The log index at which the wait began. Older states of the lock must not end it.
+  /// Log index at which the wait began. States of the lock from before this index are ignored.
   std::uint64_t index = 0;
   raft::Time until;
   HasLeft has_left;
   Done done;
 };
 
-/// Holds each Wait until the lock's state, the clock or a disconnected client ends it. The queues
-/// themselves are replicated, so a member needs no contact with the leader while it waits. Owned by
-/// Locks, which answers the waits that these functions remove and return.
+/// Holds each Wait until it is fulfilled, it times out, or its client disconnects. The lock queues
+/// are replicated, so a member needs no contact with the leader while it waits. Owned by Locks,
+/// which answers the waits that the take_*() functions return.
 class Waits {
  public:
   void add(raft::Time now, Wait wait);
-  /// Removes the waits for this lock that its state in `table` ends. `table` must be at the log
-  /// index `applied`.
+  /// Removes and returns the waits for lock `name` that are now fulfilled according to `table`.
+  /// `table` must reflect the log up to index `applied`.
   std::vector<Wait> take_fulfilled(const std::string& name, const Table& table,
                                    std::uint64_t applied);
   /// Removes the waits whose time is over or whose clients have disconnected.
@@ -66,7 +67,7 @@ class Waits {
   Wait take(ByLock::iterator held);
 
   ByLock by_lock_;
-  /// Every wait, at the time of its next check.
+  /// All waits, ordered by the time of their next check.
   ByTime by_time_;
 };
 

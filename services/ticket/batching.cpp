@@ -30,7 +30,8 @@ class BatchBuilder {
     if (plain) {
       open_.emplace(request.sequence, operations_.size());
     } else if (open != open_.end()) {
-      open_.erase(open);  // later requests must stay behind this one
+      // Later requests must not be merged into an operation that precedes this request.
+      open_.erase(open);
     }
     keyed_ = keyed_ || !request.key.empty();
     operations_.push_back({request.kind, std::move(request.sequence),

@@ -33,7 +33,7 @@ using AnswerDone = Proposer::Done;
 
 struct Batched {
   Batch batch;
-  /// In the order of the batch's outcomes.
+  /// The waiters, in the order of the batch's outcomes.
   Waiters waiters;
 };
 

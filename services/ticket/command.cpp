@@ -21,7 +21,7 @@ bool has_keys(const Batch& batch) {
                      [](const Operation& operation) { return !operation.key.empty(); });
 }
 
-/// Validates an operation. Does not check the upper limit on the number of values.
+/// Validates an operation, except for the maximum number of values.
 bool is_valid(const Operation& operation) {
   const auto& [kind, sequence, values, key] = operation;
   if (sequence.size() > kMaxNameBytes || values.empty()) {

@@ -23,8 +23,8 @@ struct Move {
   bool operator==(const Move&) const = default;
 };
 
-/// Maximum number of moves in one request. Even with the longest names, such a request fits into a
-/// frame.
+/// Maximum number of moves in one request. Chosen so that the request fits into one network frame
+/// even if all names have the maximum length.
 inline constexpr std::size_t kMaxMoves = 400;
 
 struct Imported {

@@ -6,8 +6,8 @@
 
 namespace ticketd::ticket {
 
-/// Number of tickets in the busiest minute of the current day, and of the day before. Days follow
-/// replicated time, so that the values of several members can be combined.
+/// Number of tickets issued in the busiest minute of today, and in the busiest minute of yesterday.
+/// Days are measured in replicated time, so that the values of several members can be combined.
 struct PeakRate {
   std::uint64_t day = 0;
   std::uint64_t busiest_minute = 0;

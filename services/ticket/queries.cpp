@@ -79,14 +79,14 @@ Queries::Shared Queries::add(Query query, raft::Micros timeout, QueryDone done) 
   return pending;
 }
 
-/// A query is in all_ and in at most one other list, so no list can grow larger than all_.
+/// Adds the query to `list`. The lists need no size limit, because every query is also in all_.
 void Queries::put_into(List& list, const Shared& pending) {
   ENSURE(pending->list == nullptr && pending->done != nullptr);
   pending->list = &list;
   pending->place_in_list = list.insert(list.end(), pending);
 }
 
-/// Requires that the caller owns a reference to the query.
+/// Removes the query from its list and from awaiting_. The caller must keep the query alive.
 void Queries::take_out(Pending& pending) {
   if (List* list = std::exchange(pending.list, nullptr)) list->erase(pending.place_in_list);
   if (const auto place = std::exchange(pending.awaits, std::nullopt)) awaiting_.erase(*place);
@@ -179,8 +179,8 @@ std::function<void()> Queries::answer_when_cached(std::vector<Shared> queries) {
   };
 }
 
-/// Returns up to `most` further keys of a lookup. The result includes keys whose records are
-/// already cached. These count toward the limit, because checking the cache also takes time.
+/// Returns the keys of the next `most` sequences of a lookup, or of all that remain. Keys that are
+/// already cached are included, because checking the cache also takes time.
 std::vector<std::string> Queries::next_keys(Pending& pending, std::size_t most) {
   std::vector<std::string> keys;
   const auto* lookup = std::get_if<Lookup>(&pending.query);

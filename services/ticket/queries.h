@@ -33,10 +33,10 @@ using QueryDone = std::function<void(QueryAnswer)>;
 /// linearizable, because it was true at some time after the query began.
 class Queries {
  public:
-  /// Maximum number of waiting queries, and maximum total size of their names.
+  /// Maximum number of pending queries, and maximum total size of the sequence names in them.
   static constexpr std::size_t kMaxWaiting = 65'536;
   static constexpr std::size_t kMaxBytes = 64 << 20;
-  /// Maximum number of queries that wait for a number, so that there is room for other queries.
+  /// Maximum number of queries that wait for a sequence to reach a number. Leaves room for others.
   static constexpr std::size_t kMaxAwaiting = kMaxWaiting / 2;
 
   explicit Queries(services::Host& host) : host_(host) {}
@@ -111,16 +111,16 @@ class Queries {
   /// All queries, at most kMaxWaiting. The other lists contain some of them.
   ByDeadline all_;
   std::size_t bytes_ = 0;
-  /// Queries that wait for a confirmation. The next confirmation takes the whole list.
+  /// Queries that wait until leadership is confirmed. One confirmation serves the whole list.
   std::shared_ptr<List> unread_ = std::make_shared<List>();
   /// Queries that can be answered once their records are cached.
   List uncached_;
   bool caching_ = false;
-  /// Queries that wait for a number. `awaited_` counts these queries, plus those that are still
-  /// doing their initial read and may wait afterwards.
+  /// awaiting_ holds the queries that wait for a sequence to reach a number. awaited_ counts them,
+  /// including those whose initial read is still in progress.
   Awaiting awaiting_;
   std::size_t awaited_ = 0;
-  /// Queries that wait for a number and whose sequence has just changed.
+  /// Queries from awaiting_ whose sequence has just changed.
   List changed_;
 };
 

@@ -14,7 +14,7 @@
 
 namespace ticketd::ticket {
 
-/// Maximum of Request::times.
+/// Upper limit for Request::times.
 inline constexpr std::uint32_t kMaxTimes = 1'024;
 /// Maximum number of requests in an atomic batch, counting a Request as Request::times requests.
 inline constexpr std::uint32_t kMaxGroup = 4'096;
@@ -75,7 +75,7 @@ struct NotDone {
   std::string message;
   /// True if this is the answer to an earlier request with the same idempotency key.
   bool replayed = false;
-  /// The addresses of the leader to ask instead. Only with kNoLeader.
+  /// The addresses of the leader to ask instead. Set only if the reason is kNoLeader.
   std::optional<raft::Addresses> leader{};
 };
 

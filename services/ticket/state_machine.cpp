@@ -165,7 +165,7 @@ void Execution::take(const Operation& operation, std::vector<Outcome>& outcomes)
   for (const std::uint64_t count : operation.values) {
     const std::optional<std::uint64_t> first = next_number(operation.sequence, reached);
     if (!first || count - 1 > kLastNumber - *first) {
-      // A smaller request later in the batch may still fit.
+      // Refuse only this request. A later one that asks for fewer numbers may still fit.
       outcomes.push_back({.result = Outcome::Result::kOverflow});
       continue;
     }

@@ -74,7 +74,7 @@ bool fits(const Identity& named, const Identity& client) {
 std::optional<Acl> accept_acl(const Acl& asked, const Identities& client) {
   if (asked.empty()) return std::nullopt;
   Acl accepted;
-  if (asked.size() == 1 && asked.front() == kOpen) return accepted;  // nearly every request
+  if (asked.size() == 1 && asked.front() == kOpen) return accepted;  // the common case
   std::size_t bytes = 0;
   const auto is_too_long = [&] { return bytes > kAclBytesMax || accepted.size() > kAclEntriesMax; };
   const auto add = [&](const AclEntry& entry) {

@@ -35,8 +35,9 @@ struct AclEntry {
   bool operator==(const AclEntry&) const = default;
 };
 
-/// A client needs one entry that matches one of its identities and grants the permission. An empty
-/// list grants everything to everybody. This is the most common list, and it takes no space.
+/// An access control list. Access is allowed if any entry matches one of the client's identities
+/// and grants the permission. An empty list allows everything, so the most common ACL takes no
+/// space.
 using Acl = std::vector<AclEntry>;
 
 /// Limits of an ACL: total bytes of its strings, and number of entries. They are low because one
@@ -47,7 +48,7 @@ inline constexpr std::size_t kAclEntriesMax = 64;
 /// Returns the ACL to store when `client` requests `asked`, or nullopt if `asked` is invalid.
 std::optional<Acl> accept_acl(const Acl& asked, const Identities& client);
 
-/// Returns `acl`, or an explicit entry for everybody if it is empty.
+/// Returns `acl`, but expands an empty ACL into an entry that allows everything to everybody.
 Acl spelled_out(const Acl& acl);
 
 /// Returns an empty (open) ACL if `acl` lets everybody read. Otherwise returns `acl`.

@@ -50,9 +50,9 @@ class Client {
   virtual void on_lost(std::string_view why) = 0;
   /// Returns the client's identities. Watches fire only for nodes that the client may read.
   virtual const Identities& identities() const = 0;
-  /// Called after each operation of the client's session, so also right after on_written(). `find`
-  /// shows the tree as that operation left it, without the later operations of the same log entry.
-  /// It is valid only during this call.
+  /// Called after each operation of the client's session, following on_written() if there was a
+  /// result. `find` reads the tree as it was right after that operation, before later operations of
+  /// the same log entry. `find` is valid only during this call.
   virtual void on_operation(const FindNode& /*find*/) {}
 
  private:

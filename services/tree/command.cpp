@@ -35,8 +35,8 @@ std::string take_path(ByteReader& in) {
   return path;
 }
 
-/// The fields of each type, in order. The functions are members of a class so that they can call
-/// each other.
+/// Encodes and decodes the fields of each type. The functions are wrapped in a struct so that they
+/// can call each other without forward declarations.
 struct Fields {
   // --- Changes: the index in the variant, then the fields ----------------------------------------
 

@@ -94,8 +94,8 @@ struct Advance {
 
   bool operator==(const Advance&) const = default;
 };
-/// Maximum of Advance::number, which is also the maximum of ZooKeeper's counter. Our counter has 64
-/// bits, so an Advance can never exhaust it.
+/// Upper limit for Advance::number, equal to the maximum of ZooKeeper's 32-bit counter. Our counter
+/// has 64 bits, so an Advance can never exhaust it.
 inline constexpr std::uint64_t kAdvanceMax = (std::uint64_t{1} << 31) - 1;
 using Change = std::variant<Create, Delete, SetData, SetAcl, Check, Refuse, Advance>;
 
@@ -144,8 +144,8 @@ struct Sweep {
 
   bool operator==(const Sweep&) const = default;
 };
-/// Written after a recovery. Raises every counter far above all numbers that lost changes and lost
-/// sessions may have used.
+/// Written after a recovery. Makes the zxid and the next session id jump far ahead, past any values
+/// that the lost entries may have used.
 struct Skip {
   bool operator==(const Skip&) const = default;
 };

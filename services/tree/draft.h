@@ -22,7 +22,7 @@ namespace ticketd::tree {
 template <class Value>
 class Draft {
  public:
-  /// `state` must outlive this object. `records` is an estimate of how many will be used.
+  /// `state` must outlive this object. `records` is the expected number of records in the draft.
   Draft(services::StateStore& state, std::size_t records) : state_(state) {
     slots_.reserve(records);
   }

@@ -11,14 +11,13 @@ namespace ticketd::tree {
 
 namespace {
 
-/// As in ZooKeeper, versions wrap around to negative numbers and skip "any version".
+/// As in ZooKeeper, versions wrap around to negative numbers. They skip kAnyVersion (-1).
 std::int32_t next_version(std::int32_t version) {
   const auto next = static_cast<std::int32_t>(static_cast<std::uint32_t>(version) + 1);
   return next == kAnyVersion ? 0 : next;
 }
 
-/// The first zxid and the first session id are derived from the Unix time, which is shifted left by
-/// these numbers of bits. See found().
+/// Shift counts that turn the Unix time into the first zxid and the first session id. See found().
 constexpr int kZxidsOfTime = 20, kSessionsOfTime = 14;
 
 bool differs(std::int32_t asked, std::int32_t version) {
@@ -38,8 +37,8 @@ Stat stat_of(const Node& node) {
   stat.created_ms = node.created_ms;
   stat.modified_ms = node.modified_ms;
   stat.version = node.version;
-  // Each creation and each deletion of a child increments the version. So the version is creations
-  // + deletions, where deletions = creations - children.
+  // The version counts the creations plus the deletions of children. The number of deletions is
+  // `creations - children`.
   stat.children_version = low(2 * node.creations - node.children);
   stat.acl_version = node.acl_version;
   stat.owner = node.kind == Node::Kind::kEphemeral ? node.owner : 0;
@@ -59,14 +58,13 @@ void Execution::read_totals() {
   const std::optional<std::string>& stored = draft_.find(std::string(kTotalsKey));
   totals_ = stored ? decode_totals(*stored).value() : Totals();
   if (!stored) found(batch_.time_ms);
-  // The clock of a new leader may be slow.
+  // Never let the time go backward, even if a new leader's clock is behind.
   totals_.time_ms = std::max(totals_.time_ms, batch_.time_ms);
 }
 
 /// Creates the nodes that every tree has, and derives the first zxid and session id from `time`.
-/// Normally `time` is in seconds (tree_leader.cpp). After a recovery, `time` is in milliseconds:
-/// the new ids must exceed all lost ids, and an earlier release may have derived the lost ids from
-/// milliseconds.
+/// Normally `time` is in seconds (tree_leader.cpp). After a recovery it is in milliseconds, because
+/// earlier releases used milliseconds and the new ids must exceed any that were lost.
 void Execution::found(std::uint64_t time) {
   // This cluster may replace an earlier one whose clients are still running, so the new numbers
   // must be higher than the earlier cluster's.
@@ -338,7 +336,8 @@ Outcome Execution::apply(const Sweep& operation) {
 }
 
 Outcome Execution::apply(const Skip& /*operation*/) {
-  constexpr int kLostBits = 32;  // more changes than a cluster makes between two snapshots
+  // A cluster makes fewer than 2^kLostBits changes between two snapshots.
+  constexpr int kLostBits = 32;
   totals_.zxid = ((totals_.zxid >> kLostBits) + 2) << kLostBits;
   totals_.next_session += std::uint64_t{1} << kLostBits;
   return {};

@@ -17,8 +17,8 @@
 
 namespace ticketd::tree {
 
-/// Limits for each session and for all sessions together. Part of the replicated state machine, so
-/// all members must use the same values.
+/// Limits for the ephemeral nodes of one session. They affect the replicated state, so all members
+/// must use the same values.
 struct SessionLimits {
   std::uint32_t ephemerals = 0;
   /// Total length of the ephemeral nodes' paths.
@@ -33,13 +33,13 @@ inline constexpr std::uint64_t kMaxSessions = 100'000;
 
 class Execution {
  public:
-  /// Both must outlive this object.
+  /// `state` and `batch` must outlive this object.
   Execution(services::StateStore& state, const Batch& batch);
 
   /// Applies the entry. Call it once.
   std::vector<Outcome> run();
-  /// Implements BatchCommand::node_after(). Repeats the operations in the drafts, so that entries
-  /// without such a read need not keep the intermediate values.
+  /// Implements BatchCommand::node_after() by replaying the operations in the drafts. That way,
+  /// run() does not have to keep intermediate values, which are rarely needed.
   std::optional<Node> node_after(std::size_t operations, std::string_view path);
 
  private:
@@ -84,7 +84,7 @@ class Execution {
   const Batch& batch_;
   Draft<Node> nodes_;
   Draft<Session> sessions_;
-  /// All other records.
+  /// Changes to all records other than nodes and sessions.
   Draft<std::string> draft_;
   Totals totals_;
   /// Number of operations whose changes are in the drafts.

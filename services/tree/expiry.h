@@ -12,9 +12,9 @@
 
 namespace ticketd::tree {
 
-/// Tracks when each session was last heard from. A client may rely on its session for a whole
-/// timeout after its last message: the answer may take a third of the timeout, and the client then
-/// waits another two thirds. To leave a margin, sessions expire after 1.25 timeouts.
+/// Tracks when each session was last heard from. A client may assume that its session is alive for
+/// a full timeout after its last message: a third for the reply to arrive, plus two thirds of
+/// waiting after that. For safety, a session expires only after 1.25 times its timeout.
 ///
 /// The timeouts do not run while this process is suspended, because messages from clients may be
 /// waiting unread.
@@ -52,7 +52,7 @@ class Expiry {
     /// The session's key in due_.
     raft::Micros due = 0;
   };
-  /// How long this process has been running, without suspensions.
+  /// Returns how long this process has been running, not counting time spent suspended.
   raft::Micros awake(raft::Time now) const;
   void check_at(std::uint64_t session, Lease& lease, raft::Micros at);
 
@@ -60,9 +60,9 @@ class Expiry {
   /// The value of awake() at the time `last_`.
   raft::Micros awake_ = 0;
   std::unordered_map<std::uint64_t, Lease> leases_;
-  /// The sessions to check, indexed by due time in tenths of a second. Messages from clients do not
-  /// update this map. An entry is stale, and is ignored, if its key differs from the `due` field of
-  /// the session's lease.
+  /// The sessions to check, by due time in tenths of a second. Messages from clients do not update
+  /// this map. An entry whose key no longer equals the session's Lease::due is stale and is
+  /// ignored.
   std::map<raft::Micros, std::vector<std::uint64_t>> due_;
 };
 

@@ -30,7 +30,7 @@ void Listings::read_on(const std::string& path) {
   host_.cache(range, [this, alive = alive_, path, range] {
     if (!*alive) return;
     const auto found = all_.find(path);
-    // Ignore the result if the list was evicted meanwhile, even if it was requested again.
+    // Ignore the result if the listing was evicted, or evicted and restarted, during the read.
     if (found == all_.end() || found->second.cursor != range.after || found->second.complete)
       return;
     Listing& listing = found->second;
@@ -46,7 +46,8 @@ void Listings::read_on(const std::string& path) {
   });
 }
 
-/// The callback may call list() again, which must not evict this listing.
+/// Passes the names to the waiting callbacks. Eviction is paused meanwhile, because a callback may
+/// call list() again.
 void Listings::tell(const Listing& listing, const std::vector<Done>& waiting) {
   ++telling_;
   for (const Done& done : waiting) done({&listing.names});

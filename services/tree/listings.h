@@ -25,8 +25,8 @@ class Listings {
   struct Listed {
     /// Null if the names are not available.
     const Names* names = nullptr;
-    /// If `names` is null: true if there are too many children to list, false if a snapshot
-    /// replaced the state (retry).
+    /// Says why `names` is null. True means that the node has too many children to list. False
+    /// means that a snapshot replaced the state, and the caller should retry.
     bool too_many = false;
   };
   using Done = std::function<void(const Listed& listed)>;

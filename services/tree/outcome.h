@@ -81,7 +81,7 @@ struct Outcome {
   std::uint64_t epoch = 0;
   /// For a write: the results of its changes, in order.
   std::vector<Verdict> results{};
-  /// In the order in which watches fire.
+  /// The events that the operation caused, in the order in which watches fire.
   std::vector<Event> events{};
 
   bool operator==(const Outcome&) const = default;

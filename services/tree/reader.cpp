@@ -168,8 +168,8 @@ void Reader::count_on(const std::shared_ptr<Walk>& walk) {
       if (node.children == 0) continue;
       below.push_back((path == "/" ? "" : path) + "/" + child_name(record, range.prefix));
     }
-    // The last parent in the list is processed next. If the current parent has more children to
-    // count, insert the new parents before it.
+    // `parents` is a stack, with the current parent on top. If that parent has more children to
+    // count, keep it on top by inserting the new parents below it.
     const auto place = walk->parents.end() - (is_last ? 0 : 1);
     walk->parents.insert(place, below.begin(), below.end());
     count_on(walk);

@@ -32,7 +32,7 @@ struct Found {
 /// the reader is destroyed.
 class Reader {
  public:
-  /// Both must outlive this object.
+  /// `host` and `listings` must outlive this object.
   Reader(services::Host& host, Listings& listings) : host_(host), listings_(listings) {}
   ~Reader() { *alive_ = false; }
   Reader(const Reader&) = delete;
@@ -44,17 +44,17 @@ class Reader {
   /// Returns only the node's record, without data that is stored separately.
   void bare_node(const std::string& path, std::function<void(const std::optional<Node>&)> done);
   bool is_cached(const std::string& path) const { return host_.state().is_cached(node_key(path)); }
-  /// Returns true if node() needs only the node's own record, which must be cached.
+  /// Returns true if node() can answer from the node's own record alone. Requires is_cached(path).
   bool is_self_contained(const std::string& path) const;
-  /// Returns the nodes in the order of the paths.
+  /// Returns the Stat of each node, in the order of `paths`.
   void stats(const std::vector<std::string>& paths,
              std::function<void(const std::vector<std::optional<Stat>>&)> done);
   /// Returns the node with the names of its children.
   void children(const std::string& path, std::function<void(const Found&)> done);
   /// Counts all descendants of the node.
   void count(const std::string& path, std::function<void(std::optional<std::uint64_t>)> done);
-  /// Returns the paths of a session's ephemeral nodes, or nullopt if there are more than
-  /// kEphemeralsMax, which would delay other work too long.
+  /// Returns the paths of a session's ephemeral nodes. Returns nullopt if there are more than
+  /// kEphemeralsMax, because listing them would block other work for too long.
   using Paths = std::vector<std::string>;
   void ephemerals(std::uint64_t session, std::function<void(std::optional<Paths>)> done);
   static constexpr std::uint32_t kEphemeralsMax = 50'000;

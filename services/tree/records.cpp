@@ -42,7 +42,7 @@ std::string key_of_place(char kind, std::string_view path) {
   const std::size_t slash = path.rfind('/');
   ENSURE(slash != std::string_view::npos);
   std::string place{kService, kind};
-  if (path.size() <= kNameBytesMax) {  // nothing is shortened
+  if (path.size() <= kNameBytesMax) {  // short enough to need no hashing
     place.append(path)[2 + slash] = '\0';
     return place;
   }
@@ -61,7 +61,7 @@ std::array<char, kBytes> big_endian(std::uint64_t number) {
 }
 
 std::string key_of_session(char kind, std::uint64_t session) {
-  // The prefix overwrites two leading zeros.
+  // Encode the session id with two extra leading bytes, then overwrite them with the key prefix.
   auto bytes = big_endian<2 + kSessionBytes>(session);
   bytes[0] = kService;
   bytes[1] = kind;
@@ -109,7 +109,7 @@ std::uint64_t session_in(std::string_view session_key) {
 
 bool is_unused(const Node& node, std::uint64_t now_us) {
   if (node.children > 0) return false;
-  // A container is kept until it has had a child.
+  // A new container is not deleted before it has had its first child.
   if (node.kind == Node::Kind::kContainer) return node.creations > 0;
   return node.kind == Node::Kind::kTtl && now_us > node.used_us + node.owner * 1'000;
 }

@@ -64,8 +64,8 @@ struct Node {
   /// Number of children created so far, which is also the next sequential number.
   std::uint64_t creations = 0;
   std::uint64_t children = 0;
-  /// No child that a client named explicitly ends in this number or a higher one. So sequential
-  /// names from this number on cannot exist yet, and need no existence check.
+  /// Higher than the numeric suffix of every child that a client has named explicitly. Sequential
+  /// names from this number on cannot collide with such a child, so they need no existence check.
   std::uint64_t free_from = 0;
   Acl acl;
   /// Unset if the data is null (as opposed to empty), or is stored in a separate record.
@@ -80,10 +80,10 @@ struct Node {
 };
 /// Returns true if the next sequential name may already exist.
 inline bool may_be_taken(const Node& parent) { return parent.creations < parent.free_from; }
-/// Returns true for a container or a node with a time to live that can be deleted.
+/// Returns true if the node is a container or TTL node that is due for deletion.
 bool is_unused(const Node& node, std::uint64_t now_us);
 
-/// State of a session. Small, because each write of the client changes it.
+/// State of a session. Kept small, because the record is rewritten for each write by the client.
 struct Session {
   std::uint32_t timeout_ms = 0;
   /// Number of connections that have attached to the session so far. Writes from all but the newest

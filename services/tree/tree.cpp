@@ -53,7 +53,7 @@ void Tree::tell_metrics(metrics::Page& page) const {
   using metrics::Kind;
   const Totals now = totals();
   page.only("ticketd_tree_nodes", Kind::kGauge, "Nodes in the ZooKeeper tree.", now.nodes);
-  page.only("ticketd_tree_data_bytes", Kind::kGauge, "Size of the data in these nodes.",
+  page.only("ticketd_tree_data_bytes", Kind::kGauge, "Size of the data in all tree nodes.",
             now.data_bytes);
   page.only("ticketd_tree_sessions", Kind::kGauge, "ZooKeeper sessions in the whole cluster.",
             now.sessions);
@@ -174,8 +174,8 @@ void Tree::answer_written(std::uint64_t ordinal, const Outcome& outcome) {
     case Outcome::Fate::kNoSession:
       return cut_off(*session.client, "its session has expired");
     case Outcome::Fate::kFenced:
-      // A fenced write may be a duplicate of one that was applied before the session moved.
-      // Disconnect the client only if it is still waiting for this write.
+      // The session has moved, so this write was rejected. It may be just a duplicate of a write
+      // that was already answered, so disconnect the client only if it is still waiting for it.
       if (is_first) cut_off(*session.client, "its session moved to another connection");
       return;
     case Outcome::Fate::kRepeated:
@@ -336,7 +336,8 @@ void Tree::finish_syncs() {
 
 void Tree::leader_changed() {
   leads_ = false;
-  next_tick_ = host_->now();  // clients are admitted once the new leader has received a report
+  // Report to the new leader immediately, because clients are admitted only after that report.
+  next_tick_ = host_->now();
   outbox_->send_again();
 }
 

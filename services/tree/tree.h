@@ -189,8 +189,7 @@ class Tree final : public services::Service {
   void sweep(std::string after);
   void sweep_nodes(const std::vector<std::string>& paths);
   void report(raft::Time now);
-  /// Replies with the index that other members must have applied to see everything that this leader
-  /// sees.
+  /// Replies with the log index that another member must apply to catch up with this leader.
   void reply_with_index(std::function<void(services::LeaderReply)> reply);
   void await_index(const services::LeaderReply& reply, std::function<void(bool)> done);
   void note_contact(raft::Time at);
@@ -218,9 +217,9 @@ class Tree final : public services::Service {
   std::unordered_map<std::string, Opening> openings_;
   /// The token of each client's pending Open or Attach, by client number.
   std::unordered_map<std::uint64_t, std::string> token_by_client_;
-  /// Pending Open operations whose clients have disconnected. Maps each token to the operation's
-  /// number in the outbox. No client knows the resulting session, so the session is closed at once.
-  /// If two leaders both logged the operation, the second session simply expires.
+  /// Pending Open operations whose clients have disconnected, as a map from token to number in the
+  /// outbox. No client will learn of such a session, so it is closed as soon as it is created. If
+  /// the Open was logged twice, the second session simply expires.
   std::unordered_map<std::string, std::uint64_t> unclaimed_;
   /// Close operations that leave() has scheduled, ordered by due time.
   std::deque<std::pair<raft::Time, Close>> ending_;
@@ -228,9 +227,8 @@ class Tree final : public services::Service {
   std::map<std::uint64_t, Client*> answered_;
   std::deque<Sync> syncs_;
 
-  /// Time of the last contact with the leader (see is_in_contact()). The leader knows of all client
-  /// activity on this member before this time. In turn, this member has applied every entry that
-  /// the leader had applied by this time.
+  /// Time of the last contact with the leader (see is_in_contact()). As of this time, the leader
+  /// knew of all client activity on this member, and this member had caught up with the leader.
   std::optional<raft::Time> contact_at_;
   /// Clients that wait for Client::on_contact(), by number.
   std::map<std::uint64_t, Client*> held_;

@@ -244,17 +244,18 @@ bool Tree::is_in_contact(std::uint32_t timeout_ms) const {
 }
 
 bool Tree::may_hear(Client& client) {
-  if (is_serving()) return true;  // holds for every timeout, and saves looking up the session
+  // Shortcut that avoids the session lookup: is_serving() implies contact for any timeout.
+  if (is_serving()) return true;
   const Session* session = session_of(client);
   if (session == nullptr || is_in_contact(session->timeout_ms)) return true;
   held_.emplace(client.number(), &client);
   return false;
 }
 
-/// Disconnects clients that have been held back for half of their session timeout, so that they
-/// have time to find another member. Call this right after report(), before the leader's reply can
-/// restore contact. Otherwise the delayed answers would be released, and might reach a client whose
-/// session has expired.
+/// Disconnects clients once this member has been out of contact with the leader for half their
+/// session timeout, so that they have time to find another member. Call this right after report(),
+/// before the leader's reply can restore contact. Otherwise delayed answers might be sent to a
+/// client whose session has expired.
 void Tree::cut_off_silenced(raft::Time now) {
   std::vector<Client*> silenced;
   for (const auto& [token, opening] : openings_) {

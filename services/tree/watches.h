@@ -15,10 +15,10 @@
 
 namespace ticketd::tree {
 
-/// Kinds of watches are bits, because a client may have several on one path.
+/// Each kind of watch is a bit in a mask, because a client may have several kinds on one path.
 inline constexpr std::uint8_t kDataWatch = 1;
 inline constexpr std::uint8_t kChildWatch = 2;
-/// Combines both kinds above, and remains active after it has fired.
+/// Acts as both a data watch and a child watch, and remains active after it has fired.
 inline constexpr std::uint8_t kPersistentWatch = 4;
 /// Receives the events of the node and of all its descendants, except "children changed" events.
 /// Remains active after it has fired.
@@ -27,8 +27,8 @@ inline constexpr std::uint8_t kAnyWatch = 15;
 
 class Watches {
  public:
-  /// Memory limit for the watches of one client, enough for about 300,000 watches. They are all
-  /// deleted in one step when the client leaves, and that step must not last an election timeout.
+  /// Memory limit for the watches of one client, enough for about 300,000 watches. When the client
+  /// leaves, they are all deleted in one step, which must take less than an election timeout.
   static constexpr std::size_t kBytesOfClient = 96 << 20;
   /// Approximate memory for a watch without its path.
   static constexpr std::size_t kWatchBytes = 250;

@@ -34,7 +34,7 @@ TEST_CASE("the batch delay ends once every client that was just answered has sen
   CHECK_FALSE(batch_delay.wait(after(200)));
 }
 
-TEST_CASE("requests that arrive while proposals are blocked count toward ending the batch delay") {
+TEST_CASE("requests that arrive while no entry can be proposed shorten the next batch delay") {
   BatchDelay batch_delay;
   batch_delay.answered(64);
   batch_delay.stop();
@@ -73,7 +73,7 @@ TEST_CASE("the batch delay ends when requests stop arriving, or when it reaches 
   CHECK(slow.wait(after(now)));
 }
 
-TEST_CASE("the batch delay backs off while it is useless, and returns once it pays off") {
+TEST_CASE("the batch delay is used less often while it gains nothing, and resumes once it helps") {
   BatchDelay batch_delay;
   /// Returns the number of entries up to and including the next delayed one. If `useless` is set,
   /// no requests arrive during the delay.

@@ -13,7 +13,7 @@
 
 namespace ticketd::lock {
 
-/// Encodes and decodes every entry, and keeps a Table as a member does.
+/// Applies lock requests as a member does: encodes and decodes each entry, and updates a Table.
 struct Applied {
   Effects apply_entry(const std::string& entry) {
     const std::unique_ptr<services::Command> command = machine.decode(entry).value();
@@ -27,7 +27,7 @@ struct Applied {
   }
   Outcome apply(Request request) { return apply_all({std::move(request)}).outcomes.at(0); }
   Verdict verdict(Request request) { return apply(std::move(request)).verdict; }
-  /// Returns the lock as the request left it.
+  /// Applies the request and returns the resulting state of the lock.
   View after(Request request) { return apply(std::move(request)).locks.at(0); }
   void recover() {
     const auto locks = state.list({std::string(machine.recovery_prefix()), "", 1'000'000});

@@ -55,7 +55,7 @@ TEST_CASE("a lock entry that is cut short or has extra bytes is refused") {
   CHECK(decode_batch("l\2").error().message.find("upgrade") != std::string::npos);
 }
 
-TEST_CASE("a lock entry with any one byte changed is refused, or leads to valid records") {
+TEST_CASE("a lock entry with one corrupted byte is either refused or produces valid records") {
   const std::string entry = encode(Batch{1, 2, all_changes()});
   for (std::size_t at = 1; at < entry.size(); ++at) {
     for (int value = 0; value < 256; ++value) {

@@ -11,7 +11,7 @@
 namespace ticketd::lock {
 namespace {
 
-/// Locks without records, batches or limits.
+/// A simple model of the lock service, without records, batches or limits.
 class Model {
  public:
   /// Returns the verdict and the holder's number.

@@ -25,7 +25,7 @@ TEST_CASE("a repeated take gets the same number, and renews the lock") {
   CHECK(locks.verdict(Take{"a", "bob", kTtlMs}) == Verdict::kRefused);
 }
 
-TEST_CASE("a renewal counts until the last microsecond of the time to live, and not later") {
+TEST_CASE("a lock can be renewed until the last microsecond before it expires") {
   Applied locks;
   const std::uint64_t number = locks.after(Take{"a", "ann", kTtlMs}).number;
   locks.now_us += kTtlUs - 1;
@@ -43,8 +43,8 @@ TEST_CASE("a delayed renewal with a short time to live does not shorten the lock
 }
 
 TEST_CASE(
-    "delayed requests of an earlier holder do not affect the next one, even if it is the same "
-    "owner") {
+    "late requests from a previous holder are refused, even if the same owner holds the lock "
+    "again") {
   for (const std::string next : {"ann", "bob"}) {
     Applied locks;
     const std::uint64_t old = locks.after(Take{"a", "ann", kTtlMs}).number;
@@ -63,7 +63,7 @@ TEST_CASE("a repeated release gets the same answer until the lock has forgotten 
   const Release release{"a", "ann", locks.after(Take{"a", "ann", kTtlMs}).number};
   CHECK(locks.verdict(release) == Verdict::kDone);
   CHECK(locks.verdict(Release{"a", "eve", release.number}) == Verdict::kRefused);
-  SUBCASE("because of later releases") {
+  SUBCASE("the release is forgotten after enough later releases") {
     for (std::size_t i = 0; i < kReleasesKept; ++i) {
       const View held = locks.after(Take{"a", "bob", kTtlMs});
       CHECK(locks.verdict(release) == Verdict::kDone);
@@ -71,7 +71,7 @@ TEST_CASE("a repeated release gets the same answer until the lock has forgotten 
       locks.apply(Release{"a", "bob", held.number});
     }
   }
-  SUBCASE("because of a sweep") {
+  SUBCASE("the release is forgotten after a sweep") {
     locks.apply(Sweep{{"a"}, locks.now_us - 1});
     CHECK(locks.verdict(release) == Verdict::kDone);
     locks.apply(Sweep{{"a"}, locks.now_us});
@@ -102,7 +102,8 @@ TEST_CASE("a waiter whose time is over does not get the lock") {
   CHECK(locks.after(Sweep{{"a"}}).owner == "cy");
 }
 
-TEST_CASE("a full queue refuses new owners, but not the ones that are in it") {
+TEST_CASE(
+    "a full queue refuses new owners, but accepts a retry from an owner that is already queued") {
   Applied locks;
   std::vector<Request> takes;
   const std::string text(kTextBytesMax, 't');
@@ -116,7 +117,7 @@ TEST_CASE("a full queue refuses new owners, but not the ones that are in it") {
   CHECK(locks.records.find("la")->size() < services::kMaxValueBytes);
 }
 
-TEST_CASE("the end of a wait does not remove an owner that has sent a later take") {
+TEST_CASE("canceling an old take leaves the owner queued if it has sent a newer take") {
   Applied locks;
   locks.apply(Take{"a", "ann", kTtlMs});
   const std::uint64_t first = locks.apply(Take{"a", "bob", kTtlMs, kLong}).index;
@@ -126,7 +127,7 @@ TEST_CASE("the end of a wait does not remove an owner that has sent a later take
   CHECK(locks.after(Leave{"a", "bob", second}).waiting == 0);
 }
 
-TEST_CASE("an abandoned take releases the lock only if its owner cannot know that it holds it") {
+TEST_CASE("abandoning a take releases the lock only if the owner has sent no other request") {
   Applied locks;
   const std::uint64_t number = locks.after(Take{"a", "ann", kTtlMs}).number;
   const Abandon abandon{"a", "bob", locks.apply(Take{"a", "bob", kTtlMs, kLong}).index};
@@ -141,7 +142,7 @@ TEST_CASE("an abandoned take releases the lock only if its owner cannot know tha
       CHECK(locks.after(abandon).owner == "bob");
     }
   }
-  SUBCASE("no other request") {
+  SUBCASE("the lock is released if the owner has sent only the take") {
     CHECK(locks.after(release).owner == "bob");
     CHECK(locks.after(Abandon{"a", "bob", abandon.take_index - 1}).owner == "bob");
     CHECK_FALSE(locks.after(abandon).is_held());
@@ -163,23 +164,25 @@ TEST_CASE("a commit changes nothing if one of its locks has a different holder o
   const Commit commit{
       {{"b", 0, 0, Step::Action::kPut, "bob", 0}, {"a", held.number, held.expires_us}}};
   Verdict expected = Verdict::kRefused;
-  SUBCASE("renewed") { locks.apply(Renew{"a", "ann", held.number, kLong}); }
-  SUBCASE("expired") { locks.now_us += kTtlUs; }
-  SUBCASE("taken again") {
+  SUBCASE("the commit is refused if the lock was renewed") {
+    locks.apply(Renew{"a", "ann", held.number, kLong});
+  }
+  SUBCASE("the commit is refused if the lock has expired") { locks.now_us += kTtlUs; }
+  SUBCASE("the commit is refused if the lock was released and taken again") {
     locks.apply_all({Release{"a", "ann", held.number}, Take{"a", "ann", kTtlMs}});
   }
-  SUBCASE("unchanged") { expected = Verdict::kDone; }
+  SUBCASE("the commit succeeds if the lock is unchanged") { expected = Verdict::kDone; }
   CHECK(locks.verdict(commit) == expected);
   CHECK(locks.table.view("b").is_held() == (expected == Verdict::kDone));
 }
 
-TEST_CASE("after a recovery, numbers exceed those of lost members, and old holders cannot renew") {
+TEST_CASE("after a recovery, fencing numbers exceed all lost ones, and old holders cannot renew") {
   Applied locks;
   const View held = locks.after(Take{"a", "ann", kTtlMs});
   locks.apply(Take{"a", "bob", kTtlMs, kLong});
   const std::uint64_t lost = held.number + 50'000;
-  SUBCASE("with a correct clock") { locks.wall_clock_ms += 51; }
-  SUBCASE("with a clock that is behind") { locks.wall_clock_ms = 1; }
+  SUBCASE("the recovery runs with a correct clock") { locks.wall_clock_ms += 51; }
+  SUBCASE("the recovery runs with a clock that is behind") { locks.wall_clock_ms = 1; }
   locks.recover();
   CHECK(locks.table.view("a").waiting == 0);
   CHECK(locks.verdict(Renew{"a", "ann", held.number, kTtlMs}) == Verdict::kRefused);
@@ -196,7 +199,7 @@ TEST_CASE("a recovery does not give an expired lock to a waiter") {
   CHECK_FALSE(locks.table.view("a").is_held());
 }
 
-TEST_CASE("a backup that is restored twice issues larger numbers the second time") {
+TEST_CASE("restoring the same backup again yields higher fencing numbers than the first restore") {
   for (const bool has_locks : {false, true}) {
     std::uint64_t last = 0;
     for (const std::uint64_t clock_ms : {1'000U, 1'001U}) {
@@ -210,7 +213,7 @@ TEST_CASE("a backup that is restored twice issues larger numbers the second time
   }
 }
 
-TEST_CASE("a recovery revokes more locks than fit into one request") {
+TEST_CASE("a recovery revokes all locks, even if that takes several requests") {
   Applied locks;
   std::vector<Request> takes;
   for (std::size_t i = 0; i <= kPageMax; ++i)
@@ -225,7 +228,7 @@ TEST_CASE("a recovery revokes more locks than fit into one request") {
                            &Outcome::verdict) == kPageMax + 1);
 }
 
-TEST_CASE("a command names all records that it reads") {
+TEST_CASE("missing() lists every uncached record that a lock command reads") {
   Applied locks;
   locks.records.uncached = {"n", "la", "lb", "lc", "ld"};
   std::vector<std::string> keys;

@@ -17,7 +17,7 @@ std::string names_in(const Outcome& page) {
   return names + (page.more ? "..." : "");
 }
 
-TEST_CASE("a list has the held locks with the prefix, in pages") {
+TEST_CASE("list() returns the held locks that match a prefix, one page at a time") {
   Applied locks;
   for (const char* name : {"a", "b", "b1", "b2", "b3", "c"}) locks.apply(Take{name, "ann", 1});
   locks.apply(Release{"b2", "ann", locks.table.view("b2").number});
@@ -49,7 +49,7 @@ TEST_CASE("sweeps expire locks on time, and later delete the records of released
   CHECK_FALSE(locks.table.next_sweep_us(10));
 }
 
-TEST_CASE("a sweep removes a waiter whose member never ends the wait") {
+TEST_CASE("a sweep removes an expired waiter even if no Leave request arrives") {
   Applied locks;
   locks.apply_all({Take{"a", "ann", kTtlMsMax}, Take{"a", "bob", 1, 5}});
   CHECK(locks.table.next_sweep_us(10) == locks.now_us + 5'000);
@@ -81,7 +81,7 @@ TEST_CASE("a draft reads its own changes, and its commit has the same effect") {
 }
 
 TEST_CASE(
-    "a follower's draft that reads a time changes nothing, and the next draft knows the time") {
+    "a draft that had to guess the time changes nothing, and the retry uses the leader's time") {
   Applied locks;
   locks.apply(Take{"a", "ann", 5});
   const Outcome none;

@@ -95,7 +95,7 @@ TEST_CASE("requests that must be atomic go into the same group, next to each oth
   add_together();
   add(1);
   CHECK(queue.size() == RequestQueue::kMaxGroup + 2);
-  // Two of the three atomic requests would have fit.
+  // The atomic group of three moves to the next entry as a whole, although two of them would fit.
   CHECK(queue.next_group(0, kLimits).waiters.size() == RequestQueue::kMaxGroup - 2);
   CHECK(queue.next_group(0, kLimits).batch.operations ==
         std::vector<Operation>{{Kind::kTake, "a", {2, 2, 1}, ""}, {Kind::kTake, "b", {2}, ""}});
@@ -158,7 +158,7 @@ TEST_CASE("a request with an earlier deadline expires before older requests") {
   CHECK_FALSE(queue.next_expiry());
 }
 
-TEST_CASE("a request with a key or of another kind keeps its neighbors from being merged") {
+TEST_CASE("takes are not merged across a request that has an idempotency key or a different kind") {
   RequestQueue queue;
   std::vector<int> answered;
   queue.add(take("a", 1), waiter(answered, 0));

@@ -136,16 +136,18 @@ TEST_CASE("a batch with invalid contents is refused") {
   const std::string keyed = bytes({1, 3, 0, 1, 9, 9});
   REQUIRE(decode_batch(head + bytes({1, 1, 0, 1, 1})).ok());
   REQUIRE(decode_batch(keyed + bytes({1, 0x81, 0, 1, 1, 1, 'k'})).ok());
-  SUBCASE("no operation") { refusal(head + bytes({0})); }
-  SUBCASE("an unknown kind") { refusal(head + bytes({1, 5, 0, 1})); }
-  SUBCASE("kind 0") { refusal(head + bytes({1, 0, 1, 'a', 1, 1})); }
-  SUBCASE("no value") { refusal(head + bytes({1, 1, 0, 0})); }
-  SUBCASE("a count of zero") { refusal(head + bytes({1, 1, 0, 1, 0})); }
-  SUBCASE("a count above the limit") { refusal(head + bytes({1, 1, 0, 1, 0xc1, 0x84, 0x3d})); }
+  SUBCASE("a batch without operations") { refusal(head + bytes({0})); }
+  SUBCASE("an operation of an unknown kind") { refusal(head + bytes({1, 5, 0, 1})); }
+  SUBCASE("an operation of kind 0") { refusal(head + bytes({1, 0, 1, 'a', 1, 1})); }
+  SUBCASE("a take without any count") { refusal(head + bytes({1, 1, 0, 0})); }
+  SUBCASE("a take of zero tickets") { refusal(head + bytes({1, 1, 0, 1, 0})); }
+  SUBCASE("a take of more tickets than the limit") {
+    refusal(head + bytes({1, 1, 0, 1, 0xc1, 0x84, 0x3d}));
+  }
   SUBCASE("a count encoded in more bytes than necessary") {
     refusal(head + bytes({1, 1, 0, 1, 0x81, 0}));
   }
-  SUBCASE("a length beyond the end") {
+  SUBCASE("a number of values that exceeds the size of the batch") {
     refusal(head + bytes({1, 1, 0, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1, 1}));
   }
   SUBCASE("more operations than the batch has bytes") {
@@ -156,17 +158,29 @@ TEST_CASE("a batch with invalid contents is refused") {
   }
   SUBCASE("a removal of the unnamed sequence") { refusal(head + bytes({1, 3, 0})); }
   SUBCASE("a removal with a key") { refusal(keyed + bytes({1, 0x83, 1, 'a', 1, 'k'})); }
-  SUBCASE("a start value for a single sequence") { refusal(head + bytes({1, 4, 1, 'a', 1})); }
-  SUBCASE("a start value with a key") { refusal(keyed + bytes({1, 0x84, 0, 1, 1, 'k'})); }
-  SUBCASE("two counts under one key") { refusal(keyed + bytes({1, 0x81, 0, 2, 1, 1, 1, 'k'})); }
-  SUBCASE("an empty key") { refusal(keyed + bytes({1, 0x81, 0, 1, 1, 0})); }
-  SUBCASE("a key with a space") { refusal(keyed + bytes({1, 0x81, 0, 1, 1, 1, ' '})); }
-  SUBCASE("a key that is too long") {
+  SUBCASE("an operation that raises the start value but names a sequence") {
+    refusal(head + bytes({1, 4, 1, 'a', 1}));
+  }
+  SUBCASE("an operation that raises the start value but has an idempotency key") {
+    refusal(keyed + bytes({1, 0x84, 0, 1, 1, 'k'}));
+  }
+  SUBCASE("two takes that share one idempotency key") {
+    refusal(keyed + bytes({1, 0x81, 0, 2, 1, 1, 1, 'k'}));
+  }
+  SUBCASE("an empty idempotency key") { refusal(keyed + bytes({1, 0x81, 0, 1, 1, 0})); }
+  SUBCASE("an idempotency key with a space") { refusal(keyed + bytes({1, 0x81, 0, 1, 1, 1, ' '})); }
+  SUBCASE("an idempotency key that is too long") {
     refusal(keyed + bytes({1, 0x81, 0, 1, 1, 65}) + std::string(65, 'k'));
   }
-  SUBCASE("limits without a key") { refusal(keyed + bytes({1, 1, 0, 1, 1})); }
-  SUBCASE("a key without limits") { refusal(head + bytes({1, 0x81, 0, 1, 1, 1, 'k'})); }
-  SUBCASE("an invalid flag for limits") { refusal(bytes({1, 3, 0, 2, 1, 1, 0, 1, 1})); }
+  SUBCASE("a batch that has key limits but no idempotency key") {
+    refusal(keyed + bytes({1, 1, 0, 1, 1}));
+  }
+  SUBCASE("a batch that has an idempotency key but no key limits") {
+    refusal(head + bytes({1, 0x81, 0, 1, 1, 1, 'k'}));
+  }
+  SUBCASE("a has_limits byte that is neither 0 nor 1") {
+    refusal(bytes({1, 3, 0, 2, 1, 1, 0, 1, 1}));
+  }
 }
 
 TEST_CASE("the limit of requests per entry applies to all operations together") {

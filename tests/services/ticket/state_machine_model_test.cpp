@@ -117,21 +117,22 @@ std::vector<T> some(int least, int most, const rc::Gen<T>& gen) {
   return *rc::gen::container<std::vector<T>>(size, gen);
 }
 
-/// Mostly small, because the model counts every number.
+/// Generates a ticket count. Most counts are small, because the model issues numbers one by one.
 rc::Gen<std::uint64_t> any_count() {
   return rc::gen::weightedOneOf<std::uint64_t>(
       {{400, rc::gen::inRange<std::uint64_t>(1, 60)},
        {1, rc::gen::element<std::uint64_t>(999, 5000, kMaxCount)}});
 }
 
-/// Small numbers, and those within 100 of the maximum.
+/// Generates a number that is either small or within 100 of the maximum.
 rc::Gen<std::uint64_t> any_number() {
   return rc::gen::oneOf(rc::gen::inRange<std::uint64_t>(0, 300),
                         rc::gen::map(rc::gen::inRange<std::uint64_t>(0, 100),
                                      [](std::uint64_t below) { return kMax - below; }));
 }
 
-/// Few names and keys, so that each occurs often, even twice in a batch.
+/// Generates an operation. Uses only a few names and keys, so that they often repeat within a
+/// batch.
 rc::Gen<Operation> any_operation() {
   return rc::gen::exec([] {
     Operation operation;

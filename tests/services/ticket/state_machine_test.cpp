@@ -97,7 +97,8 @@ TEST_CASE_FIXTURE(Fixture, "a sequence can be advanced to 0") {
   CHECK(apply(advance("a", 0)) == numbers(0, 0));
   CHECK(apply(take("a", {1})) == numbers(1, 1));
   CHECK(apply(advance("", 0)) == numbers(0, 0));
-  CHECK(records.records.size() == 1);  // no record, because the unnamed sequence is at 0 anyway
+  // Only "a" has a record. The unnamed sequence needs none, because it starts with last number 0.
+  CHECK(records.records.size() == 1);
   CHECK(apply(take("", {1})) == numbers(1, 1));
   CHECK(apply(advance("", 0)) == Outcome{Result::kBehind, 1, 0});
 }
@@ -135,7 +136,8 @@ TEST_CASE_FIXTURE(Fixture, "a removed sequence starts over at the raised start v
   CHECK(apply(take("a", {1})) == numbers(1'000, 1));
 }
 
-TEST_CASE_FIXTURE(Fixture, "an unknown sequence cannot be advanced to less than its start value") {
+TEST_CASE_FIXTURE(Fixture,
+                  "a sequence that does not exist cannot be advanced to below the start value") {
   apply(raise_to(1'000));
   CHECK(apply(advance("a", 0)) == Outcome{Result::kBehind, 999, 0});
   CHECK(apply(advance("a", 998, "k")) == Outcome{Result::kBehind, 999, 0});

@@ -51,8 +51,8 @@ TEST_CASE_FIXTURE(
   int reads = 0;
   host.on_cache = [&] {
     if (++reads != 2) return;
-    // The first part has been read, and the second one is being read.
-    create(session, "/top/000", "");  // in the first part
+    // Change the children after the first page has been read, while the second is being read.
+    create(session, "/top/000", "");  // sorts into the first page
     create(session, "/top/999999", "");
     write(session, Delete{"/top/100000"});
   };

@@ -16,7 +16,7 @@
 
 namespace ticketd::tree {
 
-/// Records that are cached only after they were prefetched or changed, as on a disk.
+/// Simulates a disk cache: a record counts as cached only after it was prefetched or changed.
 class CachedRecords final : public services::MapRecords {
  public:
   std::optional<std::string> find(std::string_view key) override {

@@ -59,7 +59,7 @@ TEST_CASE_FIXTURE(
   host.answer(kTaken);
   outbox.send();
   CHECK(host.asked.size() == 2);
-  CHECK(outbox.size() == 3);  // none has been reported as applied
+  CHECK(outbox.size() == 3);  // operations are kept until they are applied
 }
 
 TEST_CASE_FIXTURE(Fixture, "operations that the leader has not accepted are sent again, in order") {
@@ -81,7 +81,7 @@ TEST_CASE_FIXTURE(Fixture, "a new leader gets all operations that are not applie
   const auto late = std::exchange(host.answers, {}).at(0);
   outbox.send_again();
   CHECK(host.asked.back() == std::vector<std::string>{"b", "c"});
-  late(kTaken);  // from the previous leader, for a call that no longer counts
+  late(kTaken);  // a late reply from the previous leader, which must be ignored
   host.answer(NoReply::kNotDone);
   outbox.send();
   CHECK(host.asked.back() == std::vector<std::string>{"b", "c"});
@@ -106,8 +106,8 @@ TEST_CASE_FIXTURE(Fixture, "an operation can be taken back until it is sent") {
   CHECK(host.asked == Calls{{"a"}});
 }
 
-TEST_CASE_FIXTURE(Fixture,
-                  "an operation is still sent once if its client has left, and is then forgotten") {
+TEST_CASE_FIXTURE(
+    Fixture, "an abandoned operation is still sent, and is dropped once the leader accepts it") {
   const std::uint64_t sent = outbox.add("a");
   host.answer(kTaken);
   outbox.abandon(sent);

@@ -110,7 +110,7 @@ class Model {
   }
 };
 
-/// Few paths, so that each occurs often.
+/// Picks one of only a few paths, so that changes often hit the same node.
 rc::Gen<std::string> any_path() {
   return rc::gen::element<std::string>("/a", "/b", "/a/x", "/a/y", "/b/x", "/a/x/u", "/a/x/v");
 }
@@ -158,7 +158,8 @@ void compare(const Nodes& nodes, const Model& model) {
   RC_ASSERT(nodes.agrees());
 }
 
-/// Compares the nodes in the middle of the last entry with `trees`, one for each operation.
+/// Checks node_after() for each operation of the last entry. `trees` holds the model's state after
+/// each operation.
 void compare_steps(const Nodes& nodes, const std::vector<Model::Tree>& trees) {
   for (std::size_t i = 0; i < trees.size(); ++i) {
     const std::string path = *any_path();

@@ -78,7 +78,8 @@ TEST_CASE("a write with several changes is atomic") {
   CHECK_FALSE(nodes.node("/a/b"));
   CHECK(nodes.totals().zxid == zxid);
   CHECK(nodes.totals().ephemerals == 0);
-  CHECK(nodes.state.position().digest != digest);  // the session has counted the write
+  // The failed write still advanced the session's ordinal, so the digest has changed.
+  CHECK(nodes.state.position().digest != digest);
   CHECK(nodes.agrees());
   const Outcome done = nodes.apply_one(
       nodes.write(session, {Create{"/a/b", "x", {}, Node::Kind::kPersistent, false, 0},
@@ -175,7 +176,7 @@ TEST_CASE("an unused container or TTL node is deleted, unless it was recreated")
   nodes.create(session, "/c", Node::Kind::kContainer);
   const Zxid created = nodes.node("/c")->created;
   nodes.apply_one(Sweep{"/c", created});
-  CHECK(nodes.node("/c"));  // its first child may still be created
+  CHECK(nodes.node("/c"));  // a container that has never had a child is kept
   nodes.create(session, "/c/x");
   nodes.apply_one(Sweep{"/c", created});
   CHECK(nodes.node("/c"));
