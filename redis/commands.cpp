@@ -86,7 +86,8 @@ std::span<const Command> commands() { return kCommands; }
 
 std::optional<access::Permission> needed(const Command& command, Arguments arguments) {
   const auto asks = [&](std::string_view word) { return has_subcommand(arguments, word); };
-  // A script without keys needs the permission only for the locks that it uses.
+  // A script that declares no keys needs no permission to start. Each lock that it uses is checked
+  // when the script accesses it.
   if (command.keys == Keys::kCounted && keys_of(command, arguments).empty()) return std::nullopt;
   const bool tells = command.id == CommandId::kClient    ? asks("LIST")
                      : command.id == CommandId::kCluster ? asks("MYID")

@@ -88,15 +88,15 @@ std::span<const Command> commands();
 /// Returns the permission that the command, or its subcommand, requires.
 std::optional<access::Permission> needed(const Command& command, Arguments arguments);
 
-/// Returns true if the command reveals information about the nodes, or loads a script. Such a
-/// command is refused only to clients that have no permissions at all.
+/// Returns true if the command reveals information about the nodes, or loads a script. A client may
+/// use such a command if it has at least one permission of any kind.
 bool is_for_clients(const Command& command, Arguments arguments);
 
 /// Returns true for the commands that run_lock_command() carries out.
 bool is_lock_command(const Command& command);
 
-/// Returns the keys among the arguments, or no keys if their count is invalid. Requires that the
-/// number of arguments was checked.
+/// Returns the arguments that are keys. Returns no keys if the command's key count is invalid. The
+/// caller must have checked the number of arguments.
 Arguments keys_of(const Command& command, Arguments arguments);
 
 /// Returns nullopt unless the text is a decimal integer.

@@ -120,7 +120,7 @@ std::optional<access::Refusal> Connection::authorize(const Command& command, Arg
 /// Pipelines usually repeat the same request, so this saves parsing each copy.
 void Connection::take_repeats(ticket::Request& request, std::string_view& input) {
   if (!request.key.empty()) {
-    return;  // all copies must get the reply of the first one
+    return;  // with an idempotency key, each copy must get the same reply as the first
   }
   // Ignore Limits::output_bytes here, because the reply to each copy is only a number.
   const std::size_t room =

@@ -32,9 +32,9 @@ namespace ticketd::redis {
 ///
 /// Commands take effect in the order in which they were sent. Consecutive writes run in parallel,
 /// and so do consecutive reads. But a read waits for all earlier writes, and a write waits for all
-/// earlier reads. A command for locks runs alone. If the connection forwards requests, consecutive
-/// writes go to the service as a group, one group at a time: the service repeats requests after a
-/// change of leader, and separate ones could overtake each other.
+/// earlier reads. A lock command runs alone. When forwarding to the leader, the connection sends
+/// consecutive writes as one group, one group at a time. Separate writes could be reordered when
+/// they are retried after a change of leader.
 class Connection final : public serve::Protocol, private Clients {
  public:
   /// The interface that a connection uses to call its server.
@@ -161,13 +161,13 @@ class Connection final : public serve::Protocol, private Clients {
   const std::chrono::steady_clock::time_point opened_ = std::chrono::steady_clock::now();
   /// The open transaction, between MULTI and EXEC. Otherwise null.
   std::shared_ptr<Transaction> transaction_;
-  /// Place of the next request to pass to the service. All requests before it were passed on
-  /// already, or do not need the service.
+  /// Position in the pipeline of the next request to pass to the service. Earlier requests have
+  /// already been passed on, or do not need the service.
   std::uint64_t next_to_ask_ = 0;
   /// True while ask_next() runs. Its loop also handles requests that are added in the meantime.
   bool asking_ = false;
-  /// Numbers of pending changes and reads. Both are nonzero at once only during find_leader() and
-  /// transact().
+  /// Numbers of pending changes and pending reads. At least one of them is 0, except during
+  /// find_leader() and transact().
   std::size_t changes_ = 0;
   std::size_t reads_ = 0;
 };

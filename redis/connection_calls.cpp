@@ -71,8 +71,8 @@ void Connection::hand_over(std::uint64_t place) {
   ask_service(place, std::move(asked));
 }
 
-/// Later requests may depend on the answer. To make them all wait, this call counts as both a read
-/// and a change.
+/// Looks up the leader. The lookup counts as both a read and a change, so that all later requests
+/// wait for it. They may depend on the result.
 template <class OnLeader>
 void Connection::find_leader(OnLeader on_leader) {
   call_begun();

@@ -1,5 +1,5 @@
-// Commands for locks, and scripts. Each one is a transaction of the lock service. Every node can
-// run those, so clients are never redirected.
+// Lock commands and scripts. Each runs as one transaction of the lock service. Any node can run
+// these transactions, so clients are never redirected.
 #include <utility>
 #include <variant>
 
@@ -12,11 +12,11 @@ namespace ticketd::redis {
 
 /// A command or a script, from its arrival until it is answered.
 struct LockCall {
-  /// The command with its name, or the KEYS of a script followed by its ARGV.
+  /// For a command, its name and arguments. For a script, its KEYS followed by its ARGV.
   std::vector<std::string> words;
   /// The client's identity when the request arrived. A pipelined AUTH may change it later.
   access::Principal principal;
-  /// Null for a command.
+  /// The script to run, or null if this call is a plain command.
   Scripts::Bytecode script{};
   std::size_t script_keys = 0;
   /// The encoded reply of the last attempt.
@@ -44,7 +44,7 @@ Result<std::string> attempt_call(LockCall& call, lock::Draft& draft, Interpreter
   return bytes;
 }
 
-/// Returns the error reply for a transaction that has no outcome.
+/// Returns the error reply for a lock transaction that was refused or whose outcome is unknown.
 std::string lock_failure(const lock::Answer& answer) {
   if (const auto* unknown = std::get_if<services::Unknown>(&answer)) {
     return "UNKNOWN outcome unknown: " + unknown->message +
@@ -92,8 +92,8 @@ void Connection::ask_locks(LockCall call) {
   ask(ParsedCommand{Locking{std::make_shared<LockCall>(std::move(call)), bytes}});
 }
 
-/// Counts as both a read and a change, so that later requests wait. The transaction may need
-/// several attempts, and they could otherwise overtake it.
+/// Runs a lock transaction. It counts as both a read and a change, so that later requests wait.
+/// Otherwise they could overtake the transaction while it is being retried.
 void Connection::transact(std::uint64_t place, const std::shared_ptr<LockCall>& call) {
   call_begun();
   ++reads_;

@@ -19,7 +19,8 @@ namespace ticketd::redis {
 
 namespace {
 
-/// Builds everything that scripts can reach. Returns their environment, and the table behind it.
+/// Lua code that builds the sandbox. It returns the read-only environment for scripts, and the
+/// table of globals that the environment wraps.
 ///
 /// The timer cannot interrupt a C function. So scripts get only C functions whose time is linear in
 /// the memory that they use. unpack and table.insert are written in Lua, because the originals
@@ -69,7 +70,7 @@ return read_only("", globals), globals
 /// Positions of the results of kSandbox, which stay on the stack of the Lua state.
 constexpr int kEnvironmentAt = 1;
 constexpr int kGlobalsAt = 2;
-/// The garbage collector runs between scripts, after they have left this much garbage.
+/// Garbage is collected between scripts, once this many bytes have accumulated.
 constexpr std::size_t kGarbageBytesMax = std::size_t{256} * 1024;
 /// Longer error messages of scripts are truncated.
 constexpr std::size_t kScriptErrorBytesMax = 512;
@@ -100,7 +101,7 @@ void push_lock_reply(lua_State* lua, const LockReply& reply) {
   std::holds_alternative<Okay>(reply) ? push_tagged(lua, "ok", "OK") : lua_pushboolean(lua, 0);
 }
 
-/// Returns the text if the top of the stack is like the result of push_tagged().
+/// If the top of the stack is a table of the form {tag = text}, returns the text.
 std::optional<std::string> tagged_text(lua_State* lua, const char* tag) {
   if (lua_type(lua, -1) != LUA_TTABLE) return std::nullopt;
   lua_pushstring(lua, tag);
@@ -125,7 +126,8 @@ class ResultWriter {
 
   Result<std::string> write_top() {
     if (auto text = tagged_text(lua_, "err")) return Error{*std::move(text)};
-    // Each level needs a slot for its element, and the innermost one needs another for a tag.
+    // Reserve one stack slot for each level of nested arrays, plus one for reading an ok or err
+    // tag.
     ENSURE(lua_checkstack(lua_, kScriptReplyDepthMax + 2) != 0);
     if (auto written = write(0); !written) return written.error();
     return std::move(bytes_);
@@ -198,7 +200,8 @@ class Interpreter::State {
     lua_pushcfunction(lua_, redis_call<true>);
     lua_pushcfunction(lua_, redis_call<false>);
     lua_call(lua_, 2, 2);
-    // One instruction can be slow, such as a comparison of long strings. So check before each one.
+    // Check the limits before every instruction, because even a single one can be slow, such as a
+    // comparison of long strings.
     lua_sethook(lua_, before_instruction, LUA_MASKCOUNT, 1);
     collect();
   }
@@ -247,7 +250,8 @@ class Interpreter::State {
     const Call& call;
     /// The limit for used_bytes_.
     std::size_t bytes_max;
-    /// Set when the script exceeds a limit. All further instructions fail, so pcall cannot help it.
+    /// Set when the script exceeds a limit. Every later instruction then fails, so the script
+    /// cannot recover with pcall.
     std::optional<Error> exceeded{};
   };
 
@@ -257,7 +261,8 @@ class Interpreter::State {
     return *static_cast<State*>(state);
   }
 
-  /// Refuses memory only while a script runs. Elsewhere, Lua could not report the error.
+  /// Lua's allocator. Enforces the memory limit only while a script runs, because at other times
+  /// Lua could not report a failed allocation.
   static void* allocate(void* state, void* block, std::size_t old_size, std::size_t size) {
     State& self = *static_cast<State*>(state);
     const std::size_t used_bytes = self.used_bytes_ - old_size + size;
@@ -338,8 +343,9 @@ class Interpreter::State {
     if (used_bytes_ > live_bytes_ + kGarbageBytesMax) collect();
   }
 
-  /// Leaves the collector stopped. So garbage counts toward a script's memory, and the collector
-  /// never runs inside the parser, where Lua 5.1 can free a string that is still in use.
+  /// Runs a full collection, then stops the collector. As a result, garbage counts toward a
+  /// script's memory limit. This also avoids a Lua 5.1 bug: a collection during parsing can free a
+  /// live string.
   void collect() {
     lua_gc(lua_, LUA_GCCOLLECT, 0);
     lua_gc(lua_, LUA_GCSTOP, 0);

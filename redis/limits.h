@@ -28,8 +28,8 @@ struct TransactionLimits {
 inline constexpr std::size_t kScriptBytesMax = 8 * 1024;
 /// Maximum number of scripts in the cache of a node.
 inline constexpr std::size_t kScriptsMax = 500;
-/// Number of scripts of kScriptBytesMax that a node compiles per second. Lua may need time that is
-/// quadratic in the size, so a script of half the size counts as a quarter.
+/// Number of maximum-size scripts that a node compiles per second. Compile time can be quadratic in
+/// the size, so a script of half the size counts as a quarter of a script.
 inline constexpr std::size_t kLargestScriptsPerSecond = 8;
 /// Maximum memory that one run allocates, including its garbage.
 inline constexpr std::size_t kScriptMemoryBytesMax = 1024 * 1024;
@@ -38,9 +38,9 @@ inline constexpr int kScriptCallArgumentsMax = 128;
 inline constexpr std::size_t kScriptReplyBytesMax = 32 * 1024;
 /// Maximum number of nested arrays in a reply.
 inline constexpr int kScriptReplyDepthMax = 8;
-/// The first part of each run, which counts toward neither of the following limits.
+/// Grace period at the start of each script run. It does not count toward the time limits below.
 inline constexpr std::chrono::microseconds kScriptTimeFree{100};
-/// Maximum processor time of one run, and of all runs in one second.
+/// Maximum processor time for one script run, and for all script runs within one second.
 inline constexpr std::chrono::milliseconds kScriptTimeMax{5};
 inline constexpr std::chrono::milliseconds kScriptTimePerSecondMax{100};
 

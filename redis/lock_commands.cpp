@@ -136,7 +136,7 @@ Status check_lock_keys(Arguments keys, lock::Draft& draft, access::Principal& pr
     if (!draft.has_room_for(key)) {
       return Error{"ERR a script may use at most " + std::to_string(lock::kStepsMax) + " locks"};
     }
-    // Reading the lock takes up its room, so that the check of the next key is right.
+    // Read the lock now, so that has_room_for() counts it when the next key is checked.
     if (keys.size() > 1) draft.owner(key);
   }
   return {};

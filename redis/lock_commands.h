@@ -21,9 +21,9 @@ struct Okay {};
 /// A null, "OK", an integer, or a bulk string.
 using LockReply = std::variant<std::monostate, Okay, std::int64_t, std::string>;
 
-/// Carries out a command of a client or of its script, if `principal` may use all of its keys.
-/// Requires at least one argument. On error, the command has changed nothing, and the message is
-/// the complete error reply.
+/// Runs a lock command from a client or a script. `principal` must have permission for every key,
+/// or the command fails. Requires at least one argument. On error, the command has changed nothing,
+/// and the message is the complete error reply.
 Result<LockReply> run_lock_command(Arguments arguments, lock::Draft& draft,
                                    access::Principal& principal);
 

@@ -83,8 +83,9 @@ struct Outcome {
   std::string message;
 };
 
-/// Use only on the event loop's thread. Each callback is called exactly once, even during shutdown:
-/// possibly before the function returns, and at the latest after about two request timeouts.
+/// Operations on the node and its cluster. Use only on the event loop's thread. Each callback is
+/// called exactly once, even during shutdown. It may be called before the function returns, and is
+/// called within about two request timeouts.
 class Operations {
  public:
   using Done = std::function<void(Outcome)>;

@@ -183,7 +183,7 @@ Parser::Step Parser::scan_data(std::string_view text) {
   if (text.size() < at_ + length_ + 2) {
     return Step::kMore;
   }
-  // Redis skips these two bytes unchecked, but anything other than CRLF means a wrong length.
+  // Unlike Redis, check the two bytes after the data. If they are not CRLF, the length was wrong.
   if (text[at_ + length_] != '\r' || text[at_ + length_ + 1] != '\n') {
     return wrong("expected CRLF after a bulk string");
   }

@@ -21,8 +21,8 @@ using Arguments = std::span<const std::string_view>;
 /// The input was consumed, and the request is not complete yet.
 struct NeedMore {};
 
-/// An error after which the start of the next request is unknown. The text is the same as in Redis
-/// where possible: "invalid bulk length".
+/// A fatal parse error: the parser cannot find the start of the next request. Where possible, the
+/// message matches Redis, for example "invalid bulk length".
 struct ProtocolError {
   std::string message;
 };
@@ -80,7 +80,7 @@ class Parser {
   std::string_view piece_;
 
   Expected expected_ = Expected::kAny;
-  /// End of the part of the request that was parsed.
+  /// Offset up to which the current request has been parsed.
   std::size_t at_ = 0;
   /// For an inline command: there is no newline before this position.
   std::size_t searched_ = 0;

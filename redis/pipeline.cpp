@@ -55,7 +55,7 @@ ParsedCommand Pipeline::take_asked(std::uint64_t place) {
   slot.state = Slot::State::kWaiting;
   slot.key_slot = slot_of(slot.asked);
   slot.text.assign(sequence_of(slot.asked));
-  // Plain fields of slot.asked, such as the shape, keep their values after the move.
+  // The move leaves scalar fields of slot.asked intact, so shape() can still read them.
   return std::move(slot.asked);
 }
 

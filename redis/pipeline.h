@@ -17,7 +17,7 @@ namespace ticketd::redis {
 class Pipeline {
  public:
   /// Adds a request that arrived at `now` and has not been passed to the service yet. Returns its
-  /// place.
+  /// position in the queue (`place` in the functions below).
   std::uint64_t push(ParsedCommand asked, Protocol protocol, metrics::Clock::time_point now);
   /// Adds a request that is answered later, but not by the service.
   std::uint64_t push_waiting(Protocol protocol);
@@ -54,9 +54,10 @@ class Pipeline {
   void end_as(std::uint64_t place, metrics::Outcome outcome) {
     ring_.at(place).counted.outcome = outcome;
   }
-  /// Answers the request. Call one of these two functions, once.
+  /// Answers the request with ticket numbers. Call either this or answer_written(), exactly once.
   void answer_numbers(std::uint64_t place, const ticket::Done& done);
-  /// If the place holds a run of identical requests, each of them gets this reply.
+  /// Answers the request with an encoded reply. If `place` holds several identical requests, each
+  /// of them gets this reply.
   void answer_written(std::uint64_t place, std::string bytes);
 
   /// Removes all replies that can be written now, appends them to `out`, and counts their requests.

@@ -42,7 +42,7 @@ std::optional<std::string_view> fault_of(std::string_view user, std::string_view
       "WRONGPASS invalid username-password pair or user is disabled.";
   if (!principal.has_access_file()) {
     if (user != kAnyUser) return kWrong;
-    principal.set_token("", password);  // used once there is an access file
+    principal.set_token("", password);  // kept in case an access file is added later
     return std::nullopt;
   }
   principal.set_token(user == kAnyUser ? "" : user, password);
@@ -59,7 +59,7 @@ struct HelloArguments {
   std::optional<Arguments> proof;
 };
 
-/// If the arguments are invalid, the message of the returned error is the reply.
+/// Parses the arguments of HELLO. On error, the message is the complete error reply.
 Result<HelloArguments> parse_hello(Arguments arguments, Protocol protocol) {
   HelloArguments hello{protocol, std::nullopt, std::nullopt};
   if (arguments.size() > 1) {

@@ -7,8 +7,8 @@
 namespace ticketd::redis {
 
 /// A redirect must name the slot of the client's key, even though the leader owns all slots.
-/// Clients apply a redirect only to the named slot, so with any other slot they would ask this node
-/// again.
+/// Clients update their routing only for the named slot, so a wrong slot would bring them back to
+/// this node.
 std::uint16_t slot_of(const ParsedCommand& asked) {
   if (const auto* request = std::get_if<ticket::Request>(&asked.what)) {
     return request->sequence.empty() ? 0 : key_slot(request->sequence);

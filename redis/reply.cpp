@@ -10,7 +10,7 @@ namespace ticketd::redis {
 namespace {
 
 constexpr std::string_view kLineEnd = "\r\n";
-/// A sign, the digits of a 64-bit number, and the protocol's delimiters.
+/// Buffer size for an encoded number: the type byte, a 64-bit number with its sign, and CRLF.
 constexpr std::size_t kNumberBytes = 24;
 
 template <class Number>

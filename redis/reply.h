@@ -21,7 +21,6 @@ class ReplyWriter {
   void simple(std::string_view text);
   /// Writes an error. `text` starts with the error code: "ERR ...".
   void error(std::string_view text);
-  /// "+OK".
   void ok() { out_.append("+OK\r\n"); }
   /// Writes "+N", the reply to a TICKET without a name.
   void simple_number(std::uint64_t number);

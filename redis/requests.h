@@ -18,7 +18,7 @@ namespace ticketd::redis {
 
 /// The format of a successful reply.
 enum class Shape : std::uint8_t {
-  /// "+N".
+  /// The number as a simple string, such as "+42".
   kSimple,
   /// The first number.
   kNumber,
@@ -49,7 +49,7 @@ struct Exec {
 
 struct LockCall;
 
-/// A command for locks, or a script.
+/// A lock command or a script.
 struct Locking {
   std::shared_ptr<LockCall> call;
   /// See bytes_at_most().

@@ -10,9 +10,9 @@
 namespace ticketd::redis {
 
 /// Measures the processor time of each script, and of all scripts in the current second. Wall time
-/// would make good scripts fail on a busy machine. Processor time takes a system call, so it is
-/// measured only after the first kScriptTimeFree, which is enough for the scripts of lock
-/// libraries. Owned by the Interpreter.
+/// would make fast scripts fail on a busy machine. Reading the processor time takes a system call,
+/// so measuring starts only after kScriptTimeFree. The scripts of common lock libraries finish
+/// before that. Owned by the Interpreter.
 class ScriptTimer {
  public:
   enum class Verdict { kGoOn, kScriptTooSlow, kAllTooSlow };
@@ -39,7 +39,8 @@ class ScriptTimer {
     script_time_ += spent;
     second_time_ += spent;
     if (script_time_ >= kScriptTimeMax) return Verdict::kScriptTooSlow;
-    // A fast script also gets here if the thread was preempted. It must not fail for that.
+    // Apply the shared limit only to slow scripts. A fast one can get here if the thread was
+    // preempted.
     const bool is_slow = script_time_ >= kScriptTimeFree;
     return is_slow && second_time_ >= kScriptTimePerSecondMax ? Verdict::kAllTooSlow
                                                               : Verdict::kGoOn;

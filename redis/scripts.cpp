@@ -24,7 +24,7 @@ bool Scripts::may_compile(std::size_t bytes) {
     compiled_ = 0;
   }
   if (compiled_ >= kLargestScriptsPerSecond * kScriptBytesMax * kScriptBytesMax) return false;
-  if (bytes <= kScriptBytesMax) compiled_ += bytes * bytes;  // larger ones are refused anyway
+  if (bytes <= kScriptBytesMax) compiled_ += bytes * bytes;  // larger scripts are never compiled
   return true;
 }
 

@@ -21,11 +21,11 @@ namespace ticketd::redis {
 /// connections. Use only on the event loop's thread.
 class Scripts {
  public:
-  /// Shared, so that a pending request keeps a script that the cache has dropped.
+  /// A shared pointer, so that a pending request can still run a script that the cache has evicted.
   using Bytecode = std::shared_ptr<const std::string>;
 
-  /// Compiles and caches a script, unless it is cached already. On error, the message of this
-  /// function and of find() is the complete error reply.
+  /// Compiles and caches a script, unless it is cached already. If load() or find() fails, the
+  /// error message is the complete error reply.
   Result<Bytecode> load(std::string_view source);
   /// `digest` has 40 hexadecimal digits.
   Result<Bytecode> find(std::string_view digest);

@@ -45,7 +45,7 @@ class Transaction {
   /// is true, and take_lookup() if reads() is true.
   std::vector<ticket::Request> take_requests();
   ticket::Lookup take_lookup();
-  /// These accessors leave the request in this object.
+  /// Unlike take_requests() and take_lookup(), these accessors do not move anything out.
   const std::vector<ticket::Request>& requests() const { return requests_; }
   const ticket::Lookup& lookup() const { return lookup_; }
 
@@ -63,7 +63,7 @@ class Transaction {
     Reply* reply = nullptr;
     /// Format of the reply, for commands that the service answers.
     Shape shape = Shape::kSimple;
-    /// Number of commands in this part if it takes tickets. For a read, the number of sequences.
+    /// For a part that takes tickets, the number of commands. For a read, the number of sequences.
     std::uint32_t size = 1;
     /// The argument of a command that is answered without the service.
     std::optional<std::string> text{};

@@ -68,7 +68,7 @@ TEST_CASE_FIXTURE(Sandbox, "redis.call raises the error of a command, and redis.
   CHECK(run("return (pcall(redis.call, 'x'))") == "$-1\r\n");
 }
 
-TEST_CASE_FIXTURE(Sandbox, "the error of a script has its line") {
+TEST_CASE_FIXTURE(Sandbox, "a script's error message includes the line number") {
   CHECK(run("\nreturn +").starts_with("ERR script:2: "));
   CHECK(run("\n\nerror('mine')") == "ERR script:3: mine");
   CHECK(run("error()") == "ERR the script raised an error without a message");
@@ -119,17 +119,18 @@ TEST_CASE("a script that runs too long fails, even if it catches the error") {
   }
 }
 
-TEST_CASE_FIXTURE(Sandbox, "slow scripts share a limit, which does not affect fast ones") {
+TEST_CASE_FIXTURE(Sandbox, "slow scripts share a time budget, which does not affect fast scripts") {
   std::string reply = kTooSlow;
   for (int i = 0; i < 1'000 && reply == kTooSlow; ++i) reply = run("while true do end");
   CHECK(reply.starts_with("TRYAGAIN slow scripts"));
-  // A fast script is slow if the process is preempted, so it gets several chances.
+  // Retry a few times, because even a fast script can count as slow if the process is preempted.
   for (int i = 0; i < 10 && reply != ":1\r\n"; ++i) reply = run("return 1");
   CHECK(reply == ":1\r\n");
 }
 
 TEST_CASE("a script that uses too much memory fails, even if it catches the error") {
-  // One large allocation, so that the time limit cannot come first on a slow machine.
+  // Use one large allocation, so that even a slow machine hits the memory limit before the time
+  // limit.
   std::string grow = "local s = 'x' for i = 1, 14 do s = s .. s end s = s";
   for (int i = 0; i < 64; ++i) grow += " .. s";
   CHECK(Sandbox().run(grow) == kTooLarge);

@@ -78,7 +78,7 @@ TEST_CASE("a number with too many digits is refused before its line ends") {
   check_wrong("*1\r\n$" + std::string(31, '1'), "too big bulk count string");
 }
 
-TEST_CASE("a bulk string that exceeds its length is refused") {
+TEST_CASE("a bulk string that is longer than its declared length is refused") {
   check_wrong("*1\r\n$3\r\nPING\r\n", "expected CRLF after a bulk string");
   check_wrong("*1\r\n$4\r\nPING\n\n", "expected CRLF after a bulk string");
 }
@@ -94,7 +94,7 @@ TEST_CASE("a request exactly at a limit is accepted, and a larger one is refused
   check_wrong("*4\r\n", "invalid multibulk length", limits);
   check_every_cut(written({"abcde"}), {{{"abcde"}}, ""}, limits);
   check_wrong("*1\r\n$6\r\n", "invalid bulk length", limits);
-  const std::string fits = written({"abcde", "abcde", "ab"});  // 4 + 11 + 11 + 8
+  const std::string fits = written({"abcde", "abcde", "ab"});  // 4 + 11 + 11 + 8 bytes
   check_every_cut(fits, {{{"abcde", "abcde", "ab"}}, ""}, {3, 5, fits.size()});
   check_wrong(fits, "too big request", {3, 5, fits.size() - 1});
 }

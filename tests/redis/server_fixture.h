@@ -1,5 +1,6 @@
-// A server on a loopback socket, a service and a node whose answers the test controls, and clients.
-// All share an event loop, which the test runs until a condition holds.
+// Test fixture with a Redis server on a loopback socket, and its clients. The test controls the
+// answers of the ticket service and of the node. Everything runs on one event loop, which the test
+// drives until a condition holds.
 #pragma once
 
 #include <doctest/doctest.h>

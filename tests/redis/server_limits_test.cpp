@@ -25,7 +25,7 @@ TEST_CASE_FIXTURE(
   CHECK(client->received == "+1\r\n-ERR Protocol error: expected '$', got ':'\r\n");
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "a request above a size limit is malformed") {
+TEST_CASE_FIXTURE(ServerFixture, "a request that exceeds a size limit gets a protocol error") {
   CHECK(exchange("*65\r\n") == "-ERR Protocol error: invalid multibulk length\r\n");
   CHECK(exchange("*1\r\n$16385\r\n") == "-ERR Protocol error: invalid bulk length\r\n");
   CHECK(exchange(std::string(65'537, 'x')) == "-ERR Protocol error: too big inline request\r\n");
@@ -83,7 +83,7 @@ TEST_CASE_FIXTURE(
   CHECK(service.last < 3'000'000);
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "a client that reads late still gets everything") {
+TEST_CASE_FIXTURE(ServerFixture, "a client that is slow to start reading still gets every reply") {
   start_limited({.output_bytes = 4096, .stalled_time = 20s});
   auto client = connect(false);
   client->send(repeated("*2\r\n$4\r\nECHO\r\n$100\r\n" + std::string(100, 'x') + "\r\n", 50'000) +

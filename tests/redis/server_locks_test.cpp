@@ -77,7 +77,8 @@ std::string digest_of(const std::string& script) { return hexadecimal(sha1(scrip
 
 }  // namespace
 
-TEST_CASE_FIXTURE(LockServer, "SET takes a free lock, and never one with a different token") {
+TEST_CASE_FIXTURE(LockServer,
+                  "SET takes a free lock, but not a lock that is held with a different token") {
   CHECK(exchange("SET a ann XX\r\nSET a ann nx px 5000\r\nSET a ann NX\r\nSETNX a bob\r\n") ==
         kFree + "+OK\r\n" + kFree + ":0\r\n");
   CHECK(exchange("SET a bob\r\n").starts_with("-ERR the lock a is held with a different token"));
@@ -128,7 +129,9 @@ TEST_CASE_FIXTURE(LockServer, "invalid names, tokens, times and options take no 
   CHECK(locks.table.held() == 0);
 }
 
-TEST_CASE_FIXTURE(LockServer, "LOCK.NUMBER gives the holder a number, which a renewal keeps") {
+TEST_CASE_FIXTURE(
+    LockServer,
+    "LOCK.NUMBER returns the holder's fencing number, which a renewal does not change") {
   CHECK(exchange("SET a ann\r\nLOCK.NUMBER a ann\r\nLOCK.NUMBER a bob\r\nLOCK.NUMBER b ann\r\n") ==
         "+OK\r\n:7001\r\n" + kFree + kFree);
   CHECK(exchange("SET a ann PX 50\r\nLOCK.NUMBER a ann\r\n") == "+OK\r\n:7001\r\n");
@@ -137,7 +140,7 @@ TEST_CASE_FIXTURE(LockServer, "LOCK.NUMBER gives the holder a number, which a re
             .starts_with("-ERR the lock gets its number when the script ends"));
 }
 
-TEST_CASE_FIXTURE(LockServer, "SREM finds no member, and does not change a lock") {
+TEST_CASE_FIXTURE(LockServer, "SREM removes nothing, and fails if the key is a lock") {
   CHECK(exchange("SET a ann\r\nSREM b x\r\nSREM a ann\r\nGET a\r\n") ==
         "+OK\r\n:0\r\n-WRONGTYPE the key is a lock, not a set\r\n" + kHeldByAnn);
 }
@@ -189,7 +192,8 @@ TEST_CASE("a full cache drops the script that was not used for the longest time"
   CHECK_FALSE(scripts.find(digest_of(source(1))).ok());
 }
 
-TEST_CASE_FIXTURE(LockServer, "the client gets only the reply of the last attempt") {
+TEST_CASE_FIXTURE(LockServer,
+                  "if a lock command is retried, the client gets only the last attempt's reply") {
   auto client = begin("SETNX a bob\r\nPING\r\n");
   CHECK(attempt());
   locks.apply(lock::Take{"a", "ann", 1'000});
@@ -198,7 +202,8 @@ TEST_CASE_FIXTURE(LockServer, "the client gets only the reply of the last attemp
   CHECK(client->received == ":0\r\n+PONG\r\n");
 }
 
-TEST_CASE_FIXTURE(LockServer, "a command for locks overlaps with no other request") {
+TEST_CASE_FIXTURE(LockServer,
+                  "a lock command never runs concurrently with other requests on its connection") {
   service.hold = hold = true;
   auto client = connect();
   client->send("TICKET\r\nSET a ann\r\nGET a\r\nTICKET\r\n");
@@ -223,7 +228,7 @@ TEST_CASE_FIXTURE(LockServer, "the event loop gets a turn between the scripts of
   CHECK(client->wait_for(repeated(":1\r\n", 4)));
 }
 
-TEST_CASE_FIXTURE(LockServer, "an error says whether a command for locks may have taken effect") {
+TEST_CASE_FIXTURE(LockServer, "the error reply says whether a lock command may have taken effect") {
   using Why = services::Refusal::Why;
   auto client = begin(repeated("SET a ann\r\n", 4));
   for (const lock::Answer& answer : {lock::Answer(services::Refusal{Why::kNoLeader, "w"}),
@@ -245,13 +250,13 @@ TEST_CASE_FIXTURE(LockServer, "a script is not run again after the server has cl
   CHECK(locks.table.held() == 0);
 }
 
-TEST_CASE_FIXTURE(LockServer, "commands for locks are refused in a transaction") {
+TEST_CASE_FIXTURE(LockServer, "lock commands are refused inside MULTI") {
   CHECK(exchange("MULTI\r\nSET a ann\r\nEXEC\r\n")
             .starts_with("+OK\r\n-ERR SET is not allowed in a transaction\r\n-EXECABORT"));
   CHECK(locks.table.held() == 0);
 }
 
-TEST_CASE_FIXTURE(LockServer, "COMMAND has the keys of a script, for cluster clients") {
+TEST_CASE_FIXTURE(LockServer, "COMMAND reports the keys of a script, which cluster clients need") {
   CHECK(exchange("COMMAND INFO EVAL\r\n").find("+movablekeys\r\n:0\r\n:0\r\n:0\r\n") !=
         std::string::npos);
   CHECK(exchange("COMMAND GETKEYS EVALSHA x 2 a b c\r\n") == "*2\r\n$1\r\na\r\n$1\r\nb\r\n");

@@ -54,7 +54,8 @@ TEST_CASE_FIXTURE(ServerFixture, "a transaction reads all its sequences atomical
         std::vector<std::string>{"a", "b", "none", "b"});
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "a transaction that needs no leader works without one") {
+TEST_CASE_FIXTURE(ServerFixture,
+                  "a transaction without ticket commands works while there is no leader") {
   service.leader = services::NoLeader{};
   CHECK(exchange("MULTI\r\nEXEC\r\nHELLO 3\r\nMULTI\r\nPING\r\nECHO x\r\nUNWATCH\r\nEXEC\r\n")
             .ends_with(repeated(kQueued, 3) + array(3) + "+PONG\r\n$1\r\nx\r\n+OK\r\n"));
@@ -155,7 +156,8 @@ TEST_CASE_FIXTURE(ServerFixture, "if a whole transaction fails, the reply to EXE
   REQUIRE(client->wait_for("-MOVED 15495 l:1\r\n"));
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "a command that fails during EXEC is an error in the array") {
+TEST_CASE_FIXTURE(ServerFixture,
+                  "a command that fails during EXEC gets an error element in the reply array") {
   using Why = ticket::NotDone::Why;
   service.answer_group = std::vector<ticket::Answer>{
       ticket::Done{.first = 7, .count = 1, .times = 2}, ticket::NotDone{Why::kKeyReused, "words"},
