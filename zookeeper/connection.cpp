@@ -90,8 +90,8 @@ Connection::Connection(serve::Connection& connection, Owner& owner)
 
 Connection::~Connection() { leave_tree(); }
 
-/// Detaches from the session. The session expires early if the client has never used the tree and
-/// is not allowed to use it. Otherwise unauthenticated clients could pile up sessions.
+/// Detaches from the session. If the client has no permission for the tree and has never used it,
+/// the session expires early, so that unauthenticated clients cannot pile up sessions.
 void Connection::leave_tree() {
   if (stage_ != Stage::kEntering && stage_ != Stage::kServing) return;
   owner_.tree().leave(*this, is_unused_ && !principal_.may(access::Permission::kTree));
@@ -109,7 +109,8 @@ void Connection::take(std::string_view& input) {
     input = {};
     return;
   }
-  // Once the length is known, reserve exactly the size of the frame.
+  // Moves input to partial_ until it holds `bytes` bytes. Returns false if the input runs out
+  // first.
   const auto fill = [&](std::size_t bytes) {
     const std::size_t missing = bytes - std::min(bytes, partial_.size());
     partial_.append(input.substr(0, missing));
@@ -129,7 +130,7 @@ void Connection::take(std::string_view& input) {
   take_frame(std::string_view(frame).substr(kLengthBytes));
 }
 
-/// Returns true if the client may not use the tree, and no queued auth request could change that.
+/// Returns true if the client has no permission for the tree, and has no auth request queued.
 bool Connection::is_unproven() {
   return !principal_.may(access::Permission::kTree) &&
          std::none_of(queue_.begin(), queue_.end(),
@@ -206,9 +207,9 @@ void Connection::greet(std::string_view frame) {
   std::optional<Greeting> greeting = read_greeting(frame);
   if (!greeting) return end(kNoGreeting);
   tree::Tree& tree = owner_.tree();
-  // A client must never see a state older than one it has already seen. Resumed sessions are
-  // checked later, in on_attached(). That way, a client whose cluster was deleted is told that its
-  // session has expired.
+  // Refuse a client that has seen a newer state than this node has. For a resumed session, this
+  // check is left to on_attached(), so that a client of a deleted cluster is told "session expired"
+  // instead of being refused.
   if (greeting->session == 0 && tree.zxid() > 0 &&
       greeting->last_zxid_seen > static_cast<std::int64_t>(tree.zxid())) {
     return end(kHasSeenMore);
@@ -321,7 +322,8 @@ bool Connection::start_write(Request& request) {
     }
   }
   if (!refused && !owner_.tree().write(*this, std::move(written->changes))) {
-    // Expanding the scheme `auth` to the client's identities has made the request too long.
+    // The write became too large when the ACL scheme `auth` was expanded to the client's
+    // identities.
     refused = tree::Code::kBadArguments;
   }
   if (refused) {

@@ -26,10 +26,11 @@
 
 namespace ticketd::zookeeper {
 
-/// Requests take effect and are answered in order. Consecutive writes run in parallel. A read waits
-/// until all earlier writes are applied here, and must not see later ones. A read of a single small
-/// node is deferred: later writes are sent at once, and the read is answered together with the
-/// write before it. Any other read may need the disk, so later requests wait for it.
+/// Handles one client's requests, which take effect and are answered in order. Consecutive writes
+/// run in parallel. A read waits until all earlier writes are applied here, and must not see later
+/// writes. Most reads may need the disk, so they block later requests. The exception is a
+/// "deferred" read of a single small node: later writes are sent without waiting, and the read is
+/// answered together with the write before it.
 class Connection final : public serve::Protocol, private tree::Client {
  public:
   /// The interface that a connection uses to call its server.
@@ -111,7 +112,7 @@ class Connection final : public serve::Protocol, private tree::Client {
   const tree::Identities& identities() const override { return identities_; }
   void on_operation(const tree::FindNode& find) override;
 
-  // connection.cpp: frames
+  // Frame handling (connection.cpp)
   bool take_word();
   bool is_unproven();
   void take_frame(std::string_view frame);
@@ -194,9 +195,9 @@ class Connection final : public serve::Protocol, private tree::Client {
   /// Number of requests at the front of queue_ that are pending writes or deferred reads. The first
   /// of them is a write.
   std::size_t sent_ = 0;
-  /// Number of deferred reads among them. At most kDeferredReadsMax.
+  /// Number of deferred reads in queue_. At most kDeferredReadsMax.
   std::size_t deferred_ = 0;
-  /// True while a node is being loaded, so that its read can be deferred.
+  /// True while a node is being loaded into the cache in preparation for a deferred read.
   bool loading_ = false;
   /// True if the first request in queue_ is a pending read.
   bool reading_ = false;

@@ -1,4 +1,4 @@
-// Reads in a pipeline that do not delay the writes after them.
+// Deferred reads: pipelined reads that let later writes proceed without waiting.
 #include <utility>
 
 #include "zookeeper/connection.h"
@@ -8,8 +8,8 @@ namespace ticketd::zookeeper {
 
 namespace {
 
-/// Deferred reads are answered even if the client does not read its answers. Their nodes may have
-/// grown to the maximum size by then, so this limit bounds the memory.
+/// Maximum number of deferred reads per connection. Bounds the memory for their answers, which are
+/// produced even if the client has stopped reading, and can each reach the maximum node size.
 constexpr std::size_t kDeferredReadsMax = 16;
 static_assert(kDeferredReadsMax * kFrameBytesMax <= kUnreadBytesMax / 2);
 
@@ -22,7 +22,8 @@ bool Connection::defer_read(Request& request) {
     if (request.op != Op::kExists && request.op != Op::kGetData) return false;
     const std::string path = path_of(request.op, request.body);
     if (path.empty() || loading_) return false;
-    // Load the node now, because the answer cannot wait for the disk later.
+    // Load the node now. A deferred read is answered while an entry is applied, and cannot wait for
+    // the disk at that point.
     if (!reader_->is_cached(path)) {
       loading_ = true;
       reader_->bare_node(path, [this](const std::optional<tree::Node>&) {
@@ -39,10 +40,11 @@ bool Connection::defer_read(Request& request) {
   return true;
 }
 
-/// Answers the deferred reads that follow the write that was just answered. They see the tree as
-/// that write left it, so their watches fire for the later operations of the same entry.
+/// Answers the deferred reads that are queued right after the write that was just answered. They
+/// see the tree as of that write, so later operations in the same entry trigger their watches.
 void Connection::on_operation(const tree::FindNode& find) {
-  const bool was_advancing = std::exchange(advancing_, true);  // on_settled() advances
+  // Suppress advance() during the loop. on_settled() calls it afterward.
+  const bool was_advancing = std::exchange(advancing_, true);
   while (sent_ > 0 && queue_.front().is_deferred) {
     const bool may_read = !is_certificate_void() && principal_.may(access::Permission::kTree);
     if (queue_.front().op != Op::kPing && !may_read) {

@@ -204,8 +204,7 @@ struct Connection::MultiRead {
   std::string results;
   /// Number of events that were sent before the first read.
   std::uint64_t events = 0;
-  /// True while the loop runs. A read that ends immediately continues the loop instead of
-  /// recursing.
+  /// True while the loop in read_on() runs. Prevents recursion when a read completes immediately.
   bool looping = false;
   bool answered = false;
 };

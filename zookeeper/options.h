@@ -22,10 +22,11 @@ inline constexpr std::size_t kUnauthenticatedFrameBytesMax = 64 << 10;
 /// Maximum number of identities per connection. Limited because every write includes all of them.
 inline constexpr std::size_t kIdentitiesMax = 20;
 inline constexpr std::size_t kCredentialBytesMax = 512;
-/// The connection is closed if the answers and events that the client has not read exceed this
-/// size.
+/// Maximum size of the answers and events that a client has not read. Beyond it, the connection is
+/// closed.
 inline constexpr std::size_t kUnreadBytesMax = 32 << 20;
-/// Once the answers to a request with several reads exceed this size, its remaining reads fail.
+/// Maximum size of the answer to a multi-read request. Once it is exceeded, the remaining reads
+/// fail.
 inline constexpr std::size_t kMultiReadBytesMax = 4 << 20;
 
 /// These timeouts are longer than any session timeout. So if a client stops sending or reading, its

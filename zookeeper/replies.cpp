@@ -24,9 +24,8 @@ void put_result(jute::Writer& out, Op op, const tree::Verdict& result) {
   }
 }
 
-/// In the answer to a multi, ZooKeeper reports some operations as different ones, and clients rely
-/// on this. Returns the operation to report for `op`: create for create2, and create2 for
-/// createContainer and createTTL.
+/// Returns the operation code to report for `op` in the answer to a multi. ZooKeeper reports
+/// create2 as create, and reports createContainer and createTTL as create2. Clients rely on this.
 Op told_as(Op op) {
   if (op == Op::kCreateContainer || op == Op::kCreateTtl) return Op::kCreate2;
   return op == Op::kCreate2 ? Op::kCreate : op;

@@ -1,4 +1,5 @@
-// Four-letter words, which monitors send instead of a connect request.
+// ZooKeeper's four-letter commands, such as `ruok`, which monitoring tools send instead of a
+// connect request.
 #pragma once
 
 #include <cstddef>
@@ -23,7 +24,7 @@ struct Role {
   std::size_t synced = 0;
 };
 
-/// Facts about the server from which the answers are composed.
+/// The data about the server that is needed to answer four-letter commands.
 struct Facts {
   struct Client {
     std::string address;

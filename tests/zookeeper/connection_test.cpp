@@ -35,7 +35,7 @@ TEST_CASE_FIXTURE(Three, "a member delays its responses while it has no contact 
   run_for(kSecond);
   CHECK_FALSE(client.has_received());
   network.heal();
-  CHECK(client.error_of(asked) == 0);  // the state before the node was deleted
+  CHECK(client.error_of(asked) == 0);  // the read ran before the node was deleted
   const auto event = client.receive();
   REQUIRE(event);
   CHECK(event->xid == kEventXid);

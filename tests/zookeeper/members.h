@@ -1,5 +1,6 @@
-// Members in virtual time that serve ZooKeeper clients on real sockets, and a client that sends
-// frames. Virtual time advances whenever all sockets are idle, so no test waits for the clock.
+// Test cluster whose members run in virtual time but serve ZooKeeper clients on real sockets. Also
+// provides a minimal client. Virtual time advances whenever all sockets are idle, so no test waits
+// for the real clock.
 #pragma once
 
 #include <doctest/doctest.h>
@@ -162,7 +163,7 @@ class Client {
  private:
   Client(Members& members, std::uint64_t member, std::uint64_t wanted, const std::string& password)
       : members_(members), client_(members.loop, members.ports.at(member)->port()) {
-    // Otherwise the kernel could delay a request while virtual time runs on.
+    // Disable Nagle's algorithm, which could hold back a request while virtual time advances.
     client_.socket().set_option(asio::ip::tcp::no_delay(true));
     client_.send(jute::framed([&](jute::Writer& out) {
       out.i32(0);

@@ -33,13 +33,13 @@ std::string answer_line(std::int32_t xid, Code code, const std::string& value) {
   return std::to_string(xid) + ": " + std::to_string(static_cast<int>(code)) + " " + value;
 }
 
-/// What one client should receive from a server that does one thing at a time. All nodes have the
-/// same parent.
+/// Reference model: computes what a client would receive from a strictly sequential server. Assumes
+/// that all nodes have the same parent.
 class OneAtATime {
  public:
   explicit OneAtATime(const History& history) : history_(history) {}
 
-  /// Carries out the step at the point in the history that the header of its answer names.
+  /// Runs the step at position `zxid` in the history. `zxid` comes from the server's actual answer.
   void carry_out(std::int32_t xid, const Step& step, std::int64_t zxid) {
     // No request may take effect before an earlier request of the same client.
     RC_ASSERT(zxid >= zxid_);
@@ -139,7 +139,7 @@ struct Pipeline {
   std::vector<std::string> lines;
 };
 
-/// Returns a number below `end`. Small test cases get all of these numbers too.
+/// Returns a random number below `end`. Uses the full range regardless of RapidCheck's test size.
 int below(int end) { return *rc::gen::resize(rc::kNominalSize, rc::gen::inRange(0, end)); }
 
 Step any_step(const std::string& parent, int number) {
@@ -158,7 +158,8 @@ Step any_step(const std::string& parent, int number) {
   return step;
 }
 
-TEST_CASE("mixed pipelines get the answers and events of a server that does one thing at a time") {
+TEST_CASE(
+    "pipelined reads and writes get the same answers and events as from a sequential server") {
   testing::Members members(3);
   const std::uint64_t leader = members.await_leader();
   int cases = 0;
@@ -206,12 +207,12 @@ std::uint64_t entries_for(Op read, std::size_t data_bytes, bool is_cached = true
   return state.position().index.value - before.value;
 }
 
-TEST_CASE("writes share an entry although there are reads of small nodes between them") {
+TEST_CASE("writes share a log entry even if there are reads of small nodes between them") {
   for (const Op read : {Op::kGetData, Op::kExists, Op::kPing}) CHECK(entries_for(read, 10) < 16);
   CHECK(entries_for(Op::kGetData, 10, false) < 16);
 }
 
-TEST_CASE("a read between two writes gets no data if its permission is removed while it waits") {
+TEST_CASE("a deferred read returns no data if the client loses its permission while it waits") {
   testing::Members members(1);
   tree::Tree& tree = members.at(1).services->tree;
   const Options options;
@@ -231,7 +232,7 @@ TEST_CASE("a read between two writes gets no data if its permission is removed w
   while (const auto message = client.receive()) REQUIRE(message->xid != read);
 }
 
-TEST_CASE("the answers that wait for one entry are limited in number and in size") {
+TEST_CASE("reads are deferred only up to a maximum count, and only for small nodes") {
   CHECK(entries_for(Op::kGetData, 10) >= 4);
   CHECK(entries_for(Op::kGetData, tree::kDataHereMax + 1) == 64);
 }

@@ -74,7 +74,7 @@ TEST_CASE_FIXTURE(One, "each type of read has its own response") {
   make("/a/b");
   make("/a/c");
   CHECK(read(Op::kExists, "/a").size() == kStatBytes);
-  CHECK(read(Op::kGetData, "/a").size() == 4 + kStatBytes);  // no data
+  CHECK(read(Op::kGetData, "/a").size() == 4 + kStatBytes);  // the node has no data
   CHECK(texts(read(Op::kGetChildren, "/a")) == std::vector<std::string>{"b", "c"});
   const std::string listed = read(Op::kGetChildren2, "/a");
   CHECK(listed.size() == read(Op::kGetChildren, "/a").size() + kStatBytes);
@@ -114,11 +114,11 @@ TEST_CASE_FIXTURE(One, "a reconnected client gets exactly the events that it has
   const auto watch = [&](std::uint64_t since) {
     return client.send_body(Op::kSetWatches, [&](jute::Writer& out) {
       out.i64(since);
-      out.count(3);  // the nodes whose data it watches
+      out.count(3);  // number of data watches
       out.text("/changed");
       out.text("/deleted");
       out.text("no path");
-      out.count(2);  // the nodes whose creation it waits for
+      out.count(2);  // number of watches for nodes that do not exist yet
       out.text("/created");
       out.text("/coming");
       out.count(0);

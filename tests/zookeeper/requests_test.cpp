@@ -172,7 +172,7 @@ TEST_CASE("the flags of a create request set the node's type, and must match the
   }
 }
 
-TEST_CASE("the path of a sequential node must be valid with every number") {
+TEST_CASE("the path of a sequential node must be valid for any sequence number that is appended") {
   constexpr std::int32_t kSequential = 2;
   const auto is_accepted = [](const std::string& path) {
     const std::string body = create(path, kSequential);

@@ -19,7 +19,7 @@ class Reader {
   std::int32_t i32();
   std::int64_t i64();
   bool boolean();
-  /// Returns nullopt for null, which differs from empty.
+  /// Reads a byte string. Returns nullopt for a null string, which is different from an empty one.
   std::optional<std::string> buffer();
   /// Reads null as an empty string, because some clients encode empty strings as null.
   std::string text();
@@ -68,7 +68,7 @@ class Frame {
   const std::size_t begin_;
 };
 
-/// Appends a complete frame, whose contents `write` adds with a Writer.
+/// Returns a complete frame. Calls `write` with a Writer to produce the contents.
 template <class Write>
 std::string framed(Write write) {
   std::string out;
