@@ -45,12 +45,13 @@ void Node::State::handle(MemberId from, const AppendRequest& request) {
   }
   note_leader(from);
   if (reception.install != SnapshotReception::Install::kNone) {
-    return;  // the log is about to be replaced
+    return;  // a snapshot is about to replace the log
   }
   const std::span<const Entry> news = not_held(log, request.entries);
   const Index proved = request.prev_log_index + request.entries.size();
   if (request.prev_log_index < commit_index()) {
-    // Our committed entries match the leader's, so tell the leader to continue after them.
+    // The request begins inside our committed entries, which must match the leader's. Tell the
+    // leader to continue after our commit index.
     const bool conflicts = !news.empty() && news.front().index <= commit_index();
     ENSURE_MSG(!conflicts, "a leader contradicts a committed entry");
     acknowledge_append(from, commit_index());
@@ -64,8 +65,8 @@ void Node::State::handle(MemberId from, const AppendRequest& request) {
   if (!news.empty()) {
     store(news);
   }
-  // This request proves that our log matches the leader's only up to `proved`, so commit no
-  // further. Later entries may come from an earlier leader.
+  // This request only proves that our log matches the leader's up to `proved`. Do not commit later
+  // entries, because they may come from an earlier leader.
   commit_as_follower(std::min(request.commit_index, proved));
   acknowledge_append(from, proved);
 }
@@ -108,7 +109,7 @@ void Node::State::commit_as_follower(Index index) {
   }
   hard.commit_index = index;
   if (reception.file && reception.file->snapshot_id.index <= index) {
-    drop_reception();  // no longer needed
+    drop_reception();  // the log has caught up with the snapshot that is being received
   }
 }
 

@@ -48,8 +48,8 @@ void Node::State::tick_leader() {
   if (now >= leading->heartbeat_due) {
     leading->heartbeat_due = now + options.heartbeat_interval;
     broadcast_heartbeat();
-    confirm_read_round();  // after a change of configuration fewer responses may suffice
-    push_transfer();       // an earlier request may have been lost
+    confirm_read_round();  // after a configuration change, fewer responses may be enough
+    push_transfer();       // an earlier TimeoutNow may have been lost
   }
   for (Progress& follower : leading->followers) {
     if (follower.snapshot.due && now >= *follower.snapshot.due) {

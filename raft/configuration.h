@@ -48,8 +48,8 @@ struct Member {
   /// If false, the member is a learner. It receives the log but does not count toward majorities
   /// (thesis 4.2.1).
   bool voter = false;
-  /// The leader promotes this learner as soon as it has caught up. The flag is replicated, so a new
-  /// leader can still promote the learner if this leader fails.
+  /// If true, the leader promotes this learner as soon as it has caught up. The flag is replicated,
+  /// so a promotion survives a change of leader.
   bool promote = false;
   /// The member that this member replaces (`join --replace`). The replaced member is removed once
   /// this member is a voter.
@@ -103,11 +103,11 @@ class Configuration {
   /// empty list once the cluster is open.
   const std::vector<std::string>& founders() const;
   bool is_open() const { return founders_ == nullptr; }
-  /// Returns true if the cluster is closed, but all initial members are voters already. They stay
-  /// voters until the cluster is open.
+  /// Returns true if all initial members have become voters, but the cluster has not opened yet.
+  /// They stay voters until it opens.
   bool is_full() const;
-  /// Returns a closed copy, in which `founders` are the peer addresses of the initial members.
-  /// Requires 1 to kMaxFounders addresses, and a log format that can store them.
+  /// Returns a copy that is marked as closed, with `founders` as the peer addresses of the initial
+  /// members. Requires 1 to kMaxFounders addresses, and a log format that can store them.
   Configuration closed_for(std::vector<std::string> founders) const;
   Configuration opened() const;
 

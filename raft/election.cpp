@@ -24,9 +24,9 @@ void Node::State::hurry() {
     election_due = std::min(election_due, now + *fast_retry + random.below(*fast_retry));
 }
 
-/// Counts a voter that has refused this candidate or is unreachable. Starts the next attempt soon
-/// if the remaining voters cannot form a majority. The `+ 1` stands for the failed leader, which
-/// cannot vote either.
+/// Counts a voter that has refused this candidate or is unreachable. If the remaining voters cannot
+/// form a majority, the next election attempt starts soon. The failed leader cannot vote either,
+/// which explains the `+ 1`.
 void Node::State::count_refusal() {
   ++refusals;
   if (refusals + 1 > configuration().voter_count() - configuration().quorum_size()) {
@@ -56,7 +56,7 @@ void Node::State::disconnected(MemberId member) {
 
 void Node::State::election_timed_out() {
   if (role == Role::kCandidate && !gate.is_durable(hard) && may_campaign()) {
-    arm_election_timer();  // our own vote is not durable yet, so no requests were sent
+    arm_election_timer();  // our vote requests are still waiting for the disk, so keep waiting
   } else if (may_campaign()) {
     become_pre_candidate();
   } else {
@@ -65,9 +65,9 @@ void Node::State::election_timed_out() {
   }
 }
 
-// A server that is being removed may still have to campaign until its removal is committed. The
-// other servers may lack the removal entry, in which case their logs are too short to win this
-// server's vote (thesis 4.2.2).
+// A server that is being removed may have to campaign until its removal is committed. If the other
+// servers lack the removal entry, their logs are too short to get this server's vote, so it may be
+// the only one that can win (thesis 4.2.2).
 bool Node::State::may_campaign() const {
   const bool leaving = log.configuration().index > commit_index() &&
                        committed_configuration().configuration.is_voter(self());
@@ -137,7 +137,7 @@ void Node::State::handle(MemberId from, const VoteRequest& request) {
     // split the votes.
     become_follower(current_term(), std::nullopt);
     if (fast_retry) {
-      arm_next_attempt();  // responses to this attempt may still arrive
+      arm_next_attempt();  // our own attempt is over, so schedule the next one
     }
   }
   send(from, VoteResponse{.term = granted_now ? request.term : current_term(),

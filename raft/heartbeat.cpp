@@ -24,8 +24,8 @@ void Node::State::send_heartbeat(Progress& follower) {
                                      .round = leading->reads.round});
 }
 
-/// Sends the commit index immediately if a client of a follower is waiting for a committed entry
-/// (see Node::announce()). Otherwise the next append or regular heartbeat carries the index.
+/// Sends the commit index to the follower right away if an entry marked by Node::announce() has
+/// been committed. Otherwise the index goes out with the next append or regular heartbeat.
 void Node::State::announce_commit(Progress& follower) {
   const Index committed = std::min(follower.match_index, commit_index());
   if (follower.told_commit < std::min(committed, leading->announced)) {
@@ -42,7 +42,8 @@ void Node::State::broadcast_heartbeat() {
 void Node::State::handle(MemberId from, const HeartbeatRequest& request) {
   note_leader(from);
   if (reception.install == SnapshotReception::Install::kNone) {
-    // The leader caps this commit index at the entries that we acknowledged as durable.
+    // The leader's heartbeat only commits entries that we have acknowledged as durable, so they
+    // must be in our log.
     ENSURE_MSG(request.commit_index <= log.last_index(),
                "the log has lost entries that this node acknowledged");
     commit_as_follower(request.commit_index);

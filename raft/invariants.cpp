@@ -80,7 +80,7 @@ void Node::State::check_follower(const Progress& follower) const {
     bytes += append.bytes;
   }
   ENSURE_EQ(bytes, follower.window_bytes);
-  // Only the last append may push the window over the limit.
+  // Without its newest append, the window must be below the byte limit.
   ENSURE(follower.window.empty() ||
          bytes - follower.window.back().bytes < options.max_inflight_bytes);
   ENSURE_LT(before, follower.next_index);

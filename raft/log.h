@@ -71,9 +71,10 @@ class Log {
 
   SnapshotId compacted_;  // compacted_.index <= last_
   Index last_;
-  /// the first one begins at compacted_.index + 1; empty for an empty log
+  /// The first term begins at compacted_.index + 1. Empty if the log has no entries.
   std::vector<TermStart> term_starts_;
-  std::vector<ConfigurationAt> configurations_;  // never empty; only the first is <= compacted_
+  /// Never empty. Only the first configuration has an index <= compacted_.index.
+  std::vector<ConfigurationAt> configurations_;
   std::deque<Entry> cached_;                     // consecutive, ends at last_
   std::size_t cached_bytes_ = 0;                 // the sum of charge() over cached_
 };

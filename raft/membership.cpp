@@ -20,7 +20,8 @@ bool has_to_replace(const Configuration& configuration, const Member& member) {
   return member.voter && member.replaces && configuration.find(*member.replaces) != nullptr;
 }
 
-/// Returns the configuration without member `id`. Also clears each `replaces` that names `id`.
+/// Returns the configuration without member `id`. Also clears Member::replaces in any member that
+/// was replacing `id`.
 Configuration removed(const Configuration& configuration, MemberId id) {
   std::vector<Member> members = configuration.without(id).members();
   for (Member& member : members) {
@@ -65,8 +66,8 @@ Answer<Node::Admitted> Node::State::add_learner(Member member, bool replace) {
   }
   const Member* existing = configuration().find_node(member.id.node);
   if (existing != nullptr && member.join_token != 0 && existing->join_token == member.join_token) {
-    // A node that joined as a permanent learner may repeat that request because it has not yet
-    // heard that it was promoted. The repeated request must not undo the promotion.
+    // A node that joined as a permanent learner may repeat its join request before it learns that
+    // it was promoted. The repeated request must not undo the promotion.
     return existing->stays_learner() && member.promote ? promote(*existing)
                                                        : admitted_before(existing->id);
   }
@@ -83,7 +84,7 @@ Answer<Node::Admitted> Node::State::add_learner(Member member, bool replace) {
   member.replaces.reset();
   if (existing != nullptr) {
     if (has_to_replace(next, *existing)) {
-      return Refusal::kChangePending;  // the removal of an earlier incarnation comes first
+      return Refusal::kChangePending;  // an earlier incarnation of this node must be removed first
     }
     if (existing->voter) {
       member.replaces = existing->id;
@@ -194,9 +195,10 @@ bool Node::State::caught_up(MemberId learner) const {
          follower->match_index + kPromotionLag >= log.last_index();
 }
 
-/// Returns true if the cluster is closed, `learner` has been silent for a long time, and the
-/// initial member it was meant to replace is alive. The learner's node may have restarted with a
-/// different identity. Unless the learner is removed, the cluster would then never open.
+/// Returns true if `learner` is an abandoned replacement: the cluster is not open yet, the learner
+/// has been silent for a long time, and the initial member that it should replace is alive. This
+/// can happen if the learner's node restarts with a different identity. The cluster cannot open
+/// until such a learner is removed.
 bool Node::State::is_abandoned(const Member& learner) const {
   const Progress* follower = find_follower(learner.id);
   return !configuration().is_open() && !learner.voter && learner.replaces &&
@@ -238,9 +240,9 @@ void Node::State::refresh_followers() {
                   });
 }
 
-/// Returns true if every initial member has stored a configuration that lists exactly the initial
-/// members, all as voters. From then on, these nodes cannot bootstrap a second cluster as long as
-/// at least one of them keeps its disk.
+/// Returns true if every initial member has stored the configuration in which the initial members,
+/// and no others, are voters. After that, these nodes cannot bootstrap a second cluster unless all
+/// of them lose their disks.
 bool Node::State::all_founders_hold_it() const {
   const Index full = log.configuration().index;
   return configuration().is_full() &&

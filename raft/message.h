@@ -25,7 +25,7 @@ struct VoteRequest {
 };
 
 struct VoteResponse {
-  /// The requested term if this grants a PreVote. Otherwise the voter's current term.
+  /// If a PreVote is granted, the term from the request. Otherwise the voter's current term.
   Term term;
   bool pre_vote = false;
   bool granted = false;
@@ -47,12 +47,12 @@ struct AppendRequest {
 struct AppendResponse {
   Term term;
   bool success = false;
-  /// After success, the last index up to which the follower's log is durable and equal to the
-  /// leader's. After a refusal, the prev_log_index that was refused.
+  /// On success, the follower's log is durable and matches the leader's up to this index. On
+  /// refusal, this is the prev_log_index of the refused request.
   Index index;
-  /// Set in a refusal. Identifies the follower's last entry before `index` whose term is at most
-  /// the refused prev_log_term. The leader then looks for its own last entry with an index <=
-  /// `conflict_index` and a term <= `conflict_term`, and continues from there (Raft 5.3).
+  /// On refusal, a hint for the leader: the follower's last entry that is before `index` and has a
+  /// term <= the request's prev_log_term. The leader continues from its own last entry with an
+  /// index <= `conflict_index` and a term <= `conflict_term` (Raft 5.3).
   Index conflict_index;
   Term conflict_term;
 

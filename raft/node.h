@@ -23,13 +23,14 @@ enum class Refusal : std::uint8_t {
   kNotLeader,
   /// Leadership is being handed over.
   kTransferring,
-  /// Options::max_uncommitted_bytes is reached. Try again once something has been committed.
+  /// Options::max_uncommitted_bytes or Options::max_pending_reads has been reached. Try again
+  /// later.
   kBusy,
   /// The leader has not yet committed an entry of its own term.
   kNotReady,
   /// Another configuration change is under way.
   kChangePending,
-  /// There is no member with that id, or it cannot be the target of this request.
+  /// There is no member with that id, or the member is not eligible for this request.
   kNoSuchMember,
   /// A member with this id exists already.
   kIdInUse,
@@ -101,8 +102,8 @@ class Node {
   // --- Time --------------------------------------------------------------------------------------
   /// Returns the time at which tick() must be called next.
   Time next_deadline() const;
-  /// Handles the timeouts that have expired. Here and in all other functions, `now` must never
-  /// decrease.
+  /// Handles the timeouts that have expired. `now` must never decrease from one call on this Node
+  /// to the next.
   void tick(Time now);
 
   // --- Messages ----------------------------------------------------------------------------------
@@ -112,8 +113,8 @@ class Node {
   /// Call this when a connection to the member was lost. Messages in flight may be lost too.
   void unreachable(Time now, MemberId member);
   /// Call this when no connection to the member is left. If the member is the leader, this node
-  /// considers it dead and campaigns soon. Members that still hear from the leader will refuse to
-  /// vote.
+  /// considers it dead and campaigns soon. If the leader is in fact alive, members that still hear
+  /// from it refuse to vote.
   void disconnected(Time now, MemberId member);
 
   // --- Requests (leader only; a refused request changes nothing) ---------------------------------

@@ -26,7 +26,7 @@ const char* to_string(ReplicationState state);
 /// is sent as soon as it has been read, until the window is full. The follower decides at which
 /// offset to continue.
 struct SnapshotSending {
-  /// Unset until the owner has delivered the first chunk.
+  /// Unset until the first chunk has been read from disk.
   std::optional<SnapshotId> snapshot_id;
   std::uint64_t file_id = 0;
   std::uint64_t total_bytes = 0;
@@ -34,7 +34,7 @@ struct SnapshotSending {
   /// flight.
   std::uint64_t held = 0;
   std::uint64_t sent = 0;  // held <= sent <= total_bytes
-  /// Offset of the chunk that the owner is reading.
+  /// Offset of the chunk that is being read from disk.
   std::optional<std::uint64_t> fetching;
   /// Number of bytes after `held` that the leader may send without waiting for another response. If
   /// this is 0, the leader may send one chunk.
@@ -45,7 +45,7 @@ struct SnapshotSending {
 
   /// Returns true if the follower has the whole file, but has not confirmed the installation yet.
   bool whole() const { return snapshot_id && held == total_bytes; }
-  /// Size of the chunk that may be sent now, or 0 if none may.
+  /// Returns the size of the next chunk, or 0 if no chunk may be sent now.
   std::size_t next_chunk_bytes(const Options& options) const;
   /// Resumes sending at `offset`, because everything after it was lost.
   void go_back(std::uint64_t offset, Time now);
@@ -69,30 +69,36 @@ struct Progress {
   /// a member that is being removed.
   bool voter = false;
 
-  Index match_index;  // known equal to our log and durable there; match_index < next_index
+  /// The follower's log is durable and matches ours up to this index, which is always below
+  /// next_index.
+  Index match_index;
   Index next_index;   // next entry to send
   ReplicationState state = ReplicationState::kProbe;
 
-  /// Highest commit index that the follower may have learned from us. An append reveals the commit
-  /// index only up to its own last entry, and a heartbeat only up to match_index.
+  /// Highest commit index that the follower may have learned from us. An append lets the follower
+  /// commit only up to the last entry in that append, and a heartbeat only up to match_index.
   Index told_commit;
 
-  /// In state kProbe: a probe is unanswered, so no other may be sent.
+  /// In state kProbe, true while a probe is unanswered. Only one probe is in flight at a time.
   bool paused = false;
-  /// In state kProbe: an earlier request got no answer, so the next probe carries no entries.
+  /// In state kProbe, true if an earlier request got no answer. The next probe then carries no
+  /// entries.
   bool probe_empty = false;
-  /// In state kProbe, the time when the last probe was sent. In state kReplicate, the time of the
-  /// last acknowledgement or of the last send into an empty window, whichever is later.
+  /// Start of the current wait for a response. In state kProbe, this is when the last probe was
+  /// sent. In state kReplicate, it is reset by each new acknowledgement, and by sending into an
+  /// empty window.
   Time changed_at;
 
-  std::deque<InFlight> window;  // empty unless kReplicate; ascending, all above match_index
+  /// Unanswered appends, oldest first. All end after match_index. Empty unless the state is
+  /// kReplicate.
+  std::deque<InFlight> window;
   std::size_t window_bytes = 0;
   /// True if the appends in the window were sent as Envelope::bulk.
   bool bulk = false;
   /// True while a large entry waits for the window to become empty. The large entry will use a
   /// separate connection, on which it could overtake the appends in the window.
   bool drains = false;
-  /// True while the owner reads entries from disk for this follower.
+  /// True while entries for this follower are being read from disk.
   bool fetching = false;
 
   SnapshotSending snapshot;

@@ -20,8 +20,8 @@ void Node::State::take_ready(Ready& ready) {
   if (!ready.save && is_disk_suspect()) {
     ready.save = gate.take_again(now);
   }
-  // A Ready that installs a snapshot must have no entries to save or apply: the installation
-  // replaces the log and the state, and the owner may run all parts of a Ready at once.
+  // A Ready that installs a snapshot must not contain entries to save or apply. The caller may run
+  // all parts of a Ready concurrently, and the installation replaces the log and the state.
   if (reception.install == Install::kWanted && !gate.saving_entries()) {
     reception.install = Install::kRunning;
     ready.install = reception.file->snapshot_id;
@@ -60,7 +60,7 @@ void Node::State::saved(SaveId id) {
     push_transfer();
   } else {
     if (role == Role::kCandidate && own_vote_waited && gate.is_durable(hard)) {
-      arm_election_timer();  // the vote requests are sent only now
+      arm_election_timer();  // the held vote requests go out now, so restart the timeout
     }
     count_votes();
   }

@@ -9,7 +9,7 @@
 
 namespace ticketd::raft {
 
-/// Identifies a read. Assigned by Node::read().
+/// Identifies a linearizable read. Assigned by Node::read().
 using ReadId = Number<struct ReadIdKind>;
 
 /// Answer to Node::read(). The read may be served once `index` is applied. `index` is unset if this

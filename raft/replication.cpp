@@ -57,7 +57,7 @@ void Node::State::send_probe(Progress& follower) {
       follower.next_index >= log.cached_first()) {
     entries = log.slice(follower.next_index, log.last_index(), options.max_append_bytes);
     if (is_large(entries)) {
-      entries.clear();  // the large entry is sent once the logs agree
+      entries.clear();  // send the large entry after the probe has succeeded
     }
   }
   follower.paused = true;
@@ -147,7 +147,7 @@ void Node::State::handle(MemberId from, const AppendResponse& response) {
     follower->become_replicate(now);
   }
   if (news) {
-    advance_commit_index();  // may end this leadership, or change the followers
+    advance_commit_index();  // may make this leader step down, or change the list of followers
     push_transfer();
   }
 }
@@ -160,10 +160,11 @@ void Node::State::append_refused(Progress& follower, const AppendResponse& respo
                                response.index > follower.match_index &&
                                response.index < follower.next_index;
   if (!probe_refused && !pipeline_broken) {
-    return;  // the response to an older request
+    return;  // this refusal answers an outdated request
   }
   const Index hint = std::min(response.conflict_index, response.index - 1);
-  // Compacted entries cannot be compared. The next probe will find that a snapshot is needed.
+  // If the hint is in the compacted part of the log, terms cannot be compared. The next probe then
+  // starts a snapshot transfer.
   const Index agreed =
       hint < log.compacted().index ? hint : log.last_index_not_above(response.conflict_term, hint);
   follower.become_probe(agreed, now);
@@ -173,14 +174,14 @@ void Node::State::fetched(const FetchEntries& request, Entries entries) {
   Progress* follower = leading ? find_follower(request.follower) : nullptr;
   if (follower == nullptr || !std::exchange(follower->fetching, false) ||
       follower->state != ReplicationState::kReplicate || follower->next_index != request.from) {
-    return;  // requested in an earlier term, or no longer needed
+    return;  // the entries were requested in an earlier term, or are no longer needed
   }
   if (entries.empty()) {
     begin_snapshot(*follower);
     return;
   }
   if (request.from <= log.compacted().index) {
-    return;  // compacted in the meantime; the next replicate() handles that
+    return;  // the entries were compacted during the read; replicate() will send a snapshot
   }
   Index index = request.from;
   for (const Entry& entry : entries) {
@@ -209,7 +210,8 @@ void Node::State::unreachable(MemberId member) {
 void Node::State::advance_commit_index() {
   const Index stored = reached_by_majority(
       gate.durable_index(), [](const Progress& follower) { return follower.match_index; });
-  // An entry of an earlier term may be on a majority and still be overwritten (Raft figure 8).
+  // An entry from an earlier term can be overwritten even if a majority has stored it (Raft figure
+  // 8).
   if (stored <= commit_index() || !log.matches(stored, current_term())) {
     return;
   }

@@ -39,8 +39,8 @@ class SaveGate {
   void reset(Index index);
 
   /// Returns the next save, or nullopt if there is nothing to save or a save is still outstanding.
-  /// A new commit index alone does not cause a save. Without `entries_allowed` the save contains no
-  /// entries, and its commit index does not exceed the durable part of the log.
+  /// A new commit index alone does not cause a save. If `entries_allowed` is false, the save
+  /// contains no entries, and its commit index does not exceed the durable part of the log.
   std::optional<Save> take(const HardState& hard, const Log& log, bool entries_allowed, Time now);
   /// Returns a save that repeats the last hard state, to test whether the disk still responds.
   /// Requires that no save is outstanding.

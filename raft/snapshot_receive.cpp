@@ -41,7 +41,7 @@ void Node::State::handle(MemberId from, const SnapshotRequest& request) {
   if (begins_other_file(chunk)) {
     if (reception.file && reception.file->term == request.term &&
         chunk.snapshot_id.index < reception.file->snapshot_id.index) {
-      return;  // a late chunk of a file that this leader has abandoned
+      return;  // a late chunk of an older snapshot, which the leader no longer sends
     }
     drop_reception();
     reception.file = {chunk.snapshot_id, chunk.file_id, chunk.total_bytes, request.term, 0, 0};
@@ -59,7 +59,7 @@ void Node::State::handle(MemberId from, const SnapshotRequest& request) {
     reception.waiting.push_back(chunk);
   } else if (chunk.offset < file.staged_bytes) {
     acknowledge_chunks(from, file);
-  }  // otherwise the chunk is being written, and a response follows
+  }  // otherwise the chunk is still being written, and is acknowledged afterwards
 }
 
 bool Node::State::begins_other_file(const SnapshotChunk& chunk) const {
@@ -95,7 +95,8 @@ void Node::State::acknowledge_chunks(MemberId to, const SnapshotReception::File&
                             .window_bytes = options.snapshot_window_bytes});
 }
 
-/// Requests the next missing chunk. Chunks in flight after it will be dropped.
+/// Asks the leader to resume at the first missing byte. Later chunks that are already in flight
+/// will be dropped.
 void Node::State::ask_from(MemberId to, const SnapshotReception::File& file) {
   send(to, SnapshotResponse{.term = current_term(),
                             .snapshot_id = file.snapshot_id,
@@ -111,7 +112,7 @@ void Node::State::staged(SnapshotId snapshot_id, std::uint64_t file_id, std::uin
   reception.staging.reset();
   if (!reception.file || reception.file->snapshot_id != snapshot_id ||
       reception.file->file_id != file_id) {
-    return;  // abandoned in the meantime
+    return;  // this file was abandoned while the chunk was being written
   }
   SnapshotReception::File& file = *reception.file;
   ENSURE_LE(next_offset, file.total_bytes);
@@ -123,7 +124,7 @@ void Node::State::staged(SnapshotId snapshot_id, std::uint64_t file_id, std::uin
     file.received_bytes = next_offset;
   }
   if (next_offset == file.total_bytes) {
-    if (holds_already(snapshot_id)) {  // the entries arrived in the meantime
+    if (holds_already(snapshot_id)) {  // the log has caught up with the snapshot in the meantime
       drop_reception();
       if (leader) {
         answer_held(*leader, snapshot_id, file_id);
@@ -149,8 +150,7 @@ void Node::State::installed(SnapshotId snapshot_id, ConfigurationAt at) {
   const std::uint64_t file_id = reception.file->file_id;
   log.reset(snapshot_id, std::move(at));
   gate.reset(snapshot_id.index);
-  // The held messages wait for entries that no longer exist, or refer to entries after the
-  // snapshot.
+  // Drop the held responses about the old log. They refer to entries that no longer exist.
   outbox.drop_held_log_answers();
   hard.commit_index = snapshot_id.index;
   handed_out = snapshot_id.index;

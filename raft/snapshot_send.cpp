@@ -13,7 +13,7 @@ void Node::State::begin_snapshot(Progress& follower) {
   ask_chunk(follower);
 }
 
-/// Asks the owner for the next chunk, if it may be sent.
+/// Requests the next chunk from the disk, if the window has room for it.
 void Node::State::ask_chunk(Progress& follower) {
   SnapshotSending& sending = follower.snapshot;
   const std::size_t bytes = sending.next_chunk_bytes(options);
@@ -32,8 +32,8 @@ void Node::State::send_chunk(Progress& follower, SnapshotChunk chunk) {
   send(follower.id, SnapshotRequest{current_term(), std::move(chunk)});
 }
 
-/// Resumes at the first unacknowledged byte. Call this when chunks may have been lost, or when the
-/// owner could not read one.
+/// Resumes at the first unacknowledged byte. Call this when chunks may have been lost, or when a
+/// chunk could not be read from disk.
 void Node::State::resend_chunk(Progress& follower) {
   SnapshotSending& sending = follower.snapshot;
   sending.go_back(sending.held, now);
@@ -51,16 +51,16 @@ void Node::State::resend_chunk(Progress& follower) {
 void Node::State::fetched(const FetchChunk& request, std::optional<SnapshotChunk> chunk) {
   Progress* follower = leading ? find_follower(request.follower) : nullptr;
   if (follower == nullptr) {
-    return;  // requested in an earlier term
+    return;  // the chunk was requested in an earlier term
   }
   SnapshotSending& sending = follower->snapshot;
   if (request.snapshot_id != sending.snapshot_id || request.file_id != sending.file_id ||
       sending.fetching != request.offset) {
-    return;  // the response to an earlier request
+    return;  // this chunk answers an outdated request
   }
   sending.fetching.reset();
   if (!chunk) {
-    // Start over with the newest file.
+    // The chunk could not be read. Start over later with the newest snapshot file.
     sending = {};
     sending.due = now + options.election_timeout_max;
     return;
@@ -111,7 +111,7 @@ void Node::State::go_on_with_snapshot(Progress& follower, const SnapshotResponse
   SnapshotSending& sending = follower.snapshot;
   if (response.window_bytes > 0) {
     if (response.next_offset <= sending.held) {
-      return;  // an older response
+      return;  // this response acknowledges nothing new
     }
     sending.window.answered(response.next_offset, options.heartbeat_interval, now);
     sending.held = response.next_offset;
@@ -123,7 +123,7 @@ void Node::State::go_on_with_snapshot(Progress& follower, const SnapshotResponse
     if (response.next_offset == sending.held && only_that_is_out) {
       return;
     }
-    if (sending.whole()) {  // the follower had every byte but starts over, so the file was corrupt
+    if (sending.whole()) {  // restarting after the last byte means that the file was corrupt
       sending = {};         // request a new file
     } else {
       sending.go_back(response.next_offset, now);

@@ -32,7 +32,7 @@ void SnapshotWindow::answered(std::uint64_t held, Micros max_delay, Time now) {
   if (took > allowed) {
     bytes_ = carried * allowed / took;
   } else if (newest->at >= grown_at_ && 2 * carried >= bytes_) {
-    // Adjust once per round trip, and only if the window was in use.
+    // Grow the window at most once per round trip, and only if at least half of it was used.
     bytes_ = std::max(bytes_, carried) * allowed / took;
     grown_at_ = now;
   }

@@ -19,8 +19,8 @@ class SnapshotWindow {
   void sent(std::uint64_t held, std::uint64_t end, Time now);
   /// Call this when the follower has acknowledged the bytes before `held`.
   void answered(std::uint64_t held, Micros max_delay, Time now);
-  /// Call this before resending unacknowledged chunks. Late responses to the first attempt are then
-  /// not measured.
+  /// Call this before resending unacknowledged chunks. This keeps late responses to the original
+  /// chunks out of the round-trip measurement.
   void sends_again(Time now);
 
   /// Size of the window. 0 until the first round trip was measured.

@@ -85,16 +85,16 @@ struct SnapshotReception {
     /// The file is complete and will be installed. An outstanding save with entries must finish
     /// first.
     kWanted,
-    /// The owner is replacing log and state.
+    /// The snapshot is being installed, which replaces the log and the state.
     kRunning,
   };
 
   std::optional<File> file;
-  /// Chunks that wait to be written by the owner, one at a time. They are contiguous, and end at
+  /// Chunks that are waiting to be written to disk, one at a time. They are contiguous, and end at
   /// file->received_bytes.
   std::deque<SnapshotChunk> waiting;
-  /// The file to which the owner is writing a chunk. It differs from `file` if a new file was begun
-  /// in the meantime.
+  /// Identifies the file to which a chunk is being written. Differs from `file` if the leader has
+  /// started to send another file in the meantime.
   struct Staging {
     SnapshotId snapshot_id;
     std::uint64_t file_id = 0;
@@ -117,32 +117,31 @@ struct Node::State {
   Random random;
   Time now;
 
-  // The state of every server in figure 2 of the Raft paper.
+  // The per-server state from figure 2 of the Raft paper.
   HardState hard;  // hard.current_term >= log.last_term()
   Log log;
   SaveGate gate;
-  /// The last entry that was handed to the owner in Ready::committed. Never below the compacted
-  /// index, and never above the commit index or the last durable index.
+  /// The last entry that was returned in Ready::committed. Never below the compacted index, and
+  /// never above the commit index or the last durable index.
   Index handed_out;
 
   Role role = Role::kFollower;
-  /// The leader of hard.current_term. It is this node exactly while role is kLeader.
+  /// The leader of hard.current_term, if known. Equals this node if and only if role is kLeader.
   std::optional<MemberId> leader;
   Time leader_heard_at;  // used only while not leading
   Time election_due;     // used only while not leading
-  /// Short delay before the next pre-vote after a failed attempt. Set when the connection to the
-  /// leader breaks, so that a successor is elected quickly. Doubles with each attempt. Normal
-  /// election timeouts apply if the delay is unset, or once it has reached election_timeout_min. An
-  /// attempt ends early if voters refuse, but not if they are merely silent, because they may be
-  /// waiting for their disks.
+  /// Short delay between election attempts, used after the connection to the leader breaks so that
+  /// a successor is elected quickly. Doubles with each attempt. If it is unset or has reached
+  /// election_timeout_min, the normal election timeout applies. Refused votes can end an attempt
+  /// early. Silence cannot, because the voters may be waiting for their disks.
   std::optional<Micros> fast_retry;
-  /// Number of refused votes and pre-votes since the last candidacy began. May include duplicates,
-  /// so the next attempt may start early.
+  /// Number of refused votes and pre-votes since the last candidacy began. A voter may be counted
+  /// twice, which at worst starts the next election attempt early.
   std::size_t refusals = 0;
   bool reads_hang = false;  // see Node::reads_hang()
   /// The other voters that support this candidate or pre-candidate, without duplicates.
   std::vector<MemberId> granted;
-  std::optional<Leadership> leading;  // exactly while role is kLeader
+  std::optional<Leadership> leading;  // set if and only if role is kLeader
   SnapshotReception reception;
 
   // Collected for the next Ready
@@ -166,12 +165,12 @@ struct Node::State {
   /// Requires since <= now.
   Micros elapsed(Time since) const;
   bool knows(MemberId member) const;
-  /// Returns true if the outstanding save has taken too long, or if the owner reports that reads
-  /// hang.
+  /// Returns true if the outstanding save has taken too long, or if Node::reads_hang() has reported
+  /// hung reads.
   bool disk_hangs() const;
-  /// Returns true if this leader has an uncommitted entry and has not saved anything for a while.
-  /// In that case the disk may be hung: the followers could be waiting for entries that the leader
-  /// cannot read.
+  /// Returns true if this leader should test whether its disk is hung, because an entry is still
+  /// uncommitted and nothing has been saved for a while. The followers could be waiting for entries
+  /// that the leader cannot read.
   bool is_disk_suspect() const;
   /// Sends a message once the term, the vote, and the log up to `promised` are durable.
   void send(MemberId to, Message message, Index promised = Index(0));
@@ -188,7 +187,7 @@ struct Node::State {
   void arm_election_timer();
   /// Like arm_election_timer(), but uses the shorter delay of `fast_retry` if it is set.
   void arm_next_attempt();
-  /// Call this when the current attempt has failed. Starts the next one soon if `fast_retry` is
+  /// Call this when an election attempt has failed. Starts the next attempt soon if `fast_retry` is
   /// set.
   void hurry();
   void count_refusal();
@@ -301,7 +300,7 @@ struct Node::State {
   void staged(SnapshotId snapshot_id, std::uint64_t file_id, std::uint64_t next_offset);
   void installed(SnapshotId snapshot_id, ConfigurationAt at);
   void install_failed(SnapshotId snapshot_id);
-  /// Discards the snapshot that is being received. Requires that the owner is not installing it.
+  /// Discards the snapshot that is being received. Requires that its installation is not running.
   void drop_reception();
 
   // clock.cpp

@@ -38,26 +38,26 @@ void Node::State::step(const Envelope& envelope) {
   std::visit([this, from](const auto& typed) { handle(from, typed); }, message);
 }
 
-/// Adopts the newer term, unless this message must not change ours (a pre-vote, or a vote request
-/// while the leader is alive). Returns false if the message must be dropped.
+/// Adopts the message's newer term. Pre-votes never change our term, and neither do vote requests
+/// while the leader is alive. Returns false if the message must be dropped.
 bool Node::State::meet_newer_term(MemberId from, const Message& message) {
   std::optional<MemberId> new_leader;
   if (const auto* request = std::get_if<VoteRequest>(&message)) {
     if (request->pre_vote) {
-      return true;  // concerns a term that has not begun
+      return true;  // a pre-vote names a future term, so keep ours
     }
     if (!request->leadership_transfer && has_live_leader()) {
       return false;  // a removed or isolated member cannot depose a working leader
     }
   } else if (const auto* response = std::get_if<VoteResponse>(&message);
              response != nullptr && response->pre_vote && response->granted) {
-    return true;  // concerns the term of our own pre-vote
+    return true;  // the response only echoes the future term from our pre-vote request
   } else if (is_response(message)) {
     if (!knows(from)) {
       return false;  // an unknown node cannot depose us
     }
   } else {
-    new_leader = from;  // only leaders send the other messages
+    new_leader = from;  // all remaining message types come from a leader
   }
   become_follower(term_of(message), new_leader);
   return true;

@@ -16,8 +16,8 @@ namespace ticketd::raft {
 /// Identifies a save. Call Node::saved() with this number once the save is durable.
 using SaveId = Number<struct SaveIdKind>;
 
-/// Data to store atomically: after a crash, the disk must contain either all of it or none. The
-/// entries replace the part of the log that begins at the index of the first entry.
+/// Data to store atomically: after a crash, the disk must contain either all of it or none.
+/// `entries` overwrites the log from the index of its first entry on.
 struct Save {
   SaveId id;
   std::optional<HardState> hard_state;
@@ -58,7 +58,7 @@ struct Restored {
   HardState hard_state;
   /// The last compacted entry. The log begins after it. (0, 0) if nothing was compacted.
   SnapshotId compacted;
-  /// Where each term begins in the log, in order, from compacted.index + 1 on.
+  /// The first index of each term in the log, in ascending order, starting at compacted.index + 1.
   std::vector<TermStart> term_starts;
   /// The configuration at `compacted`, followed by the configurations in the log. Configurations
   /// that were replaced before `applied_index` may be missing.

@@ -45,7 +45,7 @@ using NodeId = Number<struct NodeIdKind>;
 /// incarnation, so it cannot contradict the votes and acknowledgements of its predecessor.
 using Incarnation = Number<struct IncarnationKind>;
 
-/// A moment on the caller's monotonic clock, in microseconds from an origin of the caller's choice.
+/// A time on the caller's monotonic clock, in microseconds. The caller chooses the origin.
 using Time = Number<struct TimeKind>;
 
 /// A span of time in microseconds.

@@ -37,7 +37,7 @@ struct Start {
   /// The last applied entry. At least `compacted`.
   Index applied;
   Options options;
-  Time now{4'294'967'000'000};  // just before 32 bits of milliseconds overflow
+  Time now{4'294'967'000'000};  // just before a 32-bit millisecond counter would overflow
 };
 
 /// Returns `start` with `term` as its current term.

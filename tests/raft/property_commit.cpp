@@ -78,7 +78,7 @@ class LoneLeader {
     const std::size_t which = between(0, unanswered_.size() - 1);
     const Sent sent = unanswered_[which];
     if (sent.prev > reached_[sent.to]) {
-      return;  // the follower would refuse it
+      return;  // the follower lacks the preceding entry, so it would refuse this append
     }
     if (between(0, 3) != 0) {
       unanswered_.erase(unanswered_.begin() + static_cast<std::ptrdiff_t>(which));
@@ -91,8 +91,8 @@ class LoneLeader {
     node_->step(now_, {sent.to, self(), response});
   }
 
-  /// Returns the index of the last entry that has the current term and is held by a majority of
-  /// voters. Counts the replicas of every entry.
+  /// Computes the expected commit index by brute force: the last entry of the current term that a
+  /// majority of voters has stored.
   Index counted() const {
     Index best = first_commit_;
     for (Index index = first_own_; index <= node_->last_index(); ++index) {

@@ -14,7 +14,7 @@ namespace {
 struct ModelLog {
   SnapshotId compacted;
   ConfigurationAt first_configuration;
-  Entries entries;  // all after `base`
+  Entries entries;  // the first entry has index base + 1
   Index base;
 
   Index last() const { return base + entries.size(); }
@@ -185,7 +185,7 @@ TEST_CASE(
     }
     RC_ASSERT(held <= keep || log.cached_first() == limit + 1);
     if (log.cached_first() > Index{1}) {
-      // One more entry would have exceeded `keep`.
+      // Keeping one more entry in the cache would have exceeded `keep` bytes.
       RC_ASSERT(held + entries[log.cached_first().value - 2].charge() > keep);
     }
   }));

@@ -14,7 +14,7 @@ namespace {
 constexpr std::uint64_t kDead = 1;
 constexpr Micros kStep = 10;
 
-/// Maximum delays.
+/// Maximum time to detect the leader's death, and maximum time for a save.
 struct Delays {
   Micros detection;
   Micros disk;
@@ -62,7 +62,7 @@ class Survivors {
     Stage stage;
     Micros detection = 0;
     Micros saved = 0;
-    std::map<MemberId, std::deque<Delivery>> inboxes;  // by sender
+    std::map<MemberId, std::deque<Delivery>> inboxes;  // one queue per sender
   };
 
   void advance(Survivor& survivor, Micros passed) {

@@ -131,7 +131,8 @@ TEST_CASE("after a restart, only entries that were not yet applied are delivered
   Start start = at_term(2);
   start.log = entries(1, {1, 1, 2, 2});
   start.applied = Index(2);
-  start.hard_state.commit_index = Index(1);  // the saved index may lag
+  // The saved commit index may be behind the applied index.
+  start.hard_state.commit_index = Index(1);
   Stage stage(start);
   CHECK(stage.node().commit_index() == Index(2));
   stage.receive(2, append(2, 4, 2, {}, 4));

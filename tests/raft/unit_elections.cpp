@@ -100,7 +100,7 @@ TEST_CASE("granting a pre-vote does not delay the voter's own election") {
   CHECK(stage.node().next_deadline() == due);
   CHECK(stage.node().current_term() == Term(0));
   CHECK(!stage.node().leader());
-  // A pre-vote does not use up the vote, so the node can grant one to another node too.
+  // Granting a pre-vote is not binding, so the node can also grant one to another candidate.
   stage.receive(2, pre_vote(1, 0, 0));
   CHECK(stage.take_one<VoteResponse>(2).granted);
 }
@@ -408,8 +408,8 @@ TEST_CASE("a new leader steps down if its disk hangs, even if it has nothing to 
   stage.elect({2, 3});
   stage.stop_disk();
   REQUIRE_FALSE(stage.is_saving());
-  // No follower acknowledges the new leader's first entry, for example because the leader must
-  // first read older entries that the followers lack.
+  // No follower acknowledges the new leader's first entry. This happens, for example, if the
+  // followers need older entries that the leader cannot read from its disk.
   stage.pass_heard_by(2 * kDefaults.election_timeout_max, {2, 3});
   CHECK(stage.node().role() == Role::kFollower);
   stage.sent.clear();

@@ -39,7 +39,7 @@ TEST_CASE("a cluster does not open while one of its founders is missing") {
   CHECK_FALSE(is_open(stage));
 }
 
-TEST_CASE("a silent replacement for a live founder does not keep the cluster from opening") {
+TEST_CASE("a cluster opens even if a learner that should replace a live founder stays silent") {
   Member replacement;
   replacement.id = {NodeId(2), Incarnation(9)};
   replacement.promote = true;

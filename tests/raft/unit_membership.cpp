@@ -36,7 +36,8 @@ TEST_CASE("a joining node starts as a learner, and is promoted once it has caugh
   Stage stage;
   stage.lead({2, 3});
   const MemberId id = admit(stage, joiner(4, 77), {2, 3});
-  CHECK(id == MemberId{NodeId(4), Incarnation(2)});  // the index of the entry that added it
+  // The incarnation is the index of the entry that added the node.
+  CHECK(id == MemberId{NodeId(4), Incarnation(2)});
   const Member* learner = stage.node().configuration().configuration.find(id);
   REQUIRE(learner);
   CHECK(!learner->voter);
@@ -186,7 +187,8 @@ TEST_CASE("a replaced voter is removed only after its replacement has become a v
   catch_up(stage, id);
   CHECK(stage.node().configuration().configuration.voter_count() == 4);
   stage.acknowledge({2});
-  CHECK(stage.node().configuration().configuration.find(member(3)));  // 2 of 4: not committed
+  // Member 3 stays for now, because only 2 of 4 voters have stored its replacement's promotion.
+  CHECK(stage.node().configuration().configuration.find(member(3)));
   catch_up(stage, id);
   CHECK(!stage.node().configuration().configuration.find(member(3)));
   CHECK(stage.node().configuration().configuration.find(id)->replaces == std::nullopt);
@@ -249,7 +251,7 @@ TEST_CASE("a configuration takes effect when it is appended") {
   REQUIRE(stage.node().remove(stage.now(), member(4)));
   stage.carry_out();
   stage.receive(2, stored(1, 2));
-  CHECK(stage.node().commit_index() == Index(2));  // 2 of 3, no longer 3 of 4
+  CHECK(stage.node().commit_index() == Index(2));  // 2 of the 3 remaining voters are a majority
 }
 
 TEST_CASE("truncating an uncommitted configuration restores the previous one") {
@@ -280,7 +282,7 @@ TEST_CASE("a change that would leave no live majority is refused") {
   CHECK(stage.node().remove(stage.now(), member(4)));
   stage.carry_out();
   stage.acknowledge({2, 3});
-  // Node 3 goes silent. Without node 2, no majority would be alive.
+  // Node 3 goes silent, so removing node 2 would leave no live majority.
   stage.pass_heard_by(stage.node().options().election_timeout_max, {2});
   CHECK(stage.node().remove(stage.now(), member(2)).refusal() == Refusal::kNoLiveQuorum);
   CHECK(stage.node().remove(stage.now(), member(3)));
@@ -292,7 +294,7 @@ TEST_CASE("a learner that caught up but fell silent is not promoted until it ans
   const auto admitted = stage.node().add_learner(stage.now(), joiner(4, 77), false);
   REQUIRE(admitted);
   stage.carry_out();
-  catch_up(stage, admitted->id);  // before its addition is committed
+  catch_up(stage, admitted->id);  // the learner catches up before its addition is committed
   stage.pass_heard_by(stage.node().options().election_timeout_max, {2, 3});
   stage.acknowledge({2, 3});
   REQUIRE(stage.node().committed_configuration().configuration.find(admitted->id));
@@ -322,7 +324,8 @@ TEST_CASE("a leader commits its own removal without counting itself, and then st
   stage.carry_out();
   CHECK(stage.node().configuration().configuration == voters({2, 3}));
   stage.receive(2, stored(1, 2));
-  CHECK(stage.node().role() == Role::kLeader);  // 1 of 2
+  // Only 1 of the 2 remaining voters has stored the removal.
+  CHECK(stage.node().role() == Role::kLeader);
   CHECK(stage.node().commit_index() == Index(1));
   stage.sent.clear();
   stage.receive(3, stored(1, 2));
@@ -330,7 +333,8 @@ TEST_CASE("a leader commits its own removal without counting itself, and then st
   CHECK(stage.node().role() == Role::kFollower);
   CHECK(stage.take_one<AppendRequest>(2).commit_index == Index(2));
   CHECK(stage.take_one<AppendRequest>(3).commit_index == Index(2));
-  CHECK(stage.take<TimeoutNowRequest>().size() == 1);  // no need to wait for a timeout
+  // The successor need not wait for an election timeout.
+  CHECK(stage.take<TimeoutNowRequest>().size() == 1);
   stage.pass(10 * stage.node().options().election_timeout_max);
   CHECK(stage.node().role() == Role::kFollower);
 }
@@ -342,7 +346,7 @@ TEST_CASE("an isolated leader cannot commit a removal") {
   stage.lead({2, 3});
   stage.pass(stage.node().options().election_timeout_max - 1);
   CHECK(stage.node().role() == Role::kLeader);
-  // The leader has heard from nodes 2 and 3 recently enough to accept the request.
+  // The leader accepts the removal, because nodes 2 and 3 still count as alive.
   REQUIRE(stage.node().remove(stage.now(), member(4)));
   stage.carry_out();
   stage.pass(1);

@@ -33,7 +33,7 @@ TEST_CASE("a read is answered once a majority confirms a heartbeat round that be
   const std::uint64_t round = stage.take_one<HeartbeatRequest>(2).round;
   answer(stage, 2, round);
   CHECK(stage.reads.empty());
-  answer(stage, 2, round);  // the same voter again
+  answer(stage, 2, round);  // a second response from the same voter does not count
   CHECK(stage.reads.empty());
   answer(stage, 4, round);
   REQUIRE(stage.reads.size() == 1);
@@ -58,7 +58,7 @@ TEST_CASE("a delayed response to an earlier heartbeat round does not confirm a l
   answer(stage, 5, first);
   CHECK(stage.reads.size() == 1);
   answer(stage, 4, second);
-  answer(stage, 5, second + 7);  // a round that was never begun
+  answer(stage, 5, second + 7);  // the leader never started this round
   CHECK(stage.reads.size() == 1);
   answer(stage, 5, second);
   CHECK(stage.reads.size() == 2);
@@ -167,8 +167,8 @@ TEST_CASE("a leader that steps down fails all pending reads") {
   read(stage);
   stage.carry_out();
   read(stage);
-  SUBCASE("because of a message from a newer term") { stage.receive(2, append(2, 1, 1)); }
-  SUBCASE("because no majority answers") {
+  SUBCASE("the leader receives a message from a newer term") { stage.receive(2, append(2, 1, 1)); }
+  SUBCASE("the leader gets no answer from a majority") {
     stage.pass(stage.node().options().election_timeout_max);
   }
   REQUIRE(stage.reads.size() == 2);

@@ -127,7 +127,8 @@ TEST_CASE("a large entry is sent on the bulk connection, but does not overtake e
   stage.receive(2, stored(1, 2));
   CHECK(bulk_flags(stage) == std::vector<bool>{true, true});
   stage.receive(2, stored(1, 3));
-  propose(stage, "small");  // follows an append on the bulk connection
+  // This entry also uses the bulk connection, so that it cannot overtake the large entry.
+  propose(stage, "small");
   CHECK(bulk_flags(stage) == std::vector<bool>{true});
   stage.receive(2, stored(1, 5));
   propose(stage, "small");
@@ -166,7 +167,7 @@ TEST_CASE("the timeout for a large entry is long enough for a slow link") {
   stage.lead({2, 3});
   propose(stage, std::string(1 << 20, 'x'));
   CHECK(bulk_flags(stage) == std::vector<bool>{true});
-  stage.pass_heard_by(100'000'000, {2, 3});  // 10 KB/s
+  stage.pass_heard_by(100'000'000, {2, 3});  // 1 MiB takes about 100 s at 10 KB/s
   CHECK(bulk_flags(stage).empty());
   stage.pass_heard_by(150'000'000, {2, 3});
   CHECK(status(stage, 2).state == ReplicationState::kProbe);
@@ -212,7 +213,7 @@ TEST_CASE("the leader sends one probe at a time, and repeats a lost one with its
   stage.pass_heard_by(kDefaults.heartbeat_interval, {2, 3});
   const AppendRequest again = stage.take_one<AppendRequest>(3);
   CHECK(again.prev_log_index == Index(0));
-  CHECK(again.entries.empty());  // the probe may only be slow, so do not send its entries twice
+  CHECK(again.entries.empty());  // the first probe may still arrive, so do not resend its entries
   stage.receive(3, stored(1, 0));
   CHECK(stage.take_one<AppendRequest>(3).entries.size() == 3);
 }
@@ -260,7 +261,7 @@ TEST_CASE("late append responses do not change a follower's progress") {
   stage.receive(3, refused(1, 2, 1, 1));
   CHECK(status(stage, 3).match_index == Index(3));
   CHECK(status(stage, 3).state == ReplicationState::kReplicate);
-  stage.receive(3, stored(1, 99));  // beyond the leader's log
+  stage.receive(3, stored(1, 99));  // acknowledges an index beyond the leader's log
   CHECK(status(stage, 3).match_index == Index(3));
 }
 
@@ -334,7 +335,8 @@ TEST_CASE("a node that is no longer the leader does not send entries that it has
   CHECK(stage.sent.empty());
 }
 
-TEST_CASE("a proposal over the limit of uncommitted bytes is refused, unless it is the only one") {
+TEST_CASE(
+    "a proposal that exceeds max_uncommitted_bytes is refused, unless nothing is uncommitted") {
   Start start;
   start.options.max_uncommitted_bytes = 300;
   Stage stage(start);

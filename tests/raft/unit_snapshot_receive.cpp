@@ -83,12 +83,12 @@ TEST_CASE("a follower stages snapshot chunks one by one, then replaces its state
 
 TEST_CASE("a follower answers a snapshot chunk at a wrong offset with the offset that it expects") {
   Stage stage(follower());
-  stage.receive(2, piece(60, 40));  // this node was restarted in the middle
+  stage.receive(2, piece(60, 40));  // as if this node had restarted in the middle of the transfer
   CHECK(stage.take_one<SnapshotResponse>(2) == wants(0));
   stage.receive(2, piece(0, 60));
   staged(stage);
   stage.take<SnapshotResponse>();
-  stage.receive(2, piece(0, 60));  // a repetition
+  stage.receive(2, piece(0, 60));  // a duplicate chunk
   CHECK(stage.take_one<SnapshotResponse>(2) == holds(60));
   CHECK(stage.staged.size() == 1);
 }
@@ -186,7 +186,7 @@ TEST_CASE("a late chunk of an abandoned snapshot does not interrupt the newer on
   CHECK(stage.installs.size() == 1);
 }
 
-TEST_CASE("a follower that already has a snapshot's last entry commits it instead of installing") {
+TEST_CASE("a follower skips a snapshot and commits its log if it has the snapshot's last entry") {
   Start start = follower(entries(1, {1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 2, 3}), 2);
   Stage stage(start);
   stage.receive(2, piece(0, 60));
@@ -227,7 +227,8 @@ TEST_CASE("a partly received snapshot is dropped once the log has caught up with
   CHECK(stage.installs.empty());
 }
 
-/// Returns a follower with a complete snapshot. It is saving entry 1, and `later` is not saved yet.
+/// Returns a follower that has received a whole snapshot while it is still saving entry 1. The
+/// entries in `later` are waiting for the next save.
 Stage with_unsaved(Entries later, std::uint64_t commit) {
   Stage stage(follower());
   stage.stop_disk();

@@ -81,7 +81,7 @@ TEST_CASE("a follower whose next entry has been compacted gets a snapshot, chunk
   CHECK(stage.fetch_chunks[0].max_bytes == stage.node().options().snapshot_chunk_bytes);
   fetched(stage, chunk(0, 60));
   CHECK(stage.take_one<SnapshotRequest>(3) == SnapshotRequest{Term(2), chunk(0, 60)});
-  CHECK(stage.fetch_chunks.empty());  // one chunk in flight
+  CHECK(stage.fetch_chunks.empty());  // only one chunk may be in flight
 
   stage.receive(3, wants(60));
   REQUIRE(stage.fetch_chunks.size() == 1);
@@ -107,7 +107,7 @@ TEST_CASE("the leader sends as many chunks as fit into the follower's window") {
   stage.receive(3, holds(20, 20));
   read_all(stage);
   CHECK(sent_offsets(stage) == std::vector<std::uint64_t>{30});
-  stage.receive(3, holds(10, 20));  // an older response
+  stage.receive(3, holds(10, 20));  // a delayed, outdated response
   CHECK(stage.fetch_chunks.empty());
 }
 
@@ -148,13 +148,13 @@ TEST_CASE("the leader resends a lost chunk once, even if the follower requests i
 }
 
 TEST_CASE(
-    "if the follower requests an earlier chunk, the leader discards the one that it is reading") {
+    "the leader discards a chunk that it is reading if the follower asks for an earlier one") {
   Stage stage = with_full_window();
   sent_offsets(stage);
   stage.receive(3, holds(20, 20));
   REQUIRE(stage.fetch_chunks.size() == 1);  // reads the chunk at 30
   stage.receive(3, wants(0));
-  CHECK(stage.fetch_chunks.size() == 1);  // one at a time
+  CHECK(stage.fetch_chunks.size() == 1);  // only one disk read runs at a time
   read_all(stage);
   CHECK(sent_offsets(stage) == std::vector<std::uint64_t>{0});
 }
@@ -186,8 +186,8 @@ TEST_CASE("the leader ignores repeated and unrelated snapshot responses") {
   stage.receive(3, wants(60));
   CHECK(stage.fetch_chunks.size() == 1);
   fetched(stage, chunk(60, 20));
-  stage.receive(3, wants(60));   // answers the previous chunk
-  stage.receive(3, wants(101));  // beyond the file
+  stage.receive(3, wants(60));   // a duplicate response to the previous chunk
+  stage.receive(3, wants(101));  // an offset beyond the end of the file
   stage.receive(3, SnapshotResponse{Term(2), kSnapshotId, kFile + 1, 80, false});
   stage.receive(3, SnapshotResponse{Term(2), {Index(9), Term(1)}, kFile, 80, false});
   CHECK(stage.fetch_chunks.empty());

@@ -94,7 +94,7 @@ TEST_CASE("without an explicit target, leadership goes to the live voter with th
   const Answer<MemberId> target = stage.node().transfer_leadership(stage.now(), std::nullopt);
   REQUIRE(target);
   CHECK(*target == member(3));
-  // Repeating the transfer returns the same target. A different target is refused.
+  // Repeating the request with the same target succeeds. A different target is refused.
   CHECK(*stage.node().transfer_leadership(stage.now(), member(3)) == member(3));
   CHECK(stage.node().transfer_leadership(stage.now(), member(2)).refusal() ==
         Refusal::kTransferring);

@@ -29,7 +29,7 @@ TEST_CASE("a vote is refused when our log is newer") {
   CHECK(later.take_one<VoteResponse>(2) == VoteResponse{Term(3), false, false});
 }
 
-TEST_CASE("a shorter log with a later last term wins the vote") {
+TEST_CASE("a candidate with a shorter log gets the vote if its last entry has a later term") {
   Stage stage(with_log(entries(1, {1, 1, 1}), 1));
   stage.receive(2, vote(3, 1, 2));
   CHECK(stage.take_one<VoteResponse>(2).granted);
@@ -93,8 +93,8 @@ TEST_CASE("a candidate requests votes only after its own vote is durable") {
   CHECK(stage.sent.empty());
   REQUIRE(stage.saves.size() == 1);
   CHECK(*stage.saves[0].hard_state == HardState{Term(1), true, member(1), Index(0)});
-  // The candidate does not count its own vote yet either, so one vote from another node is not
-  // enough.
+  // The candidate's own vote does not count until it is durable, so one more vote is not a majority
+  // yet.
   stage.receive(2, VoteResponse{Term(1), false, true});
   CHECK(stage.node().role() == Role::kCandidate);
   stage.confirm();
