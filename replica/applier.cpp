@@ -9,12 +9,12 @@ namespace ticketd::replica {
 
 namespace {
 
-/// Maximum number of records to prefetch for entries after the next one.
+/// Maximum number of records to prefetch for the entries that are queued after the first one.
 constexpr std::size_t kCachedAhead = 4'096;
-/// Maximum number of prefetch rounds for one entry. Each round loads the records that the previous
-/// round's records refer to: for example a session, then its ephemeral nodes, then their parents.
-/// An entry that needs more rounds than this is applied with blocking reads, because the cache is
-/// probably too small to hold its records.
+/// Maximum number of prefetch rounds for one entry. Each round follows references from the records
+/// loaded so far: for example a session, then its ephemeral nodes, then their parents. An entry
+/// that needs more rounds than this is applied with blocking reads, because the cache is probably
+/// too small to hold its records.
 constexpr int kRoundsMax = 6;
 /// Queued entries are decoded ahead of time to find the records that they need. A budget limits
 /// this work, and grows by kDecodedPerEntry with each applied entry. Without the budget, a long
@@ -156,7 +156,8 @@ void Applier::check_invariants() const {
     bytes += entry.charge();
   }
   ENSURE_EQ(bytes, bytes_);
-  ENSURE(entries_.empty() || stage_ != Stage::kReady);  // otherwise they would never be applied
+  // In stage kReady, queued entries would never be applied.
+  ENSURE(entries_.empty() || stage_ != Stage::kReady);
   ENSURE(decoded_ || next_ == nullptr);
 }
 

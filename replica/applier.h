@@ -45,12 +45,12 @@ class Applier {
     /// Called after `entry` has been applied. `command` is its decoded command, or null if the
     /// entry has none.
     virtual void on_applied(const raft::Entry& entry, const services::Command* command) = 0;
-    /// Called after one or more calls of on_applied().
+    /// Called at the end of each series of on_applied() calls.
     virtual void on_settled() = 0;
-    /// Called after on_settled() if applying had waited for records from the disk.
+    /// Called after on_settled() if the Applier had to wait for records from the disk.
     virtual void on_resumed() = 0;
     /// Loads records into the cache and then calls `done`. The records stay cached until `done`
-    /// returns. `done` is not called after the owner has ended.
+    /// returns. `done` is not called after the replica has been closed.
     virtual void cache(std::vector<std::string> keys, std::function<void()> done) = 0;
     /// Called when an entry cannot be applied. The Applier has stopped.
     virtual void on_failed(const std::string& message) = 0;

@@ -32,7 +32,8 @@ void Backups::answer(const net::BackupCall& call, net::Responder respond) {
   read(call, std::move(respond));
 }
 
-/// Starts to make a new file, unless one is already being made. The reply contains no data yet.
+/// Starts to write a new snapshot file, unless one is already being written. The reply contains no
+/// data yet.
 net::Reply Backups::make() {
   if (!failure_.empty()) {
     return net::ErrorReply{

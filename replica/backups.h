@@ -27,11 +27,11 @@ class Backups {
   static constexpr std::size_t kFilesMax = 2;
   /// A file counts as unused if nobody has read from it for this long.
   static constexpr raft::Micros kTimeout = 30'000'000;
-  /// Maximum number of simultaneous reads. The disk's reader also serves members that lag, and its
-  /// queue is limited.
+  /// Maximum number of simultaneous reads. Backups share the disk's reader thread with lagging
+  /// members, and that thread's queue is limited.
   static constexpr std::size_t kReadsMax = 16;
 
-  /// Both must outlive this object.
+  /// `replica` and `disk` must outlive this object.
   Backups(Replica& replica, store::Disk& disk) : replica_(replica), disk_(disk) {}
   ~Backups() { *alive_ = false; }
   Backups(const Backups&) = delete;

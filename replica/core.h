@@ -22,7 +22,7 @@ namespace ticketd::replica {
 struct ReplicaOptions {
   /// The durability of this node's disk. It is reported to the other members.
   Durability durability = Durability::kHigh;
-  /// Includes `self`, which comes from the disk's identity.
+  /// Options for raft::Node. `raft.self` comes from the identity that is stored on the disk.
   raft::Options raft;
   std::uint64_t cluster_id = 0;
   /// The addresses at which peers and clients can reach this node.
@@ -64,7 +64,8 @@ struct ReplicaCallbacks {
   /// Handles the calls that the replica does not handle itself: BackupCall, and the ticket
   /// service's ChangeCall, ForwardCall and QueryCall.
   std::function<void(const net::Call&, net::Responder)> other_call{};
-  /// Called at the start of each turn, and by close(). Sends the requests that were gathered since.
+  /// Sends the requests that have been batched since the last call. Called at the start of each
+  /// event loop turn, and by close().
   std::function<void()> send_gathered = [] {};
   /// Returns statistics of the answers that this node has sent to clients since it started. They
   /// are reported to the other members.

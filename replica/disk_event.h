@@ -11,8 +11,8 @@
 
 namespace ticketd::replica {
 
-// Each event begins with what the replica knew when it asked the disk. The disk's result, if there
-// is one, is the last field.
+// The first fields of each event describe the request that the replica made to the disk. The last
+// field holds the disk's result, if there is one.
 
 struct Saved {
   raft::SaveId id;
@@ -35,7 +35,7 @@ struct ChunkFetched {
 struct ChunkStaged {
   raft::SnapshotId snapshot_id;
   std::uint64_t file_id = 0;
-  /// Number of bytes that the file has now.
+  /// Current size of the partly received snapshot file.
   std::uint64_t held_bytes = 0;
 };
 
@@ -48,8 +48,8 @@ struct LogCompacted {
   raft::Index index;
 };
 
-/// Finished work of the disk for the Raft core. The counterpart of raft::Ready, which asks for the
-/// work. Replica::on_disk() receives all of these events.
+/// Tells the Raft core that the disk has finished work that a raft::Ready requested.
+/// Replica::on_disk() receives all of these events.
 using DiskEvent =
     std::variant<Saved, EntriesFetched, ChunkFetched, ChunkStaged, SnapshotInstalled, LogCompacted>;
 

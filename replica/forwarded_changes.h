@@ -25,11 +25,12 @@ namespace ticketd::replica {
 /// answered with "unknown outcome", because it may have been carried out and forgotten.
 class ForwardedChanges {
  public:
-  /// Limits the memory for each asker. A call counts as its requests plus kCallWeight.
+  /// Maximum total weight of the calls that are remembered for one member. A call's weight is its
+  /// number of requests plus kCallWeight.
   static constexpr std::size_t kRemembered = 32'768;
   static constexpr std::size_t kCallWeight = 7;
-  /// Maximum number of askers. A member that restarts becomes a new asker. The asker that has been
-  /// inactive for the longest time is dropped first.
+  /// Maximum number of askers (members that forward changes). A restarted member counts as a new
+  /// asker. The least recently active asker is dropped first.
   static constexpr std::size_t kAskersMax = 2 * raft::Configuration::kMaxMembers;
 
   /// Returns true if the call is new. In that case, carry it out and call finish(). Otherwise
@@ -46,7 +47,7 @@ class ForwardedChanges {
   };
   struct Asker {
     std::uint64_t id = 0;
-    /// The value of calls_ at this asker's last call.
+    /// The value of calls_ when this member last forwarded a call.
     std::uint64_t last_call = 0;
     /// The highest call number that was dropped from `calls`.
     std::uint64_t forgotten = 0;
@@ -58,12 +59,12 @@ class ForwardedChanges {
   Asker* find(std::uint64_t id);
   Asker& admit(std::uint64_t id);
 
-  /// Term of the remembered calls. A new term drops all askers.
+  /// Term of the remembered calls. All calls are forgotten when a new term begins.
   raft::Term term_;
   std::vector<Asker> askers_;
   std::uint64_t calls_ = 0;
-  /// Copies of a call that arrived while the first copy was being carried out. The key consists of
-  /// term, asker and call number.
+  /// Duplicates that arrived while the original call was being carried out. Keyed by term, sender
+  /// and call number.
   std::multimap<std::tuple<raft::Term, std::uint64_t, std::uint64_t>, net::Responder> waiting_;
 };
 

@@ -20,7 +20,8 @@ bool continues_run(const ticket::Request& run, const ticket::Request& request) {
          run.times + request.times <= ticket::kMaxTimes && run.sequence == request.sequence;
 }
 
-/// Returns the answer to `times` requests of a run, starting at `offset`.
+/// `run` answers several identical requests that were merged into one. Returns the part of that
+/// answer for `times` of these requests, starting at `offset`.
 ticket::Answer part_of(const ticket::Answer& run, std::uint32_t offset, std::uint32_t times) {
   const auto* done = std::get_if<ticket::Done>(&run);
   if (done == nullptr) return run;
@@ -31,7 +32,7 @@ ticket::Answer part_of(const ticket::Answer& run, std::uint32_t offset, std::uin
                       std::min(times, done->times - offset)};
 }
 
-/// Sends one change in the call that every release understands. `earlier` is the reply to the
+/// Sends one change as a ChangeCall, which every release understands. `earlier` is the reply to the
 /// previous attempt.
 void send_alone(Replica& replica, const ticket::Request& request, raft::Micros timeout,
                 const net::ErrorReply& earlier, ticket::AnswerDone done) {
@@ -50,7 +51,8 @@ void send_alone(Replica& replica, const ticket::Request& request, raft::Micros t
 // --- Gathering -----------------------------------------------------------------------------------
 
 void Forwarder::add(ticket::Request request, raft::Micros timeout, ticket::AnswerDone done) {
-  // The leader refuses a whole call if it contains a forbidden deletion.
+  // Send a deletion in its own call. If the deletion is forbidden, the leader refuses the whole
+  // call.
   const bool goes_alone = request.kind == ticket::Kind::kRemove;
   const std::uint32_t times = request.times;
   make_room(goes_alone ? ticket::kMaxGroup : times, timeout);
@@ -68,8 +70,8 @@ void Forwarder::add(std::vector<ticket::Request> requests, raft::Micros timeout,
   if (replica_.life() == services::Life::kEnded) send();
 }
 
-/// Sends the batch if these requests cannot join it. Loops because send() may answer requests at
-/// once, and their callers may add new ones.
+/// Sends the current batch if the new requests do not fit into it, or have a different timeout.
+/// This is a loop because send() may run callbacks immediately, and they may add more requests.
 void Forwarder::make_room(std::size_t size, raft::Micros timeout) {
   while (batch_.size != 0 &&
          (batch_.size + size > ticket::kMaxGroup || batch_.timeout != timeout)) {
@@ -119,8 +121,8 @@ void Forwarder::answer(Replica* replica, const Batch& batch, const net::Reply& r
   }
 }
 
-/// Sends the request again on its own if the leader's release has no ForwardCall, or if its
-/// idempotency key lets any leader report the outcome.
+/// Handles a failed ForwardCall. Resends the request on its own in two cases: the leader is too old
+/// to support ForwardCall, or the request has an idempotency key, which makes a retry safe.
 void Forwarder::on_error(Replica* replica, const ticket::Request& request, const Caller& caller,
                          const net::ErrorReply& error) {
   const bool repeats =

@@ -1,4 +1,4 @@
-// Sends the changes that clients ask of this member to the leader.
+// Forwards the changes that this member's clients request to the leader.
 #pragma once
 
 #include <cstddef>
@@ -12,10 +12,11 @@
 
 namespace ticketd::replica {
 
-/// Gathers the changes that arrive between two turns of the replica, and sends them to the leader
-/// in one net::ForwardCall. Identical requests become one run (ticket::Request::times), so the
-/// leader does less work per ticket than for a client of its own. If the leader runs a release
-/// without that call, the changes are sent one by one.
+/// Collects the changes that arrive between two turns of the event loop, and sends them to the
+/// leader in one net::ForwardCall. Identical requests are merged into a "run": one request with a
+/// repeat count (ticket::Request::times). This makes a forwarded ticket cheaper for the leader than
+/// a direct request. If the leader is too old to support ForwardCall, the changes are sent one by
+/// one.
 ///
 /// Owned by Tickets, which calls send() in each turn. Use only on the event loop's thread.
 class Forwarder {
@@ -30,10 +31,12 @@ class Forwarder {
   void send();
 
  private:
-  /// Waits for a request of the call, or for a part of a run.
+  /// A caller that is waiting for the answer to its request. Several callers share one element of
+  /// Batch::requests if their requests were merged.
   struct Caller {
     ticket::Waiter waiter;
-    /// Index in Batch::requests, and the position in that run.
+    /// `request` is an index into Batch::requests. `offset` is this caller's position among the
+    /// identical requests that were merged there.
     std::uint32_t request = 0;
     std::uint32_t offset = 0;
     /// True if the request does not belong to a group, so that it may be sent on its own.

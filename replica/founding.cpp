@@ -27,7 +27,7 @@ class View {
     return address(place) + " (" + results_[place].silence + ")";
   }
 
-  /// Returns the addresses of a node that is on the list more than once.
+  /// If two addresses on the list lead to the same node, returns both as text.
   std::optional<std::string> duplicates() const {
     for (std::size_t i = 0; i < size(); ++i) {
       for (std::size_t j = i + 1; j < size(); ++j) {
@@ -53,7 +53,8 @@ class View {
     return std::nullopt;
   }
 
-  /// Returns why this address seems to lead to several nodes, or an empty string.
+  /// If this address seems to lead to several nodes, returns the reason. Otherwise returns an empty
+  /// string.
   std::string shared(std::size_t place) const {
     const auto& there = answer(place);
     const bool is_taken = place == own_place() && there && there->process != node_.self.process;
@@ -66,7 +67,8 @@ class View {
     return std::nullopt;
   }
 
-  /// Returns the position of the first node that has a different list and no open cluster.
+  /// Returns the position of the first node that was started with a different --cluster list and is
+  /// not in an open cluster.
   std::optional<std::size_t> one_of_another_list() const {
     for (std::size_t i = 0; i < size(); ++i) {
       const bool open = answer(i) && answer(i)->state == State::kOpen;
@@ -164,15 +166,15 @@ Verdict decide_bootstrapping(const Listed& node, const View& view) {
   if (const auto silent = view.silent_one()) return wait_for(view.silent(*silent));
   bool all_here = true, another_counts = false;
   for (std::size_t i = 0; i < view.size(); ++i) {
-    if (!view.answer(i)) continue;  // this node itself
+    if (!view.answer(i)) continue;  // only this node's own address can be without an answer here
     const net::Probed& other = *view.answer(i);
     const bool here = other.state != State::kEmpty && other.cluster_id == node.self.cluster_id;
     const bool may_be_open = other.state == State::kFull || other.state == State::kOpen;
     // This node's own cluster may be open already, even if this node's log does not show that yet.
     if (here && may_be_open) return wait_for("a leader");
     all_here = all_here && here;
-    // If both clusters are closed, the one with the higher id wins. Otherwise each would wait for
-    // the other.
+    // If neither cluster has opened, the one with the higher id wins. Without this tie-break, each
+    // would wait for the other.
     another_counts = another_counts || may_be_open ||
                      (other.state == State::kClosed && other.cluster_id > node.self.cluster_id);
   }

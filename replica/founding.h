@@ -22,13 +22,13 @@ struct ProbeResult {
   std::optional<net::Probed> answer;
   /// Short reason why there is no answer.
   std::string silence{};
-  /// Short reason why the address seems to lead to more than one node. Otherwise empty.
+  /// If the address seems to lead to more than one node, a short reason. Otherwise empty.
   std::string shared{};
 };
 
 /// What a node knows about itself.
 struct Listed {
-  /// This node's own answer to probes. Its `founders` are the --cluster list.
+  /// The answer that this node gives to probes. `self.founders` holds the --cluster list.
   net::Probed self;
   /// Position of this node on the list, counted from 0, if set by an option.
   std::optional<std::size_t> place{};
@@ -85,9 +85,8 @@ struct Applicant {
 Applicant applicant(const raft::Configuration& members, const std::string& address,
                     std::size_t place);
 
-/// Returns a message with the reason if the leader must refuse this join: either the cluster is not
-/// open yet, or the member that the node would replace is alive. Returns an empty string if the
-/// node may join.
+/// Returns the reason why the leader must refuse this join: either the cluster is not open yet, or
+/// the member that the node would replace is alive. Returns an empty string if the node may join.
 std::string obstacle_to_joining(const raft::Node& leader, raft::Time now,
                                 const net::JoinCall& call);
 

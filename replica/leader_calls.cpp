@@ -41,7 +41,7 @@ raft::Micros LeaderCalls::timeout() const {
 
 std::optional<services::Leader> LeaderCalls::leader() const {
   if (core_.host.leads()) {
-    // Wait for the successor, which will be known soon.
+    // A leader that is shutting down reports no leader, so that callers wait for its successor.
     if (core_.host.life() == services::Life::kStopping) return std::nullopt;
     return services::LeaderHere{};
   }
@@ -61,8 +61,8 @@ void LeaderCalls::find(std::function<void(services::Leader)> done) {
   core_.host.wake();
 }
 
-/// Returns the time since which an election has been expected. The result never decreases. If a
-/// leader was still known after the last turn, returns the current time.
+/// Returns the time at which this member began to expect an election, or the current time if it
+/// still knows a leader. The result never decreases.
 raft::Time LeaderCalls::election_expected_since() const {
   return is_led_ ? core_.now() : election_expected_since_;
 }
@@ -73,7 +73,8 @@ bool LeaderCalls::is_leaderless() const {
   return election_expected_since() + core_.options.raft.election_timeout_max <= core_.now();
 }
 
-/// Once a majority is reachable again, an election follows within an election timeout.
+/// Restarts the wait for an election when a majority becomes reachable again, because a leader
+/// should then be elected within one election timeout.
 void LeaderCalls::watch_majority() {
   const raft::Configuration& members = core_.members();
   std::size_t present = 0;
@@ -96,7 +97,7 @@ void LeaderCalls::answer_searches() {
   while (!searches_.empty()) {
     const auto found = leader();
     if (!found) return;
-    // The callback may search again, which adds to the end of the queue.
+    // Remove the search first, because its callback may call find() and add to the queue.
     const Search search = std::move(searches_.front());
     searches_.pop_front();
     search.done(*found);
@@ -171,7 +172,8 @@ void LeaderCalls::attempt(const std::shared_ptr<Asked>& asked) {
   const auto leader = peers_.other_leader();
   if (auto* forward = std::get_if<net::ForwardCall>(&asked->call)) {
     const raft::Term term = core_.node.current_term();
-    // A call that may have been carried out keeps its id, so that the leader recognizes it.
+    // If an earlier attempt may have been carried out, keep the call's id, so that the leader
+    // recognizes the duplicate.
     if (!asked->may_be_done) forward->id = {core_.options.raft.seed, ++last_call_, term};
     if (forward->id.term != term) {
       return finish(*asked, unknown("the leader changed before it answered"));
@@ -191,7 +193,7 @@ void LeaderCalls::attempt(const std::shared_ptr<Asked>& asked) {
   attempted(asked, no_leader("no leader is known"));
 }
 
-/// The answer may arrive after close().
+/// Returns the callback for the leader's answer. The callback is safe to call after close().
 net::Responder LeaderCalls::when_answered(const std::shared_ptr<Asked>& asked) {
   return [this, open = core_.open, asked](net::Reply reply) {
     *open ? attempted(asked, std::move(reply)) : finish(*asked, std::move(reply));
@@ -238,7 +240,8 @@ void LeaderCalls::try_again() {
   for (const auto& asked : std::exchange(unheard_, {})) attempt(asked);
 }
 
-/// The last attempt was refused, but an earlier one may have been carried out.
+/// Passes the reply to the caller. If the last attempt failed but an earlier one may have been
+/// carried out, reports the outcome as unknown.
 void LeaderCalls::finish(const Asked& asked, net::Reply reply) {
   if (asked.may_be_done && !net::is_verdict(reply)) {
     reply = unknown(std::get<net::ErrorReply>(reply).message);

@@ -32,7 +32,8 @@ class LeaderCalls {
   /// Calls `done` as soon as a leader is known, or with NoLeader after about an election timeout.
   void find(std::function<void(services::Leader)> done);
   /// Sends the call to the leader. Set `idempotent` if the call can safely be carried out twice.
-  /// A ForwardCall gets its id here, and fails with kRefused if the leader's release lacks it.
+  /// This function assigns the id of a ForwardCall. A ForwardCall fails with kRefused if the leader
+  /// is too old to support it.
   void ask(net::Call call, raft::Micros timeout, bool idempotent, net::Responder done);
   /// Returns the error for requests that only the leader can carry out, or nullopt if this member
   /// leads.
@@ -88,7 +89,7 @@ class LeaderCalls {
   const Peers& peers_;
   const Serve serve_;
   std::deque<Search> searches_;
-  /// Calls to repeat at next_attempt_.
+  /// Calls that will be retried at next_attempt_.
   std::vector<std::shared_ptr<Asked>> unheard_;
   raft::Time next_attempt_;
   /// The call number that was most recently assigned to a net::CallId.

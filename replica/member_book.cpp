@@ -34,8 +34,8 @@ bool MemberBook::reported(raft::MemberId member, const net::MemberStatus& status
   if (committed_.find(member) == nullptr && !advertised_.contains(member)) return false;
   reports_[member] = {status, now, true};
   refusals_.erase(member);
-  // The member knows every configuration up to its applied index. So none of those configurations
-  // has newer addresses than this report.
+  // The member has seen every configuration up to its applied index, so the addresses in its report
+  // are at least as new as the addresses in those configurations.
   return are_addresses(status.addresses) &&
          note_advertised(member, status.addresses, status.applied_index);
 }
@@ -167,7 +167,8 @@ std::optional<net::Refused> refuse_hello(const net::Hello& hello, std::uint64_t 
   if (!committed.configuration.empty() && committed.index.value >= hello.from.incarnation.value) {
     return refuse(Reason::kRemoved, "the cluster has removed that member");
   }
-  return std::nullopt;  // admitted by a configuration that has not reached this node yet
+  // The sender was added by a configuration that has not reached this node yet.
+  return std::nullopt;
 }
 
 void DigestHistory::applied(raft::Index index, std::uint64_t digest) {

@@ -31,8 +31,8 @@ class MemberBook {
   /// changed.
   bool reported(raft::MemberId member, const net::MemberStatus& status, raft::Time now);
   /// Records that a member refused this node's handshake. Returns true if the refusal is worth
-  /// logging. A repeated refusal is not worth logging, unless the reason has changed or the member
-  /// has reported its status in between.
+  /// logging. That is the case for the first refusal, for a new reason, and for the first refusal
+  /// after a status report from the member.
   bool refusal_is_news(raft::MemberId member, net::Refused::Reason reason);
   /// Call this when `configuration` is committed. Forgets removed members. Also forgets the
   /// addresses that a member advertised before it knew `configuration`. Those addresses may be

@@ -18,7 +18,7 @@ namespace {
 /// A permanent learner has caught up if it is at most this many entries behind. Promotions use the
 /// same limit.
 constexpr std::uint64_t kUnderWayMax = 64;
-/// A node that was asked to leave expects its removal for this long.
+/// After a node is asked to leave, it treats its removal as expected for this long.
 constexpr raft::Micros kLeaveTimeout = 120'000'000;
 
 /// Returns what is wrong with the request, or an empty string.
@@ -232,8 +232,8 @@ void Membership::hand_over(std::optional<raft::MemberId> target, const net::Resp
 }
 
 void Membership::answer(const net::LeaveCall&, const net::Responder& respond) {
-  // Stop expecting the removal after a while, because the leader may refuse it. If an operator
-  // removes this node later, that removal is unexpected.
+  // Expect the removal only for a limited time, because the leader may refuse it. A later removal
+  // by an operator must not be mistaken for the requested one.
   leaving_until_ = core_.now() + kLeaveTimeout;
   respond(net::DoneReply{"this node will shut down once the cluster has removed it"});
 }
@@ -362,11 +362,11 @@ void Membership::follow() {
 
 // --- The log format ------------------------------------------------------------------------------
 
-/// Returns why that format cannot be activated now, and which member must be upgraded first. Empty
-/// if every member can read it.
+/// Returns the reason why `format` cannot be activated now, such as a member that must be upgraded
+/// first. Returns an empty string if it can be activated.
 std::string Membership::obstacle_to(raft::LogFormat format) const {
-  // The entry that activates the format bypasses the journal. If a node's database has no room for
-  // that entry, the node cannot save any later entry either.
+  // Refuse if space is low. The entry that activates the format is written directly to the
+  // database, and a node that has no room for it could not save any later entry either.
   if (std::string lack = core_.host.lack_of_space(); !lack.empty()) return lack;
   for (const raft::Member& member : core_.members().members()) {
     if (member.id == core_.self()) continue;

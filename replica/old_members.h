@@ -56,7 +56,7 @@ class OldMembers {
   };
   const std::uint64_t cluster_id_;
   const raft::Micros timeout_;
-  /// The key is the address.
+  /// Keyed by the old member's peer address.
   std::map<std::string, Heard> heard_;
 };
 

@@ -13,15 +13,15 @@ namespace ticketd::replica {
 
 namespace {
 
-/// After this many election timeouts without a leader, this node suspects that there is a leader
-/// that cannot reach it, and asks the other members.
+/// After this many election timeouts without a leader, this node asks the other members for the
+/// current addresses. There may be a leader that cannot reach this node.
 constexpr std::uint64_t kElectionsAlone = 2;
-/// An old member is assumed to be running until it has been silent for this long plus an election
-/// timeout. A running old member reconnects more often than that.
+/// A member of the old cluster is assumed to be running until it has been silent for this long plus
+/// an election timeout. While it runs, it reconnects at shorter intervals.
 constexpr raft::Micros kOldMemberCounts = 5'000'000;
-/// Time for which a recovered node delays requests while it searches for old members, because a
-/// service manager may be starting them at the same time. Longer than the first round of probes
-/// (Prober).
+/// How long a recovered node delays requests while it searches for members of the old cluster. A
+/// service manager may be starting those members at the same time. This is longer than the Prober's
+/// first round of probes.
 constexpr raft::Micros kSearchForOldMembers = 4'000'000;
 
 /// Called when a member of a different cluster connects and claims this node as a member. Returns
@@ -36,9 +36,9 @@ std::string why_other_cluster_counts(const net::Hello& hello, raft::MemberId sel
   const bool listed = std::find(list.begin(), list.end(), hello.addresses.peer) != list.end();
   const std::string counts = "cluster " + std::to_string(hello.cluster_id) + " lists node " +
                              std::to_string(self.node.value) + " at this address as a member";
-  // Give up a cluster that was never opened. Such a cluster has issued no numbers, whereas the
-  // caller's cluster may have. The exception is a node that joined other nodes whose --cluster list
-  // contains the caller. In that case decide_by_list() resolves the conflict.
+  // If our cluster was never opened, give it up: it has issued no numbers, but the caller's cluster
+  // may have. There is one exception. If this node joined an existing cluster whose --cluster list
+  // includes the caller, decide_by_list() resolves the conflict.
   if (state_of(own, self, false) == net::Probed::State::kClosed && (founder || !listed)) {
     return counts +
            ", and this node's own cluster was never opened: start all nodes with a --cluster list "
@@ -268,13 +268,15 @@ bool Peers::call_leader(net::Call call, raft::Micros timeout,
   return true;
 }
 
-/// Members send each other reports periodically, even without a leader.
+/// Returns true if the member seems to be running. This works without a leader, because all members
+/// send each other status reports.
 bool Peers::is_present(raft::MemberId member) const {
   if (member == core_.self() || member == leader()) return true;
   const raft::Micros timeout =
       std::max(core_.options.raft.election_timeout_max, 3 * report_interval());
   const raft::Time now = core_.now();
-  if (now < core_.began + timeout) return true;  // it may not have had time to report
+  // Just after our start, the member may not have reported yet.
+  if (now < core_.began + timeout) return true;
   return book_.is_present(member, raft::Time(now.value - timeout));
 }
 
@@ -316,8 +318,8 @@ void Peers::watch_old_members() {
   }
 }
 
-/// If old members have contacted this member but not the leader, the leader keeps issuing numbers.
-/// To stop that, this member asks for the leadership, and then refuses to issue numbers.
+/// Asks for the leadership if the leader is unaware that the old cluster is still running. Such a
+/// leader would keep issuing numbers, whereas this member will refuse to.
 void Peers::take_over_from_unaware_leader() {
   const raft::Micros timeout = core_.options.raft.election_timeout_max;
   const auto answered = [this, timeout](const net::CallResult& result) {

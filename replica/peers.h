@@ -52,7 +52,8 @@ class Peers {
   /// Returns true while this node delays requests, because members of the old cluster may still be
   /// starting.
   bool looks_for_old_members() const;
-  /// Explains why this node issues no numbers, if an old member is the reason. Otherwise empty.
+  /// If this node issues no numbers because a member of the old cluster is running, returns a
+  /// message that says so. Otherwise returns an empty string.
   const std::string& held_back() const { return held_back_; }
 
   // --- The leader --------------------------------------------------------------------------------

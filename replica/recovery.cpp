@@ -49,11 +49,11 @@ std::vector<services::Record> records_with(std::string_view prefix,
   }
 }
 
-/// Includes the unnamed sequence even if it has issued no number here, because lost nodes may have
-/// issued its first numbers.
+/// Returns all sequences. The unnamed sequence is included even if this node has no record of it,
+/// because the lost nodes may have issued its first numbers.
 std::vector<ticket::Found> all_sequences(const services::StateStore& state_store) {
   std::vector<ticket::Found> sequences;
-  // The key of the empty name is a prefix of all others.
+  // The key for the empty name is a prefix of every sequence key, so this lists all sequences.
   for (const services::Record& record : records_with(ticket::sequence_key(""), state_store)) {
     sequences.push_back(
         {std::string(*ticket::sequence_name(record.key)), ticket::decode_last(record.value)});
@@ -103,8 +103,8 @@ raft::Entries entries_of(const RecoveryPlan& plan, const raft::Configuration& al
       batch.operations.clear();
     }
   }
-  // Raise `beginning` after advancing the sequences. Otherwise a sequence that appears only in
-  // `floors` could not be advanced to a floor below plan.beginning.
+  // Raise the start value for new sequences last. Otherwise a sequence that appears only in
+  // `floors` would start at plan.beginning, even if its floor is lower.
   batch.operations.push_back({ticket::Kind::kRaiseBeginning, "", {plan.beginning}, {}});
   append(raft::EntryType::kCommand, ticket::encode(batch));
   const services::Resumed now{plan.stamp_us, wall_clock_ms(), plan.members.log_format()};

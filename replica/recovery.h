@@ -45,9 +45,10 @@ struct RecoveryPlan {
   /// starting number plus `forward`, because a sequence that existed only on the lost nodes may
   /// have started at the previous number.
   std::uint64_t beginning = 0;
-  /// Records that the services need for their first commands (services::StateMachine::recovery()).
+  /// Records that the services need in order to build their recovery commands
+  /// (services::StateMachine::recovery()).
   std::vector<services::Record> records;
-  /// Replicated time of the state that contains `records`.
+  /// The replicated clock's value in the state from which `records` were read.
   std::uint64_t stamp_us = 0;
 
   /// Returns the new last number for a sequence whose last number was `last`. Saturates at

@@ -61,8 +61,8 @@ Replica::Replica(ReplicaOptions options, Services& services, const store::Opened
 
 Replica::~Replica() { *core_.open = false; }
 
-/// Returns a callback for the disk. It makes an Event from `known` and the disk's result, and
-/// passes the Event to on_disk().
+/// Returns a completion callback for the disk. The callback builds an Event from the arguments in
+/// `known` and the disk's result, and passes it to on_disk().
 template <class Event, class... Known>
 auto Replica::report_as(Known... known) {
   return core_.when_open([this, known...](auto&&... result) {
@@ -76,7 +76,7 @@ void Replica::start() {
   core_.loop.on_turn(core_.when_open([this] { turn(); }));
   peers_.introduce();
   if (peers_.looks_for_old_members()) {
-    spdlog::info("holding requests for 4 s, while this node looks for members of the old cluster");
+    spdlog::info("delaying requests for 4 s while this node looks for members of the old cluster");
   }
   wake();
 }
@@ -94,7 +94,7 @@ void Replica::turn() {
     lead();
     node_.take_ready(ready_);
     if (ready_.empty()) break;
-    more = !ready_.nothing_but_messages();  // sending causes no further work here
+    more = !ready_.nothing_but_messages();  // sending messages creates no new work for this turn
     carry_out(ready_);
     ready_.clear();
   }
@@ -276,7 +276,7 @@ void Replica::count_term() {
 
 void Replica::on_alarm() {
   const raft::Time now = core_.now();
-  watch_disk(now);  // must happen before the node may campaign
+  watch_disk(now);  // check the disk first, so that a node with a hung disk does not campaign
   if (node_.next_deadline() <= now) node_.tick(now);
   ticked_at_ = now;
   for (services::Service* service : services_.all) service->tick(now);
@@ -296,8 +296,8 @@ void Replica::report_to_members() {
   peers_.probe_all();
 }
 
-/// Returns the time at which the oldest pending disk read began. Such a read loads records that are
-/// needed to apply an entry or to answer a client, or data for a follower.
+/// Returns the start time of the oldest pending disk read. This covers reads of records (to apply
+/// an entry or answer a client) and reads of data for followers.
 std::optional<raft::Time> Replica::reading_since() const {
   const auto caching = applier_.caching_since();
   if (fetches_.empty()) return caching;
@@ -347,7 +347,8 @@ void Replica::shut_down(std::function<void()> done) {
   life_ = std::max(life_, services::Life::kStopping);
   for (services::Service* service : services_.all) service->stop();
   if (core_.has_ended()) return core_.loop.defer(std::move(done));
-  // Members that do not know the new leader yet still send requests to this one.
+  // After a handover, keep answering for a moment, because members that do not know the new leader
+  // yet still send their requests here.
   raft::Time asked_until = now();
   if (leads() && node_.transfer_leadership(now(), std::nullopt)) {
     spdlog::info("transferring leadership");

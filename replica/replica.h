@@ -130,8 +130,8 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   raft::SnapshotId newest_snapshot() const { return core_.disk.newest_snapshot(); }
   const ReplicaCounters& counters() const { return counters_; }
   const RoundTrips& round_trips() const { return round_trips_; }
-  /// While the requests in an entry are being answered, returns the entry's timestamps. Returns
-  /// null at all other times, or if another node proposed the entry.
+  /// Returns the timestamps of the log entry whose requests are being answered right now. Returns
+  /// null if there is no such entry, or if another node proposed it.
   const metrics::EntryTimes* answering() const { return answering_ ? &*answering_ : nullptr; }
   /// Aborts if an invariant is broken, for instance the limit of a queue. Slow, so only tests call
   /// it.
@@ -211,7 +211,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   raft::Time lead_began_;
   std::uint64_t lead_time_us_ = 0;
 
-  // Values at the last follow_changes().
+  // The values that follow_changes() saw when it last ran.
   std::pair<raft::Index, raft::Index> configurations_;
   raft::Role role_ = raft::Role::kFollower;
   raft::Term role_term_;

@@ -39,8 +39,9 @@ std::string stale_data(const raft::Node& node, const raft::Envelope& envelope) {
          contact + " --replace --id " + std::to_string(node.self().node.value) + "`";
 }
 
-/// Adds a disk read to `pending` until the returned callback is called, so that a leader notices a
-/// hung disk even if its clients only read. A sole voter has no successor, and keeps leading.
+/// Wraps `done` so that the disk read is listed in `pending` until it completes. This lets a leader
+/// notice a hung disk even if its clients only read. A sole voter skips this, because no other node
+/// could take over.
 std::function<void()> timed(const Core& core, std::multiset<raft::Time>& pending,
                             std::function<void()> done) {
   if (core.members().voter_count() == 1) return done;
@@ -68,8 +69,8 @@ std::uint64_t Replica::time_us() {
   return lead_time_us_ + (now - lead_began_);
 }
 
-/// Uses the newest configuration, because this node may not know a committed one yet. This is safe,
-/// because a later entry cannot be committed before the entry that opens the cluster.
+/// Checks the newest configuration, because this node may not know a committed one yet. That is
+/// safe: no command can be committed before the entry that opens the cluster.
 std::string Replica::why_closed() const {
   std::string closed = ticketd::replica::why_closed(
       core_.members(), [this](raft::MemberId member) { return peers_.is_present(member); });
@@ -109,13 +110,15 @@ void Replica::cache(services::Range range, std::function<void()> done) {
   core_.disk.prefetch(std::move(range), core_.when_open(timed(core_, fetches_, std::move(done))));
 }
 
-/// This node or one of the other voters may lack space.
+/// Returns an error message if this node or another voter is low on space. Otherwise returns an
+/// empty string.
 std::string Replica::lack_of_space() {
   const store::SpaceReport space = core_.disk.space();
   if (space.low || space.full) {
     return ticketd::replica::lack_of_space(options_.raft.self.node, space.disk_short);
   }
-  // This runs for every request, so read the clock only if a voter's last report has low space.
+  // This runs for every request, so avoid reading the clock unless some voter has reported low
+  // space.
   if (!peers_.book().voter_low_on_space(core_.members(), raft::Time(0), 0)) return {};
   constexpr raft::Micros kFresh = 10'000'000;
   const auto voter = peers_.book().voter_low_on_space(core_.members(), core_.now(), kFresh);
@@ -233,7 +236,7 @@ void Replica::answer(const net::ServiceCall& call, const net::Responder& respond
     if (const auto* none = std::get_if<services::NoReply>(&answer)) {
       return respond(*none == services::NoReply::kNotDone
                          ? error(Code::kNoLeader, "leadership was lost; nothing was done")
-                         : error(Code::kUnknown, "leadership was lost before the answer"));
+                         : error(Code::kUnknown, "leadership was lost before the call completed"));
     }
     auto& bytes = std::get<std::string>(answer);
     ENSURE_LE(bytes.size(), services::kMaxCallBytes);

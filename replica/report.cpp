@@ -34,7 +34,7 @@ net::MemberView Report::view_of(const raft::Member& member,
     view.match_index = follower->match_index;
     view.last_heard_us = follower->last_heard;
   }
-  // Members also report to each other without a leader.
+  // Fall back on the member's last status report. Members exchange these even without a leader.
   const auto reported = peers_.book().heard_at(member.id);
   if (!view.last_heard_us && reported) view.last_heard_us = core_.now() - *reported;
   return view;
@@ -163,7 +163,8 @@ void Report::expire(raft::Time now) {
   }
   const bool behind =
       core_.node.commit_index().value - core_.host.state().position().index.value >= kBehindMax;
-  // A node that cannot reach a majority may be cut off from a running cluster.
+  // Without a majority in reach, this node cannot tell whether the cluster is down or running
+  // without it.
   const bool alone = !peers_.leader() && !leader_.majority_is_present();
   const auto view = behind || alone || !peers_.last_contact() ? ClusterTraffic::View::kBehind
                     : peers_.leader()                         ? ClusterTraffic::View::kUpToDate

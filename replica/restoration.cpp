@@ -22,7 +22,7 @@ void add(const services::Record& record, RecoveryPlan& plan) {
 }
 
 /// Adds the sequences that are in `floors` but not in the backup. Skips floors below `beginning`,
-/// because a sequence that was created after the backup started at `beginning`.
+/// because any sequence that is newer than the backup has `beginning` as its first number.
 void add_unknown(std::uint64_t beginning, RecoveryPlan& plan) {
   std::map<std::string, std::uint64_t> unknown = plan.floors;
   for (const ticket::Found& found : plan.sequences) unknown.erase(found.sequence);

@@ -27,8 +27,7 @@ struct Services {
   Services(const Services&) = delete;
   Services& operator=(const Services&) = delete;
 
-  // Sets the fields of `status` that describe a single service. These fields date from the first
-  // releases.
+  // Fills in the service-specific fields of `status`, which date from the first releases.
   void describe(net::StatusReply& status) const;
   void describe(net::MemberStatus& status) const;
   /// Number of tickets in the entries that this member has applied since it started.
@@ -41,7 +40,7 @@ struct Services {
   std::vector<services::Service*> all{&tickets, &tree, &locks};
 };
 
-/// The state machines of all services, for disks. Thread-safe.
+/// Returns the state machines of all services, which a disk uses to validate records. Thread-safe.
 const services::StateMachines& machines();
 
 }  // namespace ticketd::replica

@@ -7,8 +7,8 @@ namespace {
 
 /// Smallest allowed value of --db-size.
 constexpr std::uint64_t kLeastMegabytes = 10;
-/// Space is low if less than a tenth of the map is free. After a warning, space counts as low until
-/// a fifth is free, because free space may fluctuate around the reserve.
+/// Space is low if less than a tenth of --db-size is free. After a warning, space counts as low
+/// until a fifth is free, so that small fluctuations do not repeat the warning.
 constexpr std::uint64_t kReservePart = 10;
 constexpr std::uint64_t kGoodPart = 5;
 

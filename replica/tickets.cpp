@@ -82,8 +82,8 @@ void Tickets::find_leader(ticket::Elsewhere elsewhere, std::function<void(Answer
                           GoOn go_on) {
   const bool is_known = leads() && finding_leader_ == 0;
   if (is_known && elsewhere == ticket::Elsewhere::kForward) return go_on(std::move(done));
-  // Latest time at which a second search for the leader can begin and still end before the request
-  // times out.
+  // If this member loses leadership, it searches for the new leader. That search must begin by
+  // `latest` to finish before the request times out.
   const raft::Time latest = replica_.now() + replica_.timeout();
   if (is_known) return go_on(naming_leader(elsewhere, latest, std::move(done)));
   ++finding_leader_;
@@ -166,8 +166,8 @@ void Tickets::read(ticket::Query query, ticket::Elsewhere elsewhere, ticket::Que
                       });
 }
 
-/// Begins with a normal read. If the number has not been issued yet, this member waits for the
-/// entry that issues it.
+/// Waits until a sequence has reached a number. Does a normal read first. If the number has not
+/// been issued yet, waits for the log entry that issues it.
 void Tickets::await(ticket::Read read, ticket::QueryDone done) {
   const raft::Time deadline = replica_.now() + replica_.request_timeout();
   const ticket::Read first{read.query, read.stale};

@@ -20,8 +20,7 @@ class Waits {
  public:
   enum class For {
     kState,
-    /// The request waits for an entry in the log. When this member shuts down, it first answers
-    /// such requests.
+    /// The request is waiting for a log entry. A member answers such requests before it shuts down.
     kEntry,
   };
 
@@ -33,8 +32,8 @@ class Waits {
   /// `timeout`, or before the replica is closed, `expired` is called instead.
   void add(std::function<bool()> attempt, raft::Micros timeout, std::function<void()> expired,
            For what = For::kState);
-  /// Returns a responder that ignores all calls but the first. After `timeout` it answers that the
-  /// node is busy, with the message `late`.
+  /// Wraps `respond` so that it is called only once. If there is no answer within `timeout`,
+  /// responds with a "busy" error and the message `late`.
   net::Responder answer_in_time(net::Responder respond, raft::Micros timeout, std::string late);
   bool has_entries() const;
 

@@ -1,4 +1,4 @@
-// Clusters of replicas that run on the fakes.
+// Test clusters whose replicas use the fake loop, disk and network from fakes.h.
 #pragma once
 
 #include <cstdint>
@@ -61,7 +61,8 @@ class Cluster {
   std::vector<std::string> founders;
   /// The value of ReplicaOptions::list for nodes that are started from now on.
   std::vector<std::string> cluster_list;
-  /// The newest log format that each of these nodes can read. All others can read kNewestLogFormat.
+  /// Maps a node id to the newest log format that the node can read. The default is
+  /// kNewestLogFormat.
   std::map<std::uint64_t, raft::LogFormat> reads;
   std::optional<raft::Micros> upgrade_after;
   /// Returns additional services for a node. Called when it starts.

@@ -49,7 +49,8 @@ TEST_CASE_FIXTURE(Fixture,
   CHECK(minute().tickets == 30);
 }
 
-TEST_CASE_FIXTURE(Fixture, "the cluster's traffic is the sum of the answers of all members") {
+TEST_CASE_FIXTURE(
+    Fixture, "the cluster's traffic adds up the client responses that all members have counted") {
   count(0, {{kOne, answers(100)}});
   count(0, {{kOne, answers(130)}, {kTwo, answers(1'000)}});
   count(0, {{kOne, answers(130)}, {kTwo, answers(1'007, 2)}});

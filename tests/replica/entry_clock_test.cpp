@@ -39,7 +39,7 @@ TEST_CASE("the clock reports no times for entries that another node proposed") {
   CHECK_FALSE(clock.applied(place(7), Time(20)));
   CHECK_FALSE(clock.applied(place(5), Time(20)));
   clock.proposed(place(8), Time(30));
-  CHECK_FALSE(clock.applied(place(8, 3), Time(40)));  // proposed by the next leader
+  CHECK_FALSE(clock.applied(place(8, 3), Time(40)));  // the next leader has replaced entry 8
 }
 
 TEST_CASE("an entry that replaces another one does not inherit its times") {

@@ -34,7 +34,7 @@ class World {
  private:
   void step();
 
-  raft::Time now_{4'294'000'000'000};  // just before 32 bits of milliseconds overflow
+  raft::Time now_{4'294'000'000'000};  // just before a 32-bit millisecond counter would overflow
   std::uint64_t sequence_ = 0;
   std::uint64_t at_this_instant_ = 0;
   std::map<std::pair<raft::Time, std::uint64_t>, std::function<void()>> events_;

@@ -7,7 +7,7 @@ namespace {
 
 using Done = net::ChangeReply;
 
-/// Number of calls with one request each that the leader remembers.
+/// Number of single-request calls that the leader remembers.
 constexpr std::uint64_t kRemembered =
     ForwardedChanges::kRemembered / (ForwardedChanges::kCallWeight + 1);
 
@@ -15,7 +15,7 @@ net::CallId call(std::uint64_t asker, std::uint64_t number, std::uint64_t term =
   return {asker, number, raft::Term(term)};
 }
 
-/// One arrival of a forwarded change, and the reply to it.
+/// Delivers one copy of a forwarded change, and records the reply.
 struct Copy {
   Copy(ForwardedChanges& changes, const net::CallId& id, std::size_t requests = 1)
       : is_new(changes.begin({std::vector<ticket::Request>(requests), 0, id},
@@ -41,7 +41,7 @@ TEST_CASE("duplicates of a forwarded change get the same answer as the original"
   CHECK(Copy(changes, call(7, 1)).is_new);
   const Copy second(changes, call(7, 1));
   const Copy third(changes, call(7, 1));
-  CHECK(Copy(changes, call(8, 1)).is_new);  // from another member
+  CHECK(Copy(changes, call(8, 1)).is_new);  // same call number, but from another member
   CHECK_FALSE(second.is_new);
   CHECK_FALSE(*second.reply);
   changes.finish(call(7, 1), Done{40, 1});
@@ -66,7 +66,7 @@ TEST_CASE("a change is not carried out again, even if its answer has been forgot
   }
   CHECK(Copy(changes, call(7, 1)).error() == Code::kUnknown);
   CHECK(Copy(changes, call(7, 2)).issued() == 2);
-  changes.finish(call(7, 1), Done{1, 1});  // too late
+  changes.finish(call(7, 1), Done{1, 1});  // call 1 is already forgotten, so this has no effect
   CHECK(Copy(changes, call(7, kRemembered + 1)).issued() == kRemembered + 1);
 }
 

@@ -74,7 +74,7 @@ TEST_CASE("a follower sends all waiting changes in one call, and each gets its o
   CHECK(cluster.why(8) == NotDone::Why::kBehind);
 }
 
-TEST_CASE("if a sequence ends within a forwarded run, only the later requests are refused") {
+TEST_CASE("if a sequence runs out during a forwarded batch, only the later requests are refused") {
   constexpr std::uint64_t kLast = std::numeric_limits<std::uint64_t>::max();
   Forwarding cluster;
   cluster.add({.kind = Kind::kAdvance, .sequence = "a", .value = kLast - 3});
@@ -113,7 +113,7 @@ TEST_CASE("a forbidden deletion does not fail the changes that are forwarded wit
   CHECK(cluster.done(2).first == 1);
 }
 
-TEST_CASE("after a lost reply, only a single change with a key is repeated at a new leader") {
+TEST_CASE("after a lost reply and a leader change, only ungrouped changes with a key are retried") {
   Forwarding cluster;
   cluster.network.lost_replies = 1'000;
   cluster.add({.sequence = "a"});
@@ -130,7 +130,8 @@ TEST_CASE("after a lost reply, only a single change with a key is repeated at a 
   CHECK(std::holds_alternative<ticket::Unknown>(cluster.group));
 }
 
-TEST_CASE("a leader of an older release gets single changes one by one, and no groups") {
+TEST_CASE(
+    "with a leader of an older release, changes are forwarded singly and groups are refused") {
   Forwarding cluster;
   cluster.network.version = net::kOldestVersionOfForwardCalls - 1;
   cluster.add({.sequence = "a"});

@@ -126,7 +126,7 @@ TEST_CASE("a node neither founds nor joins a cluster through an address that sev
             advice);
 }
 
-TEST_CASE("a node founds a cluster only if it may, and can be told its position in the list") {
+TEST_CASE("founding a cluster obeys the may_found option and an explicit position in the list") {
   Listed node;
   node.self.process = kSelf;
   node.self.founders = kList;
@@ -202,7 +202,7 @@ TEST_CASE("state_of() returns kClosed only if it is certain that the cluster nev
   // One founder is being replaced.
   CHECK(state_of(full.with(member(3, 9, false)), self, true) == State::kFull);
   CHECK(state_of(full.opened(), self, true) == State::kOpen);
-  // This member has not received the entries before the one that added it.
+  // This member's log does not yet contain the entry that added it.
   const raft::MemberId later{raft::NodeId(3), raft::Incarnation(20)};
   CHECK(state_of(early, later, false) == State::kFull);
   CHECK(state_of({}, later, false) == State::kFull);
@@ -216,7 +216,7 @@ TEST_CASE("a joining node reuses the id of the member at its address, or else ta
   CHECK(applicant(open, "b:1", 1).replace);
   CHECK(applicant(open, "c:1", 2).node == raft::NodeId(3));
   CHECK_FALSE(applicant(open, "c:1", 2).replace);
-  // Another member already has the id that this node's position on the list would give it.
+  // This node's position on the list would give it an id that another member already has.
   CHECK(applicant(open, "d:1", 0).node == raft::NodeId(3));
   CHECK_FALSE(applicant(open, "d:1", 0).replace);
 }

@@ -88,7 +88,8 @@ class Survivor {
 
 }  // namespace
 
-TEST_CASE("after a recovery, an unknown sequence starts above the numbers that may be lost") {
+TEST_CASE(
+    "after a recovery, an unknown sequence skips the numbers that lost nodes may have issued") {
   Survivor node({{Kind::kTake, "known", {5}, ""}, {Kind::kTake, "", {7}, ""}});
   // Another node issued 0 to 41 from the sequence "lost", which this node has never seen.
   const RecoveryPlan plan = node.recover(1'000);
@@ -110,7 +111,7 @@ TEST_CASE("recovery also applies entries that may be uncommitted") {
   CHECK(node.next("late") == 1'002);
 }
 
-TEST_CASE("recovery refuses to use a removed node only if the removal is known to be committed") {
+TEST_CASE("a removed node can be recovered unless its removal is known to be committed") {
   std::vector<raft::Member> others = store::testing::configuration_of(3).members();
   others.erase(others.begin());
   Survivor node({{Kind::kTake, "known", {5}, ""}});

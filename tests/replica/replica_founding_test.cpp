@@ -55,7 +55,7 @@ TEST_CASE("a cluster does not open until every founder has stored the full confi
   REQUIRE(cluster.join(2));
   REQUIRE(cluster.join(3));
   REQUIRE(cluster.opens());
-  // Repeats this with a different cluster, whose third founder is cut off when it joins.
+  // In a second cluster, the third founder is cut off when it joins, so that cluster stays closed.
   Founders other;
   REQUIRE(other.join(2));
   const raft::Index before = other.at(1).replica->node().last_index();
@@ -96,7 +96,7 @@ TEST_CASE("a founder abandons its cluster if an unlisted node from another clust
   CHECK(cluster.at(2).ended == End::kForeignCluster);
 }
 
-TEST_CASE("a join with spare_living does not replace a member that is alive") {
+TEST_CASE("a join request that sets spare_living cannot replace a live member") {
   Founders cluster;
   REQUIRE(cluster.join(2));
   net::JoinCall call{raft::NodeId(2), 99, true, {"node2:1", {}}, raft::kNewestLogFormat, true};

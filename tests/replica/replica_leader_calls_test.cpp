@@ -209,8 +209,7 @@ TEST_CASE("a request that may have been carried out is never reported as not don
   CHECK(leader != follower);
 }
 
-TEST_CASE(
-    "a request waits for a connection to the leader, and a timeout error says how long it waited") {
+TEST_CASE("a request waits for a connection to the leader, and reports the wait if it times out") {
   Asking cluster;
   const std::uint64_t follower = cluster.follower();
   cluster.world.run_for(1'000'000);

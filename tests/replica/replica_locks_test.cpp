@@ -92,7 +92,8 @@ struct Locking : Cluster {
   std::deque<Asked> all;
 };
 
-TEST_CASE("locks are refused with advice until the log format allows them") {
+TEST_CASE(
+    "with an old log format, lock requests are refused with advice to run `ticketd upgrade`") {
   Three cluster;
   Asked asked;
   cluster.at(cluster.follower()).services->locks.ask(lock::Show{"a"}, asked.done());
@@ -155,11 +156,11 @@ TEST_CASE("a waiter that has disconnected does not keep the lock or its place") 
   Asked& gone = cluster.enqueue(cluster.follower(), "bob");
   Asked& next = cluster.enqueue(cluster.follower(), "cy");
   gone.is_gone = true;
-  SUBCASE("the node notices before the release") {
+  SUBCASE("the node notices the disconnect before the lock is released") {
     cluster.world.run_for(1'100'000);
     CHECK(cluster.show().waiting == 1);
   }
-  SUBCASE("the node notices when the waiter gets the lock") {}
+  SUBCASE("the node notices the disconnect when the waiter gets the lock") {}
   cluster.release(first);
   cluster.world.run_for(20'000);
   CHECK(std::get<Outcome>(next.answer.value()).locks.at(0).owner == "cy");
@@ -178,7 +179,7 @@ TEST_CASE("a waiter that disconnects while its node is cut off leaves the queue 
   CHECK(cluster.show().waiting == 0);
 }
 
-TEST_CASE("a waiter is told to ask again if its node has missed the time when it held the lock") {
+TEST_CASE("a waiter's outcome is unknown if it got and lost the lock while its node was cut off") {
   Locking cluster;
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t follower = cluster.follower();
@@ -214,13 +215,13 @@ TEST_CASE("a member loads its locks in pages after a restart, and after a snapsh
   const std::uint64_t follower = cluster.follower();
   for (const char* name : {"b", "c", "d", "e"}) cluster.hold("ann", kMinuteMs, name);
   const lock::View first = cluster.hold("ann");
-  SUBCASE("restart") {
+  SUBCASE("the member restarts") {
     cluster.world.run_for(100'000);
     cluster.at(follower).disk->checkpoint(0);
     cluster.crash(follower);
     cluster.restart(follower);
   }
-  SUBCASE("snapshot") {
+  SUBCASE("the member installs a snapshot") {
     Asked& waiting = cluster.enqueue(follower, "bob");
     cluster.network.cut(raft::NodeId(follower));
     cluster.release(first);
@@ -262,7 +263,7 @@ TEST_CASE("at the limits, new locks and waiters are refused, but holders can ren
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t follower = cluster.follower();
   const lock::View first = cluster.hold("ann");
-  SUBCASE("too many locks and waiters") {
+  SUBCASE("the limits on locks and waiters are reached") {
     cluster.hold("ann", kMinuteMs, "b");
     CHECK(cluster.refusal(follower, Take{"c", "ann", 1}) == "too many locks are held (limit: 2)");
     cluster.enqueue(follower, "bob");
@@ -271,7 +272,7 @@ TEST_CASE("at the limits, new locks and waiters are refused, but holders can ren
     CHECK(cluster.refusal(6 - leader - follower, Take{"a", "dee", 1, 1})
               .starts_with("too many owners"));
   }
-  SUBCASE("low space") {
+  SUBCASE("the leader is low on disk space") {
     cluster.at(leader).disk->space_report().low = true;
     const lock::Answer refused = cluster.answer(cluster.begin(follower, Take{"c", "ann", 1}));
     CHECK(std::get<Refusal>(refused).why == Refusal::Why::kNoSpace);
@@ -303,7 +304,7 @@ TEST_CASE("if transactions on all members race for a lock, exactly one gets it")
   CHECK(winners == 1);
 }
 
-TEST_CASE("a leader that is cut off answers no read of a lock") {
+TEST_CASE("a leader that is cut off refuses to read a lock") {
   Locking cluster;
   const std::uint64_t leader = cluster.await_leader();
   cluster.hold("ann");

@@ -101,9 +101,9 @@ TEST_CASE("a removed node stops, and the cluster continues") {
 }
 
 TEST_CASE("removing a member is safe even if the list of configurations is reallocated") {
-  // A removal may reallocate the list of configurations while references into the list are in use.
-  // The list grows at powers of two. Each round adds three configurations, so three different
-  // initial lengths make some removal hit each such point.
+  // A removal may reallocate the list of configurations while references into it are in use. The
+  // list reallocates when its length passes a power of two, and each round adds three
+  // configurations. Trying three initial lengths ensures that a removal triggers each reallocation.
   for (std::uint64_t others = 2; others <= 4; ++others) {
     Cluster cluster;
     cluster.bootstrap(1);
@@ -136,7 +136,7 @@ TEST_CASE("a removal that would leave no live majority is refused, even right af
   const std::uint64_t victim = cluster.follower();
   const std::uint64_t other = 6 - leader - victim;
   cluster.world.run_for(1'000'000);
-  cluster.crash(other);  // the leader has just heard from this member
+  cluster.crash(other);  // the leader has just heard from this member, so it still looks alive
   const auto reply = cluster.ask(leader, net::RemoveCall{raft::NodeId(victim), std::nullopt});
   REQUIRE(std::holds_alternative<net::ErrorReply>(reply));
   CHECK(std::get<net::ErrorReply>(reply).code == net::ErrorReply::Code::kRefused);
@@ -243,7 +243,7 @@ TEST_CASE("a node reports why the leader cannot connect to it, until the connect
   CHECK(replica.membership().progress().find("cannot connect") == std::string::npos);
 }
 
-TEST_CASE("a leader reports the members that are missing from its --cluster list") {
+TEST_CASE("a node reports the members that are missing from its --cluster list") {
   Three cluster;
   const auto unlisted = [&cluster](const std::vector<std::string>& list) {
     cluster.cluster_list = list;
@@ -258,7 +258,8 @@ TEST_CASE("a leader reports the members that are missing from its --cluster list
   CHECK(unlisted({}).empty());
   CHECK(unlisted({"node1:1", "node2:1", "node3:1"}).empty());
   CHECK(unlisted({"node4:1", "node2:1", "node3:1"}) == std::vector<std::uint64_t>{1});
-  // This list does not even contain node 3, so it probably uses other names for the same machines.
+  // Node 3 is not on its own list, so the list probably uses other names for the same machines. No
+  // member is reported as missing.
   CHECK(unlisted({"a:1", "b:1", "c:1"}).empty());
 }
 

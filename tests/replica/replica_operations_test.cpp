@@ -172,7 +172,7 @@ TEST_CASE("last_contact() keeps counting after the leader is lost") {
   const std::uint64_t follower = 3 - leader;
   REQUIRE(cluster.world.run_until([&] { return contact(follower).has_value(); }));
   CHECK(*contact(follower) < timeout);
-  // Without its follower, the leader steps down. Its last contact with a leader is then the time
+  // Without its follower, the leader steps down. From then on, last_contact() counts from the time
   // when it last led.
   cluster.crash(follower);
   const raft::Node& node = cluster.at(leader).replica->node();
@@ -204,7 +204,7 @@ TEST_CASE("creating a snapshot fails after the request timeout if the disk hangs
   CHECK(code_of(cluster.make_snapshot(2)) == Code::kBusy);
 }
 
-/// This many await_voter() calls make the list of pending calls reallocate.
+/// Enough await_voter() calls to make the list of pending calls reallocate.
 constexpr int kMore = 50;
 
 TEST_CASE("a callback of await_voter() may call it again, and no pending call is lost") {

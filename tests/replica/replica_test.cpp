@@ -231,7 +231,7 @@ TEST_CASE("a leader that cannot read a snapshot for a follower is replaced") {
   CHECK(cluster.await_leader() != leader);
 }
 
-TEST_CASE("replicated time starts when a node is elected, not when it campaigns") {
+TEST_CASE("the replicated clock does not advance while a node campaigns") {
   Three cluster;
   cluster.crash(cluster.await_leader());
   Replica* replica = nullptr;

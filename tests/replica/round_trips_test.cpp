@@ -45,7 +45,7 @@ TEST_CASE("messages without entries are not timed") {
   CHECK_FALSE(RoundTrips().is_wanted({member(1), member(2), raft::HeartbeatRequest()}));
 }
 
-TEST_CASE("appends from a node's earlier time as leader are no longer timed") {
+TEST_CASE("appends that were sent before the leader stepped down are not timed") {
   RoundTrips trips;
   trips.sent(append(5), raft::Time(1'000));
   trips.forget_sent();

@@ -39,7 +39,8 @@ TEST_CASE("a query result survives the conversion to a peer reply and back") {
   CHECK(std::get<ticket::QueryResult>(received).applied_index == 99);
 }
 
-TEST_CASE("kNotLeader means not done, and an unexpected reply to a change means unknown outcome") {
+TEST_CASE(
+    "kNotLeader converts to NotDone, and an unexpected reply to a change converts to Unknown") {
   net::ErrorReply reply;
   reply.code = Code::kNotLeader;
   CHECK(std::get<NotDone>(to_answer(net::Reply(reply))).why == NotDone::Why::kNoLeader);
