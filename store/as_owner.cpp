@@ -26,7 +26,7 @@ int open_nearest(std::string path) {
   return directory;
 }
 
-/// If the file belongs to root, gives it to the owner of the directory. Does not follow symbolic
+/// If root owns the file, changes its owner to the directory's owner. Does not follow symbolic
 /// links, and leaves files with several hard links alone.
 void give(int in, const std::string& name, const struct stat& directory) {
   const int file = ::openat(in, name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC);

@@ -11,7 +11,7 @@ namespace ticketd::store {
 namespace {
 
 constexpr std::string_view kMagic = "tkbackup";
-constexpr std::size_t kPrologueBytes = 16;  // magic, version, bytes of the preface
+constexpr std::size_t kPrologueBytes = 16;  // magic number, version and preface length
 constexpr std::size_t kHashBytes = 8;
 constexpr std::size_t kPrefaceBytesMax = 4 << 10;
 constexpr std::size_t kProgramBytesMax = 64;

@@ -21,7 +21,7 @@ struct BackupPreface {
   /// Number of tickets issued in the busiest minute of the last 24 hours. Covers a shorter period
   /// if counting began less than 24 hours ago.
   std::uint64_t busiest_minute = 0;
-  /// A lower bound for the period that `busiest_minute` covers, in seconds.
+  /// Number of seconds that were observed to find `busiest_minute`. This is a lower bound.
   std::uint64_t counted_s = 0;
   /// Version of the ticketd that wrote the backup.
   std::string program;
@@ -31,7 +31,8 @@ struct BackupPreface {
 
 std::string encode(const BackupPreface& preface);
 
-/// A complete or partial backup. Reads the preface, and provides the snapshot after it as a file.
+/// Reads the preface of a complete or partial backup, and exposes the snapshot that follows it as a
+/// file.
 class BackupFile final : public ReadableFile {
  public:
   /// `file` must outlive the result. Errors name the file, and say what to do.

@@ -17,7 +17,7 @@ struct Switch {
   AppliedState state;
   /// The log's chained hash at the snapshot's index.
   std::uint64_t chain = 0;
-  /// Number of records in the next generation.
+  /// Number of records that were loaded from the snapshot.
   std::uint64_t records = 0;
 };
 
@@ -29,8 +29,8 @@ struct Batch {
   std::shared_ptr<const Changes> changes;
   /// Position of the state after these changes. Never beyond the end of the log.
   std::optional<AppliedState> applied;
-  /// If set, `entries`, `changes` and `applied` are ignored, because the switch replaces all of
-  /// them.
+  /// The snapshot to install, if any. It supersedes `entries`, `changes` and `applied`, which are
+  /// then ignored.
   std::optional<Switch> switch_to;
   /// The last journal record that the checkpoint covers.
   std::uint64_t journal_sequence = 0;

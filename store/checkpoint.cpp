@@ -36,7 +36,7 @@ std::uint64_t written_by_this_thread() {
     return 0;
   }
   std::string text(256, '\0');
-  (void)file->read(0, text);  // fails because the file is shorter, but fills `text`
+  (void)file->read(0, text);  // reports an error for the short read, but still fills `text`
   const std::size_t at = text.find("wchar: ");
   std::uint64_t bytes = 0;
   if (at != std::string::npos) {

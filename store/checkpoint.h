@@ -12,7 +12,8 @@
 
 namespace ticketd::store {
 
-/// Not thread-safe. Throws DatabaseError. A call that fails for lack of space changes nothing.
+/// Writes checkpoints to LMDB and compacts the log. Not thread-safe. Throws DatabaseError. A call
+/// that fails for lack of space changes nothing.
 class Checkpointer {
  public:
   struct Options {
@@ -24,15 +25,15 @@ class Checkpointer {
   Checkpointer(const Environment& environment, const Tables& tables, Options options);
 
   CommitResult store(const Batch& batch);
-  /// Compacts the log more than usual, to free space in a full map.
+  /// Compacts the log more than usual, to free space when the LMDB map is full.
   CommitResult free_space();
-  /// Compacts the log as a checkpoint would, if the log is larger than the tail that is kept for
-  /// lagging followers. Measures the free space in either case.
+  /// Compacts the log if it is larger than `log_tail_bytes`, the amount that is kept for lagging
+  /// followers. Always measures the free space.
   CommitResult compact_backlog();
   /// Deletes a limited amount of data from the inactive generation of tables. Returns true once
   /// that generation is empty.
   bool clear_other_generation();
-  /// Appends records to the state of the next generation. Requires ascending keys.
+  /// Appends snapshot records to the next generation's state table. Requires ascending keys.
   void load(const Records& records);
 
   SpaceReport space();

@@ -10,7 +10,7 @@ namespace ticketd::store {
 
 struct Verdict {
   int exit_status = 0;
-  /// The report of `work`, truncated to 4096 bytes.
+  /// Text that the child passes back to its parent, truncated to 4096 bytes.
   std::string report;
 };
 

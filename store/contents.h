@@ -25,7 +25,7 @@ Result<Environment::Options> options_to_read(const std::string& path);
 /// Checks only the schema, which determines the format of everything else.
 Status verify_schema(const Transaction& transaction);
 
-/// Checks everything. Call this in a child process, because LMDB may crash on damaged data.
+/// Checks the whole database. Call this in a child process, because LMDB may crash on damaged data.
 Status verify_contents(const std::string& path, const services::StateMachines& machines,
                        const OnProgress& on_progress);
 

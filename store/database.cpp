@@ -188,7 +188,7 @@ Environment::Environment(const Options& options) {
 }
 
 Environment::~Environment() {
-  seal_.reset();  // the seal uses the open database file
+  seal_.reset();  // destroy the seal first, because it uses LMDB's file descriptor
   mdb_env_close(environment_);
 }
 

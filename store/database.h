@@ -39,8 +39,8 @@ class Environment;
 /// The handle of a named database in the file. Valid as long as its Environment exists.
 using Table = MDB_dbi;
 
-/// The read functions of ReadTransaction and WriteTransaction. The returned views point into the
-/// map, and are valid until the next write or the end of the transaction.
+/// The read functions of ReadTransaction and WriteTransaction. The returned views point into LMDB's
+/// memory map, and are valid until the next write or the end of the transaction.
 class Transaction {
  public:
   Transaction(const Transaction&) = delete;
@@ -126,7 +126,8 @@ class Cursor {
 
 struct MapUse {
   std::uint64_t page_bytes = 0;
-  /// Number of pages that the file has used so far, and how many of them are free again.
+  /// `pages` counts all pages that were ever allocated in the file. `free_pages` of them can be
+  /// reused.
   std::uint64_t pages = 0;
   std::uint64_t free_pages = 0;
 

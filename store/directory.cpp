@@ -167,8 +167,7 @@ int DirectoryLock::lock_directory() {
   if (directory_ < 0) {
     return errno;
   }
-  // Some file systems (NFS) do not support locks on directories. Then the lock on the file must
-  // suffice.
+  // Some file systems (NFS) cannot lock directories. There we rely on the lock file alone.
   return ::flock(directory_, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK ? 0 : EWOULDBLOCK;
 }
 

@@ -16,7 +16,7 @@ class DirectorySnapshots final : public SnapshotFiles {
                      std::uint64_t spare_bytes, std::uint64_t seed,
                      const services::StateMachines& machines);
 
-  /// Adopts or removes the files of an earlier run.
+  /// Keeps the usable snapshot files from an earlier run, and removes the others.
   Status tidy();
 
   void fetch(const raft::FetchChunk& request, Answer answer) override {

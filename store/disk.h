@@ -60,14 +60,14 @@ struct Opened {
 };
 
 struct SpaceReport {
-  /// Free bytes in the map or on the disk, whichever is less.
+  /// Free bytes in the LMDB map or on the disk, whichever is less.
   std::uint64_t free_bytes = 0;
   std::uint64_t map_bytes = 0;
   std::uint64_t used_bytes = 0;
   /// True if free space is below the reserve. Requests that would enlarge the state must then be
   /// refused.
   bool low = false;
-  /// True if the disk is the limiting factor, so that a larger map would not help.
+  /// True if the disk is the limiting factor, so that a larger --db-size would not help.
   bool disk_short = false;
   /// True if the last checkpoint failed for lack of space. Once the journal is full as well, saves
   /// wait until there is room.
@@ -103,8 +103,9 @@ class Disk {
   using Done = std::function<void()>;
   virtual ~Disk() = default;
 
-  /// Stores the save, and calls `done` as soon as the durability level permits. Terms, votes and
-  /// configurations are flushed at every level, together with all earlier saves.
+  /// Stores the save, and calls `done` once it is as durable as the durability level requires. At
+  /// every level, a save with a term, vote or configuration is flushed together with all earlier
+  /// saves.
   virtual void save(raft::Save save, Done done) = 0;
 
   /// The current records, including changes that are not in the database yet.

@@ -56,7 +56,8 @@ void JournaledDisk::maintain() {
     return;
   }
   if (!other_generation_empty_) {
-    // While a switch is in flight, the old generation is still current and must not be cleared.
+    // Do not clear the tables while the switch to a loaded snapshot is being committed, because the
+    // old generation is still in use.
     if (!loaded_) {
       clear_step();
     }
@@ -167,7 +168,8 @@ void JournaledDisk::begin_switch() {
   // the installation. The snapshot replaces the entries and changes of the batch.
   batch.hard_state = pending_.hard_state;
   if (waiting_save_ && waiting_save_->save.hard_state) {
-    // This hard state is not in the journal yet, but the snapshot's term may depend on it.
+    // The waiting save's hard state is not in the journal yet. Store it with the snapshot, so that
+    // the saved term is never older than the snapshot's term.
     batch.hard_state = waiting_save_->save.hard_state;
   }
   batch.switch_to = Switch{loading_->header.state, loading_->header.chain, loading_->records};

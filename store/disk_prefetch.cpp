@@ -30,8 +30,8 @@ void JournaledDisk::post_prefetch() {
   prefetching_ = true;
   const auto all =
       std::make_shared<const std::vector<Prefetch>>(std::exchange(waiting_prefetches_, {}));
-  // If a snapshot is installed in the meantime, the loop reads the records of the new generation
-  // itself.
+  // If a snapshot is installed in the meantime, this job reads the wrong tables. The event loop
+  // then loads the records from the new tables itself.
   prefetcher_.post([this, all, generation = overlay_->generation()] {
     for (const Prefetch& prefetch : *all) {
       engine_.page_in(prefetch.keys, prefetch.range, generation);

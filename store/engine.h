@@ -56,20 +56,20 @@ class Engine {
   virtual CommitResult store(const Batch& batch) = 0;
   /// Compacts the log more than usual, to free space.
   virtual CommitResult free_space() = 0;
-  /// Compacts the log as a checkpoint would, if the log is larger than the tail that is kept for
-  /// lagging followers. Measures the free space in either case.
+  /// Compacts the log if it is larger than the amount that is kept for lagging followers. Always
+  /// measures the free space.
   virtual CommitResult compact_backlog() = 0;
   /// Deletes a limited amount of data from the inactive generation of tables. Returns true once
   /// that generation is empty.
   virtual bool clear_other_generation() = 0;
-  /// Appends records to the next generation. Requires ascending keys.
+  /// Appends snapshot records to the next generation's state table. Requires ascending keys.
   virtual void load(const Records& records) = 0;
   virtual SpaceReport space() = 0;
 
   // --- Reading -----------------------------------------------------------------------------------
   /// Runs on the reader. Returns the entries [from, to], limited to max_bytes.
   virtual LogRead read_log(raft::Index from, raft::Index to, std::size_t max_bytes) = 0;
-  /// Runs on the prefetcher. Reads the pages of these records into memory.
+  /// Runs on the prefetcher thread. Reads the pages of these records into memory.
   virtual void page_in(const std::vector<std::string>& keys,
                        const std::optional<services::Range>& range, std::uint64_t generation) = 0;
   /// Returns a view for use on the event loop. The engine must outlive the view.

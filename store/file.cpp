@@ -117,8 +117,8 @@ int File::try_sync() { return ::fdatasync(descriptor_) == 0 ? 0 : errno; }
 
 bool File::has_name() const { return store::has_name(descriptor_); }
 
-// The note is stored as the file's write lifetime hint, which the kernel keeps only in memory, with
-// the inode. As a real hint, the value "short" is also appropriate for a journal.
+// The note is stored in the file's write lifetime hint, which the kernel keeps only in its
+// in-memory inode. The kernel may also act on the hint, but "short" suits a journal anyway.
 void File::note_intact(bool intact) const {
   std::uint64_t hint = intact ? RWH_WRITE_LIFE_SHORT : RWH_WRITE_LIFE_NOT_SET;
   ::fcntl(descriptor_, F_SET_RW_HINT, &hint);

@@ -59,8 +59,8 @@ class File : public BlockFile {
 
   /// Returns false if the file was deleted while it was open.
   bool has_name() const;
-  /// Sets or clears a note in the kernel's memory, which says that no write to this file was lost.
-  /// The note survives this process, but not a reboot, a remount, or the eviction of the file's
+  /// Sets or clears an in-kernel note that means "no write to this file was lost". The note
+  /// outlives this process, but disappears on a reboot, a remount, or the eviction of the file's
   /// inode.
   void note_intact(bool intact) const;
   bool is_noted_intact() const;

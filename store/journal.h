@@ -53,9 +53,10 @@ enum class Ending {
 /// Returns the records of this epoch after `mark`.
 ///
 /// An invalid record at the end is an unfinished write that was never acknowledged, and is ignored.
-/// An invalid record before a valid one means that the file is damaged, and the error names file
-/// and offset. After Ending::kPower, that is an error only if a later record proves that the
-/// invalid one was flushed. Otherwise the journal ends at the invalid record.
+/// An invalid record before a valid one means that the file is damaged; the error names the file
+/// and the offset. The exception is a power cut (Ending::kPower), which can leave such a gap. The
+/// journal then ends at the invalid record, unless a later record proves that the invalid one had
+/// been flushed.
 Result<Replayed> replay_journal(const BlockFile& file, const JournalShape& shape,
                                 const JournalMark& mark, Ending ending);
 

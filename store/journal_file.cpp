@@ -25,8 +25,7 @@ Status JournalFile::write(std::uint64_t offset, std::string_view bytes) {
     return {};
   }
   const Error failed = system_error("write", name(), error);
-  // If the write failed for lack of space, only this record is missing, and it was not
-  // acknowledged.
+  // A write that fails for lack of space loses no acknowledged data: only this record is missing.
   const bool refused = error == ENOSPC || error == EDQUOT || error == EFBIG;
   return refused ? failed : lost(failed);
 }
@@ -52,16 +51,16 @@ int JournalFile::write_when_there_is_space(std::uint64_t offset, std::string_vie
   return error;
 }
 
-/// Waits a moment if the disk is full. Returns false if the error has a different cause, or after
-/// give_up().
+/// Sleeps briefly and returns true if `error` means that the disk is full. Returns false for other
+/// errors, and after give_up().
 bool JournalFile::wait_for_space(int error) {
   full_ = (error == ENOSPC || error == EDQUOT) && !giving_up_;
   if (full_) std::this_thread::sleep_for(kPauseWhileFull);
   return full_;
 }
 
-/// Tells the next start that acknowledged data may be missing: clears the kernel's note
-/// (File::note_intact()), and tries to create the file `failure_mark_`.
+/// Leaves evidence for the next startup that acknowledged data may be missing. Clears the kernel's
+/// note (File::note_intact()), and tries to create the file `failure_mark_`.
 Error JournalFile::lost(Error why) {
   if (durability_ != Durability::kHigh) {
     file_.note_intact(false);

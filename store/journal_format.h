@@ -48,10 +48,10 @@ struct RecordHeader {
   std::uint32_t unflushed = 0;
   /// Number of times that the directory was opened. Distinguishes old records from new ones.
   std::uint64_t epoch = 0;
-  /// Numbers the records consecutively. Does not restart in a new epoch.
+  /// The record's sequence number. Numbers are consecutive, and continue across epochs.
   std::uint64_t sequence = 0;
-  /// Number of checkpoints in LMDB when the record was written. A lower number in LMDB means that
-  /// the database is older than the journal.
+  /// Number of checkpoints in LMDB when the record was written. If LMDB has fewer checkpoints at
+  /// replay, the database is older than the journal.
   std::uint64_t checkpoint = 0;
   std::uint64_t payload_bytes = 0;
 };

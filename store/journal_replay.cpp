@@ -12,9 +12,9 @@ namespace {
 struct Found {
   RecordHeader header;
   unsigned half = 0;
-  std::uint64_t offset = 0;  // in the file
+  std::uint64_t offset = 0;  // from the start of the file
   std::uint64_t end = 0;
-  std::string payload;  // empty if the database contains the record
+  std::string payload;  // left empty if a checkpoint has already stored this record
 };
 
 /// Reads a region of the file through a small buffer. One large buffer would be slower, because its

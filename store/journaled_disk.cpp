@@ -149,8 +149,8 @@ void JournaledDisk::arm_flush() {
     return;
   }
   flush_armed_ = true;
-  // Leave half of the interval for the flush itself. Use the writer's alarm, because that thread
-  // only writes the journal, so slow reads cannot delay the alarm.
+  // Start the flush halfway through the interval, so that it can finish in time. Use the writer
+  // thread's alarm, which slow reads cannot delay.
   writer_.set_alarm(kFlushInterval / 2, [this] { post_to_loop([this] { flush_journal(); }); });
 }
 
@@ -174,7 +174,7 @@ void JournaledDisk::remember(raft::Save save) {
   if (save.entries.empty()) {
     return;
   }
-  ENSURE(loading_ == nullptr);  // otherwise a snapshot is about to replace the log
+  ENSURE(loading_ == nullptr);  // no entries may be saved while a snapshot is being installed
   const raft::Index first = save.entries.front().index;
   ENSURE_GT(first, compacted_);
   ENSURE_LE(first, last_index_ + 1);
@@ -238,8 +238,8 @@ Batch JournaledDisk::gather() {
 void JournaledDisk::begin_checkpoint(Done done) {
   ENSURE(can_begin_checkpoint());
   checkpoint_due_ = false;
-  // The writer may still be writing a record to the old half. That is safe: the record's save is
-  // part of the batch, and the write ends before the next record is placed.
+  // The writer may still be writing a record to the journal half that we are leaving. That is safe:
+  // the batch includes that record's save, and the write finishes before the next record is placed.
   journal_.turn();
   in_flight_ = std::make_shared<InFlight>(InFlight{gather(), std::move(done)});
   submit(false);
@@ -274,7 +274,8 @@ void JournaledDisk::committed(const CommitResult& committed, std::chrono::nanose
   const std::shared_ptr<InFlight> in_flight = std::exchange(in_flight_, nullptr);
   ENSURE(in_flight != nullptr);
   journal_.give_back();
-  journal_.flushed(in_flight->batch.journal_sequence);  // durable in the database
+  // These records are now durable in the database.
+  journal_.flushed(in_flight->batch.journal_sequence);
   ++counters_.checkpoints;
   counters_.checkpoint_times.add(took);
   counters_.checkpoint_bytes += committed.bytes_written;
@@ -335,7 +336,7 @@ void JournaledDisk::full() {
 }
 
 void JournaledDisk::measured(const SpaceReport& space) {
-  const bool full = space_.full;  // remains set until a checkpoint succeeds
+  const bool full = space_.full;  // only a successful checkpoint clears `full`
   space_ = space;
   space_.full = full;
   space_.low = space.low || full;
@@ -347,8 +348,8 @@ void JournaledDisk::arm_watch() {
     return;
   }
   watch_armed_ = true;
-  // Each executor has one alarm. Use the prefetcher's, because the checkpointer and the writer need
-  // theirs. The alarm may fire late if the prefetcher has thousands of records to load.
+  // Each executor has only one alarm. The checkpointer and the writer already use theirs, so use
+  // the prefetcher's. The alarm may fire late if the prefetcher has thousands of records to load.
   prefetcher_.set_alarm(kWatchInterval, [this] { post_to_loop([this] { watch_space(); }); });
 }
 

@@ -17,9 +17,9 @@
 namespace ticketd::store {
 namespace {
 
-/// A new snapshot file must leave at least map size / kSpareDivisor free on the disk. Tickets are
-/// refused when less than 1/10 of the map size is free (see checkpoint.cpp). A snapshot for a
-/// lagging member may use part of that reserve. A snapshot for a backup may not, so it must leave
+/// A new snapshot file must leave at least map_bytes / kSpareDivisor free on the disk. That is half
+/// of the reserve below which tickets are refused (see checkpoint.cpp), so a snapshot for a lagging
+/// member may use part of the reserve. A snapshot for a backup must not, so it has to leave
 /// Snapshots::kOrderedSpareFactor times as much space free.
 constexpr std::uint64_t kSpareDivisor = 20;
 
@@ -199,7 +199,8 @@ Status Impl::set_readmission(const Identity& identity) {
   });
 }
 
-/// Works like the installation of an empty snapshot.
+/// Deletes the log and the state by switching to empty tables, as if an empty snapshot were
+/// installed.
 Status Impl::start_over(const Identity& identity) {
   ENSURE(store_->opened.must_rejoin);
   checkpointer_.run([&] {
@@ -245,7 +246,7 @@ Status Impl::append_recovery(const Identity& identity, const raft::HardState& ha
   });
 }
 
-/// Stores in the database that all acknowledged data is durable.
+/// Records a clean shutdown in the database, which means that all acknowledged data is durable.
 void Impl::note_clean_end() {
   if (options_.durability == Durability::kHigh || store_->opened.must_rejoin) {
     return;
@@ -259,8 +260,8 @@ void Impl::note_clean_end() {
     if (!is_full(error, options_.path)) {
       fatal(error.what());
     }
-    // The database is full, so kUnflushedKey stays set. That is harmless unless the machine reboots
-    // before the next clean shutdown, because the key's value is the current boot id.
+    // The database is full, so kUnflushedKey cannot be removed. The key holds the current boot id,
+    // so this only matters if the machine reboots before the next clean shutdown.
   }
 }
 

@@ -19,8 +19,8 @@ struct DiskOptions {
   /// Size of the memory map, which limits the total size of log and state. Fixed while the database
   /// is open.
   std::uint64_t map_bytes = 1000ull << 20;
-  /// Total size of the applied entries to keep for followers that lag behind. 0 means an eighth of
-  /// the map.
+  /// Total size of the applied entries to keep for followers that lag behind. 0 means map_bytes /
+  /// 8.
   std::uint64_t log_tail_bytes = 0;
   /// A checkpoint begins once the journal has grown by `checkpoint_bytes`, or once a record has
   /// waited `checkpoint_interval_us` for a checkpoint.
@@ -65,8 +65,8 @@ class LmdbDisk : public Disk {
   /// Afterwards opened() returns the new state.
   virtual Status bootstrap(const Identity& identity, const raft::Configuration& configuration) = 0;
 
-  /// The next two functions require Opened::must_rejoin. They block until the change is durable,
-  /// and are allowed only before the first save().
+  /// set_readmission() and start_over() require Opened::must_rejoin. They block until the change is
+  /// durable, and are allowed only before the first save().
   virtual Status set_readmission(const Identity& identity) = 0;
   /// Deletes log, state, term and vote, so that the node can rejoin as `identity`. Close the disk
   /// afterwards and open it again. Opened::must_rejoin is false from then on.

@@ -44,7 +44,7 @@ class LmdbEngine final : public Engine {
   ReadTransaction prefetch_view_;  // used to load records
 };
 
-/// The records of a generation's table.
+/// A view of the records in one generation's state table.
 class LmdbStateView final : public StateView {
  public:
   LmdbStateView(const Environment& environment, const Tables& tables, std::uint64_t generation)

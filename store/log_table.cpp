@@ -12,7 +12,7 @@ namespace ticketd::store {
 namespace {
 
 constexpr std::size_t kKeyBytes = 10;
-/// Size of the fields before the payload in part 0: term, type, chain, payload length.
+/// Size of the header in an entry's first part: term, type, chain hash and payload length.
 constexpr std::size_t kHeaderBytes = 8 + 1 + 8 + 4;
 /// Two records of this size, with their keys, fill a page of 4096 bytes. Larger records would need
 /// separate pages.
@@ -232,8 +232,8 @@ void truncate_log(WriteTransaction& transaction, const Tables& tables, MetaRecor
   Cursor cursor(transaction, tables.log(record.generation));
   bool more = cursor.seek(log_key(first, 0));
   while (more) {
-    // Subtract Entry::charge() part by part: the payload bytes of each part, plus the fixed
-    // overhead for part 0.
+    // Subtract the entry's size (Entry::charge()) one part at a time. Each part counts its payload
+    // bytes, and part 0 also counts the fixed overhead.
     const bool part_0 = cursor.key().substr(8) == std::string_view("\0\0", 2);
     record.log_bytes -= part_0 ? cursor.value().size() - kHeaderBytes + raft::Entry::kFlatCharge
                                : cursor.value().size();

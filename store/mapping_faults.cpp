@@ -45,8 +45,8 @@ void on_bus_error(int, siginfo_t* info, void*) {
     unreadable.print();
     ::_exit(kFatalExit);
   }
-  // The fault has a different cause than an unreadable page. It repeats when this handler returns,
-  // and then ends the process as usual.
+  // This SIGBUS was not caused by an unreadable page. Restore the default action, so that the
+  // process ends when the fault repeats after this handler returns.
   ::signal(SIGBUS, SIG_DFL);
 }
 
@@ -56,7 +56,7 @@ void on_crash(int signal, siginfo_t* info, void*) {
   break_seal();
   crashed.print();
   ::sigaction(signal, signal == SIGSEGV ? &segment_before : &abort_before, nullptr);
-  // a signal from abort() or another process does not repeat
+  // A signal from abort() or from another process would not repeat by itself, so raise it again.
   if (info->si_code <= 0) ::raise(signal);
 }
 

@@ -8,7 +8,7 @@
 
 namespace ticketd::store {
 
-/// Metadata of log and state. Every checkpoint rewrites it.
+/// Metadata about the log and the state. Every checkpoint rewrites it.
 struct MetaRecord {
   std::uint64_t generation = 0;
   raft::HardState hard_state;

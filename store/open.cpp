@@ -26,8 +26,8 @@ constexpr std::uint64_t kHalfBytesMin = 256 << 10;
 constexpr std::uint64_t kLogTailDivisor = 8;
 
 /// Returns the size of each half of the journal. A half holds several checkpoints' worth of
-/// records, so that a slow checkpoint does not delay saves. With a small map, the size is capped at
-/// what one transaction can store.
+/// records, so that a slow checkpoint does not delay saves. If the LMDB map is small, the size is
+/// limited so that one transaction can store a whole half.
 std::uint64_t half_bytes(const DiskOptions& options) {
   const std::uint64_t wanted = std::min(4 * options.checkpoint_bytes, options.map_bytes / 32);
   return round_up_to_block(std::max(wanted, kHalfBytesMin));
@@ -138,8 +138,8 @@ CommitResult store_replayed(Checkpointer& checkpointer, const Batch& batch, cons
     try {
       return checkpointer.store(batch);
     } catch (const DatabaseError& error) {
-      // LMDB reuses freed pages only two transactions later. So give up only after free_space() has
-      // compacted nothing twice in a row.
+      // LMDB can reuse a freed page only two transactions later. So give up only if two consecutive
+      // calls of free_space() find nothing to compact.
       if (!is_full(error, path)) {
         throw;
       }
@@ -151,9 +151,9 @@ CommitResult store_replayed(Checkpointer& checkpointer, const Batch& batch, cons
   }
 }
 
-/// Evicts the journal from the page cache. After large writes and reads, Linux caches a file in
-/// large units (folios), and each save of one block then visits all blocks of its unit. On ext4
-/// that adds up to a third to the processor time of a save. Errors are harmless and ignored.
+/// Evicts the journal from the page cache. After large reads and writes, Linux caches a file in
+/// large units (folios). Writing one block then visits every block of its folio, which makes a save
+/// use up to a third more CPU time on ext4. Errors are harmless and ignored.
 void evict_from_cache(const std::string& path) {
   const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (descriptor < 0) return;
@@ -226,8 +226,9 @@ Ending last_ending(const DiskOptions& options, const std::optional<std::string>&
   return Ending::kPower;
 }
 
-/// If the durability is below "high", records in the database that saves may now be acknowledged
-/// before they are flushed. Earlier saves are safe, because they are already in the database.
+/// If the durability is below "high", sets a marker in the database: from now on, saves may be
+/// acknowledged before they are flushed. Earlier saves are safe, because they are already in the
+/// database.
 void mark_unflushed(const OpenStore& store, const DiskOptions& options) {
   const bool loose = options.durability != Durability::kHigh;
   const File journal = journal_of(options);

@@ -50,7 +50,8 @@ class Overlay : public services::Records {
   std::uint64_t generation() const { return generation_; }
   std::size_t cached_bytes() const { return cache_.bytes(); }
 
-  /// Freezes the current set for a checkpoint. Requires settled changes and no frozen set.
+  /// Freezes the current set of changes for a checkpoint. Call settle() first. The previous frozen
+  /// set must have been committed.
   std::shared_ptr<const Changes> freeze();
   /// Call this when the frozen set is in the database.
   void committed();

@@ -27,8 +27,7 @@ constexpr std::uint16_t kLeaf = 0x02;
 constexpr std::uint16_t kOverflow = 0x04;
 constexpr std::uint16_t kMeta = 0x08;
 constexpr unsigned kIntegerKeys = 0x08;
-/// Flag of the environment that created the file (MDB_NOSUBDIR), stored in the flags of the first
-/// table.
+/// MDB_NOSUBDIR. LMDB stores this environment flag among the flags of the first table.
 constexpr unsigned kNoSubdirectory = 0x4000;
 constexpr std::uint16_t kBigData = 0x01;
 constexpr std::uint16_t kSubTable = 0x02;
@@ -51,7 +50,7 @@ T load(std::string_view bytes, std::size_t offset) {
 
 /// MDB_db in mdb.c.
 struct Tree {
-  std::uint32_t page_bytes = 0;  // only in the first table of a meta page
+  std::uint32_t page_bytes = 0;  // set only in the first table of a meta page
   std::uint16_t flags = 0;
   std::uint16_t depth = 0;
   std::uint64_t branch_pages = 0;
@@ -86,8 +85,8 @@ struct Meta {
 struct Node {
   std::string_view key;
   std::uint16_t flags = 0;
-  std::uint64_t child = 0;      // in a branch page
-  std::uint32_t data_size = 0;  // in a leaf page
+  std::uint64_t child = 0;      // set only for a node in a branch page
+  std::uint32_t data_size = 0;  // set only for a node in a leaf page
   std::string_view data;        // the part that is stored in this page
 };
 

@@ -11,7 +11,7 @@
 namespace ticketd::store {
 
 /// Iterates over a table. An error in the constructor throws DatabaseError, and later errors are
-/// fatal(). `range` must outlive the walk. Its limit is ignored.
+/// fatal(). `range` must outlive this object. `range.limit` is ignored.
 class StoredWalk final : public RecordWalk {
  public:
   StoredWalk(const Transaction& transaction, Table table, const services::Range& range);

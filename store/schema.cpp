@@ -44,7 +44,7 @@ T required(Result<T> result) {
 std::string required_value(const Transaction& transaction, Table meta, std::string_view key) {
   std::optional<std::string> value = required(get_value(transaction, meta, key));
   if (!value) {
-    fatal(damage_error("the database has lost its value \"" + std::string(key) + "\"").message);
+    fatal(damage_error("the database lacks the value \"" + std::string(key) + "\"").message);
   }
   return *std::move(value);
 }

@@ -83,7 +83,7 @@ void read_position(ByteReader& in, services::Position& position);
 std::string encode_configuration(const raft::ConfigurationAt& configuration);
 Result<raft::ConfigurationAt> decode_configuration(std::string_view value);
 
-/// Reads a value that open() has verified. Damage is fatal().
+/// These functions read values that open() has already verified, so they call fatal() on damage.
 MetaRecord read_record(const Transaction& transaction, const Tables& tables);
 raft::ConfigurationAt read_configuration(const Transaction& transaction, const Tables& tables,
                                          std::string_view key);

@@ -15,8 +15,8 @@
 namespace ticketd::store {
 namespace {
 
-/// A process may be killed while it writes the database. If the database last changed within this
-/// time after before_write(), the next start attributes the change to that process.
+/// A node may be killed while it writes the database. At the next startup, a change within this
+/// time after before_write() is assumed to be the node's own write.
 constexpr std::chrono::nanoseconds kLongestWrite = std::chrono::seconds(10);
 constexpr std::size_t kTextBytesMax = 512;
 
@@ -96,8 +96,8 @@ Seal::~Seal() {
     (void)remove_file(path_);
     return;
   }
-  // Deliberately not flushed. If the disk lies about flushes, a power cut soon after this may lose
-  // database pages. An unflushed seal is then probably lost too, which forces a verification.
+  // Deliberately do not flush the seal. A disk that lies about flushes may lose database pages in a
+  // power cut. It then probably loses the unflushed seal too, which forces a verification.
   noted_ = false;
   write(changed_ns_, "");
 }
@@ -126,7 +126,7 @@ void Seal::after_write() {
 
 void Seal::write(std::int64_t changed_until_ns, const std::string& boot_id) {
   if (!file_) return;
-  // If this fails, the old seal remains and no longer matches the database.
+  // Ignore errors. The old seal then no longer matches the database, which forces a verification.
   (void)file_->try_write(0, encode({{inode_, changed_ns_}, changed_until_ns, noted_, boot_id}));
 }
 

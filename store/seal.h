@@ -39,8 +39,8 @@ class Seal {
   const int database_;
   const std::string boot_id_;
   std::optional<File> file_;
-  /// True if the kernel has a note for the seal's file (File::note_intact()). A remount of the file
-  /// system clears the note.
+  /// True if File::note_intact() is in effect for the seal file. A remount of the file system
+  /// clears that note.
   bool noted_ = false;
   bool writing_ = false;
   /// The database's inode and change time (ctime) after the last write.

@@ -27,8 +27,8 @@ class Snapshots {
 
   struct Options {
     std::string path;
-    /// Disk space that must remain free after a new file is written. A file requested with make(),
-    /// as for a backup, must leave kOrderedSpareFactor times as much.
+    /// Disk space that must remain free after a new file is written. Files that are requested with
+    /// make(), such as backups, must leave kOrderedSpareFactor times as much.
     std::uint64_t spare_bytes = 0;
     std::uint64_t seed = 0;
     const services::StateMachines* machines = nullptr;
@@ -37,7 +37,7 @@ class Snapshots {
   Snapshots(const Environment& environment, const Tables& tables, Options options);
   ~Snapshots();
 
-  /// Adopts the files of an earlier run, and removes unfinished and surplus ones.
+  /// Keeps the usable snapshot files from an earlier run, and removes unfinished and surplus ones.
   Status adopt();
 
   /// Passes the requested chunk to `answer`, either immediately or once the file that is being made

@@ -21,13 +21,13 @@ class RecordWalk {
   virtual void next() = 0;
 };
 
-/// Not thread-safe. Read errors are fatal().
+/// A consistent, read-only view of the records. Not thread-safe. A read error calls fatal().
 class StateView {
  public:
   virtual ~StateView() = default;
   /// The returned view is valid until renew().
   virtual std::optional<std::string_view> get(std::string_view key) const = 0;
-  /// `range` must outlive the walk. Its limit is ignored.
+  /// `range` must outlive the returned iterator. `range.limit` is ignored.
   virtual std::unique_ptr<RecordWalk> walk(const services::Range& range) const = 0;
   /// Switches to the newest state of that generation.
   virtual void renew(std::uint64_t generation) = 0;

@@ -33,7 +33,7 @@ Verdict look_for_schema(const std::string& path) {
     const Status schema = verify_schema(transaction);
     return schema ? Verdict{} : Verdict{kDamagedExit, schema.error().message};
   } catch (const Refused&) {
-    return {};  // a different version, but still ours
+    return {};  // the schema is from another version of ticketd, which still counts
   } catch (const std::exception& error) {
     return {kDamagedExit, error.what()};
   }
@@ -141,7 +141,7 @@ Result<std::string> verify_directory(const std::string& directory,
     return missing_database_error(path);
   }
   if (Status whole = verify_database(path, machines, on_progress); !whole) {
-    // Without the seal, the next start also verifies the whole database.
+    // Remove the seal, so that the next startup verifies the whole database too.
     (void)remove_file(in_directory(directory, kSealFile));
     return whole.error();
   }

@@ -99,7 +99,7 @@ void Worker::loop() {
     }
     lock.unlock();
     do_or_end(job);
-    job = nullptr;  // destroy its captures on this thread, outside the lock
+    job = nullptr;  // destroy the job's captures on this thread, outside the lock
     lock.lock();
   }
 }

@@ -81,7 +81,7 @@ TEST_CASE("a backup is refused if it was truncated or extended, or if any bit ha
   REQUIRE(intact.parts.size() > 3);
   const std::string& bytes = intact.file.bytes();
   std::vector<std::uint64_t> offsets = intact.parts;
-  offsets.push_back(bytes.size() - 48);  // the trailer
+  offsets.push_back(bytes.size() - 48);  // the offset of the trailer
   Random random(7);
   for (int i = 0; i < 200; ++i) offsets.push_back(random.below(bytes.size()));
   for (const std::uint64_t part : std::vector(offsets)) {

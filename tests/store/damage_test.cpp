@@ -103,7 +103,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(Filled,
-                  "damage: the error for the schema of a pre-release suggests 'ticketd drop'") {
+                  "damage: a pre-release schema is refused with advice to run 'ticketd drop'") {
   edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
     put_value(transaction, tables.meta, kSchemaKey, std::string("\x02\0\0\0", 4));
   });
@@ -116,7 +116,7 @@ TEST_CASE_FIXTURE(Filled,
 
 TEST_CASE_FIXTURE(Filled, "damage: the error names the missing or changed value") {
   std::string expected;
-  SUBCASE("a missing hard state is not taken for term 0") {
+  SUBCASE("a missing hard state is not mistaken for term 0") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       MDB_val key{kRecordKey.size(), const_cast<char*>(kRecordKey.data())};
       REQUIRE(mdb_del(transaction.handle(), tables.meta, &key, nullptr) == 0);
@@ -129,7 +129,7 @@ TEST_CASE_FIXTURE(Filled, "damage: the error names the missing or changed value"
     });
     expected = "\"identity\" does not match its hash";
   }
-  SUBCASE("a last number that is too low") {
+  SUBCASE("a sequence's last number was lowered") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       transaction.put(tables.state(0), ticket::sequence_key(""), ticket::encode_last(58));
     });
@@ -234,20 +234,20 @@ TEST_CASE_FIXTURE(Filled, "damage: a truncated or missing file is refused") {
     }
     std::filesystem::resize_file(file(named), 5000);
   }
-  SUBCASE("data.mdb empty") {
+  SUBCASE("data.mdb is empty") {
     named = kDatabaseFile;
     std::filesystem::resize_file(file(named), 0);
   }
-  SUBCASE("data.mdb missing") {
+  SUBCASE("data.mdb is missing") {
     named = kDatabaseFile;
     std::filesystem::remove(file(named));
     CHECK(holds_data(options.path));
   }
-  SUBCASE("journal truncated") {
+  SUBCASE("the journal is truncated") {
     named = kJournalFile;
     std::filesystem::resize_file(file(named), 100'000);
   }
-  SUBCASE("journal missing") {
+  SUBCASE("the journal is missing") {
     named = kJournalFile;
     std::filesystem::remove(file(named));
   }
@@ -326,7 +326,7 @@ TEST_CASE_FIXTURE(Filled, "damage: any changed byte of data.mdb is either detect
       CHECK(contains(message, options.path));
     }
     REQUIRE(File::open(name, File::Mode::kCreate).value().write(0, original).ok());
-    // Opening the directory has started a new journal epoch, so replace the whole file.
+    // If opening succeeded, it has modified the database, so replace the whole file.
     if (message.empty()) {
       std::filesystem::remove(name);
       REQUIRE(File::open(name, File::Mode::kCreate).value().write(0, original).ok());

@@ -28,7 +28,7 @@ thread_local std::vector<std::string>* synced = nullptr;
 
 }  // namespace
 
-/// Replaces the C library's function.
+/// Overrides fsync() from the C library to record the synced paths.
 extern "C" int fsync(int descriptor) {
   if (synced != nullptr) {
     synced->push_back(
@@ -124,7 +124,7 @@ TEST_CASE("the child process that verifies a database does not inherit the lock"
   std::optional<DirectoryLock> lock =
       std::move(DirectoryLock::acquire(directory.path(), true).value());
   REQUIRE(lock);
-  // Opening a pipe blocks until there is a writer.
+  // Pass a FIFO as the database, so that the child process blocks when it opens the file.
   const std::string pipe = directory.path() + "/pipe";
   REQUIRE(::mkfifo(pipe.c_str(), 0600) == 0);
   std::thread verifying([&] { CHECK_FALSE(verify_database(pipe, machines()).ok()); });
@@ -182,11 +182,11 @@ TEST_CASE("destroy() deletes only the node's files") {
   CHECK_FALSE(holds_data(path));
   fill(options);
   CHECK(holds_data(path));
-  SUBCASE("alone in its directory") {
+  SUBCASE("the directory contains only the node's files") {
     CHECK(destroy(**DirectoryLock::acquire(path, false)).ok());
     CHECK_FALSE(exists(path));
   }
-  SUBCASE("beside a foreign file") {
+  SUBCASE("the directory also contains an unrelated file") {
     std::ofstream(path + "/notes.txt") << "mine";
     CHECK(destroy(**DirectoryLock::acquire(path, false)).ok());
     CHECK(list_directory(path) == std::vector<std::string>{"notes.txt"});
@@ -211,11 +211,11 @@ TEST_CASE("destroy() refuses to delete the data of a different program") {
   TemporaryDirectory directory;
   const std::string path = directory.path() + "/theirs";
   std::filesystem::create_directories(path);
-  SUBCASE("an LMDB database") { make_foreign_database(path); }
-  SUBCASE("a file called data.mdb") { std::ofstream(path + "/data.mdb") << "mine"; }
+  SUBCASE("another program's LMDB database") { make_foreign_database(path); }
+  SUBCASE("an unrelated file named data.mdb") { std::ofstream(path + "/data.mdb") << "mine"; }
   SUBCASE("an empty file called data.mdb") { std::ofstream(path + "/data.mdb"); }
-  SUBCASE("a file called journal") { std::ofstream(path + "/journal") << "Dear diary"; }
-  SUBCASE("an LMDB database and a file called journal") {
+  SUBCASE("an unrelated file named journal") { std::ofstream(path + "/journal") << "Dear diary"; }
+  SUBCASE("another program's LMDB database and an unrelated file named journal") {
     make_foreign_database(path);
     std::ofstream(path + "/journal") << "tkj";
   }
@@ -235,10 +235,12 @@ TEST_CASE("destroy() deletes the data if at least one file belongs to ticketd") 
   const std::string path = directory.path() + "/node";
   const DiskOptions options = small_options(path);
   fill(options);
-  SUBCASE("the database alone") { std::filesystem::remove(path + "/journal"); }
-  SUBCASE("the journal alone") { std::filesystem::remove(path + "/data.mdb"); }
-  SUBCASE("a journal beside a damaged database") { std::ofstream(path + "/data.mdb") << "gone"; }
-  SUBCASE("a damaged journal beside a database with an old schema") {
+  SUBCASE("only the database is left") { std::filesystem::remove(path + "/journal"); }
+  SUBCASE("only the journal is left") { std::filesystem::remove(path + "/data.mdb"); }
+  SUBCASE("the journal is intact and the database is damaged") {
+    std::ofstream(path + "/data.mdb") << "gone";
+  }
+  SUBCASE("the journal is damaged and the database has an old schema") {
     std::ofstream(path + "/journal") << "gone";
     Environment environment({path, options.map_bytes});
     WriteTransaction transaction(environment);
@@ -250,7 +252,7 @@ TEST_CASE("destroy() deletes the data if at least one file belongs to ticketd") 
   CHECK_FALSE(exists(path));
 }
 
-TEST_CASE("if destroy() is interrupted, the directory counts as complete or as empty") {
+TEST_CASE("an interrupted destroy() leaves a directory that is either intact or treated as empty") {
   TemporaryDirectory directory;
   bool finished = false;
   int complete = 0;

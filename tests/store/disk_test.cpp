@@ -74,8 +74,8 @@ TEST_CASE("new entries overwrite the end of the log, in LMDB and in the journal"
   raft::Entries log = entries_between(1, 20, 1);
   TestReplica first(options);
   first.save(save_of(log));
-  SUBCASE("after a checkpoint") { first.checkpoint(); }
-  SUBCASE("before a checkpoint") {}
+  SUBCASE("the old entries are already in LMDB") { first.checkpoint(); }
+  SUBCASE("the old entries are only in the journal") {}
   log.resize(10);
   for (const raft::Entry& entry : entries_between(11, 15, 2)) {
     log.push_back(entry);
@@ -120,7 +120,7 @@ TEST_CASE("set_identity() and bootstrap() are durable when they return") {
   identity.cluster_id = 99;
   identity.join_token = 5;
   identity.contacts = "a:1,b:2";
-  SUBCASE("set_identity()") {
+  SUBCASE("the identity from set_identity() survives a restart") {
     {
       TestReplica replica(options);
       CHECK(replica.disk().set_identity(identity).ok());
@@ -130,7 +130,7 @@ TEST_CASE("set_identity() and bootstrap() are durable when they return") {
     CHECK(replica.opened().identity == identity);
     CHECK(replica.opened().restored.last_index == raft::Index(0));
   }
-  SUBCASE("bootstrap()") {
+  SUBCASE("the result of bootstrap() survives a restart") {
     {
       TestReplica replica(options);
       CHECK(replica.disk().bootstrap(identity, configuration_of(1)).ok());
@@ -194,12 +194,12 @@ TEST_CASE("a pending fetch returns the new entries if the end of the log is over
   }
 }
 
-TEST_CASE("fetch() returns entries from memory and LMDB, up to max_bytes but at least one") {
+TEST_CASE("fetch() reads from memory and LMDB, obeys max_bytes, and returns at least one entry") {
   TemporaryDirectory directory;
   const raft::Entries log = entries_between(1, 100, 1);
   DiskOptions options = small_options(directory.path());
-  SUBCASE("all in memory") { options.checkpoint_interval_us = 3'600'000'000; }
-  SUBCASE("some in LMDB") {}
+  SUBCASE("all entries are in memory") { options.checkpoint_interval_us = 3'600'000'000; }
+  SUBCASE("some entries are in LMDB") {}
   TestReplica replica(options);
   replica.append_and_apply(raft::Entries(log.begin(), log.begin() + 60));
   if (options.checkpoint_interval_us < 1'000'000) {

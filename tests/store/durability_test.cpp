@@ -124,7 +124,7 @@ TEST_CASE("durability: at level low or medium, a node must rejoin after a crash 
     TemporaryDirectory directory;
     save_and_exit(options_of(directory.path(), level));
     const DiskOptions later = options_of(directory.path(), Durability::kHigh, "second boot");
-    for (int start = 0; start < 2; ++start) {  // the first start does not reset must_rejoin
+    for (int start = 0; start < 2; ++start) {  // must_rejoin must still be set at the second start
       TestReplica replica(later);
       CHECK(replica.opened().must_rejoin == (level != Durability::kHigh));
     }
@@ -184,7 +184,7 @@ TEST_CASE("durability: terms, votes and configurations are flushed immediately a
     CAPTURE(to_string(level));
     TemporaryDirectory directory;
     TestReplica replica(options_of(directory.path(), level));
-    CHECK(flushes_of(replica, save_of(entries_up_to(1))) == 1);  // a term
+    CHECK(flushes_of(replica, save_of(entries_up_to(1))) == 1);  // this save contains a new term
     raft::Save vote;
     vote.hard_state = hard_state_of(1);
     vote.hard_state->has_voted = true;
@@ -195,7 +195,7 @@ TEST_CASE("durability: terms, votes and configurations are flushed immediately a
   }
 }
 
-TEST_CASE("durability: level medium flushes ordinary entries soon, and level low at checkpoints") {
+TEST_CASE("durability: level medium flushes entries soon, while level low waits for a checkpoint") {
   TemporaryDirectory directory;
   {
     TestReplica replica(options_of(directory.path(), Durability::kLow));

@@ -21,8 +21,8 @@ namespace ticketd::store::testing {
 
 namespace {
 
-/// Uses memory if there is enough, unless TMPDIR is set. The tests kill processes, not the machine,
-/// so nothing has to reach a disk.
+/// Returns /dev/shm if it has enough room and TMPDIR is not set. The tests kill processes, not the
+/// machine, so nothing has to reach a disk.
 std::string temporary_root() {
   constexpr std::uint64_t kRoomBytes = 1 << 30;
   const char* memory = "/dev/shm";

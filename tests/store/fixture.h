@@ -129,7 +129,7 @@ Result<std::unique_ptr<LmdbDisk>> open_disk(const DiskOptions& options, TestLoop
 std::string difference(LmdbDisk& disk, const raft::Entries& log);
 
 struct Ended {
-  int code = 0;  // negative for a signal
+  int code = 0;  // the exit code, or a negative number if a signal ended the child
   std::string said;
 };
 

@@ -213,7 +213,8 @@ TEST_CASE("a requested snapshot contains everything that was applied before the 
       replica.append_and_apply({entry});
       const bool due = entry.index.value % 25 == 0;
       if (due) {
-        // The applied state is usually not in LMDB yet.
+        // The snapshot must include the applied state, although that state is usually not in LMDB
+        // yet.
         CHECK(replica.make_snapshot().value() == true);
         CHECK(replica.disk().newest_snapshot() == raft::SnapshotId{entry.index, entry.term});
         CHECK(replica.make_snapshot().value() == false);

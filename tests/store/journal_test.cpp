@@ -165,9 +165,9 @@ TEST_CASE_FIXTURE(Fixture, "journal: a corrupt record before a valid one is repo
     write(*journal, small_save(i));
   }
   const std::uint64_t at = kShape.half_start(0) + kBlockBytes;
-  SUBCASE("in its payload") { file.bytes()[at + 70] ^= 1; }
-  SUBCASE("in its header") { file.bytes()[at + 1] ^= 1; }
-  SUBCASE("in its length") { file.bytes()[at + 42] ^= 1; }
+  SUBCASE("a bit is flipped in the record's payload") { file.bytes()[at + 70] ^= 1; }
+  SUBCASE("a bit is flipped in the record's header") { file.bytes()[at + 1] ^= 1; }
+  SUBCASE("a bit is flipped in the record's length") { file.bytes()[at + 42] ^= 1; }
   const Result<Replayed> replayed = replay(file, 1, 0);
   REQUIRE_FALSE(replayed.ok());
   CHECK(replayed.error().message.find("memory/journal") != std::string::npos);
@@ -234,7 +234,7 @@ TEST_CASE_FIXTURE(Fixture, "journal: replay ignores a forged record in the paylo
   seal_record(placed.record, kShape.id);
   REQUIRE(std::string_view(placed.record).substr(kBlockBytes, 8) ==
           std::string_view(forged).substr(0, 8));
-  placed.record[0] = 0;  // torn
+  placed.record[0] = 0;  // simulate a torn write
   REQUIRE(file.write(placed.offset, placed.record).ok());
   const Result<Replayed> replayed = replay(file, 1, 0);
   REQUIRE(replayed.ok());
@@ -243,9 +243,9 @@ TEST_CASE_FIXTURE(Fixture, "journal: replay ignores a forged record in the paylo
 
 TEST_CASE_FIXTURE(Fixture, "journal: a failed write or flush is fatal") {
   FatalThrows fatal_throws;
-  SUBCASE("EIO at a write") { file.fail_next_write("EIO"); }
-  SUBCASE("ENOSPC at a write") { file.fail_next_write("ENOSPC"); }
-  SUBCASE("EIO at a flush") { file.fail_next_sync("EIO"); }
+  SUBCASE("a write fails with EIO") { file.fail_next_write("EIO"); }
+  SUBCASE("a write fails with ENOSPC") { file.fail_next_write("ENOSPC"); }
+  SUBCASE("a flush fails with EIO") { file.fail_next_sync("EIO"); }
   CHECK_THROWS_AS(write(*journal, small_save(1)), Fatal);
 }
 
@@ -260,7 +260,7 @@ TEST_CASE("journal: a file with a wrong header or size is reported as damaged") 
   MemoryFile file;
   REQUIRE(create_journal(file, kShape).ok());
   SUBCASE("wrong magic number") { file.bytes()[0] ^= 1; }
-  SUBCASE("wrong size of a half") { file.bytes()[25] ^= 1; }
+  SUBCASE("the header has a wrong size for the journal's halves") { file.bytes()[25] ^= 1; }
   SUBCASE("truncated file") { file.bytes().resize(file.bytes().size() - 4096); }
   const Result<JournalShape> shape = read_journal_shape(file);
   REQUIRE_FALSE(shape.ok());
@@ -322,14 +322,14 @@ TEST_CASE_FIXTURE(
     third = i == 3 ? placed.offset : third;
     journal->write(placed);
   }
-  SUBCASE("not flushed") {
+  SUBCASE("the missing record was never flushed") {
     REQUIRE(file.write(third, std::string(kBlockBytes, '\0')).ok());
     CHECK_FALSE(replay(file, 1, 0, Ending::kProcess).ok());
     const Result<Replayed> replayed = replay(file, 1, 0, Ending::kPower);
     REQUIRE(replayed.ok());
     CHECK(replayed->last_sequence == 2);
   }
-  SUBCASE("flushed, according to the next record") {
+  SUBCASE("a later record proves that the missing record was flushed") {
     write(*journal, small_save(5));
     write(*journal, small_save(6));
     REQUIRE(file.write(third, std::string(kBlockBytes, '\0')).ok());

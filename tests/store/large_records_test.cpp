@@ -88,8 +88,8 @@ RecordMap records_after(const raft::Entries& log, raft::Index index) {
   return records;
 }
 
-/// A disk for the records of the service above. The constructor applies the entries that were not
-/// applied before the restart.
+/// A test replica that stores the records of the Anything service. The constructor applies the
+/// entries that were not applied before the restart.
 class Replica {
  public:
   explicit Replica(const DiskOptions& options)
@@ -253,7 +253,7 @@ TEST_CASE("a checkpoint starts when the changed records take too much memory") {
   Replica replica(options);
   const std::uint64_t before = replica->disk().counters().checkpoints;
   std::uint64_t index = 0;
-  const auto change_much = [&] {  // by 1 MiB, with a small log entry
+  const auto change_much = [&] {  // changes 1 MiB of records with a small log entry
     replica->save(save_of({put_entry(++index, key_of(1), "small")}));
     replica.put("s" + std::to_string(index), std::string(1 << 20, 'x'));
     replica.apply(put_entry(index, key_of(1), "small"));

@@ -40,7 +40,7 @@ Status MemoryFile::sync() {
 }
 
 void MemoryFile::crash(Random& random) {
-  // Keep all sectors, none of them, or some.
+  // Pick the share of unsynced sectors that survive: 0, 1/4, 1/2, 3/4 or all.
   const std::uint64_t kept_of_4 = random.below(5);
   for (const auto& [sector, bytes] : unsynced_) {
     if (!random.chance(kept_of_4, 4)) {

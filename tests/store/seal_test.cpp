@@ -89,16 +89,16 @@ TEST_CASE("after a kill, the database is verified only if there was also a reboo
   const TemporaryDirectory directory;
   const DiskOptions options = options_of(directory.path());
   fill_and_die(options);
-  SUBCASE("neither a reboot nor a remount") { CHECK(reason_to_check(options) == ""); }
-  SUBCASE("a reboot") {
+  SUBCASE("there was no reboot or remount") { CHECK(reason_to_check(options) == ""); }
+  SUBCASE("the machine was rebooted") {
     CHECK(contains(reason_to_check(options_of(directory.path(), "second boot")), "machine"));
   }
-  SUBCASE("an unknown boot id") {
+  SUBCASE("the boot id is unknown") {
     CHECK(contains(reason_to_check(options_of(directory.path(), "")), "machine"));
   }
-  SUBCASE("a remount") {
+  SUBCASE("the file system was remounted") {
     const auto seal = File::open(file(options, kSealFile), File::Mode::kReadWrite);
-    if (!seal->is_noted_intact()) return;  // this kernel does not support notes
+    if (!seal->is_noted_intact()) return;  // this kernel does not support File::note_intact()
     seal->note_intact(false);
     CHECK(contains(reason_to_check(options), "remounted"));
   }
@@ -134,23 +134,23 @@ TEST_CASE("the database is verified if it was copied or changed, or has no valid
   const TemporaryDirectory other;
   const DiskOptions options = options_of(directory.path());
   fill(options);
-  SUBCASE("copied") {
+  SUBCASE("the directory was copied") {
     std::filesystem::copy(directory.path(), other.path(), std::filesystem::copy_options::recursive);
     const std::string reason = reason_to_check(options_of(other.path()));
     CAPTURE(reason);
     CHECK(contains(reason, "copied"));
   }
-  SUBCASE("overwritten with the same bytes") {
+  SUBCASE("the database was overwritten with the same bytes") {
     const std::string bytes = read_text(file(options, kDatabaseFile));
     std::fstream(file(options, kDatabaseFile), std::ios::binary | std::ios::in | std::ios::out)
         << bytes;
     CHECK(contains(reason_to_check(options), "changed"));
   }
-  SUBCASE("no seal") {
+  SUBCASE("the seal file is missing") {
     std::filesystem::remove(file(options, kSealFile));
     CHECK(contains(reason_to_check(options), "its seal file is missing or unreadable"));
   }
-  SUBCASE("a truncated seal") {
+  SUBCASE("the seal file is truncated") {
     std::filesystem::resize_file(file(options, kSealFile), 10);
     CHECK(contains(reason_to_check(options), "its seal file is missing or unreadable"));
   }
@@ -248,7 +248,7 @@ TEST_CASE("after verify_directory() has found damage, the next start refuses the
   std::string bytes = read_text(name);
   const std::string key = "ssequence-7";
   for (std::size_t at = 0; (at = bytes.find(key, at)) != std::string::npos; at += key.size()) {
-    bytes[at + key.size()] ^= 1;  // the last number issued
+    bytes[at + key.size()] ^= 1;  // corrupt the sequence's last number
   }
   std::ofstream(name, std::ios::binary) << bytes;
   seal_again(options);

@@ -17,7 +17,7 @@ std::atomic<FreeSpace> free_space{FreeSpace::kReal};
 
 }  // namespace
 
-/// Replaces the C library's function.
+/// Overrides statvfs() from the C library, so that tests can fake the free space.
 extern "C" int statvfs(const char* path, struct statvfs* status) noexcept {
   using Function = int (*)(const char*, struct statvfs*);
   static const Function real = reinterpret_cast<Function>(::dlsym(RTLD_NEXT, "statvfs"));
@@ -206,7 +206,7 @@ TEST_CASE("saves wait while the map is full, and continue once there is space") 
   }
 }
 
-TEST_CASE("a full map recovers by itself if the log can be compacted") {
+TEST_CASE("a full database recovers by itself if the log can be compacted") {
   TemporaryDirectory directory;
   DiskOptions options = small_options(directory.path());
   options.map_bytes = 4 << 20;
@@ -254,7 +254,7 @@ TEST_CASE("a file system that fails to report its free space is not considered f
   CHECK(replica.disk().space().low);
   free_space = FreeSpace::kError;
   replica.checkpoint();
-  CHECK(replica.disk().space().low);  // the last known state
+  CHECK(replica.disk().space().low);  // if statvfs() fails, the last known state is kept
 }
 
 TEST_CASE("while space is low, the log is compacted even if nothing is saved") {

@@ -96,7 +96,7 @@ TEST_CASE("a snapshot contains idempotency keys, but no removed records") {
   CHECK(difference(receiver.disk(), full_log) == "");
 }
 
-TEST_CASE("prefetch() calls back once the records are cached, and never before it returns") {
+TEST_CASE("prefetch() calls back asynchronously, once the records are cached") {
   TemporaryDirectory directory;
   const DiskOptions options = small_options(directory.path());
   const raft::Entries log = changing_entries(100);
@@ -107,8 +107,8 @@ TEST_CASE("prefetch() calls back once the records are cached, and never before i
   const std::string gone = ticket::sequence_key("sequence-20");
   CHECK_FALSE(state.is_cached(there));
   bool done = false;
-  SUBCASE("uncached records") {}
-  SUBCASE("cached records") { replica.prefetch(Keys{there, gone}); }
+  SUBCASE("the records are not cached yet") {}
+  SUBCASE("the records are already cached") { replica.prefetch(Keys{there, gone}); }
   replica.disk().prefetch(Keys{there, gone}, [&] {
     done = true;
     CHECK(state.is_cached(there));
@@ -144,12 +144,12 @@ TEST_CASE("no prefetch completes after the disk was closed") {
   TemporaryDirectory directory;
   TestReplica replica(small_options(directory.path()));
   int done = 0;
-  SUBCASE("closed outside the callbacks") {
+  SUBCASE("the disk is closed before any callback runs") {
     replica.disk().prefetch(Keys{"sa"}, [&] { ++done; });
     replica.close();
     CHECK(done == 0);
   }
-  SUBCASE("closed by the first callback") {
+  SUBCASE("the first callback closes the disk") {
     for (int i = 0; i < 10; ++i) {
       replica.disk().prefetch(Keys{"sa"}, [&] {
         ++done;

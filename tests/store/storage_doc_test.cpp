@@ -17,8 +17,8 @@
 namespace ticketd::store::testing {
 namespace {
 
-/// Returns the page's examples by name. A code block "hex NAME" has bytes in hexadecimal on each
-/// line, then two spaces and an explanation.
+/// Returns the examples in `page` by name. Each example is a code block tagged "hex NAME". Each of
+/// its lines has hexadecimal bytes, two spaces and an explanation.
 std::map<std::string, std::string> read_examples(const std::string& page) {
   std::map<std::string, std::string> examples;
   std::istringstream lines(page);

@@ -31,7 +31,7 @@ TEST_CASE("an alarm that is due runs before queued jobs, and a future alarm does
   const std::pair<microseconds, std::string> cases[] = {{microseconds(0), "ajjj"},
                                                         {std::chrono::hours(1), "jjj"}};
   for (const auto& [delay, order] : cases) {
-    std::string done;  // used by the worker until it has stopped
+    std::string done;  // declared before the worker, which uses it until it stops
     std::promise<void> begin;
     Worker worker;
     worker.post([begun = begin.get_future().share()] { begun.wait(); });
