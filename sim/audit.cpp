@@ -35,8 +35,8 @@ std::optional<Outcome> applied_outcome(const ticket::Answer& answer) {
   }
 }
 
-/// Compares the numbers only if the request succeeded, because otherwise the client does not learn
-/// them.
+/// Returns true if the outcomes match. The issued numbers are compared only if the request
+/// succeeded, because a client does not receive them otherwise.
 bool same(const Outcome& received, const Outcome& applied) {
   if (received.result != applied.result || received.replayed != applied.replayed) return false;
   return received.result != Result::kDone ||
@@ -86,18 +86,19 @@ void Audit::match(const SentRequest& asked, const Outcome& outcome) {
       return;
     }
   }
-  fail("a client received ", text_of(outcome), " for ", text_of(request), " sent when ",
-       asked.committed, " was committed, but no unclaimed entry up to ", reference_.last(),
-       " had this effect");
+  fail("a client received ", text_of(outcome), " for ", text_of(request), ", sent at commit index ",
+       asked.committed, ", but no unmatched entry up to index ", reference_.last(),
+       " has that outcome");
 }
 
 void Audit::answered(const SentQuery& asked, const ticket::QueryAnswer& answer) const {
   const auto* result = std::get_if<ticket::QueryResult>(&answer);
   if (result == nullptr) return;
   const raft::Index index(result->applied_index);
-  require(index <= reference_.last(), "a read of ", index, ", which is not committed");
-  require(asked.stale || index >= asked.committed, "a read of ", index, " was sent when ",
-          asked.committed, " was already committed");
+  require(index <= reference_.last(), "a read returned the state at index ", index,
+          ", which is not committed");
+  require(asked.stale || index >= asked.committed, "a read returned the state at index ", index,
+          ", but index ", asked.committed, " was committed before the read was sent");
   if (const auto* lookup = std::get_if<ticket::Lookup>(&asked.query)) {
     check_lookup(*lookup, *result);
   } else {
@@ -131,12 +132,13 @@ void Audit::check_listing(const ticket::Listing& listing, const ticket::QueryRes
   const bool more = expected.size() > listing.limit;
   if (more) expected.resize(listing.limit);
   require(result.found == expected && result.more == more, "a listing at index ",
-          result.applied_index, " returned ", result.found.size(), " sequences, expected ",
-          expected.size(), ", or wrong numbers");
+          result.applied_index, " does not match the log: it has ", result.found.size(),
+          " sequences, expected ", expected.size(), " (if these are equal, the contents differ)");
 }
 
-// An effect without an answer must come from an earlier request whose outcome is unknown. Equal
-// requests are interchangeable, so it is enough to compare the k-th effect with the k-th request.
+// Each effect that no client was told about must come from an earlier request with an unknown
+// outcome. Equal requests are interchangeable, so it is enough to compare the k-th effect with the
+// k-th request.
 void Audit::finish() const {
   for (const auto& [fields, effects] : unmatched_) {
     if (repeated_.contains(fields)) continue;
@@ -145,10 +147,12 @@ void Audit::finish() const {
     std::sort(asked.begin(), asked.end());
     for (std::size_t k = 0; k < effects.size(); ++k) {
       const auto& [kind, sequence, value, key] = fields;
-      require(k < asked.size() && asked[k] < effects[k].index, "entry ", effects[k].index, " did ",
-              text_of(effects[k].outcome), " (", text_of({kind, sequence, value, key}),
-              ") for no client: ", asked.size(), " such requests have an unknown outcome, but ",
-              effects.size(), " effects have no answer");
+      require(k < asked.size() && asked[k] < effects[k].index, "entry ", effects[k].index,
+              " has outcome ", text_of(effects[k].outcome), " (",
+              text_of({kind, sequence, value, key}),
+              ") that no client request explains: ", asked.size(),
+              " such requests have an unknown outcome, but ", effects.size(),
+              " effects have no answer");
     }
   }
 }

@@ -74,8 +74,9 @@ Process* Clients::choose_process(Client& client) {
   return nullptr;
 }
 
-/// Sometimes picks a deposed leader that has not stepped down yet. Such a leader must not answer
-/// reads, and random reads would rarely reach it in the short time before it steps down.
+/// Returns the process to read from, which is sometimes a deposed leader that has not stepped down
+/// yet. Such a leader must not answer reads, and it steps down too soon for random reads to test
+/// that.
 Process& Clients::choose_reader(Process& usual) {
   if (!simulation_.plan.faults.has(Fault::kUsurpers)) return usual;
   Process* former = simulation_.former_leader();
@@ -116,8 +117,8 @@ std::uint64_t Clients::begin_attempt(std::uint32_t number, Process& process,
   const Knobs& knobs = simulation_.knobs;
   if (!simulation_.healed() && knobs.give_up_permille > 0 &&
       random_.chance(knobs.give_up_permille, 1'000)) {
-    // The time limit is often very short, so that the client keeps sending new requests to an
-    // isolated leader, and that leader's log grows.
+    // The client often gives up very early. It then keeps sending new requests to an isolated
+    // leader, which makes that leader's log grow.
     client.give_up_at =
         simulation_.events.now() + log_uniform(random_, 1'000, knobs.request_timeout);
     sleep(number, client.give_up_at - simulation_.events.now());
@@ -128,7 +129,7 @@ std::uint64_t Clients::begin_attempt(std::uint32_t number, Process& process,
 void Clients::send_change(std::uint32_t number, Process& process, ticket::Request request) {
   const std::uint64_t id =
       begin_attempt(number, process, SentRequest{request, simulation_.oracle.reference.last()});
-  // Pipelines of equal requests are not possible on the peer port.
+  // The peer port does not support pipelines, so only single requests can go there.
   if (!simulation_.plan.calm && request.times == 1 && random_.chance(1, 6)) {
     return at_peer_port(process, id, std::move(request));
   }
@@ -151,8 +152,8 @@ void Clients::send_query(std::uint32_t number, Process& process, ticket::Query q
   });
 }
 
-/// Starts the request's timeout. Before this call, the request may have waited for a paused
-/// process.
+/// Call this when the request reaches the process, which is delayed if the process is paused.
+/// Starts the request's timeout.
 void Clients::reached(const Process& process, std::uint64_t id) {
   Attempt& attempt = attempts_.at(id);
   attempt.reached = true;
@@ -188,7 +189,8 @@ void Clients::at_front_end(Process& process, std::uint64_t id, ticket::Read read
                         });
 }
 
-/// Makes some reads of a single sequence wait for a number that may not have been issued yet.
+/// Returns the number that this read should wait for, or nullopt for an ordinary read. Some reads
+/// of a single sequence wait, possibly for a number that has not been issued yet.
 std::optional<std::uint64_t> Clients::number_to_await(std::uint64_t id,
                                                       const ticket::Query& query) const {
   const auto* lookup = std::get_if<ticket::Lookup>(&query);
@@ -268,7 +270,7 @@ void Clients::note_lost(std::uint64_t id, const char* why) {
 }
 
 void Clients::note(std::uint64_t id, Answer answer) {
-  require(attempts_.contains(id), "an answer to a request that is not pending");
+  require(attempts_.contains(id), "a client got an answer to a request that is not pending");
   answers_.emplace_back(id, std::move(answer));
 }
 

@@ -10,7 +10,8 @@ using ticket::Kind;
 
 namespace {
 
-/// Some requests get a unique count, which makes their answers unique. Such counts start here.
+/// The smallest unique count. Some requests take a count that no other request uses, so that their
+/// answers cannot be confused.
 constexpr std::uint64_t kFirstDistinct = 1'000;
 /// Maximum number of equal requests in a pipeline.
 constexpr std::uint64_t kMaxRepeats = 9;

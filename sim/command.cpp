@@ -136,7 +136,8 @@ void describe_options(CLI::App& app, Given& given) {
   app.add_flag("--founding", given.founding,
                "Simulate the founding of a cluster from a --cluster list. The seed then decides "
                "everything");
-  app.add_flag("--shrink", given.shrink, "Shrink the first failing run, and print its command");
+  app.add_flag("--shrink", given.shrink,
+               "Shrink the first failing run, and print the command that repeats it");
   app.add_option("--shrink-seeds", given.shrink_seeds,
                  "Number of seeds to try for each smaller plan (default 4)");
 }

@@ -55,8 +55,8 @@ bool ConvergenceChecks::has_serving_leader() const {
   return has_healthy_leader() && simulation_.leader()->replica().node().ready_to_serve();
 }
 
-/// Waits for a leader that either is outside the troubled minority or commits entries despite its
-/// faults.
+/// Waits until there is a healthy leader. A leader with permanent faults (see Minority) is also
+/// accepted if it commits entries.
 void ConvergenceChecks::await_leader() {
   Micros since = healed_at_;
   for (const auto& process : simulation_.processes()) {
@@ -67,7 +67,8 @@ void ConvergenceChecks::await_leader() {
   const Micros bound = since - healed_at_ + kSettleTime +
                        kElectionTimeouts * simulation_.knobs.raft.election_timeout_max;
   if (!simulation_.run_until([&] { return has_healthy_leader() || commits(); }, bound)) {
-    fail("no leader after the end of the faults within ", bound, " us:", describe_problems());
+    fail("no leader was elected within ", bound,
+         " us after the faults ended:", describe_problems());
   }
   simulation_.statistics.time_to_leader += simulation_.events.now() - healed_at_;
   const auto serves = [&] { return has_serving_leader() || commits(); };
@@ -76,9 +77,9 @@ void ConvergenceChecks::await_leader() {
   fail("no leader serves requests after the end of the faults:", describe_problems());
 }
 
-/// Returns true if the leader is sending a snapshot to a follower. The leader may need that
-/// follower for a majority, if the other nodes have faults or are about to be removed. Then nothing
-/// is committed until the snapshot is installed.
+/// Returns true if the leader is sending a snapshot to a follower. If the leader needs that
+/// follower for a majority, nothing is committed until the snapshot is installed. This happens when
+/// the other nodes have faults or are about to be removed.
 bool ConvergenceChecks::is_sending_snapshot() const {
   const Process* leader = simulation_.leader();
   if (leader == nullptr) return false;
@@ -134,8 +135,8 @@ void ConvergenceChecks::await_convergence() {
   }
 }
 
-/// Checks that a healthy leader stays in place. It must not be deposed by troubled nodes, or by
-/// nodes that are unaware of their removal.
+/// Checks that a healthy leader stays in place. Nodes with permanent faults must not depose it, and
+/// neither must nodes that are unaware of their removal.
 void ConvergenceChecks::await_stable_leader() {
   const Micros now = simulation_.events.now();
   if (now < healed_at_ + kSettleTime) simulation_.run_for(healed_at_ + kSettleTime - now);
@@ -204,8 +205,8 @@ std::string ConvergenceChecks::describe_problems() const {
   return text;
 }
 
-/// Returns true if a process runs this member. Also returns true for an old incarnation of a node
-/// that has been removed, is in the troubled minority, or is permanently unable to join.
+/// Returns true if a process runs this member. An old incarnation needs no process if its node has
+/// been removed, has permanent faults, or can never join again.
 bool ConvergenceChecks::has_process(raft::MemberId member) const {
   const auto& processes = simulation_.processes();
   return std::any_of(processes.begin(), processes.end(), [&](const auto& process) {

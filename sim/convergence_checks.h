@@ -34,7 +34,7 @@ class ConvergenceChecks {
   void await_convergence();
   void await_stable_leader();
   void check_isolated_successor();
-  /// Returns true if there is a leader outside the troubled minority.
+  /// Returns true if there is a leader that has no permanent faults (see Minority).
   bool has_healthy_leader() const;
   /// Like has_healthy_leader(), but the leader must also have committed an entry of its term.
   bool has_serving_leader() const;

@@ -64,7 +64,7 @@ Micros SimulatedDisk::duration(SimulatedExecutor::Duty duty) {
       return delay;
     }
     case SimulatedExecutor::Duty::kCheckpoints: {
-      // Draw a random delay for only one of the checkpoint's writes. The others take write_max.
+      // Only one of the checkpoint's writes gets a random delay. Each other write takes write_max.
       const Knobs& knobs = simulation_.knobs;
       Micros delay = (knobs.checkpoint_writes - 1) * knobs.write_max + write_delay();
       if (simulation_.oracle.is_replacing_log(process_.index()))
@@ -125,8 +125,8 @@ void SimulatedDisk::perform(const store::Executor::Job& job) {
   performing_ = false;
 }
 
-/// Defers the function if necessary, so that the replica is never called back from within one of
-/// its own calls.
+/// Runs the function on the event loop, possibly later, so that the replica never gets a callback
+/// in the middle of its own call to the disk.
 void SimulatedDisk::post(std::function<void()> function) {
   if (ended_) return;
   ++simulation_.statistics.completions;
@@ -325,7 +325,7 @@ void SimulatedDisk::install(raft::SnapshotId snapshot_id,
 }
 
 void SimulatedDisk::record_written() {
-  // With medium or low durability, the job may have been a flush without a write.
+  // Check that the job wrote something. With medium or low durability, it may only have flushed.
   if (outstanding_ && durable_.journal.writes() > outstanding_->writes_before) note_durable();
 }
 
@@ -344,16 +344,16 @@ void SimulatedDisk::note_durable() {
         process_.newest_format() < raft::kNewestLogFormat) {
       require(replica::machines().obstacle(entry.payload.view(), process_.newest_format()).empty(),
               durable_.member(), " saves entry ", entry.index,
-              ", which belongs to a service that its release lacks");
+              " for a service that its release does not support");
     }
     chain = oracle.saving_entry(process_.index(), chain, entry);
     durable_.log.push_back({entry, chain});
   }
 }
 
-/// A database transaction may make the outstanding save durable before the journal does. This
-/// happens if a checkpoint includes a save that is still being written to the journal, or if the
-/// switch to a snapshot includes a save that has not reached the journal yet.
+/// Notes whether this database transaction makes the outstanding save durable before the journal
+/// does. A checkpoint can include a save that is still being written to the journal. The switch to
+/// a snapshot can include a save that has not reached the journal yet.
 void SimulatedDisk::before_store(const store::Batch& batch) {
   simulation_.statistics.journal_turns += performing_;
   if (!outstanding_) return;
@@ -366,12 +366,12 @@ void SimulatedDisk::before_store(const store::Batch& batch) {
 void SimulatedDisk::before_switch(raft::SnapshotId snapshot_id, const store::Switch& to) {
   const std::uint64_t chain =
       simulation_.oracle.installing(process_.index(), snapshot_id, SnapshotContent{to.state});
-  require(chain == to.chain, durable_.member(), " installs a snapshot of ", snapshot_id.index,
-          " with a wrong hash of its log");
+  require(chain == to.chain, durable_.member(), " installs a snapshot at index ", snapshot_id.index,
+          " whose log hash is wrong");
   ++simulation_.statistics.snapshots_installed;
 }
 
-/// A save that is too large for the journal goes to the database. Checks whether it is there now.
+/// Checks whether a save that was too large for the journal has now reached the database.
 void SimulatedDisk::after_store() {
   if (outstanding_ && !outstanding_->durable && !journal_.can_hold(outstanding_->save)) {
     (void)recover_and_compare();

@@ -26,7 +26,7 @@ class Simulation;
 
 class SimulatedDisk : public store::Disk {
  public:
-  /// The object lives as long as one run of the process. `durable` must outlive it.
+  /// Each start of the process creates a new SimulatedDisk. `durable` must outlive it.
   SimulatedDisk(Simulation& simulation, Process& process, DurableState& durable);
 
   // --- Faults ------------------------------------------------------------------------------------
@@ -117,7 +117,8 @@ class SimulatedDisk : public store::Disk {
   struct Outstanding {
     raft::Save save;
     Micros since = 0;
-    /// The last journal record before this save, and the number of journal writes before it.
+    /// The sequence number of the last journal record before this save, and the number of journal
+    /// writes up to that point.
     std::uint64_t sequence_before = 0;
     std::uint64_t writes_before = 0;
     /// True once the oracle has been told that this save is durable.

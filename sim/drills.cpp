@@ -46,7 +46,7 @@ void Drills::run() {
         &Drills::kill_full_leader);
   drill(can_survive(Fault::kPartitions), &Drills::isolate_everybody);
   drill(plan.faults.has(Fault::kMembership), &Drills::request_impossible_join);
-  // This drill comes last, because it may leave nodes behind that the cluster refuses.
+  // This drill must come last, because nodes that the cluster refused may be left over afterwards.
   drill(plan.faults.has(Fault::kMembership), &Drills::request_conflicting_changes);
 }
 
@@ -58,8 +58,8 @@ void Drills::drill(bool is_enabled, void (Drills::*action)()) {
   (this->*action)();
 }
 
-/// Returns true if the running nodes are exactly the members, have applied the whole log, and have
-/// a leader. No other node may be about to join.
+/// Returns true if there is a leader, the running nodes are exactly the members, and each has
+/// applied the whole log. Returns false while another node is about to join.
 bool Drills::is_whole() const {
   const Process* leader = simulation_.leader();
   const raft::Index last = simulation_.oracle.reference.last();
@@ -78,8 +78,8 @@ bool Drills::is_whole() const {
          running().size() == configuration().members().size();
 }
 
-/// Waits until the cluster is whole, and all members are connected. A connection attempt times out
-/// after an election timeout, and the next one follows within half of that.
+/// Waits until is_whole() holds and all members have had time to connect. A connection attempt
+/// times out after one election timeout, and is retried within half an election timeout.
 bool Drills::settle() {
   const auto whole = [this] { return is_whole(); };
   if (!simulation_.run_until(whole, kPatience)) return false;

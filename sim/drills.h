@@ -1,4 +1,5 @@
-// Drills: single events in an idle, healthy cluster, judged from outside.
+// Drills: each one injects a single fault or request into an idle, healthy cluster, and checks the
+// visible result.
 #pragma once
 
 #include <functional>
@@ -16,13 +17,13 @@ namespace ticketd::sim {
 class Process;
 class Simulation;
 
-/// While random faults overlap, a check must allow for all of them, and a cluster can pass it by
-/// waiting for a fault to end. A drill has only one cause, and its fault lasts until the check is
-/// over. So it can demand service from a cluster whose leader stays sick, and can give an earliest
-/// and a latest moment for each promise about time.
+/// Drills allow stricter checks than random faults do. Random faults overlap, so a check must
+/// tolerate all of them, and a cluster can pass by waiting for a fault to end. A drill injects one
+/// fault and keeps it until the check is over. It can therefore require service while the leader
+/// stays faulty, and can check both the earliest and the latest time of an event.
 ///
-/// Drills begin with the state and the settings that the run has left, and use only the faults and
-/// the clients of its plan. ConvergenceChecks runs them last.
+/// A drill starts with the state and settings left by the run, and uses only the kinds of faults
+/// and clients in the run's plan. ConvergenceChecks runs the drills after its other checks.
 class Drills {
  public:
   /// `await_convergence` runs the simulation until all nodes agree on state and membership.
@@ -33,13 +34,13 @@ class Drills {
   void run();
 
  private:
-  /// The time limit for something that needs no timer. A message or a disk operation takes at most
-  /// 40 us during drills, so this allows 250 of them in a row. It is less than the shortest
-  /// heartbeat interval, so waiting for the next heartbeat may exceed it.
+  /// Time limit for steps that must not wait for any timer. A message or a disk operation takes at
+  /// most 40 us during drills, so 250 of them fit in a row. The limit is shorter than any heartbeat
+  /// interval, so it can catch a node that waits for the next heartbeat.
   static constexpr Micros kAtOnce = 10'000;
-  /// The time limit where nothing exact is promised. The longest chain of timeouts is a request
-  /// that hangs and one that is lost (6 s each), elections (8 s), and a lost chunk of a snapshot
-  /// (20 s). A fault lasts until its drill ends, so a generous limit hides no bug.
+  /// Time limit for steps without a promised duration. It covers the longest chain of timeouts: a
+  /// hung request and a lost request (6 s each), elections (8 s), and a lost snapshot chunk (20 s).
+  /// A generous limit hides no bug, because each fault lasts until its drill ends.
   static constexpr Micros kPatience = 60'000'000;
 
   /// The shortest and the longest real time in which a node's clock advances by `span`. Clocks
@@ -53,7 +54,7 @@ class Drills {
     Micros latest = 0;
   };
 
-  // drills.cpp
+  // Defined in drills.cpp.
   bool is_whole() const;
   bool settle();
   void drill(bool is_enabled, void (Drills::*action)());
@@ -69,7 +70,7 @@ class Drills {
   void cut(const Cuts& cuts);
   void heal(const Cuts& cuts);
 
-  // drills_leader.cpp
+  // Defined in drills_leader.cpp.
   void await_successor(raft::Term term, Window window);
   void replace_leader(Micros latest, const std::function<void(Process&)>& cause);
   Micros elections() const;
@@ -81,13 +82,13 @@ class Drills {
   void hang_successor();
   void kill_full_leader();
 
-  // drills_clients.cpp
+  // Defined in drills_clients.cpp.
   void time_lock();
   void time_session();
   void await_sweep();
   void isolate_everybody();
 
-  // drills_operators.cpp
+  // Defined in drills_operators.cpp.
   void request_impossible_join();
   void request_conflicting_changes();
 

@@ -1,4 +1,4 @@
-// Drills for what locks and sessions promise about time.
+// Drills that check the timing guarantees of locks and sessions.
 #include <limits>
 #include <memory>
 #include <optional>
@@ -45,9 +45,10 @@ class IdleClient final : public tree::Client {
 
 }  // namespace
 
-/// One owner takes a lock and abandons it. A second one waits too briefly, and a third one gets it.
+/// Checks the timing of a lock whose holder never releases it. The first waiter must time out
+/// before the lock expires, and the second waiter must get the lock when it expires.
 void Drills::time_lock() {
-  // The waiters of other clients may have used up the leader's limit.
+  // Skip the drill if other clients are waiting, because the leader limits the number of waiters.
   if (simulation_.leader()->locks().table().waiting() > 0) return;
   const std::uint64_t ttl_ms = random_.between(100, 200);
   const std::uint64_t wait_ms = ttl_ms / 4;
@@ -56,7 +57,7 @@ void Drills::time_lock() {
     const auto call = std::make_shared<LockCall>();
     call->request = lock::Take{"drill", owner, ttl_ms, wait};
     simulation_.lock_clients.calls.send(pick(), call);
-    // Other clients may have used up the member's long polls, which are refused immediately.
+    // A member refuses the wait immediately if other clients have used up its limit of long polls.
     if (wait > 0 && call->answer && std::holds_alternative<services::Refusal>(*call->answer)) {
       return;
     }
@@ -76,8 +77,8 @@ void Drills::time_lock() {
        lock::Verdict::kDone);
 }
 
-/// A session expires 1.25 timeouts after its client's last message. The leader rounds that up by
-/// 100 ms, and looks for such sessions every 200 ms, so 1.5 timeouts are enough on any clock.
+/// Checks that a session expires 1.25 to 1.5 session timeouts after its client's last message. The
+/// margin covers clock drift, 100 ms of rounding, and the 200 ms between the leader's checks.
 void Drills::time_session() {
   Process& member = pick();
   IdleClient client(member);
@@ -88,8 +89,8 @@ void Drills::time_session() {
         [&client] { return client.is_lost; });
 }
 
-/// The leader looks for unused znodes once a minute, and deletes all of them, however many pages
-/// they fill. It may have looked just before the last time to live ended.
+/// Checks that all unused znodes are deleted, however many pages they fill. The leader looks for
+/// them once a minute, so a znode that expires just after one sweep remains until the next.
 void Drills::await_sweep() {
   constexpr Micros kSweepInterval = 60'000'000;
   constexpr Micros kTicks = 1'000'000;
@@ -102,14 +103,15 @@ void Drills::await_sweep() {
           "drill: a znode outlives its time to live by more than a minute");
 }
 
-/// Cuts all links for as long as the longest fault. A member closes a client's connection after
-/// half of the session's timeout, and the length of the outage must not delay the next election.
+/// Cuts all links for the maximum duration of a fault. Checks that a member disconnects its client
+/// after half the session timeout, and that the long outage does not delay the next election.
 void Drills::isolate_everybody() {
   const raft::Term term = simulation_.leader()->replica().node().current_term();
   const Micros end =
       simulation_.events.now() + Faults::longest(simulation_.plan, simulation_.knobs);
   std::optional<IdleClient> client;
-  // With tiny limits, the leader may refuse to confirm its contact with a member.
+  // Skip the client with tiny limits, because the leader may then refuse the member's requests to
+  // confirm contact.
   if (simulation_.plan.tree_clients > 0 && !simulation_.plan.faults.has(Fault::kTinyLimits)) {
     client.emplace(pick());
     await("a session is opened", {0, kAtOnce}, [&client] { return client->is_attached; });

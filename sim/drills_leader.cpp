@@ -1,4 +1,4 @@
-// Drills in which the leader leaves or falls sick. All require at least three voters.
+// Drills in which the leader stops, dies or becomes faulty. All require at least three voters.
 #include <utility>
 
 #include "replica/replica.h"
@@ -32,7 +32,8 @@ void Drills::replace_leader(Micros latest, const std::function<void(Process&)>& 
   cause(leader);
   await_successor(term, {0, latest});
   const raft::Term next = simulation_.leader()->replica().node().current_term();
-  require(next == term + 1, "drill: the leader of term ", term, " is replaced only in term ", next);
+  require(next == term + 1, "drill: the leader of term ", term,
+          " was not replaced in a single election: the new term is ", next);
 }
 
 void Drills::transfer_leadership() {
@@ -41,13 +42,13 @@ void Drills::transfer_leadership() {
   });
 }
 
-/// The process restarts by itself.
+/// Shuts the leader down cleanly. Its process restarts automatically.
 void Drills::stop_leader() {
   replace_leader(kAtOnce, [](Process& leader) { leader.stop(); });
 }
 
-/// The voters notice the closed connections, and campaign one after the other, a sixteenth of a
-/// heartbeat interval apart. That is at least 780 us, which is enough for a whole election.
+/// Kills the leader. The voters see its connections close, and campaign in turn, 1/16 of a
+/// heartbeat interval apart. This gap is at least 780 us, which is enough for a whole election.
 void Drills::kill_leader() {
   Process& leader = *simulation_.leader();
   const Micros turns = configuration().voter_count() * simulation_.knobs.raft.heartbeat_interval;
@@ -56,17 +57,17 @@ void Drills::kill_leader() {
   simulation_.operators.restart(leader);
 }
 
-// --- Leaders that stay sick ----------------------------------------------------------------------
+// --- Leaders that stay faulty --------------------------------------------------------------------
 
-/// Returns the time limit for an election after timeouts. Two timeouts may pass until a leader has
-/// stepped down, or until nodes have reconnected. An attempt takes one timeout, and fails only if
-/// two voters campaign within about 100 us. Their timeouts are spread over at least 80 ms, so that
-/// happens in 1% of the attempts, and never six times in a row.
+/// Returns the time limit for electing a leader by election timeouts. It allows two timeouts for
+/// the old leader to step down or for nodes to reconnect, and six attempts of one timeout each. An
+/// attempt fails only if two voters campaign within about 100 us. Timeouts are spread over at least
+/// 80 ms, so about 1% of the attempts fail.
 Micros Drills::elections() const {
   return longest((2 + 6) * simulation_.knobs.raft.election_timeout_max);
 }
 
-/// Makes the leader deaf, mute, or both.
+/// Drops the leader's incoming messages, its outgoing messages, or both.
 void Drills::cut_off_leader() {
   const raft::Options& raft = simulation_.knobs.raft;
   Process& leader = *simulation_.leader();
@@ -84,7 +85,8 @@ void Drills::cut_off_leader() {
   heal(cuts);
 }
 
-/// If clients only read, the leader has no save that could time out.
+/// Hangs the leader's disk. Sometimes sends only reads, so that the leader cannot detect the hang
+/// by timing a save.
 void Drills::hang_leader() {
   Process& leader = *simulation_.leader();
   leader.disk().hang_until(simulation_.events.now() + kUntilHealed);
@@ -93,8 +95,8 @@ void Drills::hang_leader() {
   leader.disk().heal();
 }
 
-/// Hangs the disk of a new leader that has saved its first entry, but cannot commit it before some
-/// followers have received a snapshot. So the leader has nothing to write. Requires five voters.
+/// Hangs a new leader's disk while the leader has nothing to write: its first entry is saved, but
+/// cannot be committed until some followers have received a snapshot. Requires five voters.
 void Drills::hang_successor() {
   Process& leader = *simulation_.leader();
   const raft::Term term = leader.replica().node().current_term();
@@ -107,7 +109,7 @@ void Drills::hang_successor() {
     laggards.pop_back();
   }
   cut(links_of(laggards));
-  // A checkpoint discards the entries that the checkpoint before it has stored.
+  // Compaction takes two checkpoints: the first stores the entries, and the second discards them.
   const std::uint64_t log_tail = std::exchange(simulation_.knobs.log_tail, 0);
   for (int checkpoints = 0; checkpoints < 2; ++checkpoints) {
     demand_service("a minority is cut off", {&leader});
@@ -133,7 +135,8 @@ void Drills::kill_full_leader() {
   // A node learns its free space in a checkpoint, at most a second after a change, and reports it
   // every five heartbeats.
   constexpr Micros kReported = 2'000'000;
-  // Requests in the 10 s for which the report counts would only cost processor time.
+  // A report of low space stays in effect for 10 s. Requests during that time would only be
+  // refused, so the drill sends none.
   constexpr Micros kOutdated = 10'000'000;
   Process& leader = *simulation_.leader();
   demand_service("all nodes are healthy", {&leader});

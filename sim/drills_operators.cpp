@@ -1,5 +1,5 @@
-// Drills in which operators ask for nonsense. Any answer is fine, but the membership must make
-// sense afterwards.
+// Drills in which operators send impossible or conflicting requests. Any answer is acceptable, but
+// the membership must be valid afterwards.
 #include <algorithm>
 #include <set>
 
@@ -17,8 +17,8 @@ constexpr raft::NodeId kStranger(1'000'000);
 
 }  // namespace
 
-/// Asks to admit a node that cannot work. If the cluster did, it would have a member without a
-/// process.
+/// Sends a join request for a node that can never run. If the cluster admitted the node, it would
+/// have a member without a process.
 void Drills::request_impossible_join() {
   net::JoinCall call;
   call.node = kStranger;
@@ -45,9 +45,9 @@ void Drills::request_impossible_join() {
   await_convergence_();
 }
 
-/// Sends requests about one node in quick succession, so that each finds the previous one half
-/// done: other nodes join with its id or replace it although it is alive, as voters or learners,
-/// and one of its incarnations is removed or asked to lead.
+/// Sends several requests about one node id so quickly that they overlap. Each request removes the
+/// node, transfers leadership to it, or adds a voter or learner with the same id. Most of the new
+/// nodes ask to replace the old one, although it is still running.
 void Drills::request_conflicting_changes() {
   const raft::NodeId node = random_.chance(1, 4) ? kStranger : pick().node_id();
   std::set<raft::NodeId> voters;

@@ -116,8 +116,8 @@ store::MetaRecord DurableState::record() const {
   return record;
 }
 
-/// Recovers as after a kill rather than a power cut. A kill loses no journal records, so a gap in
-/// the journal is an error.
+/// Recovers as if the process had been killed without a power cut. No journal records are lost in
+/// that case, so a gap in the journal is an error.
 Result<store::Recovered> DurableState::recover() const {
   return store::recover(journal, record(), store::Ending::kProcess);
 }

@@ -31,7 +31,8 @@ struct SnapshotFile {
   raft::SnapshotId snapshot_id;
   std::uint64_t file_id = 0;
   std::shared_ptr<const std::string> bytes;
-  /// See store::surplus().
+  /// Highest for the most recently read file, and 0 if the file was never read. See
+  /// store::surplus().
   std::uint64_t last_read = 0;
 };
 
@@ -46,9 +47,9 @@ struct Stored {
   store::JournalMark journal_mark;
 };
 
-/// The contents of one disk, kept in two forms. The first is the log and hard state that the oracle
-/// knows to be durable. The second is the simulated files and tables. After a restart, the node
-/// must recover exactly the first form from the second.
+/// The contents of one disk, kept in two forms: the log and hard state that the oracle knows to be
+/// durable, and the simulated files and tables. After a restart, the node must recover exactly that
+/// log and hard state from the files and tables.
 struct DurableState {
   store::Identity identity;
   /// True if the disk was lost. No node reads it again.
@@ -111,8 +112,8 @@ struct DurableState {
   void recovered_at_crash(store::Recovered recovered) { recovered_ = std::move(recovered); }
   /// Returns true if the database plus this batch is exactly what the oracle knows to be durable.
   bool matches(const store::Batch& recovered) const;
-  /// The position of a journal byte to damage. The last record is not chosen until it is in the
-  /// database, because damage to that record would look like an interrupted write.
+  /// The position of a journal byte to damage. The last record is spared unless it is already in
+  /// the database, because damage to it would look like an interrupted write.
   struct RotPosition {
     std::uint64_t offset = 0;
     /// True if the byte belongs to acknowledged data, so that recovery must detect the damage.

@@ -59,7 +59,7 @@ void ElectionChecks::sent(std::uint32_t process, const raft::Envelope& envelope,
   }
   require(supporters >= configuration.quorum_size(), envelope.from, " campaigns in term ",
           request->term, " although only ", supporters, " of ", configuration.voter_count(),
-          " voters have no leader");
+          " voters support it in the pre-vote");
 }
 
 }  // namespace ticketd::sim

@@ -18,7 +18,7 @@ class SimulatedEngine final : public store::Engine {
  public:
   SimulatedEngine(Simulation& simulation, SimulatedDisk& disk, DurableState& durable);
 
-  /// Sets the space that transactions report. If the disk is full, every transaction fails.
+  /// Sets whether transactions report low disk space. If `full` is set, every transaction fails.
   void set_space(bool low, bool full);
   /// Sets whether the next operation fails.
   void fail(bool next) { failing_ = next; }
@@ -40,9 +40,9 @@ class SimulatedEngine final : public store::Engine {
   /// Terminates the process if fail() was called, like LMDB's engine after an I/O error.
   void fail_if_due();
   void require_room();
-  /// Deletes applied entries from the log, except for the last `tail`. An entry is deleted only if
-  /// an earlier transaction recorded it as applied. Otherwise a restart would need the entry again
-  /// if the current transaction were lost. Returns true if any entry was deleted.
+  /// Deletes applied entries from the log, except for the last `tail`. Returns true if any entry
+  /// was deleted. Deletes only entries that an earlier transaction recorded as applied, because the
+  /// current transaction may be lost, and a restart would then need the newer entries.
   bool compact(raft::Index stored_before, std::uint64_t tail);
   store::CommitResult committed(bool compacted) const;
 

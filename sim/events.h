@@ -43,7 +43,7 @@ class EventQueue {
   std::size_t size() const { return heap_.size(); }
   Micros next_at() const { return heap_.front().at; }
 
-  /// Sets `order`. If the event's time is in the past, it is changed to the current time.
+  /// Queues the event and sets its `order`. An event that is already due gets the current time.
   void push(Event event);
   /// Removes the earliest event, and advances time to it. Requires !empty().
   Event pop();

@@ -136,7 +136,7 @@ void Faults::partition() {
   const Process& one = up != nullptr ? *up : pick();
   const ReferenceLog& reference = simulation_.oracle.reference;
   const raft::Configuration& voters = reference.configuration(reference.last()).configuration;
-  // Sometimes use only voters, so that a ring contains no other nodes.
+  // Sometimes partition only the voters, so that a ring partition consists of voters alone.
   const bool only_voters = random_.chance(1, 2);
   std::vector<std::uint32_t> nodes{one.index()};
   for (const auto& process : simulation_.processes()) {
@@ -187,9 +187,9 @@ void Faults::depose_leaders() {
   isolate_leader(*leader, random_.between(1, 4));
 }
 
-/// Isolates the leader. Messages to the leader are lost or delayed, so it may keep leading for a
-/// while after the other nodes have elected a successor. Then isolates the successor in the same
-/// way and reconnects the old leader, whose log may now have entries that no other node has.
+/// Isolates the leader, which may keep leading for a while after the other nodes have elected a
+/// successor. Then isolates the successor and reconnects the old leader, whose log may now have
+/// entries that no other node has. Isolates up to `leaders` leaders in a row.
 void Faults::isolate_leader(const Process& leader, std::uint64_t leaders) {
   const raft::Options& raft = simulation_.knobs.raft;
   const bool late = random_.chance(1, 2);
@@ -311,8 +311,8 @@ void Faults::fill() {
                                  [process] { process->disk().set_space(false, false); });
 }
 
-/// Requests several snapshots in a row, as for backups, while a member may still be reading an
-/// earlier one.
+/// Requests several snapshots in a row, as backups would. A member may still be reading an earlier
+/// snapshot at that time.
 void Faults::request_snapshots() {
   request_snapshot(random_.between(1, 6), log_uniform(random_, 1'000, 500'000));
 }

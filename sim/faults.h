@@ -1,4 +1,4 @@
-// Injects faults into a cluster. All of them end by themselves, except for lost disks.
+// Injects faults into a cluster. Every fault is temporary, except for the loss of a disk.
 #pragma once
 
 #include <cstdint>

@@ -12,7 +12,7 @@ namespace {
 
 constexpr Micros kMillisecond = 1'000;
 constexpr Micros kSecond = 1'000'000;
-/// The members abandon a cluster that has not opened yet if it has no leader for this long.
+/// If a new cluster has no leader for this long before it opens to clients, its members abandon it.
 constexpr Micros kLeaderless = 5 * kSecond;
 constexpr Micros kAskFor = 2 * kSecond;
 constexpr unsigned kMaxHops = 3;
@@ -234,7 +234,7 @@ void Founding::act(Host& host, const std::vector<replica::ProbeResult>& results)
 }
 
 void Founding::bootstrap(Host& host, std::size_t entry) {
-  check_nothing_was_open();  // also checks the disk that is overwritten here
+  check_nothing_was_open();  // must run before this host's disk is erased
   host.disk = {};
   host.disk.cluster = 1 + random_.below(1'000'000'000);
   host.disk.member = {raft::NodeId(entry + 1), raft::Incarnation(1)};

@@ -50,7 +50,8 @@ void Founding::run() {
   heal();
   const Micros timeout = events_.now() + kTimeout;
   while (!is_healthy() && !has_lost_quorum() && events_.now() < timeout) step();
-  require(is_healthy() || has_lost_quorum(), "the nodes of the list issue no numbers");
+  require(is_healthy() || has_lost_quorum(),
+          "no cluster with all listed nodes issues numbers after the faults");
 }
 
 void Founding::step() {
@@ -187,7 +188,7 @@ void Founding::check_nothing_was_open() const {
   for (const auto& [cluster, list] : open_) {
     for (const auto& other : hosts_) {
       require(!holds(*other, cluster), "a cluster was founded although ", list_[other->index],
-              " has data of one that was open");
+              " still has data of an earlier open cluster");
     }
   }
 }
@@ -200,7 +201,7 @@ void Founding::opened(const Host& host) {
   const auto nodes_of = [](const List& list) { return std::set(list.begin(), list.end()); };
   for (const auto& [other, list] : open_) {
     require(other == cluster || nodes_of(list) != nodes_of(lists_.at(cluster)), "clusters ", other,
-            " and ", cluster, " of the same list are open");
+            " and ", cluster, " are both open, although they were founded from the same list");
   }
 }
 
@@ -208,7 +209,7 @@ void Founding::issued(const Host& host, raft::Index at) {
   const std::pair by{host.disk.cluster, at.value};
   const auto& before = issued_.emplace(host.numbers, by).first->second;
   require(before == by, "number ", host.numbers, " was issued twice: at index ", by.second,
-          " of cluster ", by.first, ", and at ", before.second, " of ", before.first);
+          " of cluster ", by.first, ", and at index ", before.second, " of cluster ", before.first);
 }
 
 /// Returns true if a cluster that may have issued numbers has lost the majority of its disks, so

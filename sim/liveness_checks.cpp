@@ -19,7 +19,7 @@ constexpr Micros kAnswerTimeouts = 10;
 /// How long the cluster may refuse changes after a member has reported low space. Such a report
 /// stays in effect for 10 s.
 constexpr Micros kSpaceReportTimeout = 11'000'000;
-/// Highest tolerated message loss, in permille. With more loss, no majority counts as connected.
+/// Maximum message loss, in permille, at which the liveness checks still run.
 constexpr unsigned kMaxLoss = 20;
 
 bool is_usable(const Knobs& knobs) {
@@ -89,7 +89,7 @@ void LivenessChecks::note_leader(const Process* leader) {
 }
 
 /// Records which members lag. A returning member counts as healthy only after it has caught up,
-/// which may take a snapshot.
+/// which may require a snapshot.
 void LivenessChecks::note_laggards() {
   const ReferenceLog& reference = simulation_.oracle.reference;
   lagged_at_.resize(simulation_.processes().size());
@@ -108,7 +108,8 @@ std::optional<Micros> LivenessChecks::healthy_since(const Process& process) cons
                    refused_until_});
 }
 
-/// Like the leader itself, takes the voters from the newest configuration in the leader's log.
+/// Returns the time since which a majority of the voters has been healthy, or nullopt. Uses the
+/// newest configuration in the leader's log, as the leader does.
 std::optional<Micros> LivenessChecks::majority_healthy_since(const Process& leader) const {
   const raft::Configuration& configuration = leader.replica().node().configuration().configuration;
   const std::optional<Micros> own = healthy_since(leader);

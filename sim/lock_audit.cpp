@@ -13,7 +13,7 @@ using lock::Verdict;
 
 namespace {
 
-/// Returns false for the requests that members make by themselves.
+/// Returns true if a client sent the request, and false if a member generated it.
 bool is_from_client(const lock::Request& request) {
   if (const auto* leave = std::get_if<lock::Leave>(&request)) return leave->take_index == 0;
   return !std::holds_alternative<lock::Abandon>(request) &&
@@ -24,7 +24,7 @@ bool is_from_client(const lock::Request& request) {
 
 void LockAudit::committed() {
   for (const auto& [request, outcome] : reference_.lock_requests()) {
-    // A refused Commit has no effect, and its transaction makes another attempt.
+    // Skip a refused Commit: it has no effect, and the transaction is attempted again.
     const bool is_void =
         std::holds_alternative<lock::Commit>(request) && outcome.verdict != Verdict::kDone;
     if (is_void || !is_from_client(request)) continue;
@@ -45,7 +45,8 @@ void LockAudit::not_done(const lock::Request& request) {
   check_count(request, change);
 }
 
-/// Members repeat a request if its outcome is unknown, unless it is a Commit.
+/// Checks how often the request appears in the log. A Commit may take effect only as often as it
+/// was sent. Other requests may appear more often, because members retry them.
 void LockAudit::check_count(const lock::Request& request, const Change& change) {
   if (change.outcomes.empty()) return;
   const lock::Outcome& last = change.outcomes.back();
@@ -60,7 +61,8 @@ void LockAudit::answered(const lock::Request& request, std::uint64_t committed,
                          const lock::Outcome& outcome) const {
   require(committed <= outcome.index && outcome.index <= reference_.last().value,
           "a lock request of kind ", request.index(), " is answered as of entry ", outcome.index,
-          ", but the log ended at ", committed, " before it, and ends at ", reference_.last());
+          ", but the commit index was ", committed, " when the request arrived, and is now ",
+          reference_.last());
   for (const lock::View& view : outcome.locks) {
     require(reference_.locks().had(view, outcome.index), "a client sees ", text_of(view),
             " as of entry ", outcome.index, ", expected ",
@@ -97,14 +99,14 @@ void LockAudit::check_read(const lock::Request& request, const lock::Outcome& ou
     });
     const bool more = expected.size() > list->limit;
     if (more) expected.resize(list->limit);
-    require(outcome.locks == expected && outcome.more == more, "a list as of entry ", outcome.index,
-            " has ", outcome.locks.size(), " locks, and differs from the ", expected.size(),
-            " in the log");
+    require(outcome.locks == expected && outcome.more == more, "a lock listing as of entry ",
+            outcome.index, " does not match the log: it has ", outcome.locks.size(),
+            " locks, and the log has ", expected.size());
   } else if (const auto* commit = std::get_if<lock::Commit>(&request)) {
     for (const lock::Step& step : commit->steps) {
       const lock::View view = model.view(step.name, outcome.index);
       require(view.number == step.number && view.expires_us == step.expires_us,
-              "a transaction has read number ", step.number, " until ", step.expires_us,
+              "a transaction read lock number ", step.number, " with expiry ", step.expires_us,
               " us as of entry ", outcome.index, ", expected ", text_of(view));
     }
   }

@@ -1,4 +1,4 @@
-// Compares what the clients of locks have sent and received with the log.
+// Checks the requests and answers of lock clients against the log.
 #pragma once
 
 #include <cstdint>
@@ -17,23 +17,24 @@ class LockAudit {
  public:
   explicit LockAudit(const ReferenceLog& reference) : reference_(reference) {}
 
-  /// Checks that clients have sent the requests of the reference log's newest entry, and were not
-  /// told that nothing was done.
+  /// Checks each lock request in the reference log's newest entry: a client must have sent it, and
+  /// must not have been told that it had no effect.
   void committed();
   /// Call this when a member receives the request.
   void sent(const lock::Request& request);
   /// Call this when a request that was passed to sent() is known to have no effect.
   void not_done(const lock::Request& request);
-  /// Checks that the outcome is true. `committed` is the last index that was committed when the
+  /// Checks the outcome against the log. `committed` is the last index that was committed when the
   /// member received the request.
   void answered(const lock::Request& request, std::uint64_t committed,
                 const lock::Outcome& outcome) const;
 
  private:
   struct Change {
-    /// Number of copies that clients have sent, minus the copies that were not done.
+    /// How often clients sent this request, not counting sends that are known to have had no
+    /// effect.
     std::uint64_t possible = 0;
-    /// One for each time that the request was carried out.
+    /// One outcome for each time that the request was executed.
     std::vector<lock::Outcome> outcomes;
   };
 

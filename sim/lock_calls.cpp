@@ -12,8 +12,8 @@ namespace ticketd::sim {
 
 namespace {
 
-/// A long poll asks the leader when it begins and when it ends. Each time, a read that is retried
-/// just before the timeout may take another timeout.
+/// Number of request timeouts that a call may take. A long poll reads from the leader twice, at its
+/// start and at its end. Each read may take two timeouts if it is retried at the last moment.
 constexpr Micros kTimeoutsPerCall = 4;
 
 /// Returns how long the call asks to wait.
@@ -47,7 +47,7 @@ void LockCalls::receive(const std::shared_ptr<LockCall>& call) {
     answered_.push_back(call);
   };
   const auto has_left = [call] {
-    require(!call->answer, "a member uses the connection of a lock request after its answer");
+    require(!call->answer, "a member uses a client's connection after answering its lock request");
     return call->has_left;
   };
   lock::Locks& locks = call->process->locks();
@@ -69,7 +69,7 @@ void LockCalls::receive(const std::shared_ptr<LockCall>& call) {
 
 /// Only the last attempt of a transaction may have an effect, and only if it returns true.
 bool LockCalls::run_attempt(LockCall& call, lock::Draft& draft) {
-  require(!call.answer, "a transaction makes an attempt after its answer");
+  require(!call.answer, "a transaction is attempted again after it was answered");
   simulation_.oracle.locks.not_done(call.request);
   const bool succeeded = call.attempt(draft);
   lock::Commit commit = draft.commit();
@@ -106,8 +106,8 @@ void LockCalls::check_answer(const LockCall& call) const {
                                   ? outcome->locks.at(0).number == call.watched_number
                                   : outcome->verdict == lock::Verdict::kRefused;
   const Micros waited = call.process->local_now() - call.received_local;
-  require(!is_unfulfilled || waited >= wait_of(call), "a wait of ", wait_of(call),
-          " us for a lock ends without a result after ", waited, " us");
+  require(!is_unfulfilled || waited >= wait_of(call), "a lock request asked to wait for ",
+          wait_of(call), " us, but timed out after only ", waited, " us");
 }
 
 void LockCalls::check_deadlines() const {

@@ -18,9 +18,10 @@ class Simulation;
 
 /// One request of a client.
 struct LockCall {
-  /// For a transaction, the Commit of its latest attempt.
+  /// The request to send. For a transaction, this is the Commit of the latest attempt.
   lock::Request request;
-  /// If not 0, `request` is a Show that waits for this long while the lock has `watched_number`.
+  /// If not 0, `request` is a long poll: it waits up to this long for the lock's number to differ
+  /// from `watched_number`.
   std::uint64_t watch_ms = 0;
   std::uint64_t watched_number = 0;
   /// Set for a transaction. See lock::Locks::transact().
@@ -32,9 +33,9 @@ struct LockCall {
 
   // Set by LockCalls.
   Process* process = nullptr;
-  /// When the member received the request, which a pause may delay.
+  /// When the member received the request. A paused member receives it late.
   std::optional<Micros> received_at{};
-  /// The member's clock and the last committed index at that moment.
+  /// The member's clock and the last committed index when the member received the request.
   raft::Time received_local{};
   std::uint64_t committed = 0;
   std::optional<lock::Answer> answer{};
@@ -65,7 +66,7 @@ class LockCalls {
   void check_answer(const LockCall& call) const;
 
   Simulation& simulation_;
-  /// The calls that have no answer yet, and the calls whose answer was not delivered yet.
+  /// Calls that are waiting for an answer, and answered calls that are waiting for delivery.
   std::vector<std::shared_ptr<LockCall>> open_, answered_;
 };
 

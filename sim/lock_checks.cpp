@@ -17,13 +17,14 @@ namespace ticketd::sim {
 
 namespace {
 
-/// Longer than any client's time to live, and than a member may lag after the faults.
+/// Time to live of a probe's lock. It exceeds the time to live of every client's lock, and the
+/// longest lag of a member after the faults.
 constexpr std::uint64_t kProbeTtlMs = 10'000;
 constexpr Micros kRetryDelay = 100'000;
-/// Time limit for serving all probes. They wait behind the owners that silent clients have left in
-/// the queue, and are refused for up to 10 s after a member has reported low space.
+/// Time limit for serving all probes. A probe may queue behind waiters that stopped clients left
+/// behind, and is refused for up to 10 s after a member has reported low space.
 constexpr Micros kServedTimeout = 60'000'000;
-/// Time limit for expiring all locks: a probe's time to live, and a change of leader.
+/// Time limit for all locks to expire. It covers a probe's time to live and a leader change.
 constexpr Micros kExpiredTimeout = 20'000'000;
 /// Time limit for a member to load its table.
 constexpr Micros kLoadedTimeout = 10'000'000;
@@ -40,8 +41,8 @@ bool is_healthy(Simulation& simulation, const Process& process) {
          process.newest_format() >= lock::StateMachine().first_log_format();
 }
 
-/// Waits for a contended lock at one member, and releases it. The wait has no practical limit, so
-/// the member itself has to notice that the probe got the lock.
+/// Waits for a contended lock at one member, and then releases it. The wait practically never times
+/// out, so it ends only if the member notices that the lock was granted.
 struct Probe : std::enable_shared_from_this<Probe> {
   Probe(Simulation& of, Process& at) : simulation(of), process(at) {}
 
@@ -107,7 +108,8 @@ bool table_equals_records(Process& process) {
     const std::string name = key.substr(lock::kLockPrefix.size());
     expected.update(lock::summary_of(name, lock::decode_lock(value).value()));
   }
-  // A Sweep at the end of time names all free locks, and all locks that expire.
+  // Compare the tables by a Sweep in the far future, which lists every lock that is free or has an
+  // expiry time.
   constexpr std::uint64_t kNever = std::numeric_limits<std::int64_t>::max();
   const lock::Table& table = process.locks().table();
   return table.list({}).locks == expected.list({}).locks && table.waiting() == expected.waiting() &&
@@ -141,7 +143,7 @@ void check_lock_table(const Simulation& simulation, Process& process) {
 }
 
 void check_locks_after_faults(Simulation& simulation) {
-  // Also true if the log format was never raised.
+  // Skip the checks if no lock was ever granted, for example because the log format is too old.
   if (simulation.oracle.reference.locks().last_number() == 0) return;
   await_probes(simulation);
   await_expiry(simulation);
@@ -157,8 +159,8 @@ void check_locks_after_faults(Simulation& simulation) {
 void check_lock_recovery(services::StateStore& state, const LockModel& model) {
   if (model.last_number() == 0) return;
   const services::Position before = state.position();
-  // A correct wall clock is ahead of all numbers. A node that knows a number must also cope with a
-  // clock that was never set.
+  // Test two wall clocks: a correct one, which is ahead of all lock numbers, and one that was never
+  // set. Recovery must handle the unset clock only if the state contains a lock number.
   const bool is_clock_wrong = state.find(lock::kNumberKey) && before.index.value % 2 == 0;
   const std::uint64_t wall_clock_ms = is_clock_wrong ? 0 : model.last_number() / 1'000 + 1;
   const services::Resumed resumed{before.time_us, wall_clock_ms, raft::kNewestLogFormat};
@@ -178,8 +180,9 @@ void check_lock_recovery(services::StateStore& state, const LockModel& model) {
             "a recovered cluster would turn ", text_of(held), " into ", text_of(view));
   }
   const std::uint64_t next = ask(lock::Take{"recovered", "owner", 1}).locks.at(0).number;
-  require(next > model.last_number(), "a cluster that is recovered from a log up to ", before.index,
-          " would issue the lock number ", next, " after ", model.last_number());
+  require(next > model.last_number(), "a cluster recovered from a log that ends at index ",
+          before.index, " would issue lock number ", next,
+          ", which is not above the earlier number ", model.last_number());
 }
 
 }  // namespace ticketd::sim

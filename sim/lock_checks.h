@@ -1,4 +1,4 @@
-// Checks of the locks on the members, during faults and after them.
+// Checks the members' locks during and after the faults.
 #pragma once
 
 #include "services/state_store.h"
@@ -20,8 +20,8 @@ void check_lock_table(const Simulation& simulation, Process& process);
 /// table of each member equals its records.
 void check_locks_after_faults(Simulation& simulation);
 
-/// Applies the lock entries of a recovery to `state`, which may lack the end of the log in `model`.
-/// Checks that no old number is confirmed or issued again, and that no old waiter is left.
+/// Simulates `ticketd recover` for the locks in `state`, which may lag behind `model`. Checks that
+/// no old lock number is confirmed or issued again, and that no old waiter is left.
 void check_lock_recovery(services::StateStore& state, const LockModel& model);
 
 }  // namespace ticketd::sim

@@ -23,7 +23,7 @@ constexpr std::uint64_t kRareLocks = 16;
 /// Number of locks without expiry, which only transactions use. See lock_options() in process.cpp.
 constexpr std::uint64_t kKeys = 4;
 constexpr Micros kRetryDelayMax = 500'000;
-/// Longer than most locks last.
+/// Longest pause of a client that holds a lock. Most locks expire sooner.
 constexpr Micros kPauseMax = 5'000'000;
 
 }  // namespace
@@ -31,21 +31,21 @@ constexpr Micros kPauseMax = 5'000'000;
 struct LockClients::Client {
   enum class State : std::uint8_t {
     kIdle,
-    /// The client may be in the queue or hold the lock, but has no answer that says so.
+    /// The client has asked for the lock, and does not know yet whether it is queued or holds it.
     kTaking,
     kHolding,
     kReleasing,
   };
   State state = State::kIdle;
   std::string name;
-  /// Empty if the client must choose a new owner, because a delayed request of the old one could
-  /// release its next lock.
+  /// The client's owner name. Empty if the client must choose a new one, because a delayed release
+  /// with the old name could release the client's next lock.
   std::string owner;
   std::uint64_t ttl_ms = 0;
   std::uint64_t number = 0;
   /// In State::kHolding, the client relies on the lock until now() reaches this time.
   Micros holds_until = 0;
-  /// The holder that the client has last seen with a read.
+  /// The state of a lock, as returned by the client's last read.
   lock::View seen;
 };
 
@@ -89,8 +89,8 @@ void LockClients::step(Client& client) {
   }
 }
 
-/// Sends the call to a random member, and schedules the client's next step for when it has an
-/// answer or gives up.
+/// Sends the call to a random member. The client takes its next step when it gets an answer or
+/// gives up.
 void LockClients::send(Client& client, LockCall call, Answered answered) {
   const auto& processes = simulation_.processes();
   Process& process = *processes[random_.below(processes.size())];
@@ -148,7 +148,8 @@ void LockClients::take(Client& client) {
   ask_to_hold(client, std::move(call), client.ttl_ms);
 }
 
-/// If the client turns out to hold the lock, it does not know for how long, and takes it again.
+/// Leaves the lock's queue. If the client has become the holder in the meantime, it takes the lock
+/// again later, because it does not know when the lock expires.
 void LockClients::leave(Client& client) {
   send(client, {lock::Leave{client.name, client.owner}}, [&client](const Outcome* outcome) {
     if (outcome != nullptr && outcome->verdict == Verdict::kDone) {
@@ -175,7 +176,8 @@ void LockClients::renew(Client& client) {
   const std::uint64_t ttl_ms = log_uniform(random_, kTtlMsMin, kTtlMsMax);
   LockCall call{lock::Renew{client.name, client.owner, client.number, ttl_ms}};
   if (random_.chance(1, 4)) {
-    // Unlike a Renew, a transaction can shorten the time, so it has to read what is left.
+    // Unlike a Renew, a transaction could shorten the time to live, so read the remaining time
+    // first.
     call.attempt = [client, ttl_ms](lock::Draft& draft) {
       if (draft.number(client.name) != client.number) return false;
       const std::uint64_t left_ms = draft.remaining_ms(client.name).value_or(0) + 1;
@@ -195,22 +197,24 @@ void LockClients::ask_to_hold(Client& client, LockCall call, std::uint64_t ttl_m
       return *succeeded = attempt(draft);
     };
   }
-  // The margin of a tenth allows for a leader's clock that is 5% fast, and a client's clock that is
-  // 5% slow. So by now(), the client relies on the lock for 0.9 / 0.95 of its time.
+  // A client relies on a lock for 90% of its time to live, in case the leader's clock is 5% fast
+  // and its own is 5% slow. On the slow clock, that takes 0.9 / 0.95 of the time to live.
   const Micros until = now() + ttl_ms * 1'000 * 90 / 95;
   const auto answered = [&client, succeeded, is_transaction, until,
                          fence = fences_[client.name]](const Outcome* outcome) {
     if (outcome == nullptr) return;
     const bool held = client.state == Client::State::kHolding;
     if (outcome->verdict != Verdict::kDone || !*succeeded) {
-      // A transaction that takes a free lock fails even if this client is the holder.
+      // A transaction takes only free locks, so it fails if this client is already the holder. The
+      // client keeps its lock in that case.
       if (!held || !is_transaction) client.state = Client::State::kIdle;
       return;
     }
     const std::uint64_t number =
         std::ranges::find(outcome->locks, client.name, &lock::View::name)->number;
-    require(number >= fence, "the cluster confirms number ", number, " of ", client.name,
-            ", but the resource had accepted a write with ", fence, " before the request");
+    require(number >= fence, "the cluster confirms the outdated number ", number, " for lock ",
+            client.name, ": its resource had accepted number ", fence,
+            " before the request was sent");
     const bool is_same = held && number == client.number;
     client.holds_until = is_same ? std::max(client.holds_until, until) : until;
     client.number = number;
@@ -219,7 +223,8 @@ void LockClients::ask_to_hold(Client& client, LockCall call, std::uint64_t ttl_m
   send(client, std::move(call), answered);
 }
 
-/// Without an outcome, the client either repeats the release or continues with a new owner.
+/// Releases the lock. If the outcome is unknown, the client either retries or switches to a new
+/// owner name.
 void LockClients::release(Client& client) {
   LockCall call{lock::Release{client.name, client.owner, client.number}};
   const bool is_transaction = random_.chance(1, 5);
@@ -251,7 +256,8 @@ void LockClients::read(Client& client) {
   });
 }
 
-/// Moves the owner of one lock without expiry to another, or gives the first one an owner.
+/// Uses locks without expiry as keys and their owners as values: moves one key's value to a random
+/// key, or stores a new value if there is none to move.
 void LockClients::shuffle_keys(Client& client) {
   const std::string from = "key-" + std::to_string(random_.below(kKeys));
   const std::string to = "key-" + std::to_string(random_.below(kKeys));
@@ -276,13 +282,13 @@ void LockClients::write(const Client& client) {
     return;
   }
   ++simulation_.statistics.lock_writes_fenced;
-  require(now() >= client.holds_until, "the resource of ", client.name, " rejects number ",
-          client.number, " after ", fence, ", but its holder relies on it for another ",
-          client.holds_until - now(), " us");
+  require(now() >= client.holds_until, "the resource protected by lock ", client.name,
+          " rejects number ", client.number, " because it has seen ", fence,
+          ", but the client relies on the lock for another ", client.holds_until - now(), " us");
 }
 
-/// The next holder may learn of its lock as soon as the entry is committed. So no client may rely
-/// on a lock that the committed log does not give to it.
+/// Checks that each client that relies on a lock is its holder in the committed log. The next
+/// holder may start using the lock as soon as its entry is committed.
 void LockClients::check_holders() {
   const ReferenceLog& reference = simulation_.oracle.reference;
   const bool has_answers = calls.deliver_answers();
@@ -291,8 +297,9 @@ void LockClients::check_holders() {
     if (client.state != Client::State::kHolding || now() >= client.holds_until) continue;
     const lock::View view = reference.locks().view(client.name, checked_.value);
     if (view.number == client.number) continue;
-    fail(client.owner, " relies on number ", client.number, " for another ",
-         client.holds_until - now(), " us, but entry ", checked_, " leaves ", text_of(view));
+    fail(client.owner, " relies on lock number ", client.number, " for another ",
+         client.holds_until - now(), " us, but after entry ", checked_, " the lock is ",
+         text_of(view));
   }
 }
 

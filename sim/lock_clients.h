@@ -14,9 +14,10 @@
 namespace ticketd::sim {
 
 /// The clients take, wait for, renew, release, watch and abandon locks at any member, with plain
-/// requests and with transactions. They follow docs/locks.md to know how long they hold a lock, and
-/// no other client may get it during that time. They write to a resource that checks their numbers,
-/// and keep writing when their time is over, as a paused process does. Owned by the Simulation.
+/// requests and with transactions. Each client computes how long it holds a lock as described in
+/// docs/locks.md, and no other client may get the lock during that time. Holders write to a
+/// resource that is fenced by lock numbers. Like paused processes, they sometimes keep writing
+/// after their lock has expired. Owned by the Simulation.
 class LockClients {
  public:
   explicit LockClients(Simulation& simulation);
@@ -27,8 +28,8 @@ class LockClients {
   void check_answers() {
     if (is_active_) check_holders();
   }
-  /// Call this when the clock of a process jumps. Locks rely on the rate of the leader's clock, so
-  /// the clocks of the clients jump too.
+  /// Call this when the clock of a process jumps. Moves the clients' clocks ahead too, because
+  /// locks are safe only if clients and leader measure about the same elapsed time.
   void clock_jumped(Micros ahead) { jumped_ += ahead; }
   /// Stops all clients. They keep their locks, which then expire.
   void go_silent() { is_silent_ = true; }
@@ -60,7 +61,7 @@ class LockClients {
   Simulation& simulation_;
   Random random_;
   std::vector<Client> clients_;
-  /// The resource that each lock protects: the largest number that a write has carried.
+  /// For each lock, the largest lock number in any write to the resource that the lock protects.
   std::map<std::string, std::uint64_t> fences_;
   /// Number of locks that the clients compete for.
   std::uint64_t contended_ = 1;
@@ -68,7 +69,7 @@ class LockClients {
   Micros think_time_max_ = 0;
   /// Sum of all clock jumps.
   Micros jumped_ = 0;
-  /// Makes owners and texts unique.
+  /// Counter for generating unique owner names and lock texts.
   std::uint64_t last_id_ = 0;
   /// The last committed index at the previous check_holders().
   raft::Index checked_;

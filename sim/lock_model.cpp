@@ -13,7 +13,8 @@ using lock::Verdict;
 
 namespace {
 
-/// The number of a new holder, until compare() copies the real one from the outcome.
+/// Placeholder for a new holder's lock number. compare() replaces it with the number in the
+/// outcome.
 constexpr std::uint64_t kNewNumber = std::numeric_limits<std::uint64_t>::max();
 
 /// Returns the first state in the history that is newer than the entry at `index`.
@@ -44,7 +45,7 @@ void LockModel::apply(const lock::Request& request, const lock::Outcome& outcome
     } else {
       require(std::holds_alternative<lock::Sweep>(request), "entry ", index_,
               " has a lock request of kind ", request.index(), ", which no leader may write");
-      return Verdict::kDone;  // compare() expires the locks
+      return Verdict::kDone;  // for a Sweep, compare() expires the locks
     }
   };
   const Verdict expected = std::visit(predict_any, request);
@@ -61,10 +62,10 @@ void LockModel::compare(const lock::View& actual, std::uint64_t number_before) {
   if (is_new) lock.number = actual.number;
   const lock::View expected{actual.name,     lock.number,     lock.holder.name, lock.holder.text,
                             actual.since_ms, lock.expires_us, lock.queue.size()};
-  require(actual == expected, "entry ", index_, " at ", now_us_, " us leaves ", text_of(actual),
-          ", expected ", text_of(expected));
+  require(actual == expected, "after entry ", index_, " at ", now_us_, " us, the lock is ",
+          text_of(actual), ", expected ", text_of(expected));
   require(!is_new || actual.number > number_before, "entry ", index_, " gives ", actual.name,
-          " the number ", actual.number, " after ", number_before);
+          " the number ", actual.number, ", which is not above the earlier number ", number_before);
   last_number_ = std::max(last_number_, actual.number);
   lock.history.emplace_back(index_, actual);
 }
@@ -97,7 +98,7 @@ std::vector<lock::View> LockModel::held(std::uint64_t index) const {
 
 // --- Rules ---------------------------------------------------------------------------------------
 
-/// Returns the lock, without the holder and the waiters whose time is over.
+/// Returns the lock after removing its expired holder and waiters.
 LockModel::Lock& LockModel::find(const std::string& name) {
   Lock& lock = locks_[name];
   std::erase_if(lock.queue, [this](const Waiter& waiter) { return waiter.until_us <= now_us_; });
@@ -142,7 +143,8 @@ Verdict LockModel::predict(const lock::Take& take) {
   if (take.wait_ms == 0) return Verdict::kRefused;
   auto place = std::ranges::find_if(
       lock.queue, [&take](const Waiter& waiter) { return waiter.owner.name == take.owner; });
-  // An Abandon cannot tell two Takes in the same entry apart.
+  // An Abandon identifies a Take by its log index, so it must not undo one of two Takes that the
+  // same owner has in one entry.
   const bool is_second = std::exchange(lock.queued_at[take.owner], index_) == index_;
   const bool is_repeated = is_second || place != lock.queue.end();
   if (place == lock.queue.end()) place = lock.queue.emplace(place);
@@ -160,7 +162,8 @@ Verdict LockModel::predict(const lock::Renew& renew) {
   return Verdict::kDone;
 }
 
-/// A lock may have forgotten a release, so both verdicts are right for a repeated one.
+/// Accepts either verdict for a repeated release, because the lock service may or may not remember
+/// the first release.
 Verdict LockModel::predict(const lock::Release& release, Verdict actual) {
   Lock& lock = find(release.name);
   if (lock.holder.name != release.owner || lock.number != release.number) {

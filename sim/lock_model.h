@@ -12,10 +12,10 @@
 
 namespace ticketd::sim {
 
-/// Predicts the outcome of every committed lock request, and keeps the history of every lock. A
-/// lock has one holder until its time is over or the holder gives it up. Then the lock passes to
-/// the first waiter. So an outcome with a second holder, or with a waiter that is served
-/// out of order, differs from the prediction. Owned by the ReferenceLog.
+/// Predicts the outcome of every committed lock request, and keeps the history of every lock. In
+/// the model, a lock has one holder until it expires or is released, and then passes to the first
+/// waiter. Comparing real outcomes with the model thus reveals double grants and waiters that are
+/// served out of order. Owned by the ReferenceLog.
 class LockModel {
  public:
   /// Applies the request at the outcome's index and time. Throws a Violation if the outcome is
@@ -32,7 +32,7 @@ class LockModel {
   /// Returns the largest number that any holder has received, or 0.
   std::uint64_t last_number() const { return last_number_; }
 
-  /// Number of new holders, of holders that came from a queue, and of holders whose time ran out.
+  /// Number of locks granted, granted to a queued waiter, and expired.
   std::uint64_t granted = 0, served = 0, expired = 0;
 
  private:
@@ -52,7 +52,7 @@ class LockModel {
     std::uint64_t number = 0;
     std::uint64_t expires_us = 0;
     std::vector<Waiter> queue;
-    /// The index of the last Take that each owner has waited with.
+    /// For each owner, the log index of its last Take that was queued.
     std::map<std::string, std::uint64_t> queued_at;
     std::set<std::pair<std::string, std::uint64_t>> released;
     /// Each state of the lock, with the index of the entry that led to it.

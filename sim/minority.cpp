@@ -51,8 +51,8 @@ void Minority::begin() {
   }
 }
 
-/// Returns true if the plan enables this kind of fault. Faults that are disabled must not occur at
-/// the end either.
+/// Returns true if the plan enables this kind of fault. A disabled fault must not be used as a
+/// permanent fault either.
 bool Minority::is_possible(Trouble trouble, const Process& process) const {
   const FaultSet& faults = simulation_.plan.faults;
   switch (trouble) {
@@ -66,8 +66,8 @@ bool Minority::is_possible(Trouble trouble, const Process& process) const {
     case Trouble::kPauses:
       return faults.has(Fault::kPauses) && process.up();
     case Trouble::kHungDisk:
-      // The cluster refuses changes while a voter reports low space. A voter whose disk hangs would
-      // repeat such a report forever.
+      // Do not hang a disk that is low on space. Its node would report low space forever, and the
+      // cluster would keep refusing changes.
       return faults.has(Fault::kHungDisk) && process.up() && !process.disk().space().low;
     case Trouble::kCount:
       break;

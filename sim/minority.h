@@ -13,7 +13,7 @@ namespace ticketd::sim {
 class Process;
 class Simulation;
 
-/// A cluster must keep working without a minority of its members.
+/// Tests that a cluster keeps working while a minority of its members is permanently faulty.
 class Minority {
  public:
   explicit Minority(Simulation& simulation);

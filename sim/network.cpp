@@ -16,8 +16,8 @@ namespace {
 /// Delay between clients and nodes.
 constexpr Micros kClientDelay = 200;
 
-/// Returns true if the process's release can read the message. An earlier release considers entries
-/// with a newer log format corrupt.
+/// Returns true if the process's release can read the message. An older release treats entries in a
+/// newer log format as corrupt.
 bool reads(const Process& process, const raft::Message& message) {
   const auto* append = std::get_if<raft::AppendRequest>(&message);
   return process.newest_format() == raft::kNewestLogFormat || append == nullptr ||
@@ -341,7 +341,7 @@ void Network::received_by_listener(SessionId id, Session& session, net::Frame&& 
   } else if (const auto* hello = std::get_if<net::Hello>(&frame)) {
     greet(id, session, *hello);
   } else {
-    fail("a frame that the decoder should have rejected");
+    fail("the decoder accepted a frame that it should have rejected");
   }
 }
 
@@ -393,7 +393,7 @@ void Network::received_by_dialer(SessionId id, Session& session, net::Frame&& fr
     session.end();
     transport.refused(id, *refused);
   } else {
-    fail("a frame that the decoder should have rejected");
+    fail("the decoder accepted a frame that it should have rejected");
   }
 }
 
@@ -430,7 +430,7 @@ void Network::clog(std::uint32_t from, std::uint32_t to, Micros until) {
 }
 
 void Network::heal(std::uint32_t from, std::uint32_t to) {
-  require(is_cut(from, to), "a link is healed that was not cut");
+  require(is_cut(from, to), "cannot heal a link that is not cut");
   Path& healed = path(from, to);
   cut_paths_ -= --healed.cuts == 0;
   healed.healed_at = simulation_.events.now();

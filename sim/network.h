@@ -24,7 +24,7 @@ using SessionId = std::uint32_t;
 
 /// A connection from a client or a node to another node, with its control lane and its bulk lane.
 struct Session {
-  /// kNoProcess for a client.
+  /// The process that opened the connection (kNoProcess for a client), and its life at that time.
   std::uint32_t dialer = 0, dialer_life = 0;
   std::uint32_t listener = 0, listener_life = 0;
   raft::MemberId from, to;

@@ -175,8 +175,8 @@ bool Operators::is_permanently_refused(const Process& joiner) const {
   const raft::Member* holder =
       reference.configuration(reference.last()).configuration.find_node(joiner.node_id());
   const store::Identity& identity = joiner.durable().identity;
-  // Equal tokens identify the same node, unless they are 0. Initial members and nodes that are
-  // about to retry all have the token 0.
+  // Two nodes with the same join token are the same node, unless the token is 0. Token 0 is shared
+  // by all initial members and by nodes that are about to retry.
   const bool another =
       holder != nullptr && (identity.join_token == 0 || holder->join_token != identity.join_token);
   return refused_.contains(joiner.index()) && !identity.replace && another;

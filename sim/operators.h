@@ -43,8 +43,8 @@ class Operators {
   /// Upgrades a process whose release cannot read the cluster's log format. Only a process that was
   /// downgraded may get into this state.
   void upgrade_outdated(Process& process);
-  /// Asks the process `asked` to remove the member. With `of_any_incarnation`, the request removes
-  /// the node's incarnation at the time of execution, which may differ from `victim`.
+  /// Asks the process `asked` to remove `victim`. With `of_any_incarnation`, the request removes
+  /// whichever incarnation of that node is the member when the request is executed.
   void request_removal(Process& asked, raft::MemberId victim, bool of_any_incarnation);
   /// Returns true if a removal was requested recently, so that it may still be applied.
   bool is_removing() const;

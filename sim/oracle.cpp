@@ -180,7 +180,7 @@ void Oracle::elected(std::uint32_t process, ProcessState& state, const View& vie
   // leader of a later term has already committed.
   const Index below = reference.last_before(view.term);
   require(view.last > below, self, " leads in term ", view.term, " with a log up to ", view.last,
-          " although ", below, " is committed");
+          " although entry ", below, " is committed");
   // While the log is still being written, only the part on disk can be checked.
   const auto chain = durable_states_[process]->chain_at(below);
   require(!chain || *chain == reference.chain(below), self, " leads in term ", view.term,
@@ -217,8 +217,9 @@ void Oracle::check_durable_majority(std::uint32_t process, const ProcessState& s
   const bool held = majority_holds(state.configuration.configuration, view.commit, view.term) ||
                     (before && state.configuration.index > view.commit &&
                      majority_holds(before->configuration, view.commit, view.term));
-  require(held, member(process), " (", to_string(view.role), ") commits ", view.commit, " in term ",
-          view.term, ", which no majority of the voters has on disk with that term");
+  require(held, member(process), " (", to_string(view.role), ") commits index ", view.commit,
+          " in term ", view.term,
+          ", but no majority of the voters has that entry on disk with that term");
 }
 
 /// Appends newly committed entries to the reference log. Copies them from a disk that has them.
@@ -232,8 +233,8 @@ void Oracle::catch_up(Index commit, Term term, std::uint32_t process) {
     if (holder == durable_states->end()) continue;
     const DurableState* durable = *holder;
     const auto chain = durable->chain_at(reference.last());
-    require(chain == reference.chain(reference.last()), member(process), " commits ", commit,
-            " in a log without the committed entry ", reference.last());
+    require(chain == reference.chain(reference.last()), member(process), " commits index ", commit,
+            ", but its log lacks the committed entry ", reference.last());
     while (reference.last() < commit) {
       const Index next = reference.last() + 1;
       const StoredEntry& stored = durable->log[next - (durable->compacted.index + 1)];
@@ -245,13 +246,13 @@ void Oracle::catch_up(Index commit, Term term, std::uint32_t process) {
     }
     return;
   }
-  fail(member(process), " commits ", commit, " of term ", term, ", which is not on any disk");
+  fail(member(process), " commits index ", commit, " of term ", term, ", which is not on any disk");
 }
 
-/// A term's timestamps start at the replicated time of the leader's state at its election, and
-/// advance with the leader's clock. A new leader may not have applied the whole log yet, so its
-/// first timestamps may be lower than those of earlier terms. TicketModel checks how the state
-/// machine handles such timestamps.
+/// Checks the timestamp of the newest committed entry. A leader's timestamps start at the
+/// replicated time that it had applied when it was elected, and advance with its clock. It may not
+/// have applied the whole log by then, so its first timestamps may be lower than the previous
+/// term's. TicketModel checks how the state machine handles such timestamps.
 void Oracle::check_stamp(Term term, std::uint64_t before_us) {
   const std::uint64_t stamp_us = reference.written_stamp_us();
   if (term_time_.term != term) {
@@ -266,8 +267,10 @@ void Oracle::check_stamp(Term term, std::uint64_t before_us) {
           leader.member, " has timestamp ", stamp_us, " us, but its term began at ",
           term_time_.began_us, " us, ", since_elected, " us ago on its clock");
   require(stamp_us >= term_time_.last_us, "entry ", reference.last(), " of ", leader.member,
-          " has timestamp ", stamp_us, " us after one of ", term_time_.last_us, " us");
-  // A leader whose clock is behind the entries of earlier terms moves it forward to their time.
+          " has timestamp ", stamp_us, " us, below the previous timestamp of ", term_time_.last_us,
+          " us");
+  // A leader whose timestamps are still behind the previous term's may jump ahead to catch up, so
+  // measure the offset from its clock again.
   if (term_time_.last_us < term_time_.began_us) term_time_.ahead_us.reset();
   term_time_.last_us = stamp_us;
   check_clock_rate(stamp_us);
@@ -316,20 +319,20 @@ void Oracle::check_sizes(const raft::Envelope& envelope) const {
 void Oracle::check_acknowledged(const DurableState& durable,
                                 const raft::AppendResponse& response) const {
   const Index index = response.index;
-  require(index <= durable.last_index(), durable.member(), " acknowledges ", index,
-          " with a durable log up to ", durable.last_index());
+  require(index <= durable.last_index(), durable.member(), " acknowledges index ", index,
+          ", but its durable log ends at ", durable.last_index());
   if (index > reference.last() || reference.committed_in(index) > response.term) return;
-  require(holds_committed(durable, index), durable.member(), " acknowledges ", index,
-          " with a different entry than the committed one");
+  require(holds_committed(durable, index), durable.member(), " acknowledges index ", index,
+          ", but its entry there differs from the committed one");
 }
 
 void Oracle::check_snapshot_held(const DurableState& durable, raft::SnapshotId snapshot_id) const {
   require(durable.last_index() >= snapshot_id.index, durable.member(),
-          " claims to have a snapshot of ", snapshot_id.index, " with a durable log up to ",
-          durable.last_index());
+          " claims to have a snapshot at index ", snapshot_id.index,
+          ", but its durable log ends at ", durable.last_index());
   require(snapshot_id.index <= reference.last() && holds_committed(durable, snapshot_id.index),
-          durable.member(), " claims to have a snapshot of ", snapshot_id.index,
-          " with a different log up to there");
+          durable.member(), " claims to have a snapshot at index ", snapshot_id.index,
+          ", but its log differs from the committed log");
 }
 
 /// A message may only acknowledge or promise what is already durable.
@@ -341,14 +344,14 @@ void Oracle::sent(std::uint32_t process, const raft::Envelope& envelope) const {
   check_sizes(envelope);
   if (is_pre_vote(message)) return;
   const Term term = raft::term_of(message);
-  require(hard.current_term >= term, durable.member(), " sends in term ", term,
-          " before that is durable");
+  require(hard.current_term >= term, durable.member(), " sends a message in term ", term,
+          " before the term is durable");
   if (const auto* append = std::get_if<raft::AppendResponse>(&message)) {
     if (append->success && hard.current_term == term) check_acknowledged(durable, *append);
   } else if (const auto* vote = std::get_if<raft::VoteResponse>(&message)) {
     const bool voted = hard.current_term > term || (hard.has_voted && hard.voted_for == envelope.to);
     require(!vote->granted || voted, durable.member(), " claims to have voted for ", envelope.to,
-            " in term ", term, " before that is durable");
+            " in term ", term, " before the vote is durable");
   } else if (std::holds_alternative<raft::VoteRequest>(message)) {
     const bool voted =
         hard.current_term > term || (hard.has_voted && hard.voted_for == durable.member());
@@ -360,15 +363,16 @@ void Oracle::sent(std::uint32_t process, const raft::Envelope& envelope) const {
              std::holds_alternative<raft::HeartbeatRequest>(message)) {
     const auto leader = leaders_.find(term);
     require(leader == leaders_.end() || leader->second.member == durable.member(), durable.member(),
-            " sends as the leader of term ", term, ", which is ", leader->second.member);
+            " acts as the leader of term ", term, ", but that term's leader is ",
+            leader->second.member);
   }
 }
 
 void Oracle::check_state_digest(std::uint32_t process, Index index, std::uint64_t digest) const {
   require(index <= reference.last(), member(process), " has applied ", index, ", but only ",
           reference.last(), " is committed");
-  require(reference.digest(index) == digest, member(process), " has at ", index,
-          " a different state than the reference log");
+  require(reference.digest(index) == digest, member(process), ": its state at index ", index,
+          " differs from the reference state");
 }
 
 }  // namespace ticketd::sim

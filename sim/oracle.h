@@ -46,7 +46,8 @@ class Oracle {
   /// Returns how far the process's clock has advanced in total, across restarts.
   using ElapsedTime = std::function<raft::Micros(std::uint32_t process)>;
 
-  /// `limits`: the options of all nodes. The observer, if any, is notified of saves and snapshots.
+  /// `limits` are the Raft options that all nodes share. The observer, if any, is notified of saves
+  /// and snapshots.
   Oracle(raft::Options limits, ElapsedTime elapsed, Observer* observer = nullptr)
       : audit(reference),
         locks(reference),
@@ -104,7 +105,7 @@ class Oracle {
   std::uint64_t truncations = 0;
   /// How often Overlap::kProposedTwice and Overlap::kElectedInChange occurred.
   std::uint64_t proposed_twice = 0, elected_in_change = 0;
-  /// Number of snapshots that replaced a log with a different entry at the snapshot's index.
+  /// Number of installed snapshots whose last entry conflicted with the log that they replaced.
   std::uint64_t branches_replaced = 0;
 
  private:

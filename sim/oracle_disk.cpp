@@ -33,26 +33,27 @@ void Oracle::saving(std::uint32_t process, const raft::Save& save) {
   if (save.entries.empty()) return;
   const Index first = save.entries.front().index;
   require(first > durable.compacted.index && first <= durable.last_index() + 1, durable.member(),
-          " saves entries from ", first, " on, but its log is (", durable.compacted.index, ", ",
-          durable.last_index(), "]");
-  require(first > durable.applied.position.index, durable.member(), " overwrites from ", first,
-          " on entries that its disk has applied");
+          " saves entries starting at index ", first, ", but its log covers (",
+          durable.compacted.index, ", ", durable.last_index(), "]");
+  require(first > durable.applied.position.index, durable.member(), " overwrites entry ", first,
+          ", which is already applied on its disk");
   if (first <= durable.last_index()) {
     ++truncations;
-    // A node may truncate a committed entry if the new entries are from a term before the term of
-    // the commit. The node then cannot have been part of the majority that committed the entry.
+    // A node may truncate a committed entry only if the new entries are older than the term in
+    // which it was committed. Such a node cannot have been part of the majority that committed the
+    // entry.
     const bool committed =
         first <= reference.last() && durable.chain_at(first) == reference.chain(first);
     require(!committed || save.entries.front().term < reference.committed_in(first),
-            durable.member(), " truncates its log from ", first, " on, which is committed");
+            durable.member(), " truncates entry ", first, ", which is committed");
     std::vector<raft::ConfigurationAt>& on_disk = on_disk_[process];
     // The list never becomes empty, because the first configuration is never truncated.
     while (on_disk.back().index >= first) on_disk.pop_back();
   }
   const Term term =
       save.hard_state ? save.hard_state->current_term : durable.hard_state.current_term;
-  require(save.entries.back().term <= term, durable.member(), " holds entries of term ",
-          save.entries.back().term, " durably, above its durable term ", term);
+  require(save.entries.back().term <= term, durable.member(), " saves entries of term ",
+          save.entries.back().term, ", but its durable term is only ", term);
 }
 
 std::uint64_t Oracle::saving_entry(std::uint32_t process, std::uint64_t previous,
@@ -60,7 +61,7 @@ std::uint64_t Oracle::saving_entry(std::uint32_t process, std::uint64_t previous
   const std::uint64_t chain = chain_of(previous, entry);
   const auto conflict = [&] {
     fail(member(process), " holds entry ", entry.index, " of term ", entry.term,
-         " with different content or a different log before it than other nodes");
+         ", but its content or the log before it differs from other nodes");
   };
   if (entry.type == raft::EntryType::kConfiguration) {
     check_new_configuration(*durable_states_[process], entry);
@@ -80,19 +81,18 @@ std::uint64_t Oracle::saving_entry(std::uint32_t process, std::uint64_t previous
   return chain;
 }
 
-/// Checks that two entries are committed before a leader proposes a configuration: the previous
-/// configuration, and an entry of the leader's own term (thesis 4.1, and the later correction to
-/// that section).
+/// Checks that a leader proposes a configuration only after committing both the previous
+/// configuration and an entry of its own term (Raft thesis 4.1, and its later correction).
 void Oracle::check_new_configuration(const DurableState& durable, const raft::Entry& entry) const {
   if (entry.index <= reference.last()) return;
-  require(reference.has_term(entry.term), durable.member(), " holds a configuration at ",
-          entry.index, " of term ", entry.term, ", in which nothing is committed yet");
+  require(reference.has_term(entry.term), durable.member(), " has a configuration at index ",
+          entry.index, " of term ", entry.term, ", but no entry of that term is committed yet");
   for (auto stored = durable.log.rbegin();
        stored != durable.log.rend() && stored->entry.index > reference.last(); ++stored) {
     require(
         stored->entry.type != raft::EntryType::kConfiguration || stored->entry.index >= entry.index,
-        durable.member(), " holds a configuration at ", entry.index, " after another one at ",
-        stored->entry.index, " that is not committed");
+        durable.member(), " has a configuration at index ", entry.index,
+        ", but the earlier configuration at index ", stored->entry.index, " is not committed");
   }
 }
 
@@ -102,8 +102,8 @@ void Oracle::applied(std::uint32_t process, const store::AppliedState& applied) 
   const Index index = applied.position.index;
   require(index >= state.applied, durable.member(), " applies up to ", index, " after ",
           state.applied);
-  require(index <= durable.last_index(), durable.member(), " applies ", index,
-          " with a durable log up to ", durable.last_index());
+  require(index <= durable.last_index(), durable.member(), " applies entry ", index,
+          ", but its durable log ends at ", durable.last_index());
   state.applied = index;
   // Check the digest at the end of the event. Until then, the reference log lacks the entries that
   // the replica committed in this event.
@@ -115,20 +115,21 @@ std::uint64_t Oracle::installing(std::uint32_t process, raft::SnapshotId snapsho
   const DurableState& durable = *durable_states_[process];
   const Index index = content.state.position.index;
   require(index == snapshot_id.index && content.state.position.term == snapshot_id.term,
-          durable.member(), " installs as ", snapshot_id.index, " a snapshot of ", index);
+          durable.member(), " installs a snapshot labeled with index ", snapshot_id.index,
+          ", but its state is at index ", index);
   require(snapshot_id.index <= reference.last() &&
               reference.term(snapshot_id.index) == snapshot_id.term,
-          durable.member(), " installs a snapshot of ", snapshot_id.index,
-          " that was never committed");
+          durable.member(), " installs a snapshot at index ", snapshot_id.index,
+          ", whose last entry was never committed");
   require(snapshot_id.index > durable.applied.position.index, durable.member(),
-          " installs a snapshot of ", snapshot_id.index, " over a state of ",
+          " installs a snapshot at index ", snapshot_id.index, ", but has already applied index ",
           durable.applied.position.index);
   // If the log contains the snapshot's last entry, the node may have acknowledged the entries after
   // it, so they must be retained (Raft paper, section 7).
   require(durable.last_index() <= snapshot_id.index ||
               durable.term_at(snapshot_id.index) != snapshot_id.term,
-          durable.member(), " installs a snapshot of ", snapshot_id.index,
-          " over a log that has its last entry and continues to ", durable.last_index());
+          durable.member(), " installs a snapshot at index ", snapshot_id.index,
+          ", although its log has that entry and continues to index ", durable.last_index());
   branches_replaced += durable.last_index() >= snapshot_id.index &&
                        durable.term_at(snapshot_id.index) != snapshot_id.term;
   require(content.state.configuration == reference.configuration(snapshot_id.index),
@@ -156,10 +157,10 @@ void Oracle::scan() const {
             ": the records on its disk do not match its digest at ",
             durable->applied.position.index);
     const Index applied = durable->applied.position.index;
-    require(applied <= reference.last(), durable->member(), " has stored ", applied,
-            ", which is not committed");
+    require(applied <= reference.last(), durable->member(), " has stored the state at index ",
+            applied, ", which is not committed");
     require(durable->chain_at(applied) == reference.chain(applied), durable->member(),
-            " has applied a different log up to ", applied, " than the committed one");
+            " has applied entries up to index ", applied, " that differ from the committed log");
   }
 }
 

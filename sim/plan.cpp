@@ -59,19 +59,19 @@ Random stream(std::uint64_t seed, std::string_view purpose) {
 /// is always on.
 constexpr std::size_t kFaultGroupSize = 9;
 constexpr Fault kFaultGroups[][kFaultGroupSize] = {
-    // Snapshots that replace logs.
+    // Faults that make snapshots replace logs.
     {Fault::kCompaction, Fault::kUsurpers, Fault::kColdState, Fault::kTinyLimits, Fault::kPauses,
      Fault::kHungDisk, Fault::kBadFiles, Fault::kWipes, Fault::kPartitions},
-    // Truncation of logs.
+    // Faults that cause log truncation.
     {Fault::kUsurpers, Fault::kPartitions, Fault::kClogs, Fault::kSlowDisk, Fault::kHungDisk,
      Fault::kPauses, Fault::kCrashes, Fault::kTinyLimits, Fault::kColdState},
-    // Membership changes.
+    // Faults that affect membership changes.
     {Fault::kMembership, Fault::kTransfers, Fault::kWipes, Fault::kCompaction, Fault::kPartitions,
      Fault::kUsurpers, Fault::kCrashes, Fault::kUpgrades, Fault::kClocks},
-    // Durability.
+    // Faults that threaten durability.
     {Fault::kCrashes, Fault::kPowerCuts, Fault::kIoErrors, Fault::kFullDisk, Fault::kBitRot,
      Fault::kSlowDisk, Fault::kHungDisk, Fault::kWipes, Fault::kCompaction},
-    // Lost answers.
+    // Faults that make clients miss their answers.
     {Fault::kGiveUps, Fault::kLoss, Fault::kDuplicates, Fault::kDelay, Fault::kBreaks,
      Fault::kTransfers, Fault::kPauses, Fault::kSlowLoop, Fault::kStops}};
 

@@ -66,7 +66,7 @@ class FaultSet {
     bits_ = on ? bits_ | bit(fault) : bits_ & ~bit(fault);
   }
   constexpr bool empty() const { return bits_ == 0; }
-  std::string names() const;  // comma-separated; "none"
+  std::string names() const;  // comma-separated, or "none" if the set is empty
 
  private:
   constexpr explicit FaultSet(std::uint64_t bits) : bits_(bits) {}
@@ -186,7 +186,8 @@ struct Knobs {
   bool restarts_crashed = true;
   /// See replica::ReplicaOptions. If unset, only operators activate a new log format.
   std::optional<Micros> upgrade_after;
-  /// See tree::Options::records_at_once. If unset, the default applies, which no run reaches.
+  /// See tree::Options::records_at_once. If unset, the default applies, which is more records than
+  /// any run has.
   std::optional<std::size_t> tree_records_at_once;
 };
 

@@ -14,7 +14,7 @@ namespace ticketd::sim {
 namespace {
 
 constexpr Micros kHour = 3'600'000'000;
-/// The check of `ticketd recover` runs once per this many starts.
+/// check_recovery() runs once in this many starts of a process.
 constexpr std::uint32_t kLivesPerRecoveryCheck = 8;
 
 /// Draws the value of the monotonic clock at a start: small, arbitrary, or shortly before an
@@ -43,7 +43,7 @@ lock::Options lock_options(std::uint64_t seed) {
   Random random = stream(seed, "limits of locks");
   lock::Options options;
   if (random.chance(1, 2)) options.records_at_once = random.between(1, 4);
-  // The clients may hold four locks forever.
+  // Keep the limit above four, because clients may hold four locks that never expire.
   if (random.chance(1, 4)) options.locks_max = random.between(6, 12);
   if (random.chance(1, 8)) options.waits_max = random.between(1, 3);
   return options;

@@ -98,7 +98,7 @@ class Process : public replica::Loop {
   SimulatedTransport& transport() { return *transport_; }
   replica::Replica& replica();
   const replica::Replica& replica() const;
-  /// The service as the node's front ends use it.
+  /// Returns the ticket service that the node's front ends use.
   ticket::Service& tickets();
   /// Answers requests on this node only, without forwarding them.
   ticket::Issuer& issuer();
@@ -182,7 +182,7 @@ class Process : public replica::Loop {
 
   Clock clock_;
   raft::Time life_began_;      // on the node's clock
-  Micros elapsed_before_ = 0;  // elapsed() of the earlier runs
+  Micros elapsed_before_ = 0;  // elapsed() when the process last ended
   Micros paused_until_ = 0;
   Micros resumed_at_ = 0;
   bool turn_due_ = false;

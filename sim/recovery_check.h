@@ -1,4 +1,4 @@
-// Checks what `ticketd recover` would make of a simulated disk.
+// Checks the cluster that `ticketd recover` would create from a simulated disk.
 #pragma once
 
 #include "sim/durable_state.h"
@@ -6,10 +6,11 @@
 
 namespace ticketd::sim {
 
-/// Plans a new cluster from this disk alone. Throws a Violation unless the planned sequences
-/// reflect every entry on the disk, including entries that the node does not know are committed.
-/// Skips the check and returns false if the disk has uncommitted entries or the node was removed.
-/// Also runs check_lock_recovery(). Requires that the journal was replayed into the database.
+/// Computes the new cluster that `ticketd recover` would create from this disk alone. Throws a
+/// Violation unless its sequences reflect every entry on the disk, even beyond the node's own
+/// commit index. Skips the check and returns false if the disk has uncommitted entries or the node
+/// was removed. Also runs check_lock_recovery(). Requires that the journal was replayed into the
+/// database.
 bool check_recovery(const DurableState& durable, const ReferenceLog& reference);
 
 }  // namespace ticketd::sim

@@ -58,12 +58,12 @@ const std::vector<ExecutedRequest>& ReferenceLog::append(const raft::Entry& entr
                                                          raft::Term committed_in) {
   executed_.clear();
   lock_requests_.clear();
-  require(entry.index == last() + 1, "the reference log continues at ", entry.index, " after ",
-          last());
+  require(entry.index == last() + 1, "cannot append entry ", entry.index,
+          " to the reference log, which ends at ", last());
   require(entry.term >= entries_.back().term, "entry ", entry.index, " is committed with term ",
-          entry.term, " after one of term ", entries_.back().term);
+          entry.term, ", but the previous entry has term ", entries_.back().term);
   require(committed_in >= entries_.back().committed_in, "entry ", entry.index,
-          " is committed in term ", committed_in, " after one committed in term ",
+          " is committed in term ", committed_in, ", but the previous entry was committed in term ",
           entries_.back().committed_in);
   command_.reset();
   if (entry.type == raft::EntryType::kCommand) {
@@ -137,8 +137,9 @@ void ReferenceLog::check_locks(const raft::Entry& entry,
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     const lock::Outcome& outcome = outcomes[i];
     require(outcome.index == entry.index.value && outcome.time_us == model_.stamp_us(), "entry ",
-            entry.index, " at ", model_.stamp_us(), " us has an outcome as of entry ",
-            outcome.index, " at ", outcome.time_us, " us");
+            entry.index, " at ", model_.stamp_us(),
+            " us has a lock outcome that is labeled with entry ", outcome.index, " at ",
+            outcome.time_us, " us");
     locks_.apply(batch.requests[i], outcome);
     lock_requests_.emplace_back(std::move(batch.requests[i]), outcome);
   }

@@ -46,7 +46,7 @@ void on_sanitizer_report() { write_reproduction("FAILED (sanitizer): "); }
 void on_alarm(int) {
   const std::uint64_t events = running != nullptr ? running->steps() : 0;
   if (running != nullptr && events == events_before) {
-    write_reproduction("FAILED (an event does not end): ");
+    write_reproduction("FAILED (stuck in a single event): ");
     _exit(1);
   }
   events_before = events;

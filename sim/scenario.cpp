@@ -54,7 +54,7 @@ const std::vector<Scenario::Command>& Scenario::table() {
        &Scenario::watch},
       {"hold A->B [KIND,...] [quiet]", "holds back these messages when they are sent",
        &Scenario::hold},
-      {"let A->B [KIND,...] [quiet]", "ends that hold, and sends what it held back",
+      {"let A->B [KIND,...] [quiet]", "stops holding these messages, and sends those held so far",
        &Scenario::let},
       {"release A->B [KIND,...] [first=N] [last=N] [copy] [reversed] [quiet]",
        "sends messages that are held back, or copies of them; the hold continues",

@@ -99,7 +99,7 @@ class Scenario : public Observer {
   /// Returns an empty string if the condition holds. Otherwise describes the actual state.
   using Condition = std::function<std::string()>;
 
-  // scenario.cpp
+  // Defined in scenario.cpp.
   template <class... Parts>
   void print(const Parts&... parts);
   void execute(std::size_t line, const std::string& text);
@@ -167,7 +167,7 @@ class Scenario : public Observer {
   void note(const std::string& label, std::variant<ticket::Answer, ticket::QueryAnswer> answer);
   void check_answers();
 
-  // scenario_expect.cpp
+  // Defined in scenario_expect.cpp.
   void expect(Arguments& arguments);
   void await(Arguments& arguments);
   void status(Arguments& arguments);

@@ -109,8 +109,8 @@ std::string Scenario::field(const Process& process, const std::string& name) con
   return {};
 }
 
-/// Describes the members that are down or lag. Returns an empty string if every member is running
-/// and has applied the whole log. The oracle compares their states.
+/// Describes the first member that is down or lags. Returns an empty string if every member is
+/// running and has applied the whole log. Their states are compared by the oracle, not here.
 std::string Scenario::describe_lag() const {
   const raft::Index last = simulation_->oracle.reference.last();
   for (const auto& process : simulation_->processes()) {
@@ -119,8 +119,8 @@ std::string Scenario::describe_lag() const {
     const raft::Index applied = process->replica().position().index;
     const raft::Index held = process->replica().node().last_index();
     if (applied != last || held != last) {
-      return "node " + name_of(*process) + " has applied " + text(applied) + " and has " +
-             text(held) + ", but " + text(last) + " is committed";
+      return "node " + name_of(*process) + " has applied index " + text(applied) +
+             " and its log ends at " + text(held) + ", but index " + text(last) + " is committed";
     }
   }
   return {};

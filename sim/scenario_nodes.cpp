@@ -140,8 +140,7 @@ void Scenario::crash(Arguments& arguments) {
   const std::uint64_t torn = simulation().statistics.writes_torn;
   process.crash(fate);
   require(fate != Fate::kTorn || simulation().statistics.writes_torn > torn, "node ",
-          name_of(process),
-          " has no write that can be torn, because it changes fewer than two sectors");
+          name_of(process), " has no write to tear: a torn write must change at least two sectors");
 }
 
 void Scenario::stop(Arguments& arguments) {

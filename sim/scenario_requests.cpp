@@ -83,8 +83,8 @@ void Scenario::ask(Arguments& arguments, const std::string& kind, const std::str
   send_change(process, label, arguments.takes("direct"), std::move(request));
 }
 
-/// A leader passes the request straight to its own replica. Otherwise the request would be
-/// forwarded to the next leader if the current leader were deposed.
+/// Sends a change to the process. A leader bypasses its front end, which would forward the request
+/// to the next leader if this one were deposed.
 void Scenario::send_change(Process& process, const std::string& label, bool direct,
                            ticket::Request request) {
   requests_[label] = {process.index(), process.life(),
@@ -128,8 +128,8 @@ void Scenario::note(const std::string& label,
   answers_.emplace_back(label, std::move(answer));
 }
 
-/// Runs after each event. During an event, the reference log still lacks the entries that the event
-/// commits.
+/// Checks the answers that arrived during the last event. This must wait until the event has ended,
+/// because only then does the reference log have the entries that the event committed.
 void Scenario::check_answers() {
   for (const auto& [label, answer] : std::exchange(answers_, {})) {
     PendingRequest& pending = requests_.at(label);

@@ -11,7 +11,8 @@
 namespace ticketd::sim {
 
 struct Failure {
-  /// The error message without its numbers, to compare failures.
+  /// The error message with all numbers removed, so that failures of different runs can be
+  /// compared.
   std::string kind;
   /// Virtual time of the failure, if known.
   std::optional<Micros> at;

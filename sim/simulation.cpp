@@ -16,10 +16,11 @@ namespace ticketd::sim {
 
 namespace {
 
-/// How many events there are between two runs of the slower checks.
+/// The slower checks run once in this many events.
 constexpr std::uint64_t kCheckEvery = 256;
 constexpr std::uint64_t kScanEvery = 65'536;
-/// If more events than this happen without any progress in time, the simulation is stuck in a loop.
+/// The simulation is considered stuck in a loop if virtual time does not advance for this many
+/// events.
 constexpr std::uint64_t kMaxEventsPerMoment = 200'000;
 /// A run gets extra time if it has not reached Statistics::kMinOperations at its time limit. The
 /// extra time is the limit multiplied by this factor.
@@ -122,7 +123,8 @@ void Simulation::step() {
   const Micros before = events.now();
   const Event event = events.pop();
   events_at_this_time_ = event.at == before ? events_at_this_time_ + 1 : 0;
-  if (events_at_this_time_ > kMaxEventsPerMoment) fail("too many events without progress in time");
+  if (events_at_this_time_ > kMaxEventsPerMoment)
+    fail("stuck in a loop: too many events at the same virtual time");
   trace(event.at ^ (std::uint64_t{event.process} << 40) ^
         (static_cast<std::uint64_t>(event.kind) << 56));
   dispatch(event);
@@ -150,7 +152,7 @@ void Simulation::check_leader(const Process& process) const {
   }
   const Micros timeout = knobs.raft.election_timeout_max;
   require(node.leader_heard_at() + (timeout + kSlack) >= process.local_now(), "process ",
-          process.index(), " leads without contact to a majority for ",
+          process.index(), " still leads, although it has not heard from a majority for ",
           process.local_now().value - node.leader_heard_at().value, " us");
   // The extra timeout / 16 allows for the slowest clock.
   const Micros written_since = std::max(process.disk().writing_since(), process.resumed_at());
@@ -244,8 +246,8 @@ void Simulation::run() {
   liveness.begin();
   if (!run_until([this] { return clients.enough(); }, plan.time_ms * 1'000)) {
     ++statistics.out_of_time;
-    // With heavy message loss and other faults, hardly any request succeeds. Continue without
-    // network faults.
+    // The run is out of time, which happens when heavy message loss adds to other faults. Continue
+    // without network faults.
     const bool limited = plan.time_ms != Plan().time_ms;
     if (!limited) network.calm_down();
     const auto least = std::min(plan.operations, Statistics::kMinOperations);

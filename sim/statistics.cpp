@@ -56,7 +56,7 @@ std::string Statistics::describe(double seconds, double processor) const {
   const double virtual_seconds = static_cast<double>(simulated) / 1e6;
   text.line("runs %llu  events %llu  simulated %.1f s in %.2f s, processor time %.2f s",
             number(seeds), number(events()), virtual_seconds, seconds, processor);
-  text.line("  %.0f events per second, %.0f times real time (both per processor time)", rate,
+  text.line("  %.0f events per second, %.0f times real time (both based on processor time)", rate,
             virtual_seconds / std::max(processor, 1e-9));
   text.line("  deliveries %llu  disk completions %llu  timers %llu  requests %llu",
             number(deliveries), number(completions), number(timers), number(requests));
@@ -64,7 +64,7 @@ std::string Statistics::describe(double seconds, double processor) const {
             number(operations()), number(changes), number(replayed), number(reads),
             number(refused), number(unknown));
   text.line(
-      "  under faults %llu  runs that missed their target %llu (%llu of them with "
+      "  during faults %llu  runs with too few operations %llu (%llu of them with "
       "fewer than %llu)",
       number(operations_under_faults), number(out_of_time), number(too_few_operations),
       number(kMinOperations));
@@ -73,7 +73,7 @@ std::string Statistics::describe(double seconds, double processor) const {
       "%llu",
       number(retries), number(forwarded), number(repeated), number(redirected), number(given_up),
       number(never_received));
-  text.line("idempotency keys reused %llu  refused as different %llu  refused as too many %llu",
+  text.line("idempotency keys reused %llu  refused: parameters differ %llu, table full %llu",
             number(keys_again), number(keys_reused), number(keys_full));
   text.line("elections %llu  committed %llu  truncations %llu", number(elections), number(commits),
             number(truncations));
@@ -84,8 +84,8 @@ std::string Statistics::describe(double seconds, double processor) const {
       number(cut_off));
   text.line("connections broken %llu  partitions %llu (flaps %llu)  clogs %llu", number(broken),
             number(partitions), number(flaps), number(clogs));
-  text.line("  drained %llu (%llu frames)  requests after the break %llu", number(drained),
-            number(after_death), number(after_break));
+  text.line("  drained after a crash %llu (%llu frames)  requests delivered after a break %llu",
+            number(drained), number(after_death), number(after_break));
   text.line("crashes %llu (while saving %llu)  stops %llu  restarts %llu", number(crashes),
             number(crashes_in_writes), number(stops), number(starts));
   text.line("journal: half switched %llu  saves delayed %llu  saves too large %llu",
@@ -101,7 +101,7 @@ std::string Statistics::describe(double seconds, double processor) const {
             number(pauses), number(jumps), number(slow_writes), number(hangs), number(io_errors),
             number(full), number(wipes));
   text.line(
-      "compactions %llu  fetches %llu  snapshots ordered %llu  made %llu  installed %llu (over "
+      "compactions %llu  fetches %llu  snapshots requested %llu  made %llu  installed %llu (over "
       "a different log %llu)  corrupt %llu",
       number(compactions), number(fetches), number(snapshot_requests), number(snapshots_made),
       number(snapshots_installed), number(branches_replaced), number(bad_snapshots));
@@ -114,15 +114,17 @@ std::string Statistics::describe(double seconds, double processor) const {
             number(tree_expired));
   text.line("lock requests answered %llu  refused %llu  unknown %llu", number(lock_outcomes),
             number(lock_refused), number(lock_unknown));
-  text.line("  holders %llu (from a queue %llu, expired %llu)  writes %llu  fenced off %llu",
-            number(locks_granted), number(locks_served), number(locks_expired), number(lock_writes),
-            number(lock_writes_fenced));
-  text.line("log format upgrades %llu  nodes downgraded too late %llu", number(upgrades),
+  text.line(
+      "  locks granted %llu (to waiters %llu, expired %llu)  writes accepted %llu  rejected %llu",
+      number(locks_granted), number(locks_served), number(locks_expired), number(lock_writes),
+      number(lock_writes_fenced));
+  text.line("log format upgrades %llu  nodes too old for the log format %llu", number(upgrades),
             number(outdated_nodes));
   text.line("liveness checks %llu  recovery checks %llu", number(liveness_checks),
             number(recoveries));
   text.line(
-      "after the faults: nodes still in trouble %llu  probes %llu  time to a leader %.3f s per run",
+      "after the faults: permanently faulty nodes %llu  probes %llu  time to elect a leader %.3f s "
+      "per run",
       number(troubled), number(probes),
       static_cast<double>(time_to_leader) / 1e6 / static_cast<double>(std::max(seeds, one)));
   text.line("  drills %llu in %llu runs", number(drills), number(drilled));

@@ -38,12 +38,13 @@ struct Statistics {
                 forwarded = 0, redirected = 0, given_up = 0, never_received = 0;
   /// Forwarded changes that were sent to the leader again.
   std::uint64_t repeated = 0;
-  /// Requests that reuse an idempotency key; requests refused because the key was used with
-  /// different parameters; and requests refused because there are too many keys.
+  /// Requests that reused an idempotency key, refusals because the parameters differed, and
+  /// refusals because the key table was full.
   std::uint64_t keys_again = 0, keys_reused = 0, keys_full = 0;
   std::uint64_t lost = 0, duplicated = 0, delayed = 0, damaged = 0, damage_found = 0, broken = 0,
                 cut_off = 0, partitions = 0, clogs = 0;
-  /// Connections whose frames arrived after one end had died, and the number of these frames.
+  /// Connections that still delivered frames after one end had died, and the number of those
+  /// frames.
   std::uint64_t drained = 0, after_death = 0;
   /// Requests that arrived after their connection had broken.
   std::uint64_t after_break = 0;
@@ -51,8 +52,8 @@ struct Statistics {
   std::uint64_t flaps = 0;
   std::uint64_t crashes = 0, crashes_in_writes = 0, stops = 0, starts = 0, pauses = 0, jumps = 0,
                 slow_writes = 0, hangs = 0, io_errors = 0, full = 0, wipes = 0;
-  /// These count switches between the journal's halves, saves that waited for a checkpoint or
-  /// bypassed the journal, unsynced writes that crashes kept, lost or tore, and flipped bits.
+  /// Journal counters: switches between its halves; saves that waited for a checkpoint or were too
+  /// large; unsynced writes that a crash kept, lost or tore; and flipped bits.
   std::uint64_t journal_turns = 0, saves_held_up = 0, saves_too_large = 0, writes_kept = 0,
                 writes_lost = 0, writes_torn = 0, rot = 0, rot_in_promises = 0, rot_found = 0;
   /// Power cuts with medium or low durability, and how many of them lost acknowledged data.
@@ -66,16 +67,16 @@ struct Statistics {
   std::uint64_t tree_writes = 0, tree_expired = 0;
   /// Answers to lock requests, by kind.
   std::uint64_t lock_outcomes = 0, lock_refused = 0, lock_unknown = 0;
-  /// New holders of locks, holders that came from a queue, and expired locks.
+  /// Locks granted, locks granted to a queued waiter, and locks expired.
   std::uint64_t locks_granted = 0, locks_served = 0, locks_expired = 0;
-  /// Writes of holders that the resource accepted, and that it rejected for their old numbers.
+  /// Writes by lock holders: those accepted, and those rejected for an outdated lock number.
   std::uint64_t lock_writes = 0, lock_writes_fenced = 0;
   /// Activations of a new log format, and members that could not read it because they had been
   /// downgraded.
   std::uint64_t upgrades = 0, outdated_nodes = 0;
-  /// Nodes that stayed in trouble after the others had healed, and requests sent by Probes.
+  /// Nodes that were given permanent faults (see Minority), and requests sent by Probes.
   std::uint64_t troubled = 0, probes = 0;
-  /// Runs that were ready for drills, and the drills that began.
+  /// Runs that reached the drills, and the total number of drills started.
   std::uint64_t drilled = 0, drills = 0;
   /// How often LivenessChecks probed a healthy majority, and how often the check of `ticketd
   /// recover` ran.

@@ -45,7 +45,7 @@ Outcome TicketModel::apply(Kind kind, std::string_view sequence, std::uint64_t v
   return outcome;
 }
 
-/// Each new key removes up to two expired ones.
+/// Forgets up to two expired idempotency keys. Called for each new key.
 void TicketModel::expire_two() {
   for (int i = 0; i < 2; ++i) {
     if (remembered_.empty() || remembered_.front().expires_us > stamp_us_) return;

@@ -195,7 +195,8 @@ bool SimulatedTransport::is_connected(raft::MemberId peer) {
          simulation_.network.has_connection_from(process_, peer);
 }
 
-/// The peer may still be alive, so dial it immediately.
+/// Handles a closed connection. If it was the last one to the peer, redials immediately, because
+/// the peer may still be alive.
 void SimulatedTransport::ended(raft::MemberId peer) {
   if (closed_ || !simulation_.knobs.reports_disconnects || is_connected(peer)) return;
   Link* link = find(peer);

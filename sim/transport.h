@@ -16,7 +16,7 @@ namespace ticketd::sim {
 
 class SimulatedTransport : public net::Transport {
  public:
-  /// Lives as long as one run of the process.
+  /// Each start of the process creates a new SimulatedTransport.
   SimulatedTransport(Simulation& simulation, Process& process);
 
   void start(net::TransportEvents& events) { events_ = &events; }
@@ -91,7 +91,7 @@ class SimulatedTransport : public net::Transport {
   net::TransportEvents* events_ = nullptr;
   std::optional<net::Hello> self_;
   std::vector<Link> links_;
-  /// The callbacks of failed calls, until their event runs or close() calls them.
+  /// Callbacks of failed calls that have not run yet. Each runs in its own event, or in close().
   std::map<std::uint64_t, std::function<void()>> failed_;
   std::uint64_t last_failed_ = 0;
   std::uint64_t last_call_ = 0;

@@ -16,19 +16,19 @@ void TreeAudit::committed(const tree::BatchCommand& entry) {
         std::visit([&](const auto& each) { return fate_of(each, outcome); }, operations[i]);
     require(outcome.fate == expected, "an operation of session ", outcome.session, " has fate ",
             static_cast<int>(outcome.fate), ", expected ", static_cast<int>(expected));
-    require(outcome.zxid >= zxid_, "the last change went from ", zxid_, " to ", zxid_);
+    require(outcome.zxid >= zxid_, "the zxid decreased from ", zxid_, " to ", zxid_);
     for (const tree::Verdict& verdict : outcome.results) {
       if (verdict.path.empty() || !verdict.stat) continue;
-      require(verdict.stat->created > zxid_, "a new node has change ", verdict.stat->created,
-              ", but the last one was already ", zxid_);
+      require(verdict.stat->created > zxid_, "a new znode has zxid ", verdict.stat->created,
+              ", which is not above the previous zxid ", zxid_);
     }
     zxid_ = outcome.zxid;
   }
 }
 
 TreeAudit::Fate TreeAudit::fate_of(const tree::Open& open, const tree::Outcome& outcome) {
-  require(outcome.session > last_session_, "a new session has id ", outcome.session, " after ",
-          last_session_);
+  require(outcome.session > last_session_, "a new session has id ", outcome.session,
+          ", which is not above the previous id ", last_session_);
   last_session_ = outcome.session;
   sessions_[outcome.session].password = open.password;
   return Fate::kDone;

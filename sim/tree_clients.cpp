@@ -265,7 +265,7 @@ tree::Change TreeClients::draw_change(Client& client) {
     case 8:
       return tree::Delete{child, tree::kAnyVersion};
     case 9: {
-      // Only one of these sizes fits into the znode's own record.
+      // Test the size limit for data that is stored in the znode's own record, and one byte more.
       const std::string data(tree::kDataHereMax + random_.below(2), 'x');
       return tree::SetData{child, data, tree::kAnyVersion};
     }
@@ -308,8 +308,8 @@ void TreeClients::read_and_watch(const std::shared_ptr<Connection>& connection) 
       if (connection->over || !connection->settled) return;
       const tree::Zxid modified = found.node ? found.node->modified : 0;
       if (connection->watch && connection->watch->path == path) {
-        require(connection->watch->modified == modified, "a client watches ", path,
-                " as of change ", connection->watch->modified, " and was not notified of ",
+        require(connection->watch->modified == modified, "a client watches ", path, " at zxid ",
+                connection->watch->modified, ", but was not notified of the change at zxid ",
                 modified);
       } else if (!connection->watch) {
         require(connection->tree()->watches().add(*connection, path, tree::kDataWatch),
@@ -321,8 +321,8 @@ void TreeClients::read_and_watch(const std::shared_ptr<Connection>& connection) 
   });
 }
 
-/// Lists the children of a znode. The node reads them page by page, and then keeps the list up to
-/// date. Compares the list with a single read of all records.
+/// Lists the children of a znode, and compares the list with one read of all records. The node
+/// itself builds the list page by page, and then keeps it up to date.
 void TreeClients::list(const std::shared_ptr<Connection>& connection) {
   const std::string path = random_.chance(1, 4) ? "/" : draw_path();
   run_on_node(connection, [path](Connection& here, tree::Tree& tree) {
@@ -336,7 +336,7 @@ void TreeClients::list(const std::shared_ptr<Connection>& connection) {
         expected.insert(tree::child_name(record, all.prefix));
       }
       require(found.names != nullptr && *found.names == expected, "a list of the children of ",
-              path, " differs from the ", expected.size(), " in the records");
+              path, " does not match the ", expected.size(), " children in the records");
     });
   });
 }

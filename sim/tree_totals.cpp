@@ -19,9 +19,9 @@ struct TreeRecords {
 
   std::map<std::string, tree::Node> nodes;  // by path
   std::map<std::uint64_t, tree::Session> sessions;
-  /// Number of records by the second byte of their keys.
+  /// Number of records of each kind. The kind is the second byte of the key.
   std::map<char, std::uint64_t> of_kind;
-  /// Size of the data that has records of its own.
+  /// Total size of the znode data that is stored in separate records.
   std::uint64_t bytes_apart = 0;
 };
 

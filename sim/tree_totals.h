@@ -1,5 +1,5 @@
-// Recomputes the tree's totals from its records. The tree keeps them by adding and subtracting, and
-// all members make the same mistakes, so comparing members cannot reveal a wrong total.
+// Recomputes the tree's totals from its records. The tree updates its totals incrementally, and a
+// bug there would affect all members equally, so comparing members would not reveal it.
 #pragma once
 
 #include <string>
@@ -9,9 +9,9 @@
 
 namespace ticketd::sim {
 
-/// Throws a Violation if a total of the tree, a session or a znode differs from the records.
-/// `records` is the state of all services after the entry at `index`. Requires short paths, because
-/// the keys of long ones are hashed.
+/// Throws a Violation if a total kept for the tree, a session or a znode does not match the
+/// records. `records` is the state of all services after the entry at `index`. Requires short
+/// paths, because long paths are hashed in record keys.
 void check_tree_totals(const KeyMap<std::string>& records, raft::Index index);
 
 }  // namespace ticketd::sim
