@@ -42,29 +42,29 @@ SentQuery lookup(raft::Index committed, bool stale = false) {
 TEST_CASE_FIXTURE(History, "the answer to a ticket request must match its log entry") {
   const SentRequest take = asked(Kind::kTake, "s", 3);
   commit(Kind::kTake, "s", 3);
-  SUBCASE("correct answer") {
+  SUBCASE("the correct answer is accepted") {
     audit.answered(take, ticket::Done{0, 3, false});
     CHECK_NOTHROW(audit.finish());
   }
-  SUBCASE("wrong number") {
+  SUBCASE("an answer with a wrong number is a violation") {
     CHECK_THROWS_AS(audit.answered(take, ticket::Done{1, 3, false}), Violation);
   }
-  SUBCASE("too few numbers") {
+  SUBCASE("an answer with too few numbers is a violation") {
     CHECK_THROWS_AS(audit.answered(take, ticket::Done{0, 2, false}), Violation);
   }
-  SUBCASE("the same numbers for two requests") {
+  SUBCASE("giving two requests the same numbers is a violation") {
     audit.answered(take, ticket::Done{0, 3, false});
     CHECK_THROWS_AS(audit.answered(take, ticket::Done{0, 3, false}), Violation);
   }
-  SUBCASE("refused, although it was executed") {
+  SUBCASE("refusing a request that was executed is a violation") {
     audit.answered(take, ticket::NotDone{ticket::NotDone::Why::kNoLeader, "", false});
     CHECK_THROWS_AS(audit.finish(), Violation);
   }
-  SUBCASE("unknown outcome") {
+  SUBCASE("an executed request may have an unknown outcome") {
     audit.answered(take, ticket::Unknown{""});
     CHECK_NOTHROW(audit.finish());
   }
-  SUBCASE("marked as replayed without a key") {
+  SUBCASE("an answer to a request without a key must not be marked as replayed") {
     CHECK_THROWS_AS(audit.answered(take, ticket::Done{0, 3, true}), Violation);
   }
 }
@@ -84,24 +84,24 @@ TEST_CASE_FIXTURE(History,
   const SentRequest early = asked(Kind::kTake, "s", 1);
   commit(Kind::kTake, "s", 1);
   const SentRequest late = asked(Kind::kTake, "s", 1);
-  SUBCASE("sent before the effect") {
+  SUBCASE("a request sent before the change explains the change") {
     audit.answered(early, ticket::Unknown{""});
     CHECK_NOTHROW(audit.finish());
   }
-  SUBCASE("sent after the effect") {
+  SUBCASE("a request sent after the change does not explain the change") {
     audit.answered(late, ticket::Unknown{""});
     CHECK_THROWS_AS(audit.finish(), Violation);
   }
-  SUBCASE("with a different count") {
+  SUBCASE("a request with a different count does not explain the change") {
     audit.answered({{Kind::kTake, "s", 2, ""}, early.committed}, ticket::Unknown{""});
     CHECK_THROWS_AS(audit.finish(), Violation);
   }
-  SUBCASE("one request for two effects") {
+  SUBCASE("one request does not explain two changes") {
     commit(Kind::kTake, "s", 1);
     audit.answered(early, ticket::Unknown{""});
     CHECK_THROWS_AS(audit.finish(), Violation);
   }
-  SUBCASE("more requests than effects") {
+  SUBCASE("there may be more unanswered requests than changes") {
     audit.answered(early, ticket::Unknown{""});
     audit.answered(late, ticket::Unknown{""});
     CHECK_NOTHROW(audit.finish());
@@ -113,45 +113,45 @@ TEST_CASE_FIXTURE(History,
   const SentRequest take = asked(Kind::kTake, "s", 2, "key");
   commit(Kind::kTake, "s", 2, "key");
   const SentRequest again = asked(Kind::kTake, "s", 2, "key");
-  commit(Kind::kTake, "s", 2, "key");  // replayed
-  SUBCASE("correct answer") {
+  commit(Kind::kTake, "s", 2, "key");  // the same key, so this entry is a replay
+  SUBCASE("one original answer and one replay are accepted") {
     audit.answered(take, ticket::Done{0, 2, false});
     audit.answered(again, ticket::Done{0, 2, true});
     CHECK_NOTHROW(audit.finish());
   }
-  SUBCASE("wrong number") {
+  SUBCASE("an answer with a wrong number is a violation") {
     CHECK_THROWS_AS(audit.answered(take, ticket::Done{2, 2, false}), Violation);
   }
-  SUBCASE("answered with a refusal that is not in the log") {
+  SUBCASE("a refusal that is not in the log is a violation") {
     CHECK_THROWS_AS(audit.answered(take, ticket::NotDone{ticket::NotDone::Why::kBehind, "", false}),
                     Violation);
   }
-  SUBCASE("neither answer is marked as replayed") {
+  SUBCASE("marking neither answer as replayed is a violation") {
     audit.answered(take, ticket::Done{0, 2, false});
     CHECK_THROWS_AS(audit.answered(again, ticket::Done{0, 2, false}), Violation);
   }
-  SUBCASE("the replay is not marked as replayed") {
+  SUBCASE("a replay that is not marked as replayed is a violation") {
     CHECK_THROWS_AS(audit.answered(again, ticket::Done{0, 2, false}), Violation);
   }
-  SUBCASE("both answers are marked as replayed") {
+  SUBCASE("marking both answers as replayed is a violation") {
     audit.answered(again, ticket::Done{0, 2, true});
     CHECK_THROWS_AS(audit.answered(take, ticket::Done{0, 2, true}), Violation);
   }
-  SUBCASE("refused, although it was executed") {
+  SUBCASE("refusing a request that was executed is a violation") {
     audit.answered(take, ticket::NotDone{ticket::NotDone::Why::kBusy, "", false});
     audit.answered(again, ticket::Done{0, 2, true});
     CHECK_THROWS_AS(audit.finish(), Violation);
   }
-  SUBCASE("the replay was refused") {
+  SUBCASE("refusing a replay that is in the log is a violation") {
     audit.answered(take, ticket::Done{0, 2, false});
     audit.answered(again, ticket::NotDone{ticket::NotDone::Why::kBusy, "", false});
     CHECK_THROWS_AS(audit.finish(), Violation);
   }
-  SUBCASE("sent once, and repeated by the member that forwarded it") {
+  SUBCASE("a forwarded request may appear in the log twice") {
     audit.answered({take.request, take.committed, true}, ticket::Done{0, 2, true});
     CHECK_NOTHROW(audit.finish());
   }
-  SUBCASE("unknown outcome") {
+  SUBCASE("an executed request may have an unknown outcome") {
     audit.answered(take, ticket::Unknown{""});
     audit.answered(again, ticket::Done{0, 2, true});
     CHECK_NOTHROW(audit.finish());
@@ -165,11 +165,13 @@ TEST_CASE_FIXTURE(History, "reusing a key with different parameters fails and ch
   CHECK_THROWS_AS(audit.answered(other, reused), Violation);
   commit(Kind::kTake, "s", 3, "key");
   CHECK(reference.model().value("s") == 1);
-  SUBCASE("correct answer") { CHECK_NOTHROW(audit.answered(other, reused)); }
-  SUBCASE("answered like the first request") {
+  SUBCASE("a refusal for reusing the key is accepted") {
+    CHECK_NOTHROW(audit.answered(other, reused));
+  }
+  SUBCASE("replaying the first request's answer is a violation") {
     CHECK_THROWS_AS(audit.answered(other, ticket::Done{0, 2, true}), Violation);
   }
-  SUBCASE("refused because there are too many keys") {
+  SUBCASE("a refusal for the wrong reason is a violation") {
     CHECK_THROWS_AS(
         audit.answered(other, ticket::NotDone{ticket::NotDone::Why::kKeysFull, "", false}),
         Violation);
@@ -185,19 +187,19 @@ TEST_CASE_FIXTURE(History,
   };
   CHECK_NOTHROW(audit.answered(lookup(raft::Index(2)), result(1, 2)));
   CHECK_NOTHROW(audit.answered(lookup(raft::Index(1)), result(0, 1)));
-  SUBCASE("older than the request") {
+  SUBCASE("a result that is older than the request is a violation") {
     CHECK_THROWS_AS(audit.answered(lookup(raft::Index(2)), result(0, 1)), Violation);
   }
-  SUBCASE("older, but a stale read was requested") {
+  SUBCASE("a stale read may return an older result") {
     CHECK_NOTHROW(audit.answered(lookup(raft::Index(2), true), result(0, 1)));
   }
-  SUBCASE("from a state that is not committed") {
+  SUBCASE("a result from an uncommitted state is a violation") {
     CHECK_THROWS_AS(audit.answered(lookup(raft::Index(2)), result(2, 3)), Violation);
   }
-  SUBCASE("the previous number") {
+  SUBCASE("a result with an outdated number is a violation") {
     CHECK_THROWS_AS(audit.answered(lookup(raft::Index(2)), result(0, 2)), Violation);
   }
-  SUBCASE("no number") {
+  SUBCASE("a result that omits an existing sequence's number is a violation") {
     const ticket::QueryResult nothing{{{"s", std::nullopt}}, false, 2};
     CHECK_THROWS_AS(audit.answered(lookup(raft::Index(2)), nothing), Violation);
   }
@@ -218,7 +220,7 @@ TEST_CASE_FIXTURE(History, "state machine and model agree on the first number of
   commit(Kind::kRaiseBeginning, "", 1'000);
   commit(Kind::kRaiseBeginning, "", 999);
   commit(Kind::kTake, "a", 2);
-  commit(Kind::kAdvance, "b", 998);  // refused
+  commit(Kind::kAdvance, "b", 998);  // refused: below the start of new sequences
   CHECK(reference.model().value("a") == 1'001);
   CHECK(reference.model().value("b") == std::nullopt);
   commit(Kind::kAdvance, "b", 999);
@@ -231,7 +233,7 @@ TEST_CASE_FIXTURE(History, "state machine and model agree on the first number of
   commit(Kind::kTake, "", 1);
   CHECK(reference.model().value("") == 1);
   commit(Kind::kRaiseBeginning, "", ~std::uint64_t{0});
-  commit(Kind::kTake, "c", 2);  // refused
+  commit(Kind::kTake, "c", 2);  // refused: only one number is left
   commit(Kind::kTake, "c", 1);
   CHECK(reference.model().value("c") == ~std::uint64_t{0});
 }

@@ -34,10 +34,18 @@ struct QueuedLock {
 };
 
 TEST_CASE_FIXTURE(QueuedLock, "an expired lock must go to the first waiter, with a larger number") {
-  SUBCASE("correct") { CHECK_NOTHROW(sweep(5'000, "bob", 8)); }
-  SUBCASE("too early") { CHECK_THROWS_AS(sweep(4'999, "bob", 8), Violation); }
-  SUBCASE("the second waiter") { CHECK_THROWS_AS(sweep(5'000, "cy", 8), Violation); }
-  SUBCASE("the same number") { CHECK_THROWS_AS(sweep(5'000, "bob", 7), Violation); }
+  SUBCASE("granting the lock to the first waiter is accepted") {
+    CHECK_NOTHROW(sweep(5'000, "bob", 8));
+  }
+  SUBCASE("granting the lock before it expires is a violation") {
+    CHECK_THROWS_AS(sweep(4'999, "bob", 8), Violation);
+  }
+  SUBCASE("granting the lock to the second waiter is a violation") {
+    CHECK_THROWS_AS(sweep(5'000, "cy", 8), Violation);
+  }
+  SUBCASE("reusing the previous lock number is a violation") {
+    CHECK_THROWS_AS(sweep(5'000, "bob", 7), Violation);
+  }
 }
 
 struct LockHistory {
@@ -68,24 +76,24 @@ TEST_CASE_FIXTURE(LockHistory, "the answer to a lock request must match its log 
   audit.sent(take);
   lock::Outcome outcome = commit(take);
   CHECK_NOTHROW(audit.answered(take, 1, outcome));
-  SUBCASE("another number") { ++outcome.locks.at(0).number; }
-  SUBCASE("another verdict") { outcome.verdict = Verdict::kRefused; }
+  SUBCASE("an answer with a wrong lock number is a violation") { ++outcome.locks.at(0).number; }
+  SUBCASE("an answer with a wrong verdict is a violation") { outcome.verdict = Verdict::kRefused; }
   CHECK_THROWS_AS(audit.answered(take, 1, outcome), Violation);
 }
 
-TEST_CASE_FIXTURE(LockHistory, "a lock request that was reported as not done must have no entry") {
+TEST_CASE_FIXTURE(LockHistory, "a refused lock request must not be in the log") {
   audit.sent(take);
-  SUBCASE("the entry comes first") {
+  SUBCASE("the request is committed, and then refused") {
     commit(take);
     CHECK_THROWS_AS(audit.not_done(take), Violation);
   }
-  SUBCASE("the answer comes first") {
+  SUBCASE("the request is refused, and then committed") {
     audit.not_done(take);
     CHECK_THROWS_AS(commit(take), Violation);
   }
 }
 
-TEST_CASE_FIXTURE(LockHistory, "a read of locks must see everything that was committed before") {
+TEST_CASE_FIXTURE(LockHistory, "a lock read must see every entry committed before it") {
   audit.sent(take);
   const lock::Outcome taken = commit(take);
   const lock::Outcome stale{Verdict::kDone, {{"a"}}, false, 1};
@@ -95,7 +103,7 @@ TEST_CASE_FIXTURE(LockHistory, "a read of locks must see everything that was com
   CHECK_THROWS_AS(audit.answered(lock::List{}, 2, {Verdict::kDone, {}, false, 2}), Violation);
 }
 
-TEST_CASE("a lock entry in a log format that older releases can read is a violation") {
+TEST_CASE("a lock entry is a violation if the log format predates locks") {
   LockHistory history(raft::kOldestLogFormat);
   history.audit.sent(history.take);
   CHECK_THROWS_AS(history.commit(history.take), Violation);

@@ -132,7 +132,7 @@ TEST_CASE_FIXTURE(Fixture, "a vote or an acknowledgment must not be sent before 
   const auto sent = [&](const raft::Message& message) {
     oracle.sent(0, {member(0), member(1), message});
   };
-  SUBCASE("a vote") {
+  SUBCASE("a vote is granted only after it is durable") {
     const raft::VoteResponse granted{raft::Term(2), false, true};
     CHECK_THROWS_AS(sent(granted), Violation);
     save(0, vote(2, 2));
@@ -140,26 +140,26 @@ TEST_CASE_FIXTURE(Fixture, "a vote or an acknowledgment must not be sent before 
     durable_states[0].hard_state.voted_for = member(1);
     CHECK_NOTHROW(sent(granted));
   }
-  SUBCASE("a vote request") {
+  SUBCASE("a candidate requests votes only after its own vote is durable") {
     const raft::VoteRequest request{raft::Term(2), raft::Index(1), raft::Term(1), false, false};
     CHECK_THROWS_AS(sent(request), Violation);
     save(0, vote(2, 0));
     CHECK_NOTHROW(sent(request));
   }
-  SUBCASE("a pre-vote promises nothing") {
+  SUBCASE("a pre-vote request needs nothing to be durable") {
     CHECK_NOTHROW(sent(raft::VoteRequest{raft::Term(2), raft::Index(1), raft::Term(1), true, false}));
   }
-  SUBCASE("an acknowledgement") {
+  SUBCASE("entries are acknowledged only after they are durable") {
     CHECK_NOTHROW(sent(raft::AppendResponse{raft::Term(1), true, raft::Index(1), {}, {}}));
     CHECK_THROWS_AS(sent(raft::AppendResponse{raft::Term(1), true, raft::Index(2), {}, {}}),
                     Violation);
   }
-  SUBCASE("a snapshot acknowledgement") {
+  SUBCASE("a snapshot is acknowledged only after it is durable") {
     const raft::SnapshotId snapshot_id{raft::Index(5), raft::Term(1)};
     CHECK_THROWS_AS(sent(raft::SnapshotResponse{raft::Term(1), snapshot_id, 1, 0, true}),
                     Violation);
   }
-  SUBCASE("acknowledging an entry that differs from the committed one") {
+  SUBCASE("acknowledging an entry that differs from the committed one is a violation") {
     const raft::AppendResponse append{raft::Term(1), true, raft::Index(1), {}, {}};
     const raft::SnapshotId snapshot_id{raft::Index(1), raft::Term(1)};
     const raft::SnapshotResponse snapshot{raft::Term(1), snapshot_id, 1, 0, true};
@@ -169,10 +169,10 @@ TEST_CASE_FIXTURE(Fixture, "a vote or an acknowledgment must not be sent before 
     CHECK_THROWS_AS(sent(append), Violation);
     CHECK_THROWS_AS(sent(snapshot), Violation);
   }
-  SUBCASE("a term") {
+  SUBCASE("a message carries a new term only after the term is durable") {
     CHECK_THROWS_AS(sent(raft::HeartbeatResponse{raft::Term(2), 1}), Violation);
   }
-  SUBCASE("sending in the name of another member") {
+  SUBCASE("sending in the name of another member is a violation") {
     const raft::Envelope forged{member(1), member(2), raft::HeartbeatResponse{raft::Term(1), 1}};
     CHECK_THROWS_AS(oracle.sent(0, forged), Violation);
   }

@@ -17,8 +17,8 @@ from bugs import blind_spots, founding, lock, lock_routes, node, process, raft, 
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 
-# BUGS are the bugs that the simulator finds. TESTED_BUGS name the test that finds them. ALL_BUGS
-# adds those that ticketd-jepsen finds.
+# The simulator finds the bugs in BUGS. Each bug in TESTED_BUGS names the test that finds it.
+# ALL_BUGS also includes the bugs that ticketd-jepsen finds.
 BUGS = raft.BUGS + node.BUGS + tree.BUGS + lock.BUGS + founding.BUGS + blind_spots.BUGS
 TESTED_BUGS = process.BUGS
 ALL_BUGS = BUGS + TESTED_BUGS + tree.FRONT_END_BUGS + lock_routes.FRONT_END_BUGS

@@ -51,7 +51,7 @@ class Builder:
         self.readers = self.sources_by_header()
 
     def sources_by_header(self):
-        """Returns the sources that include each header."""
+        """Maps each header to the source files that include it."""
         readers = defaultdict(set)
         for block in run(["ninja", "-C", self.build, "-t", "deps"]).split("\n\n"):
             files = [os.path.relpath(self.build / line.strip(), ROOT)
@@ -69,7 +69,7 @@ class Builder:
         words = list(self.compile[source])
         words[words.index("-o") + 1] = str(compiled)
         words[words.index("-c") + 1] = str(changed if changed.exists() else ROOT / source)
-        # No warnings, because a bug may leave code unused.
+        # Turn off warnings, because a planted bug may leave code unused.
         words[1:1] = [f"-I{self.changed}"]
         words += ["-w", f"-fmacro-prefix-map={self.changed}/="]
         run(["ccache", *words] if shutil.which("ccache") else words, cwd=self.build)

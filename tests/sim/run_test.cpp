@@ -97,7 +97,7 @@ TEST_CASE("a third of the runs have three to eight related faults") {
   CHECK(few < 1'200);
 }
 
-TEST_CASE("the longest faults outlast the time limit of every check that runs during faults") {
+TEST_CASE("a fault can last longer than the time limit of any check") {
   for (std::uint64_t seed = 1; seed <= 1'000; ++seed) {
     const Plan plan = draw_plan(seed);
     const Knobs knobs = draw_knobs(plan);
@@ -111,7 +111,7 @@ TEST_CASE("the longest faults outlast the time limit of every check that runs du
   }
 }
 
-TEST_CASE("a leadership transfer that is too slow for its drill is a violation") {
+TEST_CASE("a drill fails if a leadership transfer takes too long") {
   Overrides overrides;
   overrides.faults.emplace().set(Fault::kTransfers, true);
   overrides.voters = 3;

@@ -35,7 +35,7 @@ def fresh(executable, count, minutes, after, *options):
 
 
 def regression(executable, path):
-    """Runs each line of the file. A line has options, then a comment on the bug they found."""
+    """Runs the simulator once per line of the file. Each line has options, then a comment."""
     failed = 0
     with open(path, encoding="utf-8") as lines:
         for line in lines:
