@@ -1,5 +1,5 @@
-// Shared by the fuzz targets of binary formats: reads numbers from an input, and inserts hashes
-// that must match.
+// Helpers for the fuzz targets of binary formats: they read numbers from the input, and write valid
+// hashes into it.
 #pragma once
 
 #include <cstddef>

@@ -23,7 +23,7 @@ int main(int count, char** arguments) {
       }
       std::ifstream file(entry.path(), std::ios::binary);
       const std::vector<char> read((std::istreambuf_iterator<char>(file)), {});
-      // Copied for each length, so that AddressSanitizer detects reads beyond the end.
+      // Copy each prefix, so that AddressSanitizer detects reads past its end.
       for (std::size_t size = 0; size <= read.size(); ++size) {
         const std::vector<std::uint8_t> bytes(read.begin(),
                                               read.begin() + static_cast<std::ptrdiff_t>(size));

@@ -1,4 +1,4 @@
-// Counts answers for the metrics.
+// Measures the cost of counting an answer in the metrics.
 #include <benchmark/benchmark.h>
 
 #include <chrono>

@@ -1,5 +1,6 @@
-// libFuzzer target for access files. Any bytes must either be refused with a one-line error that
-// names the file, or give unauthenticated clients exactly the public permissions.
+// libFuzzer target for access files. If the input is rejected, the error must be one line that
+// names the file. If it is accepted, unauthenticated clients must get exactly the public
+// permissions.
 #include <cstddef>
 #include <cstdint>
 #include <string>

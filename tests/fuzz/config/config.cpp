@@ -1,5 +1,5 @@
-// libFuzzer target for configuration files. Any file must either be refused with a one-line error,
-// or be printed by `ticketd config` as an equivalent file.
+// libFuzzer target for configuration files. If the input is rejected, the error must be one line.
+// If it is accepted, `ticketd config` must print an equivalent file.
 #include <cstddef>
 #include <cstdint>
 #include <string>

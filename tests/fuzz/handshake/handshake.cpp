@@ -103,7 +103,7 @@ std::vector<std::string> receive(std::string_view bytes, std::size_t cut, bool l
       const auto frame = decoder.next();
       if (!frame) {
         ENSURE(!decoder.next().ok());
-        // The text of the error may depend on the size of the pieces.
+        // Leave out the error text, because it may depend on how the input is split.
         received.push_back("refused");
         return received;
       }

@@ -1,5 +1,5 @@
-// libFuzzer target for HTTP requests. Passes the bytes through the parser, the router and the
-// handling of requests, like a connection does, and checks what must hold for any bytes.
+// libFuzzer target for HTTP requests. Passes the input through the parser, the router and the
+// request handlers, as a connection does, and checks their invariants.
 //
 // The first byte of an input sets how many bytes are fed to the parser at a time.
 #include <algorithm>
@@ -156,7 +156,7 @@ std::vector<std::string> read_in_pieces(std::string_view bytes, std::size_t size
   Parser parser(kLimits, [](const Request& request) { return wants_body(routes(), request); });
   std::vector<std::string> result;
   while (!bytes.empty()) {
-    // Copied, so that AddressSanitizer detects reads beyond the piece, and views that outlive it.
+    // Copy the piece, so that AddressSanitizer detects reads past its end and dangling views.
     const std::string_view piece = bytes.substr(0, size == 0 ? bytes.size() : size);
     const std::vector<char> copy(piece.begin(), piece.end());
     bytes.remove_prefix(piece.size());
@@ -169,7 +169,7 @@ std::vector<std::string> read_in_pieces(std::string_view bytes, std::size_t size
         result.push_back(describe(*request));
       } else if (const auto* error = std::get_if<RequestError>(&parsed)) {
         describe(refused(*error));
-        // Which of two errors is found first may depend on how the input is split.
+        // Leave out the error text, because which error is found first may depend on the split.
         result.push_back("refused");
         return result;
       } else if (std::holds_alternative<NeedMore>(parsed)) {

@@ -1,9 +1,10 @@
-// libFuzzer target for the replay of a journal, with records at any position and some of them
-// damaged.
+// libFuzzer target for journal replay. Places records anywhere in the file and damages some of
+// them.
 //
-// An input begins with the mark (epoch, sequence and checkpoint, a byte each) and the number of
-// records. Each record has its block, its header fields (a byte each), and the length and bytes of
-// its payload. The rest of the input damages the file, after all hashes were computed.
+// An input begins with the journal mark (epoch, sequence and checkpoint, a byte each) and the
+// number of records. For each record, it gives the block number, the header fields (a byte each),
+// and the payload's length and bytes. The rest of the input says which bytes to damage after the
+// hashes are computed.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>

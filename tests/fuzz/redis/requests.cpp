@@ -1,5 +1,5 @@
-// libFuzzer target for Redis requests. Passes the bytes through the parser and the handling of
-// requests, like a connection does, and checks what must hold for any bytes.
+// libFuzzer target for Redis requests. Passes the input through the parser and the request
+// handlers, as a connection does, and checks their invariants.
 //
 // The first byte of an input sets how many bytes are fed to the parser at a time.
 #include "redis/requests.h"
@@ -87,7 +87,7 @@ struct NoClients final : Clients {
   std::string all_lines() const override { return ""; }
 };
 
-/// Adds the command twice, because identical commands are combined.
+/// Adds the command to a transaction twice, to test how identical commands are combined.
 void check_in_transaction(const Command& command, Arguments arguments) {
   Transaction transaction({.commands = 2, .bytes = 2 * kLimits.request_bytes});
   for (int i = 0; i < 2; ++i) {
@@ -114,7 +114,8 @@ void check_in_transaction(const Command& command, Arguments arguments) {
   ENSURE(transaction.spoiled() == out.empty());
 }
 
-/// Runs a command for locks, or the script of an EVAL. The leader must accept its changes.
+/// Runs a lock command or an EVAL script, and checks that the leader could decode the resulting
+/// changes.
 void check_with_locks(const Command& command, Arguments arguments) {
   static Interpreter interpreter;
   access::Guard guard;
@@ -179,7 +180,7 @@ std::vector<std::string> read_in_pieces(std::string_view bytes, std::size_t size
   Parser parser(kLimits);
   std::vector<std::string> result;
   while (!bytes.empty()) {
-    // Copied, so that AddressSanitizer detects reads beyond the piece, and views that outlive it.
+    // Copy the piece, so that AddressSanitizer detects reads past its end and dangling views.
     const std::string_view piece = bytes.substr(0, size == 0 ? bytes.size() : size);
     const std::vector<char> copy(piece.begin(), piece.end());
     bytes.remove_prefix(piece.size());

@@ -43,7 +43,7 @@ void exchange(ByteReader& in, std::size_t piece) {
     made.carry();
     return made;
   }();
-  if (!pair.dialed.status) {  // the last input has damaged the channel
+  if (!pair.dialed.status) {  // the previous input damaged the channel
     pair = Pair(context(), context(), "fuzz.example");
     pair.carry();
   }
