@@ -1,4 +1,4 @@
-"""Two users of cli_mt, the shell that comes with ZooKeeper's C client."""
+"""Runs two sessions of cli_mt, the shell that comes with ZooKeeper's C client."""
 
 import contextlib
 
@@ -20,7 +20,7 @@ def ask(user, command, reply):
 
 
 def check(ensemble):
-    # Each shell has one address, so it cannot move to a node that is killed next.
+    # Give each shell one address, so that it cannot move to the node that is killed next.
     with shell(ensemble.addresses[0]) as owner, shell(ensemble.addresses[1]) as watcher:
         session = ask(owner, "myid", r"session Id = (\w+)")[1]
         for path in "/changed", "/alive":

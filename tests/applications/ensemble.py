@@ -25,7 +25,7 @@ class Ensemble:
         if self.certificate:
             self.cluster.options += ["--tls-cert", self.certificate.file,
                                      "--tls-key", self.certificate.key]
-            # Otherwise kazoo loads all of the system's authorities for each connection.
+            # Without this, kazoo loads all of the system's CA certificates for each connection.
             os.environ["SSL_CERT_FILE"] = str(self.certificate.file)
         self.cluster.begin(3, zookeeper=True)
 
@@ -54,7 +54,7 @@ class Ensemble:
         leader.rejoin().wait_line(r"follower in term \d+, leader \d")
 
     def kill_each_as_leader(self):
-        """Lets each node lead and kills it, so that every client loses its connection."""
+        """Makes each node the leader in turn and kills it, so that all clients lose contact."""
         for node in self.nodes:
             self.cluster.lead(node)
             self.kill_leader()

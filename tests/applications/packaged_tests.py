@@ -35,10 +35,10 @@ def select(package):
 
 @contextlib.contextmanager
 def kazoo_clients(ensemble):
-    """Adapts the kazoo clients that the block creates, and lists them.
+    """Patches the kazoo clients that are created in the `with` block, and yields a list of them.
 
-    They use the ensemble's transport, and only the first of their addresses. Many tests read with
-    one client what another has just written, which ZooKeeper guarantees only at the same server."""
+    Each client uses the ensemble's transport and only its first address. Many tests expect one
+    client to see another's latest write, and ZooKeeper guarantees that only on the same server."""
     clients = []
     construct = KazooClient.__init__
 
@@ -64,9 +64,9 @@ def is_served(client):
 
 
 def kill_leader_after_set_up(test, ensemble, clients):
-    """Makes a test run with sessions that have survived their leader.
+    """Kills the leader after the test's setUp(), and checks that all sessions survive.
 
-    The tests do not repeat requests after a lost connection, so they must not see the kill."""
+    The test itself starts only after its clients have reconnected, because it does not retry."""
     set_up = test.setUp
 
     def set_up_and_kill():
@@ -82,7 +82,7 @@ def kill_leader_after_set_up(test, ensemble, clients):
 
 def run(package, ensemble, use_nodes):
     """Yields the name of each test that passes, and fails at the first that does not. Before each
-    test, `use_nodes` gets the nodes in a new order: its clients will connect to the first."""
+    test, calls `use_nodes` with the nodes in a new order. Clients connect to the first node."""
     logging.disable()
     for number, test in enumerate(select(package)):
         first = number % len(ensemble.nodes)

@@ -21,7 +21,8 @@ from pace import wait_until
 TTL_S, RETRY_S = 20, 15
 LEADS = r"no action\. I am \(\w+\), the leader with the lock"
 FOLLOWS = r"no action\. I am \(\w+\), a secondary, and following a leader"
-# PostgreSQL refuses to run as root. A change of the user clears the parent-death signal.
+# PostgreSQL refuses to run as root. Changing the user clears the parent-death signal, so set it
+# again.
 AS_USER = ("setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", "--pdeathsig=KILL",
            "--") if os.getuid() == 0 else ()
 
@@ -92,7 +93,8 @@ def check(ensemble):
         yield "a primary is elected"
 
         second = Database("second", directory, zookeeper, stack)
-        # Patroni reports that it follows even while its server is still starting.
+        # Wait for PostgreSQL first, because Patroni reports that it follows while PostgreSQL is
+        # still starting.
         second.patroni.expect("ready to accept read-only connections", 120)
         second.patroni.expect(FOLLOWS)
         yield "a replica finds the primary"

@@ -56,7 +56,7 @@ END = "--- end of a block at "
 
 
 def blocks(page: str) -> list[tuple[str, list[str]]]:
-    """Returns the commands of each block, and the output lines that its comments promise."""
+    """Returns each shell block of the page, with the output that its `# prints` comments show."""
     return [(block, re.findall(r"  # prints (.*)$", block, re.MULTILINE))
             for block in re.findall(r"^```sh\n(.*?)^```$", page, re.MULTILINE | re.DOTALL)]
 
@@ -80,7 +80,7 @@ class FirstCluster(unittest.TestCase):
         path.chmod(0o755)
 
     def start_machines(self, names: list[str]) -> None:
-        """Starts machines with copies of one Debian system, in a network with this process."""
+        """Starts one Debian system per name, on a network that this process shares."""
         debian = BareDebian(self.directory, make(self.directory)).root
         self.assertIsNone(isolation.enter_namespaces(network=True, mounts=True))
         subprocess.run(["ip", "link", "add", "bridge", "type", "bridge"], check=True)

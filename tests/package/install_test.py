@@ -44,7 +44,7 @@ class Install(unittest.TestCase):
         unit = (self.directory / "usr/lib/systemd/system/ticketd.service").read_text("utf-8")
         self.assertIn("ExecStart=/usr/bin/ticketd --config /etc/ticketd/ticketd.conf\n", unit)
 
-    def test_all_files_are_installed_below_any_other_prefix(self) -> None:
+    def test_all_files_are_installed_under_the_prefix_if_it_is_not_usr(self) -> None:
         self.install(self.directory)
         self.assertEqual(
             COMMON | {"share/zsh/site-functions/_ticketd", "etc/ticketd/ticketd.conf",

@@ -130,7 +130,7 @@ class Package(unittest.TestCase):
         self.follow_the_readme("/var/lib/ticketd/clone")
 
     def build_as_an_image(self) -> None:
-        """Runs the RUN instructions, except for apt, whose packages are already there."""
+        """Runs the Dockerfile's RUN steps. Skips apt, because its packages are already there."""
         base, *steps = dockerfile()
         self.assertEqual(("FROM", "debian:bookworm-slim"), base)
         runs = [argument for name, argument in steps if name == "RUN"]

@@ -26,8 +26,8 @@ class Tarball(unittest.TestCase):
         self.addCleanup(shutil.rmtree, self.root)
 
     def run_there(self, *command: str) -> str:
-        """Runs a command in the new root. Mounts /proc, where the loader finds the path of the
-        program."""
+        """Runs a command in the new root. Mounts /proc, because the dynamic loader reads the
+        program's path from there."""
         for directory in ("proc", "dev"):
             (self.root / directory).mkdir(exist_ok=True)
         script = ('mount -t proc proc "$0/proc" && mount --bind /dev "$0/dev" && '
