@@ -80,7 +80,7 @@ void Clients::flush() {
 }
 
 std::vector<std::string> Clients::finish(std::chrono::milliseconds timeout) {
-  // The lock clients finish at the same time as the others, so that the run takes no longer.
+  // Wind down the lock clients first, so that they finish in parallel with the other clients.
   if (locks_) locks_->wind_down();
   std::vector<std::string> wrong;
   const std::size_t left = tickets_.finish(timeout);

@@ -34,7 +34,8 @@ struct ClusterOptions {
   bool tls = false;
   /// True if nodes have an access file, so that clients need a token.
   bool access = false;
-  /// True if the access file lets clients use locks. Releases without locks refuse such a file.
+  /// True if the access file lets clients use locks. Versions of ticketd that predate locks reject
+  /// such a file.
   bool locks = false;
   /// Options of every node, such as {"--election-timeout", "500"}.
   std::vector<std::string> options;
@@ -53,8 +54,8 @@ class Cluster {
 
   /// Number of the clients' host. Node n is on host n.
   static constexpr std::size_t kClientHost = 0;
-  /// The exits of a node that was removed from the cluster, a node that refuses to start, and a
-  /// node whose disk failed.
+  /// How a node exits when it was removed from the cluster, when it refuses to start, and when its
+  /// disk has failed.
   static constexpr Ending kRemoved{3, 0}, kRefused{1, 0}, kDiskFailed{74, 0};
   /// How a node ends after kill().
   static constexpr Ending kKilled{0, SIGKILL};
@@ -168,7 +169,7 @@ class Cluster {
              const std::filesystem::path& log = {});
   /// Creates the node's shim, unless it already has one.
   Status make_shim(std::uint32_t number);
-  /// Waits until membership_error(count) finds nothing wrong.
+  /// Waits until membership_error(count) returns an empty string.
   Status wait_voters(std::uint32_t count, Clock::time_point deadline);
   /// Returns an empty string if `count` nodes answer and the leader lists exactly those nodes as
   /// voters. Otherwise describes the problem.

@@ -115,7 +115,7 @@ int run_check(const Arguments& arguments) {
       100 * share(verdict.unknown, verdict.operations), history->faults.size());
   std::printf("read in %.3f s (%.0f operations/s), checked in %.3f s (%.0f operations/s)", read_s,
               operations / read_s, check_s, operations / check_s);
-  std::printf(verdict.searched == 0 ? "\n" : "; %llu sequences by the general checker\n",
+  std::printf(verdict.searched == 0 ? "\n" : "; %llu sequences needed the general checker\n",
               static_cast<unsigned long long>(verdict.searched));
   std::printf("%s", describe(*history, verdict).c_str());
   return verdict.decision == Decision::kValid ? kPassed : kFailed;
@@ -203,7 +203,7 @@ Status choose_nemeses(RunArguments& arguments) {
   return {};
 }
 
-/// Derives `options` from the other arguments. Returns an error for wrong usage.
+/// Fills in `arguments.options` from the other arguments. Returns an error if they are invalid.
 Status complete(RunArguments& arguments) {
   RunOptions& options = arguments.options;
   if (arguments.network != "hosts" && arguments.network != "loopback") {
@@ -352,7 +352,7 @@ void describe_run(CLI::App& command, RunArguments& arguments) {
       std::string("Workloads, separated by commas (default all: ") + kAllWorkloads + ")");
   command.add_option(
       "--protocol", arguments.protocol,
-      "Protocol of the ticket clients: http, redis, or both (default), for half of them each");
+      "Protocol of the ticket clients: http, redis, or an even mix of both (default both)");
   command
       .add_option("--time", arguments.seconds, "How long to inject faults, in seconds (default 30)")
       ->check(CLI::PositiveNumber);
@@ -370,11 +370,11 @@ void describe_run(CLI::App& command, RunArguments& arguments) {
   command
       .add_option("--election-timeout", arguments.election_timeout_ms,
                   "Election timeout of the nodes in milliseconds (default 500); a fault lasts 1 to "
-                  "8 of them")
+                  "8 election timeouts")
       ->check(CLI::Range(50, 60'000));
   command.add_option("--network", arguments.network,
-                     "hosts: each node has its own virtual network (default); loopback: without "
-                     "the faults that need one");
+                     "hosts (default) runs each node on its own virtual host; loopback runs all "
+                     "nodes on the loopback interface, without network faults");
   command.add_flag("--tls", arguments.options.tls,
                    "Members have a cluster key, and clients use TLS; requires openssl");
   command.add_flag("--access", arguments.options.access,
@@ -382,7 +382,7 @@ void describe_run(CLI::App& command, RunArguments& arguments) {
   command.add_option("--ticketd", arguments.options.program,
                      "Path of ticketd (default: next to this program)");
   command.add_option("--results", arguments.results,
-                     "Directory in which the run creates its own (default results)");
+                     "Parent directory for the output of each run (default results)");
 }
 
 void describe_check(CLI::App& command, Arguments& arguments) {

@@ -46,8 +46,8 @@ std::string text_of(const SequenceRequests& sequence) {
     } else if (request.read()) {
       text += "read " + std::to_string(request.end) + " as the next number";
     } else {
-      text += "took the numbers from " + std::to_string(request.begin) + " to before " +
-              std::to_string(request.end);
+      text += "took the numbers from " + std::to_string(request.begin) +
+              " up to but not including " + std::to_string(request.end);
     }
     text += "\n";
   }

@@ -149,9 +149,9 @@ Event composed(const Scanner& in, Fields& fields) {
   const bool ok = event.type == EventType::kOk;
   require(in, take || (!fields.has_count && event.key.empty()),
           "a read must not have a :count or :key");
-  require(in, fields.has_last == ok, ":last is required for :ok, and only allowed there");
+  require(in, fields.has_last == ok, ":last is required in :ok events, and forbidden elsewhere");
   require(in, fields.has_first == (ok && take),
-          ":first is required for the :ok of a take, and only allowed there");
+          ":first is required in the :ok event of a take, and forbidden elsewhere");
   require(in, !ok || !take || event.end > 0, "the :last of a take must be at least 0");
   return event;
 }

@@ -32,7 +32,7 @@ bool precedes(const Placed& a, const Placed& b) {
 
 struct Gap {
   std::uint64_t begin, end;
-  /// Index in placed_ of the first request above the gap.
+  /// Index in placed_ of the first request whose numbers come after the gap.
   std::size_t above;
 };
 
@@ -105,8 +105,8 @@ class Check {
     }
   }
 
-  /// Checks that if a request A returned before a request B was invoked, A does not have the higher
-  /// numbers.
+  /// Checks that numbers follow real time: if request A returned before request B was invoked, A
+  /// must not have higher numbers than B.
   void check_real_time_order() {
     const Placed* latest = nullptr;
     for (const Placed& here : placed_) {
@@ -118,7 +118,8 @@ class Check {
     }
   }
 
-  /// Checks that requests with unknown outcomes can fill the gaps. All must have the same size.
+  /// Checks that the requests of unknown outcome can fill the gaps. Requires that these requests
+  /// all have the same size.
   void fill_gaps() {
     if (unknown_.empty()) {
       for (const Gap& gap : gaps_) {
@@ -130,15 +131,16 @@ class Check {
     for (const Gap& gap : gaps_) {
       const std::uint64_t missing = gap.end - gap.begin;
       if (missing % unknown_count_ != 0) {
-        found(numbers(gap.begin, gap.end) + " skipped, which is not a multiple of " +
+        found(numbers(gap.begin, gap.end) +
+                  " skipped, but the size of this gap is not a multiple of " +
                   std::to_string(unknown_count_) + ", the size of all unknown requests",
               {placed_[gap.above].operation});
       }
       units += missing / unknown_count_;  // cannot overflow, because gaps do not overlap
     }
     if (units > unknown_.size()) {
-      found("the skipped numbers, first " + numbers(gaps_.front().begin, gaps_.front().end) +
-                ", need " + std::to_string(units) + " unknown requests for " +
+      found("filling the gaps (first gap: " + numbers(gaps_.front().begin, gaps_.front().end) +
+                ") needs " + std::to_string(units) + " unknown requests of size " +
                 std::to_string(unknown_count_) + ", but the history has only " +
                 std::to_string(unknown_.size()),
             {placed_[gaps_.front().above].operation});
@@ -163,8 +165,8 @@ class Check {
       for (std::uint64_t unit = gap.begin; unit < gap.end; unit += unknown_count_, ++next) {
         if (unknown_[next].invoked_ns <= first_above.returned_ns) continue;
         found(numbers(unit, unit + unknown_count_) +
-                  " skipped: the unknown request that is left for it was invoked after a request"
-                  " above had returned",
+                  " skipped: the only unknown requests left to fill this gap were invoked after a"
+                  " higher number was returned",
               {unknown_[next].operation, first_above.operation});
         return;
       }

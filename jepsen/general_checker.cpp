@@ -70,7 +70,8 @@ class Search {
   Finding explain(Decision decision) const {
     const std::string where = "the best attempt placed " + std::to_string(best_count_) + " of " +
                               std::to_string(known_.size()) + " known requests, up to number " +
-                              std::to_string(best_number_) + "; then none of these fits";
+                              std::to_string(best_number_) +
+                              "; none of these requests can come next";
     if (decision == Decision::kUndecided) {
       return {"undecided after " + std::to_string(states_at_end_) + " states: " + where,
               best_left_};
@@ -79,8 +80,8 @@ class Search {
   }
 
  private:
-  /// A state on the path, and the step `by` that led to it. The possible next steps begin at
-  /// steps_[first], and those before steps_[next] have already been tried.
+  /// One state on the search path. `by` is the step that led to the state. The state's possible
+  /// next steps begin at steps_[first], and steps_[next] is the first one not tried yet.
   struct Frame {
     Step by;
     std::size_t first, next;
@@ -114,8 +115,8 @@ class Search {
     if (!path_.empty()) undo(left.by);
   }
 
-  /// Appends the possible next steps. Returns an index into known_. The requests from that index on
-  /// can be ignored for now: they are all unplaced, and were invoked too late to come next.
+  /// Appends the possible next steps to steps_. Returns the index in known_ of the first request
+  /// that was invoked too late to come next. That request and all later ones are still unplaced.
   std::size_t list_steps() {
     const std::size_t first = steps_.size();
     std::int64_t first_return_ns = kNever;

@@ -27,7 +27,7 @@ struct Operation {
   std::int64_t invoked_ns = 0;
   /// kNever if the outcome is unknown.
   std::int64_t returned_ns = kNever;
-  /// As in Event. Both are 0 unless the outcome is kOk.
+  /// The answer; see Event::begin and Event::end. Both are 0 unless the outcome is kOk.
   std::uint64_t begin = 0, end = 0;
   /// Line of the invocation in the history file, counted from 1.
   std::uint32_t line = 0;
@@ -37,7 +37,7 @@ struct Operation {
   std::uint32_t key = 0;
   std::uint32_t count = 1;
   std::uint32_t error = 0;
-  /// As in Event.
+  /// Id of the pipeline that contains the operation, or 0 if there is none.
   std::uint32_t pipeline = 0;
   std::uint16_t node = 0;
   Function function = Function::kTake;

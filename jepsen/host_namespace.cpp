@@ -33,9 +33,8 @@ auto run_in_thread(Work work) {
   return *std::move(result);
 }
 
-/// Returns true if this process may create network namespaces. Tries it in a child process instead
-/// of a thread. This process may have to enter a user namespace next, which requires it to be
-/// single-threaded.
+/// Returns true if this process may create network namespaces. Tries it in a child process, not in
+/// a thread, because this process must stay single-threaded to enter a user namespace later.
 bool may_make_network_namespaces() {
   const pid_t child = ::fork();
   if (child == 0) ::_exit(::unshare(CLONE_NEWNET) == 0 ? 0 : 1);
@@ -90,7 +89,8 @@ Result<Descriptor> open_tun() {
   Descriptor tun(::open(kTunPath, O_RDWR | O_NONBLOCK | O_CLOEXEC));
   if (!tun) {
     return system_error(std::string("cannot open ") + kTunPath +
-                        " (virtual hosts need it: modprobe tun; chmod 666 for use without root)");
+                        " (virtual hosts need it; run modprobe tun, and chmod 666 the device "
+                        "to allow users other than root)");
   }
   ifreq request = request_for(kDevice);
   request.ifr_flags = IFF_TUN | IFF_NO_PI;

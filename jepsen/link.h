@@ -60,8 +60,9 @@ class Link {
   static constexpr std::uint64_t kBacklogBytes = 256 << 10;
 
   const LinkFaults& faults() const { return faults_; }
-  /// Packets that are sent from now on do not wait for earlier ones, so a healed link is fast
-  /// immediately. Probabilities must be from 0 to 1, and delays must not be negative.
+  /// Replaces the link's faults. New packets do not queue behind packets that were delayed earlier,
+  /// so healing takes effect immediately. Probabilities must be from 0 to 1, and delays must not be
+  /// negative.
   void set_faults(const LinkFaults& faults);
 
   /// Call this when a packet enters the link. Returns zero, one or two arrivals, which are valid

@@ -50,9 +50,9 @@ Status check_stalled_logs(FaultContext& context, std::vector<std::string>& failu
   for (const auto& [node, pipe] : std::exchange(context.stalled_logs, {})) {
     const std::string who = "node " + std::to_string(node);
     if (!cluster.wait_responsive(node)) {
-      failures.push_back(who + " does not serve while its log blocks");
+      failures.push_back(who + " does not serve requests while its logging is blocked");
     } else if (cluster.stop(node) != Ending{}) {
-      failures.push_back(who + " does not stop cleanly while its log blocks");
+      failures.push_back(who + " does not stop cleanly while its logging is blocked");
     }
     cluster.kill(node);
     std::filesystem::remove(pipe_of(cluster, node));

@@ -75,7 +75,7 @@ std::string io_error(FaultContext& context) {
   return fail_disk(context, random_node(context).front(), shim::kWrite | shim::kSync);
 }
 
-/// Only one fsync fails. The next one would succeed without making the lost data durable.
+/// Fails a single fsync. As on Linux, a retry would succeed without making the lost data durable.
 std::string fsync_error(FaultContext& context) {
   return fail_disk(context, random_node(context).front(), shim::kSync, 1);
 }
@@ -123,8 +123,8 @@ bool damage(const fs::path& path, std::uint64_t bits, Random& random) {
   return file.good();
 }
 
-/// Flips bits in one of a node's files. Stops the node cleanly first. After a crash, the node would
-/// mistake damage to the journal's last record for a torn write (docs/storage.md).
+/// Flips bits in one of a node's files. Stops the node cleanly first, because after a crash the
+/// node would mistake damage to the last journal record for a torn write (docs/storage.md).
 std::string bit_rot(FaultContext& context) {
   Cluster& cluster = context.cluster;
   const std::uint32_t node = random_node(context).front();
@@ -255,7 +255,7 @@ Status recover_corrupted(FaultContext& context, std::vector<std::string>& failur
     const std::string output = log_since(cluster.log(node), size_before);
     if (cluster.running(node) || ending != Cluster::kRefused || !names_damage(output)) {
       failures.push_back("node " + std::to_string(node) +
-                         " must refuse damaged files with code 1 and name the damage, but it " +
+                         " should report its damaged files and exit with code 1, but it " +
                          (cluster.running(node) ? "hangs" : "exited " + describe(ending)) +
                          "; see " + cluster.log(node).string());
     }

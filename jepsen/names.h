@@ -24,8 +24,8 @@ class Names {
   std::uint32_t size() const { return static_cast<std::uint32_t>(ends_.size() - 1); }
 
  private:
-  /// The slot is empty if `id_plus_one` is 0. The hash avoids most string comparisons, each of
-  /// which is a cache miss.
+  /// A hash table slot, which is empty if `id_plus_one` is 0. Storing the hash avoids most string
+  /// comparisons, each of which would be a cache miss.
   struct Slot {
     std::uint32_t hash = 0;
     std::uint32_t id_plus_one = 0;
@@ -35,7 +35,7 @@ class Names {
 
   std::string texts_;  // all strings, one after the other
   std::vector<std::uint64_t> ends_;
-  std::vector<Slot> slots_;  // their number is a power of two, and at most half are used
+  std::vector<Slot> slots_;  // the size is a power of two; at most half of the slots are used
 };
 
 }  // namespace ticketd::jepsen

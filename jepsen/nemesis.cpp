@@ -83,7 +83,7 @@ std::string partition_ring(FaultContext& context) {
   return "ring of " + node_names(ring);
 }
 
-/// The leader can only send, or only receive.
+/// Cuts the leader's links in one direction, so that it can either only send or only receive.
 std::string partition_one_way(FaultContext& context) {
   const Nodes some = leader(context);
   const bool receives_nothing = context.random.chance(1, 2);
@@ -185,8 +185,8 @@ std::string restarts(FaultContext& context) {
     std::this_thread::sleep_for(
         milliseconds(all ? context.random.between(250, 900) : context.random.between(5, 200)));
   }
-  return std::to_string(rounds) + (all ? " restarts of all, " : " restarts of one, ") +
-         std::to_string(slow.delay / milliseconds(1)) + " ms";
+  return std::to_string(rounds) + (all ? " restarts of all nodes, " : " restarts of one node, ") +
+         std::to_string(slow.delay / milliseconds(1)) + " ms link delay";
 }
 
 /// Restarts one node after the other, like an upgrade.
@@ -259,8 +259,7 @@ std::vector<Nemesis> with_machine_nemeses(std::vector<Nemesis> nemeses) {
   return nemeses;
 }
 
-/// After a removal, lets the node join again with an empty disk. Does nothing if it is still a
-/// member.
+/// Wipes a removed node and lets it join again. Does nothing if the node is still a member.
 Status rejoin(FaultContext& context, std::uint32_t node) {
   constexpr milliseconds kExitTimeout(5000);
   Cluster& cluster = context.cluster;
@@ -274,7 +273,7 @@ Status rejoin(FaultContext& context, std::uint32_t node) {
   return cluster.join(node, all_except(context, {node}).front());
 }
 
-/// Returns a failure message, or an empty string if the harness killed the node.
+/// Returns a failure message that says how the node exited, or "" if the harness killed it.
 std::string unexpected_exit(FaultContext& context, std::uint32_t node) {
   const Ending ending = context.cluster.ending(node).value_or(Ending{});
   if (ending == Cluster::kKilled) return "";

@@ -39,7 +39,8 @@ class NodeClient : public TicketClient {
   void answered(std::uint32_t node, std::size_t which, const Answer& answer);
   void follow(std::uint32_t node);
   void failed(Connection::Failure failure, const std::string& why);
-  /// Reports the replies in Attempt::unchanged, because their requests will not be sent again.
+  /// Reports the replies that were held back in Attempt::unchanged. Call this once it is clear that
+  /// their requests will not be sent again.
   void report_unchanged();
   /// Reports the reply to one request. The attempt ends when all replies have been reported.
   void report(std::size_t which, const Reply& reply);

@@ -15,8 +15,8 @@
 
 namespace ticketd::jepsen {
 
-/// Changes apply to the running process immediately, and to later processes of the node as well.
-/// Not thread-safe.
+/// Injects disk and clock faults into one node. Changes affect the running process immediately, and
+/// stay in effect when the node restarts. Not thread-safe.
 class NodeShim {
  public:
   using Nanoseconds = std::chrono::nanoseconds;
@@ -43,7 +43,7 @@ class NodeShim {
   std::uint64_t synced() const { return control_->disk.synced.load(); }
   /// Delays each sync by this long, but at most an hour.
   void slow_syncs(std::chrono::microseconds delay);
-  /// Blocks these calls until heal().
+  /// Blocks calls of the kinds in `operations` until heal().
   void hang(shim::Operations operations = ~shim::kRead);
   std::uint32_t hanging() const { return control_->disk.hanging.load(); }
 

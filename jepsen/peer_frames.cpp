@@ -26,9 +26,8 @@ unsigned char byte(std::string_view text, std::size_t at) {
   return static_cast<unsigned char>(text[at]);
 }
 
-/// Calls `take` for each frame of this type until `take` returns true. Returns false if `take`
-/// never does. `take` receives the part of the frame's payload that is in this packet, and the
-/// length of the whole payload.
+/// Calls `take` for each frame of this type, and returns true as soon as one call returns true.
+/// `take` gets the part of the frame's payload that is in this packet, and the full payload length.
 template <class Take>
 bool any_frame(const unsigned char* packet, std::size_t bytes, unsigned char type, Take take) {
   const std::string_view carried = tcp_payload(packet, bytes);
@@ -36,7 +35,7 @@ bool any_frame(const unsigned char* packet, std::size_t bytes, unsigned char typ
        at = carried.find(kMagic, at + kMagic.size())) {
     const std::string_view frame = carried.substr(at);
     if (frame.size() < kFrameHeaderBytes || byte(frame, kTypeOffset) != type) continue;
-    // One of the length's four bytes is enough, because these messages are short.
+    // Read only the low byte of the 4-byte length, because these messages are short.
     if (take(frame.substr(kFrameHeaderBytes), byte(frame, kLengthOffset))) return true;
   }
   return false;

@@ -32,7 +32,8 @@ template <class Value>
 struct OldValue {
   std::uint64_t until;
   Value value;
-  /// True if the sync of the change `until` failed. Later syncs do not make that change durable.
+  /// True if syncing the change that replaced this value failed. Later syncs do not make that
+  /// change durable.
   bool sync_failed = false;
 };
 
@@ -74,7 +75,7 @@ void add_write(AtRisk& risk, const Record& record) {
   risk.sizes.push_back({record.sequence, record.old_size, false});
 }
 
-/// Drops each old value that a durable value has replaced. A power cut cannot bring it back.
+/// Drops the old values whose replacements are now durable. A power cut cannot bring them back.
 template <class Value>
 void mark_durable(std::vector<OldValue<Value>>& old_values, std::uint64_t sequence) {
   const auto last = std::find_if(
@@ -122,7 +123,7 @@ template <class Value>
 const Value* pick_old_value(const std::vector<OldValue<Value>>& old_values, std::uint64_t chance,
                             Random& random) {
   if (old_values.empty() || !random.chance(chance, 64)) return nullptr;
-  // If everything is lost, go back as far as possible.
+  // If the power cut loses every change, revert to the oldest value.
   const std::uint64_t which = chance == 64 ? 0 : random.below(old_values.size());
   return &old_values[static_cast<std::size_t>(which)].value;
 }

@@ -40,8 +40,8 @@ std::vector<std::string> merged_environment(const std::vector<std::string>& more
   return all;
 }
 
-/// Everything that the child needs, prepared before the fork. The child of a process with several
-/// threads may do little more than make system calls.
+/// Everything that the child needs. It is prepared before fork(), because the child of a
+/// multithreaded process may only call async-signal-safe functions.
 struct Prepared {
   char* const* arguments;
   char* const* environment;

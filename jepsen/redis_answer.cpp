@@ -79,7 +79,7 @@ std::optional<std::string> moved_to(std::string_view error) {
   return std::string(error.substr(space + 1));
 }
 
-/// Returns true if this is the correct error for an invalid request.
+/// Returns true if the request is invalid and `error` is the error that it should get.
 bool is_due(const TicketRequest& request, std::string_view error) {
   return request.invalid() && error.starts_with("ERR ") &&
          error.starts_with("ERR unknown command ") == request.unsupported;

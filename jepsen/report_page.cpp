@@ -52,7 +52,7 @@ const char* decision_text(Decision decision) {
     case Decision::kViolated:
       return "The tickets are not linearizable";
     default:
-      return "Whether the tickets are linearizable could not be decided";
+      return "The checker could not decide whether the tickets are linearizable";
   }
 }
 
@@ -115,7 +115,8 @@ std::string findings(const History& history, const Verdict& verdict) {
   result += legend({{"ok", "answered"}, {"failed", "failed"}, {"unknown", "outcome unknown"}});
   result +=
       "<p class=\"soft\">Each row is a process, and each bar an operation from its invocation to "
-      "its return. Framed: operations of the finding. Faint: others of the same sequence.</p>\n";
+      "its return. Outlined bars belong to the finding. Faint bars are other operations on the "
+      "same sequence.</p>\n";
   const std::size_t drawn = std::min(kFindingsDrawn, verdict.findings.size());
   for (std::size_t at = 0; at < drawn; ++at) {
     result += "<h3>" + escaped_html(verdict.findings[at].what) + "</h3>\n";
@@ -128,7 +129,7 @@ std::string findings(const History& history, const Verdict& verdict) {
 std::string charts(const History& history, const std::vector<FaultWindow>& windows) {
   std::string result = "<h2>Over time</h2>\n";
   if (!windows.empty()) {
-    result += "<h3>Faults, until links worked and a majority was running</h3>\n";
+    result += "<h3>Faults, from injection to healing</h3>\n";
     result += legend({{"process", "processes and members"},
                       {"network", "network"},
                       {"machine", "disks and clocks"}});

@@ -7,8 +7,8 @@
 
 namespace ticketd::jepsen {
 
-/// One resource for each lock. A resource rejects a fencing number (`number`) that is lower than
-/// the highest token it has accepted.
+/// Simulates one protected resource per lock. A resource rejects any fencing number below the
+/// highest one that it has accepted.
 class Resources {
  public:
   bool use(const std::string& lock, std::int64_t number) {

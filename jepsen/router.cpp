@@ -119,7 +119,7 @@ void Router::route(std::size_t from, unsigned char* packet, std::size_t bytes) {
   if (to >= tuns_.size()) return;
   const std::size_t link = link_between(from, to);
   const std::int64_t now = now_ns();
-  // At most two: one for the packet, and one for its duplicate.
+  // A packet arrives at most twice: the original and one duplicate.
   Arrival arrivals[2];
   std::size_t count = 0;
   {

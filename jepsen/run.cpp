@@ -98,7 +98,7 @@ Status inject_faults(const RunOptions& options, FaultContext& context, Clients& 
   return heal(context, failures, [] {});
 }
 
-/// Returns null for the loopback.
+/// Creates the virtual network. Returns null if the run uses the loopback interface.
 Result<std::unique_ptr<Network>> make_network(const RunOptions& options) {
   if (options.loopback) return std::unique_ptr<Network>();
   const Status allowed = allow_namespaces();
@@ -106,7 +106,7 @@ Result<std::unique_ptr<Network>> make_network(const RunOptions& options) {
                               : allowed.error();
   if (network.ok()) return network;
   return Error{network.error().message +
-               "\n--network loopback runs without, but has only the faults that need no network"};
+               "\n--network loopback runs without virtual hosts, but cannot inject network faults"};
 }
 
 /// Returns the smallest database size that is enough for the run. With a small database, nodes

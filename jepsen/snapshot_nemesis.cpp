@@ -20,7 +20,8 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// If a chunk of a snapshot hits a full disk, the leader sends it again only after 20 s.
+// kInstallTimeout is long because the leader waits 20 s before it resends a snapshot chunk that hit
+// a full disk.
 constexpr std::chrono::seconds kCompactTimeout(120), kInstallTimeout(60);
 constexpr const char *kExited = "exited by itself", *kNoSnapshot = "receives no snapshot";
 
@@ -171,8 +172,8 @@ void check_left_behind(FaultContext& context, std::vector<std::string>& failures
     bool installed = false;
     while (!installed && Cluster::Clock::now() < deadline) {
       const auto answer = context.cluster.status(node);
-      // The node had no entry after `last`, so it cannot have compacted this far without a
-      // snapshot.
+      // The node's log ended at or before `last`, so a higher compacted index proves that the node
+      // installed a snapshot.
       installed = answer && answer->compacted_index > last;
     }
     if (!installed) {

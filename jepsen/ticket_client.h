@@ -35,7 +35,7 @@ struct TicketRequest {
 struct Reply {
   /// kOk, kFail (certainly without effect) or kInfo (outcome unknown).
   EventType type = EventType::kInfo;
-  /// As in Event.
+  /// The answer; see Event::begin and Event::end.
   std::uint64_t begin = 0, end = 0;
   /// Number of the node that answered, or 0 if none did.
   std::uint32_t node = 0;

@@ -13,7 +13,7 @@ using std::chrono::milliseconds;
 
 struct Halves {
   std::uint32_t voter;
-  /// The disks of `late` hang, so `early` campaigns first.
+  /// The two halves of the cluster. `early` campaigns first, because the disks of `late` hang.
   Nodes early, late;
 };
 
@@ -40,8 +40,8 @@ void set_links(FaultContext& context, const Nodes& some, std::uint32_t to,
   for (const std::uint32_t node : some) context.network->links().set_faults(node, to, faults);
 }
 
-/// Disconnects the halves from each other. Slows down the links from `early` to the voter, so that
-/// `late` can begin its campaign in the meantime.
+/// Disconnects the two halves from each other. Also delays the packets from the `early` half to the
+/// voter, which gives the `late` half time to begin its own campaign.
 void separate(FaultContext& context, const Halves& parts) {
   for (const std::uint32_t node : parts.late) set_links(context, parts.early, node, cut());
   for (const std::uint32_t node : parts.early) set_links(context, parts.late, node, cut());
@@ -51,8 +51,8 @@ void separate(FaultContext& context, const Halves& parts) {
   set_links(context, parts.early, parts.voter, far);
 }
 
-/// Cuts the leader off from the clients for a while. Otherwise the leader would have entries that
-/// the others lack, and would refuse to vote for them.
+/// Cuts the leader off from the clients briefly, so that the followers catch up. Otherwise the
+/// leader would have a longer log than the followers, and would refuse to vote for them.
 void let_followers_catch_up(FaultContext& context, std::uint32_t leader) {
   context.network->links().set_faults(Cluster::kClientHost, leader, cut());
   std::this_thread::sleep_for(context.election_timeout * 3 / 10);
@@ -67,13 +67,13 @@ bool restart(FaultContext& context, std::uint32_t node) {
   return context.cluster.start(node).ok();
 }
 
-/// Lets `late` ask for the voter's vote. This happens after the voter has voted for `early`, but
-/// before `early` has reconnected to the restarted voter.
+/// Restarts the voter, and lets the `late` half request its vote before the `early` half can
+/// reconnect. Call this after the voter has voted for the `early` half.
 void start_late_candidates(FaultContext& context, const Halves& parts) {
   Router& links = context.network->links();
   if (!restart(context, parts.voter)) return;
-  // The first connection that the voter accepts is from `late`, because `early` needs three trips
-  // over its slow links to connect.
+  // The `late` half connects to the voter first, because the handshake of the `early` half needs
+  // three trips over its slow links.
   links.wait_for_packet(parts.voter, accepts_connection, context.election_timeout);
   std::this_thread::sleep_for(context.election_timeout / 40);
   for (const std::uint32_t node : parts.late) context.cluster.shim(node)->heal();

@@ -141,7 +141,8 @@ class Workload::Client {
     ask(random_requests(kind_, all_.random_, all_.keys_), false);
   }
 
-  /// `open` is true if the outcome of an earlier attempt is still unknown.
+  /// Sends the requests to a random node. `open` is true if this is a retry and the outcome of an
+  /// earlier attempt is still unknown.
   void ask(std::vector<TicketRequest> requests, bool open) {
     asked_ = std::move(requests);
     left_ = asked_.size();
@@ -162,7 +163,7 @@ class Workload::Client {
     if (--left_ == 0) schedule_next(open);
   }
 
-  /// Returns true if the outcome is still unknown.
+  /// Records the reply in the history. Returns true if the request's outcome is still unknown.
   bool record(std::size_t which, bool open, const Reply& reply) {
     const bool read = asked_[which].function == Function::kRead;
     Event completion = event(reply.type, which);
@@ -175,7 +176,7 @@ class Workload::Client {
     all_.recorder_.report(completion);
     all_.count(completion.type);
     if (completion.type == EventType::kInfo) processes_[which] = all_.new_process();
-    // If this attempt failed, an earlier one may still have taken effect, so leave `open` as is.
+    // A failed attempt leaves `open` unchanged, because an earlier attempt may have taken effect.
     if (completion.type != EventType::kFail) open = completion.type == EventType::kInfo;
     ask_again(asked_[which], open, completion.type);
     return open;

@@ -30,8 +30,8 @@ enum class WorkloadKind : std::uint8_t {
   kSequences,  ///< single tickets and reads of a few named sequences
   kRanges,     ///< ranges with idempotency keys; unknown outcomes are retried at the end
   kRetries,    ///< single tickets with idempotency keys; unknown outcomes are retried immediately
-  /// pipelined requests, some of them invalid; a pipeline has either takes and reads of one named
-  /// sequence, or takes of the unnamed sequence
+  /// Pipelined requests, some of them invalid. Each pipeline uses one sequence. It takes tickets,
+  /// and also reads if the sequence is named.
   kPipelines,
 };
 

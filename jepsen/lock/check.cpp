@@ -1,7 +1,7 @@
-// A number is *outdated* once an answer has shown that it no longer holds its lock: a larger number
-// was granted, or the number was released or refused. Most checks compare that moment with the
-// requests for the number. A request that is sent later must not succeed, and the moment must not
-// come while the holder may still rely on the lock.
+// Each grant of a lock has a fencing number. The number becomes *outdated* when an answer shows
+// that the grant has ended: a larger number was granted, or this number was released or refused.
+// The checks enforce two main rules. A request that is sent with an outdated number must not
+// succeed. A number must not become outdated while its holder may still rely on the lock.
 #include "jepsen/lock/check.h"
 
 #include <algorithm>
@@ -30,7 +30,8 @@ bool was_not_done(const Step& step) {
   return step.type == EventType::kFail && step.error != kRefused;
 }
 
-/// Returns the number below which the step shows all numbers of its lock to be outdated, or 0.
+/// Returns n if the step proves that all fencing numbers below n are outdated for its lock. Returns
+/// 0 if the step proves nothing.
 std::int64_t outdates_below(const Step& step) {
   if (confirms(step)) return step.number;
   const bool ends = is_ok(step, Function::kRelease) ||
@@ -38,7 +39,8 @@ std::int64_t outdates_below(const Step& step) {
   return ends ? step.number + 1 : 0;
 }
 
-/// Checks the steps of one lock. They are indices in History::steps, in the order of their answers.
+/// Checks the steps of one lock. run() takes the steps as indices into History::steps, sorted by
+/// the time of their answers.
 class LockChecker {
  public:
   LockChecker(const History& history, const tree::FaultTimes& clock_faults, Verdict& verdict)
@@ -53,11 +55,11 @@ class LockChecker {
   }
 
  private:
-  /// The life of one number.
+  /// Everything that happened with one fencing number.
   struct Hold {
     /// The successful takes and renewals.
     std::vector<std::uint32_t> confirmations;
-    /// When the first release was sent that may have taken effect.
+    /// Send time of the first release request that may have taken effect.
     std::int64_t released_ns = kNever;
     /// The first write that the resource rejected.
     std::optional<std::uint32_t> rejection;
@@ -81,18 +83,18 @@ class LockChecker {
     }
   }
 
-  /// Returns the first step that shows the number to be outdated.
+  /// Returns the first step that proves that this fencing number is outdated.
   std::optional<std::uint32_t> outdated_by(std::int64_t number) const {
     const auto found = outdated_.upper_bound(number);
     return found == outdated_.end() ? std::nullopt : std::optional(found->second);
   }
 
-  /// Checks that an outdated number has no success. This must be true even if clocks are wrong.
+  /// Checks that no request succeeds with an outdated fencing number, even if clocks are wrong.
   void check_order(std::uint32_t at) {
     const Step& here = step(at);
     const bool releases = is_ok(here, Function::kRelease);
     if (!releases && !confirms(here)) return;
-    // A repeated release gets the answer of the first one.
+    // A retried release repeats the first release's answer, so use the first one's send time.
     const std::int64_t sent_ns = releases ? holds_.at(here.number).released_ns : here.invoked_ns;
     const auto outdated = outdated_by(here.number);
     if (!outdated || step(*outdated).time_ns >= sent_ns) return;
@@ -142,7 +144,8 @@ class LockChecker {
     }
   }
 
-  /// Each client takes its lock once more at the end of the run, so this needs no time limit.
+  /// Checks that some client gets the lock after the last fault. No time limit is needed, because
+  /// each client takes its lock once more at the end of the run.
   void check_service(const std::vector<std::uint32_t>& steps) {
     const std::int64_t calm_ns = history_.faults.empty() ? 0 : history_.faults.back().time_ns;
     const bool served = std::ranges::any_of(steps, [&](std::uint32_t at) {
@@ -156,12 +159,13 @@ class LockChecker {
   const tree::FaultTimes& clock_faults_;
   Verdict& verdict_;
   std::map<std::int64_t, Hold> holds_;
-  /// For some numbers, the first step that shows all smaller numbers to be outdated. Larger numbers
-  /// have later steps.
+  /// Maps n to the first step that proves that all fencing numbers below n are outdated. Larger
+  /// keys map to later steps.
   std::map<std::int64_t, std::uint32_t> outdated_;
 };
 
-/// All locks share one counter, so this compares the numbers of different locks too.
+/// Checks that no fencing number is granted to two owners. All locks share one counter, so the
+/// check covers all locks together.
 void check_owners(const History& history, std::vector<Finding>& findings) {
   std::map<std::int64_t, std::uint32_t> first_take;
   for (std::uint32_t at = 0; at < history.steps.size(); ++at) {
@@ -187,7 +191,8 @@ Verdict check(const History& history) {
     if (was_not_done(step)) ++verdict.failed;
     if (step.type == EventType::kInfo) ++verdict.unknown;
   }
-  // A node that is joining may not know the log format yet, so one such answer proves nothing.
+  // Skip the checks only if no lock was ever granted. An "unsupported" answer alone proves nothing,
+  // because a joining node may not know the log format yet.
   verdict.is_supported =
       std::ranges::any_of(history.steps, confirms) ||
       std::ranges::none_of(history.steps, [](const Step& s) { return s.error == kUnsupported; });

@@ -19,14 +19,15 @@ struct Verdict {
   std::uint64_t handovers = 0;
   /// Number of writes that the resources rejected.
   std::uint64_t rejected = 0;
-  /// False if the cluster's release or log format has no locks. There are no findings then.
+  /// False if the cluster's ticketd version or log format does not support locks. In that case
+  /// there are no findings.
   bool is_supported = true;
 
   bool good() const { return findings.empty(); }
 };
 
-/// Takes O(n log n). No check depends on how fast the machine is, because a request is recorded
-/// before it is sent, and an answer after it has arrived.
+/// Checks the history in O(n log n). A slow machine cannot cause false findings, because clients
+/// record each request before sending it, and each answer after receiving it.
 Verdict check(const History& history);
 
 /// Returns several lines: the totals, the decision, then each finding with its steps.

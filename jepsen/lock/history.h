@@ -26,13 +26,14 @@ inline constexpr std::string_view kTitle = "; what clients of the locks did";
 
 /// Time to live in all requests.
 inline constexpr std::chrono::milliseconds kTtl{2000};
-/// A client relies on its lock for this long after sending a successful request. docs/locks.md
-/// recommends the margin of a tenth.
+/// A client relies on its lock for this long after sending a successful request. This leaves the
+/// 10% safety margin that docs/locks.md recommends.
 inline constexpr std::chrono::milliseconds kTrustTime = kTtl * 9 / 10;
 
-/// The error of a 409: the client does not hold the lock. Other errors say nothing about the lock.
+/// Step::error for HTTP status 409, which means that the client does not hold the lock. Other
+/// errors say nothing about who holds it.
 inline constexpr std::string_view kRefused = "refused";
-/// The error of a node whose release or log format has no locks.
+/// Step::error if the node's ticketd version or log format does not support locks.
 inline constexpr std::string_view kUnsupported = "unsupported";
 
 }  // namespace ticketd::jepsen::lock

@@ -24,7 +24,8 @@ std::string encode(const Step& step, std::chrono::milliseconds wait, const Addre
       client::HttpRequest{.method = method, .target = target, .host = host, .token = token});
 }
 
-/// Returns false if the body of a 200 is wrong.
+/// Reads the fencing number from the body of a 200 response. Returns false if the number is
+/// invalid, or if a renewal returned a different number.
 bool take_number(std::string_view body, Step& step) {
   if (step.function == Function::kRelease) return true;
   const std::int64_t number = client::parse_number<std::int64_t>(body).value_or(0);

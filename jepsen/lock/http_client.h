@@ -15,8 +15,8 @@
 
 namespace ticketd::jepsen::lock {
 
-/// Sets the type, the error and the number of `step` from the answer to its request. Returns an
-/// error if ticketd never gives this answer.
+/// Sets the type, error and number of `step` from `answer`. Returns an error if a correct ticketd
+/// would never give this answer.
 Status interpret(const client::HttpAnswer& answer, Step& step);
 
 /// A blocking client that keeps one connection to each node. Its sockets belong to the network
@@ -28,8 +28,9 @@ class HttpClient {
   /// `nodes` are IP addresses and HTTP ports, starting with node 1.
   HttpClient(std::vector<Address> nodes, Credentials credentials);
 
-  /// Sends the request in `step` to Step::node, and stores the outcome in `step`. A take waits in
-  /// the queue for up to `wait`. Returns an error if ticketd never gives the answer.
+  /// Sends the request in `step` to Step::node, and stores the outcome in `step`. A request to take
+  /// a lock waits in the lock's queue for up to `wait`. Returns an error if the answer is
+  /// malformed.
   Status ask(Step& step, std::chrono::milliseconds wait, Clock::time_point deadline);
 
   /// Breaks all connections. The outcome of a pending request is unknown.

@@ -11,7 +11,7 @@ namespace ticketd::jepsen::lock {
 struct Usage {
   const char* lock;
   std::uint64_t hold_ms_max;
-  /// A holder stalls in one of this many turns.
+  /// On average, a holder stalls once per this many acquisitions of the lock.
   std::uint64_t turns_per_stall;
 };
 
@@ -20,16 +20,17 @@ namespace {
 using Clock = HttpClient::Clock;
 using std::chrono::milliseconds;
 
-/// One lock is held across faults, and needs renewals. The other one changes hands often.
+/// The lock "long" is held across faults and needs renewals. The lock "short" changes hands often.
 constexpr Usage kUsages[] = {{"long", 4000, 4}, {"short", 100, 40}};
 constexpr std::uint32_t kClientsPerLock = 3;
-/// A holder renews its lock when it can rely on it for less than this.
+/// A holder renews its lock when less than this much of kTrustTime remains.
 constexpr milliseconds kRenewalMargin = kTrustTime * 3 / 4;
 constexpr std::size_t kMalformedMax = 10;
 
 }  // namespace
 
-/// Follows docs/locks.md, except that it sometimes stalls, and sometimes sends an old number.
+/// A lock client that follows docs/locks.md, except that it sometimes stalls while it holds the
+/// lock, and sometimes sends an old fencing number.
 class Workload::Client {
  public:
   Client(Workload& all, std::uint32_t process, const Usage& usage,
@@ -77,8 +78,8 @@ class Workload::Client {
     } while (Clock::now() < end && all_.stage_ == Stage::kRunning);
   }
 
-  /// Acts like a process that is paused between looking at its clock and writing. The renewal
-  /// afterwards may arrive just before or after the lock expires.
+  /// Simulates a holder that is paused between checking its clock and writing to the resource. The
+  /// holder then sends a renewal, which may arrive just before or just after the lock expires.
   void stall() {
     const auto end = trusted_until_ + milliseconds(random_.between(100, 1000));
     while (Clock::now() < end && all_.stage_ == Stage::kRunning) pause(10, 50);
@@ -86,14 +87,14 @@ class Workload::Client {
     ask(Function::kRenew, number_);
   }
 
-  /// Sends a request of the previous turn, as if the network had delayed it until now. The owner
-  /// matches, so only the number protects the lock.
+  /// Sends a renewal or release with the client's previous fencing number, as if the network had
+  /// delayed it. The owner still matches, so the server must reject it because of the number.
   void send_delayed(std::int64_t number) {
     ask(random_.chance(1, 2) ? Function::kRenew : Function::kRelease, number);
   }
 
-  /// Repeats the release until it is answered. Otherwise the next take could return the same
-  /// number, and the release could take effect after that.
+  /// Retries the release until it is answered. Otherwise the client could take the lock again with
+  /// the same number, and then lose it to the delayed release.
   void release() {
     while (all_.stage_ != Stage::kAbandoned) {
       const Step released = ask(Function::kRelease, number_);
@@ -113,7 +114,8 @@ class Workload::Client {
   Step ask(Function function, std::int64_t number) {
     const bool waits = function == Function::kTake && random_.chance(3, 4);
     const milliseconds wait(waits ? random_.between(50, 3000) : 0);
-    // With a short timeout, the next request may overtake this one.
+    // If the timeout is short, the client may give up and send its next request while this one is
+    // still in flight.
     const milliseconds timeout(random_.between(200, 3000));
     Step step = make_step(function, number);
     step.type = EventType::kInvoke;
@@ -156,7 +158,7 @@ class Workload::Client {
   const std::size_t nodes_;
   Random random_;
   HttpClient http_;
-  /// The number of the last successful take.
+  /// Fencing number from the last time that the client took the lock.
   std::int64_t number_ = tree::kNone;
   Clock::time_point trusted_until_;
 };

@@ -1,4 +1,4 @@
-// Clients that take, wait for, renew and release locks, and write to the resources behind them.
+// Clients that take, wait for, renew and release locks, and write to the protected resources.
 #pragma once
 
 #include <atomic>
@@ -35,8 +35,8 @@ class Workload {
 
   /// Tells each client to take and release its lock once more, and then to stop. Does not wait.
   void wind_down() { stage_ = Stage::kEnding; }
-  /// Waits for the clients. Call wind_down() first. Returns what went wrong: clients that did not
-  /// finish in time, and answers that ticketd never gives.
+  /// Waits for the clients. Call wind_down() first. Returns a message for each problem: clients
+  /// that did not finish in time, and malformed answers.
   std::vector<std::string> finish(std::chrono::milliseconds timeout);
 
   Tally tally() const { return {ok_, failed_, unknown_}; }

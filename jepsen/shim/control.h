@@ -45,9 +45,10 @@ struct DiskControl {
   std::atomic<std::uint32_t> hanging;
 };
 
-/// A clock shows shown_ns + (true - true_ns) * rate_ppm / 1,000,000, rounded down to a multiple of
-/// step_ns. If strobe_period_ns is not 0, the clock also alternates between strobe_ns ahead and
-/// strobe_ns behind, for strobe_period_ns each. If the rate is 0, the clock shows the true time.
+/// A simulated clock. At the real time t, it shows shown_ns + (t - true_ns) * rate_ppm / 1,000,000,
+/// rounded down to a multiple of step_ns. If strobe_period_ns is not 0, the clock also alternates
+/// between strobe_ns ahead and strobe_ns behind, for strobe_period_ns each. If rate_ppm is 0, the
+/// clock shows the real time.
 struct ClockSetting {
   std::atomic<std::int64_t> true_ns;
   std::atomic<std::int64_t> shown_ns;
@@ -62,7 +63,7 @@ struct ClockControl {
   /// in the meantime.
   std::atomic<std::uint32_t> version;
   ClockSetting real;
-  /// The shim never lets this clock go back within a process, whatever the settings.
+  /// Within one process, the shim never lets this clock run backward, regardless of the settings.
   ClockSetting monotonic;
 };
 

@@ -135,7 +135,8 @@ int slot_of(int descriptor, ino_t inode) {
   return free;
 }
 
-/// Starts to watch a descriptor if it belongs to the data. Requires the lock.
+/// Starts tracking a descriptor if it refers to the data directory or a file in it. Requires the
+/// lock.
 void watch(int descriptor, int flags, bool created) {
   char path[kPathBytes];
   struct stat status = {};
@@ -171,13 +172,13 @@ void note_content(File& file, std::uint64_t from, std::uint64_t to) {
   const std::uint64_t size = size_of(file.reader);
   from = from / kSectorBytes * kSectorBytes;
   to = (to + kSectorBytes - 1) / kSectorBytes * kSectorBytes;
-  // Beyond the end of the file there are only zeros, which are omitted.
+  // Save only the bytes up to the end of the file. The rest of the range counts as zeros.
   const std::uint64_t known = std::min(to, std::max(from, size)) - from;
   char* const payload = file.log.reserve(known);
   for (std::uint64_t done = 0; done < known;) {
     const long count =
         ::syscall(SYS_pread64, file.reader, payload + done, known - done, from + done);
-    if (count <= 0) give_up("cannot read what a write would change", std::strerror(errno));
+    if (count <= 0) give_up("cannot read the data to be overwritten", std::strerror(errno));
     done += static_cast<std::uint64_t>(count);
   }
   file.log.add(UndoKind::kWritten, from, to - from, size, static_cast<std::uint32_t>(known));

@@ -67,7 +67,7 @@ std::uint64_t UndoLog::add(UndoKind kind, std::uint64_t offset, std::uint64_t le
   const std::uint64_t sequence = header_->next_sequence.fetch_add(1);
   const UndoRecord record = {kind, payload_bytes, sequence, offset, length, old_size};
   std::memcpy(reserve(payload_bytes) - sizeof record, &record, sizeof record);
-  // Updated last, because the process may be killed at any point.
+  // Update `used` last, so that a kill at any point cannot leave a partial record in the log.
   header_->used.fetch_add(sizeof record + padded(payload_bytes), std::memory_order_release);
   return sequence;
 }

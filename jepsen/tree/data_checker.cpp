@@ -48,9 +48,9 @@ class Contents {
     }
   }
 
-  /// Checks the gaps in each znode's observed versions. Each missing version needs its own
-  /// unanswered write to explain it, and that write's deadline must not have passed. Writes with
-  /// the earliest deadline are matched first.
+  /// Checks the gaps in each znode's observed versions. Each missing version must be explained by a
+  /// different unanswered write that could still have taken effect at that point. Writes with the
+  /// earliest deadline are matched first.
   void check_versions() {
     for (const auto& [path, all] : versions_) {
       const std::vector<std::uint32_t> lost = unseen_writes(path);
@@ -76,7 +76,7 @@ class Contents {
     }
   }
 
-  /// Checks that each answer shows the state at the zxid of the answer.
+  /// Checks that each answer agrees with the state of the tree at the zxid in that answer.
   void check_answers() {
     for (std::uint32_t at = 0; at < steps_.size(); ++at) {
       const Step& step = steps_[at];
@@ -152,7 +152,8 @@ class Contents {
     note(step.path, {step.modified, step.created, step.version, at});
   }
 
-  /// If the step shows a sequential znode whose create was unanswered, marks the create as done.
+  /// If the step shows a sequential znode whose create request got no answer, checks that the
+  /// request took effect before its client reconnected.
   void check_sequential(std::uint32_t at) {
     constexpr std::size_t kDigits = 10;
     const Step& step = steps_[at];

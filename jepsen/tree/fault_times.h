@@ -1,4 +1,4 @@
-// The times of faults. Checkers must be more lenient during these times.
+// The periods in which faults were active. The checkers relax some rules during these periods.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,8 @@ class FaultTimes {
     kClocks,
   };
 
-  /// Each interval ends `after_ns` after all nodes are voters again.
+  /// Collects one interval per fault. Each interval extends `after_ns` past the time when all nodes
+  /// were voters again.
   FaultTimes(const History& history, Which which, std::int64_t after_ns);
 
   bool overlaps(std::int64_t from_ns, std::int64_t to_ns) const;

@@ -15,8 +15,8 @@ constexpr std::int64_t kTimeoutNs = std::chrono::nanoseconds(kTimeout).count();
 /// A period in which a client held a lock.
 struct Hold {
   std::int64_t from_ns = 0, until_ns = 0;
-  /// `number` is the zxid that created the client's node. `zxid` is the zxid at which the client
-  /// saw that its node was first in line.
+  /// `number` is the fencing token: the zxid that created the client's znode. `zxid` is the zxid at
+  /// which the client saw that its znode was first in line.
   std::int64_t number = 0, zxid = 0;
   std::uint32_t step = 0;
 };
@@ -57,7 +57,7 @@ void check_locks(const History& history, std::vector<Finding>& findings) {
     std::vector<Hold>& holds = locks[step.path];
     if (step.function == Function::kHolds) {
       held[step.process] = holds.size();
-      // The end is set when the release is found.
+      // The end time is a placeholder until the matching kReleased step sets it.
       holds.push_back({step.time_ns, step.time_ns, step.created, step.zxid, at});
     } else if (step.function == Function::kReleased && held.contains(step.process)) {
       holds[held.at(step.process)].until_ns = step.until_ns;

@@ -1,6 +1,6 @@
-// The usual ZooKeeper recipe for locks: each client creates an ephemeral sequential node. The
-// client with the lowest node holds the lock, and each other client watches the node before its
-// own.
+// The usual ZooKeeper recipe for locks: each client creates an ephemeral sequential znode. The
+// client with the lowest sequence number holds the lock. Every other client watches the znode just
+// before its own.
 #include <algorithm>
 #include <utility>
 

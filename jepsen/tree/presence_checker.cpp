@@ -117,7 +117,8 @@ void check_presence(const History& history, std::vector<Finding>& findings) {
     std::vector<Observation>& here = observations[folder];
     std::ranges::sort(here, {}, &Observation::zxid);
     std::ranges::sort(nodes, {}, &Presence::created);
-    // The nodes that exist at this zxid. The key is the last zxid at which the node was seen.
+    // The znodes that must exist at the current observation, keyed by the last zxid at which each
+    // was seen.
     std::multimap<std::int64_t, const Presence*> there;
     auto next = nodes.begin();
     for (const Observation& observation : here) {

@@ -144,7 +144,7 @@ void Session::drop(const std::string& why) {
   wake();
 }
 
-/// Reports requests without an answer, whose outcome is unknown.
+/// Handles a lost connection. Records all pending requests with an unknown outcome.
 void Session::lose() {
   ++round_;
   const std::string why = std::exchange(why_lost_, {});

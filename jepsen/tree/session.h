@@ -89,8 +89,8 @@ class Session : public std::enable_shared_from_this<Session> {
 
   /// Returns the time until which the client may rely on its session if it receives nothing more.
   Clock::time_point trusted_until() const { return trusted_until_; }
-  /// lapse_count() returns how often the client could no longer be sure that its session was alive.
-  /// lapsed_at() returns when this last happened.
+  /// A lapse is a moment when the client can no longer be sure that its session is alive.
+  /// lapse_count() returns the number of lapses, and lapsed_at() the time of the last one.
   std::uint64_t lapse_count() const { return lapse_count_; }
   Clock::time_point lapsed_at() const { return lapsed_at_; }
 

@@ -27,7 +27,7 @@ struct Client {
   std::uint32_t last_answer_step = 0;
   /// True if the client has requested the end of its session. The answer may have been lost.
   bool closes = false;
-  /// When the last successful sync of this connection was sent.
+  /// Send time of the last successful sync on this connection.
   std::int64_t synced_ns = kNone;
 };
 

@@ -58,7 +58,7 @@ enum class Function : std::uint8_t {
   // The steps of a lock holder. `path` is the lock's parent node. `created` is the fencing token:
   // the zxid that created the holder's node.
   kHolds,     ///< the client's node is the first one
-  kUses,      ///< the client uses a resource that rejects lower numbers than before
+  kUses,      ///< the client uses a resource that rejects outdated fencing tokens
   kReleased,  ///< the client stopped using the lock, or relying on it, at `until`
   // The nodes that a client knows at the end of the run.
   kCopied,  ///< from watches alone
@@ -79,13 +79,13 @@ struct Step {
   Function function = Function::kGet;
   std::int64_t time_ns = 0;
 
-  /// For a new node, the path that the server returned.
+  /// Path of the znode. After a successful create, this is the path that the server returned.
   std::string path;
   /// The number that was written or read as data. Each write uses a different number.
   std::int64_t data = kNone;
   /// Version that a conditional write requires.
   std::int64_t expected = kNone;
-  /// Flags, which are 1 if they are set.
+  /// Request flags: 1 if set, otherwise kNone.
   std::int64_t watch = kNone, ephemeral = kNone, sequential = kNone;
 
   /// Number of the last change that the server had applied when it answered.

@@ -64,8 +64,8 @@ class Watcher {
     }
   }
 
-  /// Drops the watches for nodes that do not exist. If such a node is created and deleted while the
-  /// client is disconnected, the client may never learn of it.
+  /// Drops the watches on znodes that do not exist. The client may legitimately miss such a znode
+  /// if it is created and deleted while the client is disconnected.
   void disconnect() {
     std::vector<std::string> missing;
     for (const auto& [key, watch] : watches_) {

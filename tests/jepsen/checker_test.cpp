@@ -158,11 +158,11 @@ TEST_CASE("the checker catches a failed request that took effect") {
 
 TEST_CASE("the checker catches a gap if the only request that might fill it began too late") {
   CHECK_VIOLATED(Histories().took(0, 1, 0).took(2, 3, 2).unknown(4),
-                 "invoked after a request above");
+                 "invoked after a higher number");
   CHECK_VALID(Histories().took(0, 1, 0).took(2, 3, 2).unknown(3));
 }
 
-TEST_CASE("the checker catches a gap of 3 if each request of unknown outcome asked for 2 numbers") {
+TEST_CASE("the checker catches a gap of 3 numbers that requests for 2 numbers cannot fill") {
   CHECK_VIOLATED(Histories().unknown(0, 2).unknown(0, 2).took(2, 3, 3), "not a multiple of 2");
 }
 
@@ -170,7 +170,7 @@ TEST_CASE("the checker catches gaps that outnumber the requests of unknown outco
   CHECK_VIOLATED(Histories().unknown(0).took(2, 3, 1).took(4, 5, 3), "has only 1");
 }
 
-TEST_CASE("the checker catches a gap that no set of requests of unknown outcome adds up to") {
+TEST_CASE("the checker catches a gap that no combination of unanswered requests can fill") {
   CHECK_VIOLATED(Histories().unknown(0, 2).unknown(0, 5).took(2, 3, 4), "no valid order exists");
 }
 
@@ -189,7 +189,7 @@ TEST_CASE("the checker catches answers that are out of order within a pipeline")
   CHECK_VALID(pipeline());
   const char* const words = "out of order";
   CHECK_VIOLATED(Histories().pipeline(7).took(0, 90, 1).took(1, 91, 0), words);
-  // The first read misses an earlier ticket. The second read sees a later ticket.
+  // In the first history, the read misses an earlier ticket. In the second, it sees a later one.
   CHECK_VIOLATED(Histories().pipeline(7).took(0, 90, 0).read(1, 91, -1), words);
   CHECK_VIOLATED(Histories().pipeline(7).read(0, 90, 0).took(1, 91, 0), words);
   // Other requests in between do not hide the violation, whether they failed, are unknown, or
@@ -274,7 +274,7 @@ TEST_CASE("attempts with the same key count as one request that starts at the fi
                  "returned before");
 }
 
-TEST_CASE("a failed attempt does not count as the beginning of its request") {
+TEST_CASE("the checker ignores failed attempts when it determines the start of a request") {
   CHECK_VIOLATED(Histories().failed(0, 1, 1, "k").took(2, 3, 1).took(10, 11, 0, 0, "k"),
                  "returned before");
   CHECK_VALID(Histories()
@@ -285,7 +285,7 @@ TEST_CASE("a failed attempt does not count as the beginning of its request") {
                   .took(10, 11, 0, 0, "k"));
 }
 
-TEST_CASE("attempts with the same key can fill only one gap, even if all outcomes are unknown") {
+TEST_CASE("several unanswered attempts with the same key can fill only one gap") {
   CHECK_VALID(Histories().unknown(0, 1, "k").unknown(1, 1, "k").took(2, 3, 1));
   CHECK_VIOLATED(Histories().unknown(0, 1, "k").unknown(1, 1, "k").took(2, 3, 2), "has only 1");
 }

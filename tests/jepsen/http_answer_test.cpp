@@ -99,7 +99,7 @@ TEST_CASE("an HTTP answer that ticketd never gives is malformed") {
   for (const int status : {201, 204, 302, 400, 404, 409, 418, 422, 500, 502}) {
     CHECK_MESSAGE(meaning(take(), status, "").malformed, status);
   }
-  // The wrong count of numbers is left for the checker to report, so it is not malformed.
+  // A range of the wrong size does not count as malformed, because the checker reports it.
   CHECK_FALSE(meaning(take(3), 200, "4-5").malformed);
 }
 

@@ -14,7 +14,7 @@ namespace {
 constexpr std::int64_t kMs = 1'000'000;
 constexpr std::uint32_t kAlice = 0, kBob = 1;
 
-/// Builds histories of one lock. Times are in milliseconds, and a request takes 10 of them.
+/// Builds histories of one lock. Times are in milliseconds, and each request takes 10 ms.
 class LockHistory {
  public:
   /// Adds a successful request. Returns it, so that tests can change it.
@@ -74,7 +74,7 @@ TEST_CASE("the lock checker accepts holders that take turns, and counts their re
   history.take(kAlice, 5, 20);  // a repeated request
   fail(history.take(kBob, tree::kNone, 40), kRefused);
   fail(history.take(kBob, tree::kNone, 60), "503 no leader");
-  history.take(kBob, 7, 80).time_ns = 305 * kMs;  // waits, and is answered before the release
+  history.take(kBob, 7, 80).time_ns = 305 * kMs;  // Bob's answer overtakes Alice's release answer
   history.renew(kAlice, 5, 100).type = EventType::kInfo;
   history.release(kAlice, 5, 300);
   fail(history.renew(kAlice, 5, 400), kRefused);
@@ -86,7 +86,7 @@ TEST_CASE("the lock checker accepts holders that take turns, and counts their re
   CHECK(verdict.handovers == 1);
 }
 
-TEST_CASE("the lock checker finds a smaller number after a larger one, even with wrong clocks") {
+TEST_CASE("the lock checker catches a decreasing fencing number, even if clocks are wrong") {
   LockHistory history;
   history.fault("clock-jump", 0, 5000);
   history.take(kAlice, 7, 0);
@@ -110,12 +110,12 @@ TEST_CASE("the lock checker accepts two grants whose answers arrive in reverse o
   CHECK(history.findings() == "");
 }
 
-TEST_CASE("the lock checker finds a number with two owners, also across locks") {
+TEST_CASE("the lock checker catches a fencing number that is granted to two owners") {
   LockHistory history;
   history.take(kAlice, 5, 0);
   history.take(kBob, 7, 3000);
-  SUBCASE("one lock") { history.take(2, 7, 6000); }
-  SUBCASE("two locks") { history.take(2, 7, 6000).path = "other"; }
+  SUBCASE("both owners took the same lock") { history.take(2, 7, 6000); }
+  SUBCASE("the owners took different locks") { history.take(2, 7, 6000).path = "other"; }
   CHECK(history.findings() == "one number has two owners");
 }
 
@@ -123,23 +123,25 @@ TEST_CASE("the lock checker finds a renewal that succeeds after the lock was los
   LockHistory history;
   history.take(kAlice, 5, 0);
   history.renew(kAlice, 5, 4000);
-  SUBCASE("to the next holder") { history.take(kBob, 7, 3000); }
-  SUBCASE("according to an earlier renewal") {
+  SUBCASE("another client has taken the lock") { history.take(kBob, 7, 3000); }
+  SUBCASE("an earlier renewal was refused") {
     fail(history.renew(kAlice, 5, 3000), kRefused);
     history.take(kBob, 7, 9000);
   }
   CHECK(history.findings() == "a renewal succeeds with an outdated number");
 }
 
-TEST_CASE("the lock checker accepts the release of an older number only if it is repeated") {
+TEST_CASE("the lock checker accepts a release with an outdated number only if it is a retry") {
   LockHistory history;
   history.take(kAlice, 5, 0);
   history.take(kBob, 7, 3000);
   history.release(kAlice, 5, 4000);
   std::string expected = "a release succeeds with an outdated number";
-  SUBCASE("the first release") {}
-  SUBCASE("after a release that was not done") { fail(history.release(kAlice, 5, 100), "503"); }
-  SUBCASE("after a release with an unknown outcome") {
+  SUBCASE("a first release with an outdated number is a violation") {}
+  SUBCASE("a retry of a release that certainly failed is a violation") {
+    fail(history.release(kAlice, 5, 100), "503");
+  }
+  SUBCASE("a retry of a release with an unknown outcome is accepted") {
     history.release(kAlice, 5, 100).type = EventType::kInfo;
     expected = "";
   }
@@ -148,16 +150,16 @@ TEST_CASE("the lock checker accepts the release of an older number only if it is
 
 // --- Exclusion -----------------------------------------------------------------------------------
 
-TEST_CASE("the lock checker lets a holder rely on its lock from the sending of its last renewal") {
+TEST_CASE("the lock checker measures a holder's time to live from when the renewal was sent") {
   LockHistory history;
   history.take(kAlice, 5, 0);
   history.renew(kAlice, 5, 1000).time_ns = 2500 * kMs;
   const std::int64_t trusted_ms = 1000 + kTrustTime.count();
-  SUBCASE("the next holder comes too early") {
+  SUBCASE("a new holder is a violation while the old one may still rely on the lock") {
     history.take(kBob, 7, trusted_ms - 11);
     CHECK(history.findings() == "two clients hold a lock at the same time");
   }
-  SUBCASE("the next holder comes in time") {
+  SUBCASE("a new holder is accepted once the old one may no longer rely on the lock") {
     history.take(kBob, 7, trusted_ms - 10);
     CHECK(history.findings() == "");
   }
@@ -169,9 +171,11 @@ TEST_CASE("the lock checker allows two holders only if a clock was wrong since t
   history.renew(kAlice, 5, 1000);
   history.take(kBob, 7, 1500);
   std::string expected = "two clients hold a lock at the same time";
-  SUBCASE("slow links") { history.fault("slow-links", 1100, 1200); }
-  SUBCASE("a wrong clock before the renewal") { history.fault("clock-drift", 100, 900); }
-  SUBCASE("a wrong clock after the renewal") {
+  SUBCASE("slow links do not excuse two holders") { history.fault("slow-links", 1100, 1200); }
+  SUBCASE("a clock fault before the renewal does not excuse two holders") {
+    history.fault("clock-drift", 100, 900);
+  }
+  SUBCASE("a clock fault after the renewal excuses two holders") {
     history.fault("clock-drift", 1100, 1200);
     expected = "";
   }
@@ -186,7 +190,7 @@ TEST_CASE("the lock checker finds a renewal that is refused within the time to l
   CHECK(history.findings() == "a lock is lost before its time to live is over");
 }
 
-TEST_CASE("the lock checker lets the resource reject only a holder that has stalled") {
+TEST_CASE("the lock checker accepts a rejected write only from a holder that has stalled") {
   LockHistory history;
   history.take(kAlice, 5, 0);
   history.take(kBob, 7, 3000);
@@ -218,7 +222,7 @@ TEST_CASE("the lock checker rejects a run in which no lock changed hands") {
   CHECK(history.findings() == "no lock changed hands, so the run proves nothing");
 }
 
-TEST_CASE("the lock checker skips a cluster without locks, but not one that has got them since") {
+TEST_CASE("the lock checker skips a run only if the cluster never supported locks") {
   LockHistory history;
   fail(history.take(kAlice, tree::kNone, 0), kUnsupported);
   CHECK(history.findings() == "");
@@ -230,7 +234,7 @@ TEST_CASE("the lock checker skips a cluster without locks, but not one that has 
 
 // --- Answers -------------------------------------------------------------------------------------
 
-/// Returns the outcome of a request with the number 5, such as "fail refused".
+/// Interprets a response to a request with fencing number 5. Returns text such as "fail refused".
 std::string outcome(Function function, unsigned status, std::string_view body) {
   Step step;
   step.function = function;
@@ -240,7 +244,7 @@ std::string outcome(Function function, unsigned status, std::string_view body) {
   return (step.type == EventType::kFail ? "fail " : "unknown ") + step.error;
 }
 
-TEST_CASE("a lock client tells success, refusal, failure and an unknown outcome apart") {
+TEST_CASE("a lock client distinguishes success, refusal, failure and an unknown outcome") {
   CHECK(outcome(Function::kTake, 200, "1798224000123001") == "ok 1798224000123001");
   CHECK(outcome(Function::kRenew, 200, "5") == "ok 5");
   CHECK(outcome(Function::kRelease, 200, "Done: lock is free\n") == "ok 5");
@@ -250,7 +254,7 @@ TEST_CASE("a lock client tells success, refusal, failure and an unknown outcome 
   CHECK(outcome(Function::kTake, 504, "late") == "unknown 504 late");
 }
 
-TEST_CASE("a lock client recognizes a release or a log format without locks") {
+TEST_CASE("a lock client recognizes a server that does not support locks") {
   CHECK(outcome(Function::kTake, 404, "") == "fail unsupported");
   CHECK(outcome(Function::kTake, 503, "this needs a newer log format") == "fail unsupported");
 }

@@ -101,7 +101,7 @@ TEST_CASE("a Redis reply that ticketd never gives is malformed") {
   for (const char* text : {":4\r\n", "*1\r\n:4\r\n", "*2\r\n:6\r\n:4\r\n", "*2\r\n+4\r\n+6\r\n"}) {
     CHECK_MESSAGE(answer_to(take(3), text).reply.malformed, text);
   }
-  // The wrong count of numbers is left for the checker to report, so it is not malformed.
+  // A range of the wrong size does not count as malformed, because the checker reports it.
   CHECK_FALSE(answer_to(take(3), "*2\r\n:4\r\n:5\r\n").reply.malformed);
 }
 

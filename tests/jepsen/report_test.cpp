@@ -95,7 +95,7 @@ TEST_CASE("the latency chart counts every operation, and has unknown outcomes in
   CHECK(cells.count(Outcome::kUnknown, Latencies::kColumns - 1, Latencies::kRows) == 1);
 }
 
-TEST_CASE("the summary of each kind of fault counts the requests sent during those faults") {
+TEST_CASE("a fault summary counts the requests sent while faults of that kind were active") {
   Histories histories;
   histories.took(0, 1, 0);
   histories.took(10, 11, 1).failed(15, 16).unknown(19);

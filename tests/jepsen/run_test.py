@@ -116,7 +116,7 @@ class Run(RunTest):
 class InTurn(RunTest):
     """A separate class, so that this long test can run in parallel with all the others."""
 
-    def test_every_fault_is_injected_with_the_in_turn_flag_even_if_time_runs_out(self):
+    def test_in_turn_mode_injects_every_fault_even_if_time_runs_out(self):
         faults = ["cut-clients", "delete-data", "leave", "rolling-restart", "stalled-log",
                   "transfer"]
         code, out, err = self.run_program("--time", 1, "--in-turn", "--nemesis", ",".join(faults),

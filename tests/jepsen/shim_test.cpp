@@ -146,8 +146,8 @@ std::optional<std::string> first_loss(const std::string& kind, std::uint64_t cut
     if (failing_syncs > 0) fixture.shim().fail(shim::kSync, EIO, 5, failing_syncs);
     fixture.start();
     REQUIRE(fixture.wait_number(random.between(1, 20)));
-    // Half of the cuts happen during a sync, when there is certainly unsynced data. The program
-    // in_place hardly ever has unsynced data at other times.
+    // Half of the power cuts happen during a sync, when there is certainly unsynced data. Otherwise
+    // they would rarely catch the `in_place` program, which syncs right after each write.
     if (ever_syncs(kind) && random.chance(1, 2)) fixture.wait_in_sync();
     const std::uint64_t reported = fixture.kill();
     const auto lost = fixture.shim().cut_power(random);
@@ -192,7 +192,7 @@ TEST_CASE("killing a program loses no data, but a later power cut may lose its u
   CHECK(lost->sectors_at_risk > 10);
   const auto again = fixture.shim().cut_power(random);
   REQUIRE(again.ok());
-  CHECK(*again == Lost{});  // the rest counts as durable
+  CHECK(*again == Lost{});  // data that survived the first power cut is durable
 }
 
 TEST_CASE("a test can make the n-th disk operation fail with a given error") {
@@ -234,7 +234,7 @@ TEST_CASE("a slow disk delays each sync") {
   const auto began = std::chrono::steady_clock::now();
   fixture.start();
   REQUIRE(fixture.wait_number(4));
-  CHECK(std::chrono::steady_clock::now() - began >= 5 * kDelay);  // one sync is for the directory
+  CHECK(std::chrono::steady_clock::now() - began >= 5 * kDelay);  // 4 data syncs + 1 directory sync
 }
 
 }  // namespace

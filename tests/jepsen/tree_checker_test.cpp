@@ -140,8 +140,7 @@ TEST_CASE("the tree checker catches a client that sees an older state than befor
   CHECK(history.findings() == "a client sees an older state than before; ");
 }
 
-TEST_CASE(
-    "the tree checker catches a write whose zxid is below that of an already answered write") {
+TEST_CASE("the tree checker catches a write with a lower zxid than an earlier, answered write") {
   TreeHistory history;
   history.create(0, "/a", 0, 1, 1);
   history.set(0, 2, 3, 5, 2);
@@ -243,7 +242,7 @@ TEST_CASE("the tree checker allows an unanswered write to apply only until its c
     history.set(0, 9, 10, 4, late ? 3 : 1);
     CHECK(history.findings() == (late ? "a version that no write explains; " : ""));
   }
-  // The same rule applies to the creation of a sequential node.
+  // An unanswered create of a sequential znode must also take effect before the reconnect.
   TreeHistory history;
   history.connect(1, 7, 1);
   history.lost(1, Function::kCreate, "/l/x-", 2, 3, 50).sequential = 1;
@@ -342,7 +341,7 @@ TEST_CASE("the tree checker catches an ephemeral node that outlives its session"
       CHECK(history.findings() == (wrong ? "a node exists although its session is over; " : ""));
     }
   }
-  TreeHistory silent = with_ephemeral();  // no other request succeeded in the meantime
+  TreeHistory silent = with_ephemeral();  // no request succeeds for 6 s, which counts as a fault
   silent.add(0, Function::kLeft, "", 100, 100).session = 7;
   silent.answer(1, Function::kSync, "/", 6200, 6201, 6);
   silent.list(1, "/s", 6202, 6203, 6, {"n"});

@@ -150,7 +150,7 @@ TEST_CASE("a ZooKeeper session and its watches survive reconnects, until the ser
       out.text("42");
       put_stat(out);
     });
-    here.frame();  // the sync, which has no answer
+    here.frame();  // read the sync request, and leave it unanswered
     here.accept();
     const std::string again = here.frame();
     jute::Reader greeting(again);

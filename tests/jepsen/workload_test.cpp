@@ -20,7 +20,7 @@ namespace {
 /// Bugs of the fake cluster.
 enum class Bug { kNone, kTwice, kSkip, kStale, kForgetKeys, kNoAnswer, kOutOfOrder };
 
-/// Sequences and idempotency keys. Used by the clients' thread only.
+/// The fake cluster's sequences and idempotency keys. Used by the clients' thread only.
 struct FakeCluster {
   Bug bug = Bug::kNone;
   Random random{9};
