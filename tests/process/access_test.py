@@ -289,7 +289,7 @@ class WithoutFile(ProcessTest):
 
     def test_a_node_with_a_cluster_list_denies_administration_by_default(self):
         node = self.by_list()
-        # loopback too, because a proxy may forward requests
+        # Loopback is denied too, because a local proxy may forward remote requests.
         for host in (self.ADDRESS, "127.0.0.1"):
             self.assertFalse(self.advance(node, host))
 

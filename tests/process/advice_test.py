@@ -32,7 +32,7 @@ class ClosedDirectory(ProcessTest):
         self.node = self.cluster[1]
         self.assertEqual(1, ticket(self.node))
         self.node.stop()
-        # Can be entered but not listed.
+        # Other users may enter the directory, but not list it.
         self.cluster.directory.chmod(0o711)
 
     def assert_closed(self, pattern, *command):

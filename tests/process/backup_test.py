@@ -32,8 +32,8 @@ def numbers(text):
 class Backups(ProcessTest):
     def restore(self, cluster, backup, *options):
         """Restores the backup into a new node, which is not started yet."""
-        # The node holds its first requests for 4 s. If one of them timed out while it was being
-        # committed, the client's retry would skip a number.
+        # A restored node delays its first requests by 4 s, so raise the request timeout. Otherwise
+        # a request could time out during its commit, and the client's retry would skip a number.
         node = cluster.add(len(cluster.nodes) + 1, "--request_timeout", 15000, zookeeper=True)
         answer = ticketd(*node.command_line("restore", backup, "--id", node.id, "--yes", *options))
         return node, answer

@@ -1,4 +1,5 @@
-"""Clients that are in the middle of something while a test does something else."""
+"""Bystanders are clients with unfinished work, such as watches and half-sent requests. Tests check
+that other clients do not disturb them."""
 
 import contextlib
 import itertools
@@ -43,15 +44,16 @@ class Session(Client):
         return reply[3]
 
     def heard(self):
-        """Returns the events since the last call, up to the newest change in the cluster."""
+        """Syncs with the leader, then returns the watch events received since the last call."""
         self.call(SYNC, buf("/"))
         events, self.events = self.events, []
         return sorted(events)
 
 
 class Bystander(contextlib.ExitStack):  # pylint: disable=too-many-instance-attributes
-    """Connections to one node, with watches of each kind, an ephemeral node, a blocked read, a
-    place in a lock's queue, an open transaction, and requests of which only a part was sent."""
+    """A set of connections to one node, all with unfinished work: a watch of each kind, an
+    ephemeral znode, a blocked read, a queued lock request, an open transaction, and half-sent
+    requests."""
 
     def __init__(self, node, random):
         super().__init__()
@@ -68,7 +70,8 @@ class Bystander(contextlib.ExitStack):  # pylint: disable=too-many-instance-attr
         self.rests = []
 
     def begin(self, number):
-        """Starts to wait. `number` belongs to the current holder of LOCK."""
+        """Sets the watches and starts the requests that check() completes. `number` is the fencing
+        number of the current holder of LOCK."""
         self.once.call(EXISTS, buf(CHILD) + flag(True), code=-101)
         self.once.call(GET_CHILDREN, buf(PARENT) + flag(True))
         self.reader.send(request_bytes("GET", f"{LOCK}?number={number}&wait_ms={LONG_MS}"))
@@ -84,7 +87,8 @@ class Bystander(contextlib.ExitStack):  # pylint: disable=too-many-instance-attr
             self.rests.append((connection, data[cut:]))
 
     def check(self, number):
-        """Call this after CHILD was created and deleted, and after LOCK has lost that number."""
+        """Completes the work from begin(), and checks the results. Call this after CHILD was
+        created and deleted, and after the holder with fencing number `number` has released LOCK."""
         children = [("ChildrenChanged", PARENT)]
         expect(children + [("Created", CHILD)], self.once.heard(), "events of one-time watches")
         expect(children * 2, self.persistent.heard(), "events of a persistent watch")

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Whatever a client does, the other clients of its node and its cluster still get their due."""
+"""No matter what one client does, the other clients of the cluster are still served correctly."""
 
 import contextlib
 import socket
@@ -23,8 +23,8 @@ def reset(connection):
 
 
 class Neighbor:
-    """What another client may do. More bystanders arrive at each `yield`, so that some are older
-    than this client and some are younger."""
+    """A client that might disturb the bystanders. Each case_ method is one scenario. The test adds
+    bystanders at each `yield`, so some connect before this client and some after it."""
 
     def __init__(self, cluster, node, stage, random):
         self.cluster, self.node, self.stage, self.random = cluster, node, stage, random
@@ -111,7 +111,7 @@ class Neighbor:
 
 
 class Bystanders(ProcessTest):
-    def test_bystanders_are_served_after_each_case(self):
+    def test_other_clients_are_still_served_whatever_one_client_does(self):
         random = seeded_random()
         cluster = self.new_cluster(3, "--election-timeout", 3000, redis=True, zookeeper=True)
         wait_until(lambda: all(serves((node.host, node.zookeeper_port))

@@ -88,7 +88,8 @@ class CatchUp(ProcessTest):
             self.assertEqual([], load.violations())
 
     def watch(self, leader, load, pump, link):
-        """Keeps up full load until the log has carried much more data than the LMDB map holds."""
+        """Sustains full load until far more data has passed through the log than fits in the LMDB
+        map."""
         wait_until(lambda: link.forwarded > 0, "traffic on the slow link")
         goal = pump.taken + scaled(300_000, at_least=20_000)
         began_s, began_bytes, largest = time.monotonic(), link.forwarded, 0

@@ -52,8 +52,8 @@ def _too_small(done, first):
 
 
 def _out_of_order(done):
-    """Compares each operation with the highest ticket that had been returned when it was
-    invoked."""
+    """Yields a violation for each operation that got a lower ticket than one that had already been
+    returned before the operation began."""
     by_return = sorted(done, key=lambda o: o.returned)
     returns = [o.returned for o in by_return]
     highest = list(accumulate(by_return, lambda a, b: a if a.value > b.value else b))
@@ -66,7 +66,8 @@ def _out_of_order(done):
 
 
 def _missing(done, unknown, first):
-    """Every gap needs an unknown operation of its own that was invoked early enough."""
+    """Yields violations for missing tickets. Each missing ticket must be explained by a different
+    operation of unknown outcome that began early enough."""
     missing = []
     expected = first
     for position, operation in enumerate(done):

@@ -120,7 +120,8 @@ class Cost(ProcessTest):
         node = cluster.add(1, "--tls-cert", certificate.file, "--tls-key", certificate.key,
                            "--client-tls", "accept", redis=True).start()
 
-        # Not redis-benchmark: over TLS it is so slow that the node flushes much smaller batches.
+        # Use `ticketd bench`. redis-benchmark is so slow over TLS that the node would flush much
+        # smaller batches, which would distort the comparison.
         def cost(*options, requests=100_000):
             before = node.cpu_s()
             self.assert_exit(0, ticketd("bench", "--redis", node.redis_address, "--clients", 64,

@@ -172,7 +172,7 @@ class OneCommand(ProcessTest):
         for node_id in (1, 2):
             self.lose_disk(cluster[node_id])
         self.run_nodes(cluster, 1, 2)
-        # The two nodes do not start a new cluster, whose tickets would begin at 1.
+        # The two wiped nodes must not start a new cluster, because it would reissue tickets from 1.
         cluster[1].wait_line(f"waiting for the cluster of {cluster[3].peer} to admit it")
         cluster[3].stop()
         self.assert_exit(0, ticketd("recover", "--yes", "--path", cluster[3].directory))
@@ -195,7 +195,7 @@ class OneCommand(ProcessTest):
         wait_until(lambda: all(cluster.members()[node.id]["peer"] == node.peer
                                for node in cluster.nodes.values()), "the new addresses")
 
-    def test_a_new_node_joins_even_if_it_is_missing_from_the_cluster_lists_of_the_members(self):
+    def test_a_new_node_can_join_even_if_no_member_has_it_in_its_cluster_list(self):
         cluster = self.new_list()
         self.run_nodes(cluster)
         self.wait_open(cluster)

@@ -140,7 +140,7 @@ class Addresses(ProcessTest):
         node = cluster.add(1)
         line = [str(word).replace("_port", "-port") for word in node.command_line("start")]
         pid_file = node.directory / "no" / "such" / "place"
-        # 1, not 2: the options are valid, but the pid file cannot be written.
+        # The exit code is 1, not 2: the options are valid, but the pid file cannot be written.
         self.assert_exit(1, ticketd(*line, "--id", 1, "--db-size", 64, "--pid-file", pid_file))
 
     def test_short_options_work_like_long_ones(self):
@@ -214,7 +214,7 @@ class Daemons(ProcessTest):
     def pid(self):
         return int((self.cluster.directory / "pid").read_text("ascii"))
 
-    def test_a_command_with_daemonize_returns_when_the_daemon_serves(self):
+    def test_the_daemonize_flag_waits_until_the_daemon_serves_requests(self):
         node = self.cluster.add(1)
         self.assert_exit(0, self.daemonize(node, "start", "--id", 1))
         self.assertEqual(1, ticket(node))
@@ -228,7 +228,7 @@ class Daemons(ProcessTest):
         self.assertEqual(0, isolation.wait_daemon(pid))
         self.assertFalse((self.cluster.directory / "pid").exists())
 
-    def test_a_join_with_daemonize_returns_when_the_daemon_is_a_voter(self):
+    def test_the_daemonize_flag_waits_until_a_joining_daemon_is_a_voter(self):
         first = self.cluster.add(1).start()
         node = self.cluster.add(2)
         self.assert_exit(0, self.daemonize(node, "join", first.peer, "--id", 2))
@@ -246,7 +246,7 @@ class Daemons(ProcessTest):
         self.assertEqual(2, len(self.cluster.members()))
         self.assertEqual(1, ticket(self.cluster.nodes[2]))
 
-    def test_a_command_with_daemonize_returns_the_exit_code_of_a_daemon_that_fails(self):
+    def test_the_daemonize_flag_passes_on_the_exit_code_of_a_daemon_that_fails(self):
         first = self.cluster.add(1).start()
         node = self.cluster.add(2)
         # Three failures: the port is in use, there is no data to restart from, and the id is taken.

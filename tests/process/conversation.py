@@ -1,5 +1,5 @@
-"""One interface to the three client protocols, with or without TLS, for tests that try the same
-thing with each. A closed connection raises EOFError or OSError."""
+"""A common interface to the three client protocols, with or without TLS, so that one test can cover
+all of them. A closed connection raises EOFError or OSError."""
 
 import itertools
 import re
@@ -21,7 +21,7 @@ class Conversation:
     # pylint: disable=no-member
 
     def __init__(self, node, tls=None, narrow=False):
-        """`tls` is an SSL context. A `narrow` connection holds few unread bytes."""
+        """`tls` is an SSL context. If `narrow` is true, the socket gets a small receive buffer."""
         self.name, self.last = next(_names), None
         self.socket = socket.socket()
         self.socket.settimeout(15 * SLOWDOWN)
@@ -109,7 +109,7 @@ class Redis(Conversation):
 
 
 class ZooKeeper(Conversation):
-    """The counter is the version of a node."""
+    """A conversation over the ZooKeeper protocol. It uses the version of a znode as its counter."""
     PORT = "zookeeper_port"
 
     @staticmethod
@@ -145,7 +145,7 @@ class ZooKeeper(Conversation):
 
 
 class Upload:  # pylint: disable=too-few-public-methods
-    """Keeps a conversation in the middle of a request at all times."""
+    """Sends a stream of requests such that the node always has a partly received request."""
 
     def __init__(self, conversation, random):
         self.conversation, self.random = conversation, random
@@ -158,7 +158,7 @@ class Upload:  # pylint: disable=too-few-public-methods
         cut = self.random.randrange(1, len(one))
         replies, data = whole + bool(self.rest), self.rest + one * whole + one[:cut]
         self.rest = one[cut:]
-        # The last piece both ends a request and begins one, so that the node sees no pause.
+        # The last piece ends one request and begins the next, so the connection is never idle.
         end = len(data) - cut
         cuts = sorted(self.random.sample(range(1, end), 3))
         for first, last in zip([0, *cuts], [*cuts, len(data)]):
@@ -170,7 +170,8 @@ class Upload:  # pylint: disable=too-few-public-methods
 
 
 class Download:
-    """Asks a narrow conversation for more than the kernel can buffer, and reads slowly."""
+    """Requests more data than the kernel can buffer, and reads it slowly. The conversation must
+    have been created with `narrow`."""
 
     def __init__(self, conversation, random):
         self.conversation, self.random = conversation, random

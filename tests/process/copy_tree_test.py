@@ -175,7 +175,7 @@ class CopyTree(ProcessTest):
         self.assertEqual(f"{self.top}/emptied/job-0000000001",
                          self.target.create(f"{self.top}/emptied/job-", sequence=True))
 
-    def test_the_delete_copied_mode_deletes_only_nodes_that_were_copied(self):
+    def test_copy_tree_can_limit_deletions_to_the_nodes_that_it_copied(self):
         record = self.directory / "record"
         self.source.create(f"{self.top}/gone/below", makepath=True)
         self.source.create(f"{self.top}/stays")
@@ -189,7 +189,7 @@ class CopyTree(ProcessTest):
         self.assertEqual({"held", "own", "stays"}, set(self.target.get_children(self.top)))
         self.assertEqual(1, self.copy("--delete", "all")["deleted"])
         self.assertEqual({"held", "stays"}, set(self.target.get_children(self.top)))
-        # An empty source is probably the wrong one, so nothing is deleted.
+        # copy-tree deletes nothing if the source is empty, because that is probably a mistake.
         self.source.delete(f"{self.top}/stays")
         self.copy("--delete", "all", code=1)
         self.assertIsNotNone(self.target.exists(f"{self.top}/stays"))

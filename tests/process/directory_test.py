@@ -38,7 +38,7 @@ class ExistingData(ProcessTest):
         second.wait_line("already contains node 2: resuming it")
         self.assertEqual(2, ticket(second))
 
-    def test_starting_a_node_with_a_different_id_than_its_data_requires_the_force_flag(self):
+    def test_starting_a_node_on_the_data_of_another_node_requires_the_force_flag(self):
         self.node.kill()
         for command in (["start"], ["join", "127.0.0.1:1"]):
             answer = ticketd(*self.node.command_line(*command), "--id", 2)

@@ -89,8 +89,9 @@ class Disks(ProcessTest):
                 node.terminate()
                 while b"STOPPING=1" not in manager.recv(4096):
                     pass
-                # The event loop exits within a second. Four messages therefore prove that the node
-                # keeps asking for more time while it closes the disk.
+                # The event loop exits within a second, too soon to send four messages. So these
+                # messages prove that the node keeps asking systemd for more time while it closes
+                # its storage.
                 for _ in range(4):
                     self.assertIn(b"EXTEND_TIMEOUT_USEC=", manager.recv(4096))
                 self.assertTrue(node.running)

@@ -87,7 +87,7 @@ class Levels(DurabilityTest):
         cluster.wait_voters(1, 2, 3)
         cluster.wait_equal()
 
-    def test_a_node_rejoins_after_a_second_power_cut_before_it_received_a_log_entry(self):
+    def test_a_node_rejoins_if_a_second_power_cut_hits_before_it_receives_any_log_entry(self):
         cluster = self.begin(3, "--durability", "medium")
         cut = cluster.followers()[0]
         self.cut_power(cluster, cut)
@@ -242,8 +242,9 @@ class Levels(DurabilityTest):
         wait_until(lambda: levels() == ["medium", "high"], "the levels in the status")
 
 
-# Paths of the unnamed sequence and of four named ones. Each name says when the sequence is created
-# or deleted.
+# Paths of the unnamed sequence and of four named ones. The test copies three data directories in
+# turn. OLD is created before the first copy, BETWEEN between two copies, and NEW after the last
+# copy. GONE is deleted after the last copy.
 TICKETS, OLD, BETWEEN, GONE, NEW = "/", "/seq/old", "/seq/between", "/seq/gone", "/seq/new"
 EVERY = (TICKETS, OLD, BETWEEN, GONE, NEW)
 FORWARD = 1000  # more than is lost

@@ -126,7 +126,8 @@ class Failover(ProcessTest):
             leader = cluster.leader()
             moment = time.monotonic_ns()
             leader.pause()
-            # The clients of `load` wait for the paused node. `others` time out and move on.
+            # The clients in `load` keep waiting for the paused node. The clients in `others` time
+            # out and try another node.
             with Load(cluster.running, clients=4, timeout_s=0.5) as others:
                 others.wait_first_since(moment, not_from={leader.http_endpoint})
                 others.wait_done(scaled(100, at_least=20))

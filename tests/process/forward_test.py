@@ -6,7 +6,7 @@ import threading
 from harness import ProcessTest, main, wait_until
 from redis_client import Connection, redis_cli, request
 
-# Consecutive requests differ, so that the node cannot handle them as one run.
+# Alternate two forms of the request, so that the node cannot merge them into one batch.
 PIPELINE = [request("TICKET", "a"), request("TICKET", "a", "COUNT", 1)] * 20
 
 

@@ -170,7 +170,8 @@ class ProcessTest(unittest.TestCase):
 
     @contextlib.contextmanager
     def noting(self, step):
-        """Names the step in any failure of a `with` block. Unlike subTest(), ends the test."""
+        """Adds `step` to the message of any exception in the `with` block. Unlike with subTest(), a
+        failure ends the test."""
         try:
             yield
         except Exception as error:

@@ -280,7 +280,7 @@ class Descriptors(ProcessTest):
         began_s, cpu_s = time.monotonic(), node.cpu_s()
         tickets = 0
         while time.monotonic() - began_s < 1:
-            # An open connection is still served. Send slowly, to use hardly any processor time.
+            # Existing connections are still served. Pause between requests to keep CPU time low.
             self.assertEqual(200, first.post().status)
             tickets += 1
             wait_for_nothing(first, 0.05)

@@ -27,10 +27,10 @@ SHORT_TTL = ("--time-to-live", 3 if SLOWDOWN == 1 else 5)
 
 # A command that runs until its standard input is closed.
 WAITS = ("sh", "-c", 'echo "started $$ $TICKETD_LOCK_NUMBER"; cat')
-# The same in a child process, which survives SIGTERM.
+# Like WAITS, but waits in a child process that survives SIGTERM.
 STUBBORN = ("sh", "-c", '''(trap "echo terminated" TERM; echo "started $$ $TICKETD_LOCK_NUMBER"
                             read -r line; read -r line); true''')
-# A job that writes each line of its input to a database, which checks the number.
+# A job that writes each input line to a database, which rejects outdated fencing numbers.
 FENCED = """
 import os, sqlite3, sys
 number = int(os.environ["TICKETD_LOCK_NUMBER"])
@@ -155,7 +155,7 @@ class OneNode(ProcessTest):
     def shown(self):
         return shown(self.node, self.name)
 
-    def test_the_exit_code_is_the_commands_and_the_lock_is_released(self):
+    def test_ticketd_lock_releases_the_lock_and_returns_the_exit_code_of_its_command(self):
         for code, message, command in ((0, None, ["true"]), (7, None, ["sh", "-c", "exit 7"]),
                                        (137, None, ["sh", "-c", "kill -9 $$"]),
                                        (126, "cannot run '/': Permission denied", ["/"]),
@@ -163,7 +163,7 @@ class OneNode(ProcessTest):
             self.assert_exit(code, self.run_locked("--", *command), message)
             self.assertFalse(self.shown()["held"])
 
-    def test_the_command_gets_a_growing_number_and_no_blocked_signals(self):
+    def test_the_command_gets_an_increasing_fencing_number_and_no_blocked_signals(self):
         first, second = (self.run_locked("--", "printenv", "TICKETD_LOCK_NUMBER",
                                          "TICKETD_LOCK_NAME", env={"TICKETD_LOCK_NUMBER": "1"})
                          .out.split() for _ in range(2))
@@ -171,7 +171,7 @@ class OneNode(ProcessTest):
         self.assertLess(int(first[0]), int(second[0]))
         self.assertRegex(self.run_locked("--", "cat", "/proc/self/status").out, r"SigBlk:\s0+\n")
 
-    def test_a_contender_gives_up_at_once_or_after_its_time(self):
+    def test_ticketd_lock_gives_up_on_a_held_lock_immediately_or_after_the_given_wait(self):
         holder = self.contend("--text", "on\x1bcall").started()
         self.assert_exit(NOT_TAKEN, self.run_locked("--no-wait", "--", "true"),
                          rf"not taken: \w+ is held by \S+:{holder.process.pid}:.*on\\x1bcall")
@@ -201,7 +201,7 @@ class OneNode(ProcessTest):
                          [(answer.code, answer.out, answer.err) for answer in answers])
         self.assertGreater(self.shown()["expires_in_ms"], 300_000)
 
-    def test_signals_are_forwarded_and_the_lock_is_held_until_the_whole_group_has_ended(self):
+    def test_a_signaled_holder_keeps_the_lock_until_its_whole_process_group_has_exited(self):
         holder = self.contend(command=STUBBORN).started()
         holder.process.terminate()
         holder.expect("terminated")
@@ -210,8 +210,8 @@ class OneNode(ProcessTest):
         self.assertEqual(128 + signal.SIGTERM, holder.finish())
         self.assertFalse(self.shown()["held"])
 
-    def test_a_child_in_its_own_process_group_is_signaled_and_awaited_too(self):
-        # timeout moves itself and its command into a new group.
+    def test_ticketd_lock_also_signals_and_waits_for_a_child_in_another_process_group(self):
+        # timeout(1) moves itself and its command into a new process group.
         stubborn = '''trap "echo terminated" TERM; echo "started $$ $TICKETD_LOCK_NUMBER"
                       while true; do sleep 600 & wait; done'''
         holder = self.contend(command=("sh", "-c", 'timeout 600 sh -c "$0"; true', stubborn))
@@ -240,7 +240,7 @@ class OneNode(ProcessTest):
         holder.process.send_signal(signal.SIGCONT)
         self.assertEqual(LOST, holder.wait())
 
-    def test_the_command_dies_with_the_holder_or_with_its_watchdog(self):
+    def test_the_command_is_killed_if_ticketd_lock_or_its_watchdog_dies(self):
         for victim, code in ((Contender.watchdog, LOST), (lambda each: each.process.pid, -9)):
             holder = self.contend(command=STUBBORN).started()
             (child,) = children_of(holder.command)
@@ -258,7 +258,8 @@ class OneNode(ProcessTest):
             terminal.type("fg\n", r"got-/.*\n")
             terminal.type("two\n", "got-two")
             terminal.type("\x04", "<prompt>")
-        # The script gets the terminal back, and Ctrl-C ends it together with the command.
+        # A calling script gets the terminal back after the command. Ctrl-C ends both the script and
+        # the command.
         script = f"{locked}; read -r line; echo read-$line; {locked}; exit 0"
         terminal.type(f"bash -c {shlex.quote(script)}\n", r"exit 0.*\n")
         terminal.type("three\n", "got-three")
@@ -270,7 +271,7 @@ class OneNode(ProcessTest):
 
 
 class Credentials(ProcessTest):
-    def test_the_command_needs_the_key_or_a_token_for_the_name(self):
+    def test_ticketd_lock_needs_the_cluster_key_or_a_token_that_permits_the_lock(self):
         cluster = self.new_cluster()
         users = Users(cluster.directory / "access", cron="lock:jobs/*")
         node = cluster.add(1, "--access", users.file).start()
@@ -287,7 +288,7 @@ class Credentials(ProcessTest):
         key.write_text(ticketd("key").out, "ascii")
         node.rejoin("--cluster-key", key)
         self.assert_exit(ERROR, attempt("a"), "--cluster-key")
-        # A member that is down does not hide the reason.
+        # The error still mentions the missing key if another listed member is down.
         both = f"{node.peer},127.0.0.1:{isolation.free_port()}"
         self.assert_exit(ERROR, attempt("a", "--peer", both, "--request-timeout", 1000 * SLOWDOWN),
                          "--cluster-key")
@@ -296,7 +297,7 @@ class Credentials(ProcessTest):
 
 class ThreeNodes(ProcessTest):
     def wait_renewal(self, node, holder):
-        """Waits until the time that is left has grown, with the same number."""
+        """Waits until the holder renews its lock. Checks that the fencing number stays the same."""
         left = [float("inf")]
         def has_grown():
             lock = shown(node, "nightly")
@@ -305,7 +306,7 @@ class ThreeNodes(ProcessTest):
             return left[-1] > left[-2]
         wait_until(has_grown, "a renewal")
 
-    def test_a_holder_outlasts_a_hanging_node_but_not_a_lost_majority(self):
+    def test_a_holder_keeps_its_lock_if_one_node_hangs_but_not_if_the_majority_is_lost(self):
         cluster = self.new_cluster(3)
         old = cluster.leader()
         holder = Contender(self, "nightly", "--peer", old.peer, "--time-to-live", 4 * SLOWDOWN,

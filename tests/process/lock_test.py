@@ -11,7 +11,7 @@ from node import ticketd
 from pace import wait_until
 from users import Users
 
-# A restore connects to the addresses of the old members, where no other process may listen.
+# Use a private network, because a restore fails if anything listens at an old member's address.
 isolation.enter_namespaces(network=True)
 
 JSON = ("-H", "Accept: application/json")
@@ -29,7 +29,7 @@ class LockTest(ProcessTest):
         return curl("-X", method, *options, f"{node.url}lock/{quote(self.name, '')}?{query}")
 
     def take(self, node, owner, ttl_ms=LONG_MS, **parameters):
-        """Returns the number. Retries while there is no leader."""
+        """Takes the lock and returns its fencing number. Retries while there is no leader."""
         def attempt():
             response = self.ask("POST", node, owner=owner, ttl_ms=ttl_ms, **parameters)
             self.assertIn(response.status, (200, 503, 504), response)
@@ -43,7 +43,8 @@ class LockTest(ProcessTest):
         return wait_until(attempt, "the state of the lock")
 
     def send(self, node, method, **parameters):
-        """Returns a connection on which the response will arrive."""
+        """Sends a request without waiting. Returns the connection on which the response will
+        arrive."""
         connection = self.enterContext(Connection(node.http_endpoint))
         connection.send(request_bytes(method, f"/lock/{self.name}?{urlencode(parameters)}"))
         return connection
@@ -85,7 +86,7 @@ class SharedCluster(LockTest):
         self.assert_answer(404, "is free", self.ask("GET", one))
         self.assertGreater(self.take(one, "ann"), number)
 
-    def test_a_waiter_gets_a_lock_that_expires(self):
+    def test_a_waiting_client_gets_the_lock_when_it_expires(self):
         number = self.take(self.nodes[0], "ann", ttl_ms=300)
         self.assertGreater(self.take(self.nodes[1], "bob", wait_ms=LONG_MS), number)
         self.assert_answer(409, "held by bob", self.ask("PUT", self.nodes[2], owner="ann",
@@ -109,7 +110,7 @@ class SharedCluster(LockTest):
         self.take(self.nodes[0], "ann", text="10.0.0.7:80")
         self.assert_answer(200, ": 10.0.0.7:80$", reader.response())
 
-    def test_names_and_texts_with_control_characters_stay_on_their_line(self):
+    def test_control_characters_do_not_break_the_lines_of_the_lock_list(self):
         prefix = self.name
         for suffix in ("/1\n", "/2\x1b[0m", "/3ä"):
             self.name = prefix + suffix
@@ -121,7 +122,7 @@ class SharedCluster(LockTest):
         page = json.loads(curl(*JSON, f"{url}&after={quote(page['next'])}").text)
         self.assertEqual(([self.name], None), ([x["name"] for x in page["locks"]], page["next"]))
 
-    def test_a_mistake_in_a_request_is_named_and_changes_nothing(self):
+    def test_an_invalid_lock_request_gets_a_specific_error_and_changes_nothing(self):
         node = self.nodes[0]
         self.assert_answer(400, "add owner=ID", self.ask("POST", node))
         self.assert_answer(400, "ttl_ms must be", self.ask("POST", node, owner="a", ttl_ms="30s"))
@@ -154,7 +155,7 @@ class OwnCluster(LockTest):
         self.assertEqual(("bob", str(number + 1), 1),
                          (shown["owner"], shown["number"], shown["waiting"]))
 
-    def test_numbers_grow_after_each_restore_of_one_backup(self):
+    def test_fencing_numbers_increase_even_if_the_same_backup_is_restored_twice(self):
         cluster = self.new_cluster(1)
         node = cluster[1]
         number = old = self.take(node, "ann")
@@ -175,7 +176,7 @@ class OwnCluster(LockTest):
             number = self.take(node, "ann")
             self.assertGreater(number, later)
 
-    def test_a_permission_covers_only_its_locks(self):
+    def test_a_lock_permission_covers_only_the_locks_that_match_its_pattern(self):
         cluster = self.new_cluster()
         users = Users(cluster.directory / "access", jobs="lock:job-*")
         node = cluster.add(1, "--access", users.file).start()

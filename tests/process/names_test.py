@@ -85,7 +85,7 @@ class Names(ProcessTest):
         outsider = self.add(self.new_cluster(), 7, host=third.host).start()
         first.wait_line("member 3.* refused the connection")
         self.move(third, "127.0.0.13")
-        # The name resolves to both addresses.
+        # The name n3 now resolves to both the old and the new address.
         self.old_names = [f"{outsider.host} n3"]
         self.assert_found(third)
         # A client that is redirected to the leader's name also finds it.

@@ -52,7 +52,7 @@ class Log:
             self._changed.notify_all()
 
     def find(self, pattern, since=0):
-        """Returns the first match in the lines from number `since` on, or None."""
+        """Searches the log lines from index `since` onward. Returns the first match, or None."""
         expression = re.compile(pattern)
         with self._changed:
             matches = (expression.search(line) for line in self.lines[since:])
@@ -182,7 +182,7 @@ class Node:
 
     @property
     def http_endpoint(self):
-        """Host and port for sockets of the test."""
+        """The (host, port) pair that tests connect to for HTTP."""
         return (self.host, self.http_port)
 
     # --- Starting ---------------------------------------------------------------------------------

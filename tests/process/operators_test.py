@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Operators change one long-lived cluster in random order, and do everything twice. After each
-step, every kind of client tries its credentials at every port of every member."""
+"""Applies administrative changes to one long-lived cluster, each twice and in random order. After
+each change, every kind of client tries its credentials at every port of every member."""
 
 import contextlib
 import functools
@@ -29,7 +29,7 @@ class Credential(NamedTuple):
 
 
 def reads(conversation, credential, is_new):
-    """Returns True if the node answers a read for which it needs the leader."""
+    """Returns True if the node answers a read request that involves the leader."""
     _, user, token = credential
     if isinstance(conversation, Http):
         headers = [f"Authorization: Bearer {token}"] if token else []
@@ -46,8 +46,9 @@ def reads(conversation, credential, is_new):
 
 
 class Site:  # pylint: disable=too-many-instance-attributes
-    """A cluster with all protections, and what its operators do. Each step is a generator that
-    yields whenever the files and the cluster match the fields of this object."""
+    """A cluster with all security features enabled. Each step_ method is a generator that makes one
+    administrative change. It yields whenever this object's fields describe the cluster's
+    settings."""
 
     def __init__(self, cluster, random):
         self.cluster, self.random, self.directory = cluster, random, cluster.directory
@@ -74,7 +75,7 @@ class Site:  # pylint: disable=too-many-instance-attributes
         return f"n{self.serial}"
 
     def new_authority(self):
-        """Replaces the authority for clients, and returns a certificate from it."""
+        """Replaces the client CA, and returns a client certificate issued by the new CA."""
         self.authority = Authority(self.directory, self.new_name())
         return self.authority.issue("app", names="subjectAltName=DNS:app.example")
 
@@ -180,7 +181,7 @@ class Site:  # pylint: disable=too-many-instance-attributes
 
 
 class Survey(contextlib.ExitStack):
-    """Compares who is served with who should be."""
+    """Checks that the cluster serves exactly the clients that have valid credentials."""
 
     def __init__(self, site):
         super().__init__()
@@ -193,7 +194,7 @@ class Survey(contextlib.ExitStack):
         return False
 
     def continues(self, node, protocol, credential):
-        """Uses the same connection for as long as the node keeps it open."""
+        """Like connects(), but reuses one connection for as long as the node keeps it open."""
         try:
             if is_new := (node, protocol) not in self.kept:
                 self.kept[node, protocol] = self.enter_context(protocol(node, credential.tls))
@@ -206,7 +207,8 @@ class Survey(contextlib.ExitStack):
         return ticketd("next", "--peer", node.peer, *options, cwd=self.site.directory).code == 0
 
     def questions(self, node):
-        """Yields a description, the right answer, and a function that asks."""
+        """Yields (description, should be served, function that tries it) for each kind of
+        client."""
         site, secrets, tls = self.site, self.site.users.secrets, self.site.tls()
         guest = Credential(tls, "guest", secrets["guest"])
         for name, allowed, credential in (
@@ -231,9 +233,9 @@ class Survey(contextlib.ExitStack):
                    functools.partial(self.commands, node, *options))
 
     def check(self):
-        """Waits for each right answer, because nodes reload in the background. Refusals come last,
-        because they prove nothing while a node is not serving. To save time, only one member has to
-        refuse."""
+        """Retries each client until it is served or refused as expected, because nodes reload in
+        the background. Checks refusals last, because a node that is not serving yet refuses
+        everyone. To save time, checks refusals at only one member."""
         refusing = self.site.any_node()
         questions = [(allowed, f"{name} at node {node.id}", ask)
                      for node in self.site.cluster.nodes.values()
@@ -244,9 +246,10 @@ class Survey(contextlib.ExitStack):
 
 
 class Operators(ProcessTest):
-    def test_exactly_the_right_clients_are_served_after_each_step(self):
+    def test_only_authorized_clients_are_served_after_each_administrative_change(self):
         random = seeded_random()
-        # A leader refuses to change the members while it misses a follower for an election timeout.
+        # Use a long election timeout. A leader refuses membership changes if a follower has been
+        # silent for that long.
         site = Site(self.new_cluster(0, "--election-timeout", 3000), random)
         survey = self.enterContext(Survey(site))
         survey.check()

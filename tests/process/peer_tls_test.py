@@ -287,8 +287,8 @@ class Certificates(PeerTls):
             load.wait_done(scaled(100, at_least=20))
             with self.logged(cluster, again):
                 self.install(self.members, "renewed", ends=60)
-            # To change the authority, first all members trust both, then all switch to new
-            # certificates.
+            # Replace the CA in two steps. First all members trust both CAs, then they switch to
+            # certificates from the new one.
             successors = Authority(self.directory, "Successors")
             both = self.directory / "both.pem"
             both.write_text(successors.file.read_text("ascii") +

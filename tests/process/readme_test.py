@@ -158,7 +158,7 @@ class Readme(ProcessTest):
         directory = tempfile.TemporaryDirectory(prefix="ticketd-test-")
         self.addCleanup(directory.cleanup)
         self.addCleanup(isolation.kill_daemons)
-        # The page expects the binary here.
+        # The examples expect the binary in this directory.
         build = Path(directory.name) / "build/demo"
         build.mkdir(parents=True)
         (build / "ticketd").symlink_to(TICKETD)

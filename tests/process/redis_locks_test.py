@@ -58,7 +58,7 @@ class RedisLocks(ProcessTest):
                 self.assertTrue(900 < client.ttl("job") <= 1000)
             self.assertFalse(lock.locked())
 
-    def test_the_holder_of_an_expired_lock_cannot_harm_the_next_one(self):
+    def test_the_former_holder_of_an_expired_lock_cannot_extend_or_release_it(self):
         client = self.client(self.follower())
         late = client.lock("short", timeout=0.05)
         self.assertTrue(late.acquire())
@@ -67,7 +67,7 @@ class RedisLocks(ProcessTest):
             self.assertRaises(LockNotOwnedError, late.release)
             self.assertTrue(lock.owned())
 
-    def test_clients_of_all_nodes_hold_a_lock_in_turn_with_growing_numbers(self):
+    def test_clients_at_all_nodes_take_turns_on_a_lock_and_get_increasing_numbers(self):
         rounds, events = scaled(20, at_least=5), []
 
         def work(client):
@@ -93,7 +93,7 @@ class RedisLocks(ProcessTest):
         self.assertEqual(("bob", None), (shown["owner"], shown["expires_in_ms"]))
         self.assertGreater(int(shown["number"]), number)
 
-    def test_a_pipeline_at_a_follower_takes_effect_in_order_and_failed_scripts_do_not(self):
+    def test_a_follower_keeps_the_order_of_a_pipeline_and_failed_scripts_change_nothing(self):
         node = self.follower()
         steps = [(("SET", "b", "ann", "NX"), "OK"),
                  (("EVAL", TAKE_ALL, 2, "a", "b", "bob"), "HELD b"),

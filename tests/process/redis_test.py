@@ -22,7 +22,7 @@ try:
 except ImportError:
     NO_REDIS_PY = "redis-py is not installed (python3-redis)"
 
-# The names that hashicorp/raft uses.
+# The field names in the statistics of hashicorp/raft.
 RAFT_STATS = {"applied_index", "commit_index", "last_contact", "last_log_index", "last_log_term",
               "last_snapshot_index", "last_snapshot_term", "latest_configuration", "num_peers",
               "state", "term"}
@@ -117,7 +117,7 @@ class ThreeNodes(ProcessTest):
             connection.send(request("TICKET") * 500)
             for _ in range(500):
                 connection.reply()
-        # The pipeline may have arrived in several pieces.
+        # Allow several log entries, because the pipeline may have arrived in several pieces.
         self.assertLess(int(stats(leader)["last_log_index"]) - before, 25)
 
     def test_different_commands_in_a_pipeline_are_answered_in_order(self):

@@ -13,8 +13,8 @@ from users import PERMISSIONS, Users
 from zookeeper_wire import ERRORS, buf, i32
 from zookeeper_wire import Client as ZookeeperClient
 
-# The permission that each request requires. None means no permission, and ANY means any one. The
-# test fails if a route or a command is missing from these tables.
+# These tables list the permission that each request requires. None means that it requires none, and
+# ANY means that any permission will do. The test fails if a route or a command is missing.
 ANY = "any"
 ROUTES = {
     "POST /": "take", "PUT /": "advance",
@@ -157,7 +157,7 @@ class EveryRequest(ProcessTest):
                     proof = f"{user}:{self.users.secrets[user]}"
                     client.ask(numbers["Auth"], i32(0) + buf("digest") + buf(proof))
                     self.assertEqual("ok", ERRORS[client.reply()[2]])
-                # The request has no body. If it is authorized, it fails with a different error.
+                # The request has no body, so it always fails. NoAuth means that access was denied.
                 client.ask(numbers[name])
                 return ERRORS[client.reply()[2]] != "NoAuth"
 

@@ -75,7 +75,7 @@ class Service(ProcessTest):
         self.assert_exit(1, self.command("drop", "--yes"), "systemctl stop ticketd")
         self.node.stop()
 
-        # Each of these writes to the data directory.
+        # Each of the following commands writes to the data directory.
         self.assert_exit(1, self.command("status"), "no member responds")
         self.assertEqual({USER}, self.owners())
         self.assert_keeps_the_owner("verify")

@@ -23,7 +23,7 @@ class Control(ctypes.Structure):  # pylint: disable=too-few-public-methods
 
 
 class Shim:  # pylint: disable=too-few-public-methods
-    """Makes all later processes of a node load the library."""
+    """Makes a node preload the shim library from its next start on."""
 
     def __init__(self, node):
         assert LIBRARY.exists(), f"{LIBRARY} does not exist: build the target ticketd-shim"
@@ -39,8 +39,8 @@ class Shim:  # pylint: disable=too-few-public-methods
 
 
 class Clock(Shim):
-    """The monotonic clock of a node that has not started yet. It runs at a tenth of the real speed,
-    so that a busy machine hardly affects how much time passes for the node."""
+    """Controls a node's monotonic clock. Create it before starting the node. The clock runs at a
+    tenth of real speed, so that delays on a busy machine hardly affect the node's timers."""
 
     def __init__(self, node):
         super().__init__(node)
@@ -50,16 +50,18 @@ class Clock(Shim):
         self.control.monotonic[1] += int(seconds * 1e9)
 
     def advance(self, seconds):
-        """Jumps, and waits until the node has run the timers that were due. The node must serve."""
+        """Moves the clock forward, and waits until the node has run all timers that became due. The
+        node must be serving requests."""
         self.jump(seconds)
         with Connection(self.node.http_endpoint) as connection:
-            # The timer of this request expires after all earlier ones.
+            # This request starts a 1 ms timer, which fires after all timers that are overdue.
             response = connection.request("GET", "/lock/clock?number=0&wait_ms=1")
             assert response.status == 404, response
 
 
 class Writeback:
-    """Lets the kernel fail to store a file of a node. Uses jepsen/shim/undo_format.h."""
+    """Simulates a failed kernel writeback of one of a node's files. Reads the shim's undo log
+    (jepsen/shim/undo_format.h)."""
 
     HEADER, RECORD = struct.Struct("4Q"), struct.Struct("2I4Q")
     WRITTEN, SYNCED, SYNC_FAILED = 1, 3, 7
@@ -77,7 +79,7 @@ class Writeback:
             os.pwrite(log.fileno(), struct.pack("Q", errno.EIO), self.HEADER.size - 8)
 
     def _unflushed(self):
-        """Returns the offset and the earlier content for each write that is not on the disk."""
+        """Returns (offset, previous contents) for each write that has not been flushed."""
         writes = {}
         with self._open_log() as log:
             used = self.HEADER.unpack(log.read(self.HEADER.size))[0]
@@ -94,8 +96,8 @@ class Writeback:
         return list(writes.values())
 
     def drop_pages(self, random, share):
-        """Undoes the unflushed writes from a random one on, in about this share of their sectors.
-        Call this after fail(), while the node is not running."""
+        """Picks a random unflushed write, and undoes it and all later ones. Each affected sector is
+        reverted with probability `share`. Call this after fail(), while the node is not running."""
         writes, sectors = self._unflushed(), {}
         for offset, before in writes[random.randrange(len(writes) // 2 + 1):]:
             for start in range(0, len(before), self.SECTOR_BYTES):

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""Timeouts end trouble that lasts too long, and nothing else. The tests set the node's clock."""
+"""Timeouts fire for stalled clients, and never for clients that make progress. The tests control
+the node's clock."""
 
 import contextlib
 import ssl
@@ -29,7 +30,7 @@ class TimeoutTest(ProcessTest):
 
 
 class Streams(TimeoutTest):
-    def test_bytes_that_keep_flowing_outlast_every_timeout(self):
+    def test_no_timeout_closes_a_connection_that_keeps_transferring_data(self):
         # The shortest timeout is 10 s, and the longest is the 60 s for ZooKeeper connections.
         step_s, total_s = 6, 180
         random = seeded_random()
@@ -52,7 +53,7 @@ class Streams(TimeoutTest):
 
 
 class Silence:  # pylint: disable=too-few-public-methods
-    """A client that sends nothing between the steps of a stream."""
+    """A client that sends one request per step(), and is idle in between."""
 
     def __init__(self, conversation, _random):
         self.conversation = conversation
@@ -83,15 +84,16 @@ class Holder(Silence):  # pylint: disable=too-few-public-methods
 
 
 class Spells(TimeoutTest):
-    """One spell of trouble that is longer than its limit must have consequences. Two shorter ones
-    with a good moment between them must not, even if they are longer together."""
+    """A spell is a period in which a client or peer is stalled. One spell longer than the timeout
+    must trigger it. Two short spells with progress in between must not, even if their sum is
+    longer."""
 
     def setUp(self):
         self.random = seeded_random()
 
     def check_spells(self, clock, troubles):
-        """`troubles` has a name, the length of a long spell, and a function that begins a spell.
-        All limits are 10 s."""
+        """Each item of `troubles` is (name, seconds after which the timeout must have fired,
+        function that creates a stalled client). All timeouts are 10 s."""
         def wait(seconds):
             for _ in range(seconds):  # sessions do not count longer steps in full
                 clock.advance(1)
@@ -117,25 +119,26 @@ class Spells(TimeoutTest):
             return kind(conversation.begin(*arguments), self.random)
         return begin
 
-    def test_unfinished_requests_unread_replies_sessions_and_locks(self):
+    def test_a_client_times_out_after_one_long_stall_but_not_after_two_short_ones(self):
         clock, _ = self.start()
         self.check_spells(clock, [
             *((f"an unfinished {each.__name__} request", 13, self.beginning(clock, Upload, each))
               for each in (Http, Redis, ZooKeeper)),
-            # The kernel may accept a few more bytes in the first moments, which counts as reading.
+            # Wait longer here. At first the kernel may accept a few more bytes, which the node
+            # counts as progress.
             *((f"unread {each.__name__} replies", 45, self.beginning(clock, Download, each))
               for each in (Http, Redis)),
-            # A session expires after five quarters of its timeout.
+            # A session expires after 1.25 times its timeout, so 8 s gives a limit of 10 s.
             ("a silent session", 13, self.beginning(clock, Silence, ZooKeeper, 8000)),
             ("a lock that is not renewed", 13, self.beginning(clock, Holder, Http))])
 
-    def test_idle_connections(self):
+    def test_a_connection_is_closed_only_after_one_long_idle_period(self):
         clock, _ = self.start("--http-idle-timeout", 10, "--redis-idle-timeout", 10)
         self.check_spells(clock, [
             (f"an idle {each.__name__} connection", 13, self.beginning(clock, Silence, each))
             for each in (Http, Redis)])
 
-    def test_a_list_that_names_one_node_twice(self):
+    def test_a_node_exits_only_if_its_cluster_list_keeps_naming_one_node_twice(self):
         cluster = self.new_cluster()
         node, other = cluster.add(1), ("127.0.0.1", isolation.free_port())
         clock, wrong = Clock(node), "waiting for a list of distinct nodes"
@@ -159,7 +162,7 @@ class Spells(TimeoutTest):
                 node.wait_line("waiting for")  # repeated every 10 s
         with SlowLink(other, (node.host, node.raft_port), None):
             wait_for_list(is_wrong=True)
-            # A probe fails if the clock jumps in the middle of it, which is a good moment.
+            # Retry, because a clock jump can abort a running probe, which restarts the 15 s limit.
             for _ in range(10):
                 clock.jump(16)
                 if node.log.wait(lambda: not node.running, 1):

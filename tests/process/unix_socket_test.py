@@ -59,7 +59,7 @@ def read_to_end(connection):
 
 class Clients(ProcessTest):
     @unittest.skipIf(NO_REDIS, NO_REDIS)
-    def test_all_protocols_work_without_their_ports(self):
+    def test_all_protocols_work_over_unix_sockets_without_tcp_ports(self):
         node = add_with_sockets(self.new_cluster(), 1).start()
         first = int(post(node, "/seq/a").text)
         with Redis(unix_socket_path=str(path_of(node, "redis"))) as client:
@@ -67,7 +67,7 @@ class Clients(ProcessTest):
             self.assertEqual(0, client.info("server")["tcp_port"])
         keeper = Client(str(path_of(node, "zookeeper")))
         self.addCleanup(keeper.close)
-        # Clients of a socket count as 127.0.0.1.
+        # ACLs treat a client on a Unix socket as coming from 127.0.0.1.
         keeper.ask(CREATE, create("/local", acl=[(31, "ip", "127.0.0.1")]))
         keeper.ask(CREATE, create("/local/child"))
         keeper.ask(CREATE, create("/remote", acl=[(31, "ip", "192.0.2.1")]))
@@ -80,7 +80,7 @@ class Clients(ProcessTest):
                                                  "--requests", 40, "-o", "json"))
             self.assertEqual(40, json.loads(answer.out)["operations"], answer)
 
-    def test_a_follower_forwards_instead_of_redirecting(self):
+    def test_a_follower_forwards_unix_socket_requests_instead_of_redirecting_them(self):
         cluster = self.new_cluster(1, "--redirect", 307)
         follower = add_with_sockets(cluster, 2).join(cluster[1], "--learner")
         for target in "/", "/seq/a":
@@ -90,7 +90,7 @@ class Clients(ProcessTest):
             connection.sendall(b"TICKET b\r\n")
             self.assertEqual(b":0\r\n", connection.recv(100))
 
-    def test_permissions_apply_but_tls_is_optional(self):
+    def test_unix_socket_clients_need_permissions_but_not_tls(self):
         cluster = self.new_cluster()
         users = Users(cluster.directory / "access", web="take")
         certificate = Certificate(cluster.directory, "node")
@@ -103,10 +103,10 @@ class Clients(ProcessTest):
         self.assertEqual(200, curl("--unix-socket", path_of(node, "http"), "--cacert",
                                    certificate.file, "https://localhost/livez").status)
 
-    def test_unusual_clients_are_served_or_told_why_not(self):
+    def test_unix_sockets_handle_malformed_requests_and_long_pipelines(self):
         cluster = self.new_cluster()
         node = add_with_sockets(cluster, 1).start()
-        # This client's own address is longer than any IP address.
+        # Bind the client's socket to a path that is longer than any IP address.
         with connect(node, "http", own_name=cluster.directory / ("c" * 20)) as connection:
             connection.sendall(b"nonsense\r\n\r\n")
             self.assertRegex(read_to_end(connection), b"^HTTP/1.1 400 ")
@@ -116,14 +116,14 @@ class Clients(ProcessTest):
         with connect(node, "zookeeper") as connection:
             connection.sendall(b"\x7f\xff\xff\xff")
             self.assertEqual(b"", read_to_end(connection))
-        # The responses exceed the socket's buffer many times, so the node must wait for room.
+        # The responses are far larger than the socket buffer, so the node's writes must wait.
         with connect(node, "http") as connection:
             request = b"GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n"
             connection.sendall(request * 100)
             connection.shutdown(socket.SHUT_WR)
             self.assertEqual(100, read_to_end(connection).count(b"HTTP/1.1 200 OK\r\n"))
 
-    def test_a_half_closed_client_that_reads_nothing_is_disconnected_without_spinning(self):
+    def test_a_stalled_half_closed_client_is_disconnected_without_busy_waiting(self):
         node = add_with_sockets(self.new_cluster(), 1).start()
         with connect(node, "http") as connection:
             connection.sendall(b"GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n" * 100)
@@ -136,7 +136,7 @@ class Clients(ProcessTest):
 
 
 class Files(ProcessTest):
-    def test_mode_and_owner_do_not_depend_on_the_umask(self):
+    def test_the_mode_and_owner_of_a_socket_do_not_depend_on_the_umask(self):
         self.addCleanup(os.umask, os.umask(0o077))
         node = add_with_sockets(self.new_cluster(), 1).start()
         self.assertEqual(0o660, stat.S_IMODE(path_of(node, "http").stat().st_mode))
@@ -148,7 +148,7 @@ class Files(ProcessTest):
             self.assertEqual((stat.S_IFSOCK | 0o606, user, group),
                              (file.st_mode, file.st_uid, file.st_gid))
 
-    def test_only_a_stale_socket_is_replaced(self):
+    def test_a_node_replaces_a_stale_socket_but_not_a_live_socket_or_another_file(self):
         cluster = self.new_cluster()
         node = add_with_sockets(cluster, 1).start()
         node.kill()

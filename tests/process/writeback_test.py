@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""Kernels that accept writes, fail to store them, report that only once, and drop the pages."""
+"""Failed writeback: the kernel accepts writes but cannot store them. It reports the error only
+once, and then drops the dirty pages."""
 
 import itertools
 
@@ -23,10 +24,11 @@ def take(node):
 
 
 class ForgetfulKernel(ProcessTest):
-    """A single node, so that no other member can make up for a loss."""
+    """Uses a single node, so that lost data cannot be recovered from another member."""
 
     def check_restarts(self, node, last, may_need_recovery):
-        """Whatever the node does at its next starts, it never issues a number again."""
+        """Restarts the node, recovering it if necessary, and checks that it issues a number above
+        `last`."""
         codes = []
         while len(codes) < 2:  # the kernel reports the error at most to the first of these starts
             node.rejoin(wait=False)
@@ -61,7 +63,7 @@ class ForgetfulKernel(ProcessTest):
         self.check_restarts(node, last, may_need_recovery=durability != "high")
         node.kill()
 
-    def test_no_number_is_issued_twice(self):
+    def test_no_number_is_issued_twice_after_a_failed_writeback(self):
         random = seeded_random()
         for case in itertools.product(("high", "medium", "low"),
                                       ("killed", "stopped", "continues"), (1, 0.3)):

@@ -178,7 +178,8 @@ class ThreeNodes(ProcessTest):
             self.assertLess(time.monotonic() - begin, 5 * heartbeat_s)
 
     def test_a_follower_disconnects_clients_whose_sessions_may_have_expired_during_a_pause(self):
-        """A reply would imply that the session is alive, although it may have expired."""
+        """The follower must not reply, because a reply tells the client that its session is
+        alive."""
         get_data, timeout_s = 4, 4
         node = self.cluster.followers()[0]
 
