@@ -66,9 +66,8 @@ class BackupReader {
 
 /// Describes the contents, as in "4 sequences, 2 idempotency keys, log index 17".
 std::string summary(const store::SnapshotHeader& header);
-/// Describes where the backup comes from, as in "cluster 00000000000000aa and was made at
-/// 2026-12-20T07:12:03Z (3 h ago) by ticketd 1.2.0". Callers put "The backup is from" or similar
-/// words in front.
+/// Returns the backup's cluster, creation time and ticketd version. The text completes a sentence
+/// that begins with "The backup is from".
 std::string origin(const store::BackupPreface& preface);
 
 }  // namespace ticketd::cli

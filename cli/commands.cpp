@@ -33,7 +33,7 @@ int token(const TokenCommand& command) {
     return fail(printed.error());
   }
   print_note(
-      "The first line is the token, which is not shown again; the second is for the --access "
+      "The first line is the token, which is not shown again. Add the second line to the --access "
       "file.");
   return server::kExitOk;
 }

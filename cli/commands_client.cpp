@@ -16,8 +16,8 @@
 namespace ticketd::cli {
 namespace {
 
-/// Returns the status of the member that `node` reports as the leader. Returns nullopt if `node`
-/// knows no leader, or if that member does not answer or is not the leader of this cluster.
+/// Returns the status of the leader that `node` follows. Returns nullopt if `node` knows no leader,
+/// or if the leader does not answer or no longer leads this cluster.
 std::optional<net::StatusReply> leader_status(RpcClient& rpc, const net::StatusReply& node) {
   if (node.role == raft::Role::kLeader) return node;
   const auto leader =
@@ -32,12 +32,11 @@ std::optional<net::StatusReply> leader_status(RpcClient& rpc, const net::StatusR
   return *std::move(reply);
 }
 
-/// A member that a command is about to change. `contacts` lists all members, so that the command
-/// can check the result even if the user gave only the address of the member being removed.
+/// A member that a command is about to change. `contacts` has the addresses of all members, because
+/// a removed member can no longer confirm the change.
 struct FoundMember {
   raft::Member member;
-  /// The node's incarnations, newest first. While a node is being replaced, its previous
-  /// incarnation is still a member.
+  /// The node's incarnations, newest first. There are two while the node is being replaced.
   std::vector<raft::MemberId> selves;
   Addresses contacts;
 };

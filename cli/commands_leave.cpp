@@ -13,8 +13,8 @@
 namespace ticketd::cli {
 namespace {
 
-/// How many times to check whether the removed node's process has exited. Before it exits, the
-/// process transfers leadership, completes pending requests and writes a last checkpoint.
+/// Maximum number of polls while waiting for the removed node to exit. Exiting takes time: the node
+/// transfers leadership, completes pending requests and writes a last checkpoint.
 constexpr int kLockPolls = 800;
 constexpr std::chrono::milliseconds kBetweenLockPolls{25};
 
@@ -23,7 +23,8 @@ struct Leaver {
   raft::MemberId self;
   /// The node's cluster. Answers from other clusters are ignored.
   std::uint64_t cluster_id = 0;
-  /// Nodes to ask for the leader: the other members, and the leaving node if it is running.
+  /// Addresses through which to find the leader: the other members, plus this node if it is
+  /// running.
   Addresses contacts;
   /// Address of the running node. Empty if it is stopped.
   std::string running_at;
@@ -51,7 +52,7 @@ Status check_answering(const net::StatusReply& node, const std::string& address,
     return {};
   }
   return Error{"the data in '" + path + "' belongs to " + node_name(own->node) +
-               ", but its address " + address + " is answered by " + node_name(node.self.node) +
+               ", but the node running at " + address + " is " + node_name(node.self.node) +
                (node.cluster_id == own->cluster_id ? "" : " of another cluster") +
                ". Nothing was changed. Perhaps both nodes have the same --advertise and "
                "--raft-port. Stop the node that should leave, and run the command again"};

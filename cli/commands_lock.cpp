@@ -39,8 +39,9 @@ struct Lease {
   BootClock::duration interval() const {
     return std::min<BootClock::duration>(ttl / 6, kRenewalIntervalMax);
   }
-  /// `sent` is when the last successful renewal was sent. The job is killed after 90% of the time
-  /// to live, which leaves a margin in case the leader's clock runs faster than ours.
+  /// Returns when to stop the job if no further renewal succeeds. `sent` is when the last
+  /// successful renewal was sent. SIGKILL comes at 90% of the time to live, in case the leader's
+  /// clock is fast.
   Watchdog::Deadlines deadlines(BootClock::time_point sent) const {
     return {sent + ttl / 3 * 2, sent + ttl / 10 * 9};
   }
@@ -170,12 +171,12 @@ class LockedRun {
                        [this](BootClock::duration time) { return sleep(time); });
   }
 
-  /// Takes the lock and renews it once. On success, returns the answer to the renewal, with the
-  /// verdict kDone. Otherwise returns the last answer or error.
+  /// Takes the lock and renews it once. Returns the last answer, whose verdict is kDone on success.
   Result<LockClient::Answer> acquire() {
     const BootClock::time_point began = BootClock::now();
     const auto end = command_.wait ? began + *command_.wait : BootClock::time_point::max();
-    // Queue for only one time to live per request, so that a dead waiter drops out of the queue.
+    // Limit each request's wait to the time to live. If this process dies while waiting, its place
+    // in the queue then expires.
     const std::uint64_t wait_ms =
         end == began ? 0 : std::min(whole_ms(lease_.ttl), lock::kWaitMsMax);
     const lock::Take take{command_.name, owner_, whole_ms(lease_.ttl), wait_ms, command_.text};
@@ -191,8 +192,8 @@ class LockedRun {
         if (answer && answer->verdict == Verdict::kRefused) continue;
       }
       if (answer && answer->verdict != Verdict::kQueued) return answer;
-      // Fail if the cluster is unreachable from the start. Once queued, keep trying through
-      // outages, unless the request is rejected.
+      // Give up if the very first request fails, or if a retry cannot help. Once this process is in
+      // the queue, it keeps retrying through outages.
       if (!answer && (!has_queued || client_.is_rejected())) return answer;
       if (signal_ != 0 || BootClock::now() >= end) return answer;
       if (!answer) continue;
@@ -264,7 +265,7 @@ class LockedRun {
     }
     if (!has_run || BootClock::now() >= held.sent + command_.hold) release(number);
     if (is_lost) return kExitLockLost;
-    // Pass Ctrl-C on to the script that has started this process.
+    // Ctrl-C reached only the command, so forward SIGINT to the script that started this process.
     if (ending.by_keyboard) ::kill(0, SIGINT);
     if (ending.died_of_sigint) Interrupts::die_of(SIGINT);
     return ending.code;
@@ -275,7 +276,7 @@ class LockedRun {
   const Lease lease_;
   const std::string owner_ = new_owner();
   const Interrupts interrupts_;
-  /// The signal that has interrupted the last sleep, or 0.
+  /// The signal that interrupted the last sleep, or 0.
   int signal_ = 0;
 };
 

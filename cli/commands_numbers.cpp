@@ -23,7 +23,7 @@ namespace {
 /// Pause before a failed request is repeated.
 constexpr std::chrono::milliseconds kPause{100};
 
-/// Prints sequences as lines. Starts with the unnamed sequence, even if it has not issued a number.
+/// Prints one line per sequence. The unnamed sequence always comes first, even if it is unused.
 class Lines {
  public:
   void add(const services::Record& record) {
@@ -117,7 +117,8 @@ int export_numbers(const ExportCommand& command, RpcClient& rpc) {
   const auto member = MemberSnapshot::take(rpc, *contacts);
   if (!member && rpc.has_token()) {
     rpc.renew();
-    // A caller without the permission to list the members cannot read a snapshot either.
+    // Find out whether the snapshot failed for lack of permission. Listing the members is forbidden
+    // in that case too.
     if (is_forbidden(rpc.call_leader(*contacts, net::MembersCall{}))) {
       return export_pages(command, *contacts, rpc);
     }

@@ -77,8 +77,8 @@ std::string described(const replica::RecoveryPlan& plan, const Directory& direct
       "named sequences, so all new ones will start at " +
       std::to_string(plan.beginning) +
       ". The node's whole log counts\n"
-      "as committed, and every sequence that it knows moves forward, " +
-      std::to_string(plan.sequences.size()) + " in all:\n";
+      "as committed, and every known sequence moves forward (" +
+      std::to_string(plan.sequences.size()) + " in total):\n";
   return text + movements(plan);
 }
 

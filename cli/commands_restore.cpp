@@ -128,14 +128,14 @@ std::string described(const replica::RecoveryPlan& plan, const store::BackupPref
          "restore creates a new one-node cluster from this backup, in " + directory.in_words() +
          ".\nEvery sequence moves forward by " + std::to_string(forward.numbers) + ".\n" +
          forward.reason +
-         "Numbers are issued again if a sequence has advanced further than that since the backup,\n"
-         "through use or by hand: give the last numbers of such sequences with --floor LIST.\n"
+         "If a sequence has advanced further than that since the backup, it will repeat numbers.\n"
+         "To prevent this, give the last numbers of such sequences with --floor LIST.\n"
          "If this backup was restored before, --forward must also cover the numbers issued\n"
          "since then. Sequential names of ZooKeeper nodes always continue from the backup,\n"
          "and may repeat. Make a new backup right after the restore.\n\n"
          "Named sequences that are not in the backup will start at " +
-         std::to_string(plan.beginning) + ". The others move forward, " +
-         std::to_string(plan.sequences.size()) + " in all:\n" + movements(plan);
+         std::to_string(plan.beginning) + ". The others move forward (" +
+         std::to_string(plan.sequences.size()) + " in total):\n" + movements(plan);
 }
 
 raft::Member self_of(const RestoreCommand& command) {

@@ -19,10 +19,10 @@
 namespace ticketd::cli {
 namespace {
 
-/// Runs the node in this process. The pid file is published before the node reports that it is
-/// serving, and removed after the node has stopped. If the pid file cannot be written, the node
-/// does not run, because a service manager would believe that the node is stopped. `log_file` names
-/// the file that receives standard error, and is empty if standard error was not redirected.
+/// Runs the node in this process. Publishes the pid file just before the node reports that it is
+/// serving, and removes it afterwards. Fails if the pid file cannot be written, because a service
+/// manager would then consider the node stopped. `log_file` is the file to which standard error was
+/// redirected, or empty.
 int run_here(const RunCommand& command, const ReadAgain& read_again,
              std::optional<PidFile> pid_file, const std::string& log_file,
              const std::function<void()>& tell) {

@@ -16,7 +16,7 @@ std::string replaced(std::string text, const std::string& what, const std::strin
   return text;
 }
 
-/// The path of a socket is completed like a file.
+/// Returns true if the option's placeholder is `value`. A socket path counts as "FILE".
 bool takes(const OptionRow& row, std::string_view value) {
   return row.value != nullptr && value == (is_socket(row) ? "FILE" : row.value);
 }

@@ -28,7 +28,7 @@ void to_stderr(const std::string& line) {
 void open_missing_streams() {
   for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
     if (::fcntl(stream, F_GETFD) < 0 && errno == EBADF) {
-      // open() returns the lowest free descriptor, which is `stream`.
+      // This reopens `stream`, because open() always picks the lowest free descriptor.
       ::open("/dev/null", stream == STDIN_FILENO ? O_WRONLY : O_RDONLY);
     }
   }

@@ -9,9 +9,8 @@
 
 namespace ticketd::cli {
 
-/// Opens placeholders for standard streams that were closed when the process started, so that no
-/// other file gets their descriptors. Reading from them and writing to them still fails. Call this
-/// before opening any file.
+/// Reserves descriptors 0 to 2 if they were closed at startup, so that no file is mistaken for a
+/// standard stream. I/O on a reserved descriptor still fails. Call this before opening any file.
 void open_missing_streams();
 
 /// Sets up the process's log: spdlog's default logger on standard error.

@@ -28,9 +28,8 @@ Error value_missing(const OptionRow& row) {
   return Error{spelled(row) + " needs a value: " + row.value};
 }
 
-/// Reads the arguments one by one. CLI11 is not used because it misreads `--path= start`, which a
-/// script produces if a variable is empty. CLI11 would take "start" as the path and then find no
-/// command.
+/// Parses the arguments one by one. We avoid CLI11 because it misreads an empty value: in `--path=
+/// start`, it takes "start" as the path. Scripts produce such lines from empty variables.
 class Reader {
  public:
   explicit Reader(const std::vector<std::string>& arguments) : arguments_(arguments) {}
@@ -43,8 +42,8 @@ class Reader {
         break;
       }
       if (argument == "--") {
-        // Arguments after "--" are not options, even if they begin with a dash. But if "--" comes
-        // before the command, it affects only the next argument.
+        // "--" ends the options. Exception: before the command name, it protects only the next
+        // argument from being read as an option.
         const std::size_t end = words_.empty() ? at_ + 2 : arguments_.size();
         while (at_ + 1 < std::min(end, arguments_.size())) words_.push_back(arguments_[++at_]);
         continue;

@@ -18,7 +18,7 @@ struct Origin {
     kCommandLine,
     kEnvironment,
     kFile,
-    /// In the configuration file of the installed service, which was chosen automatically.
+    /// In the installed service's configuration file, which is read by default.
     kService,
   };
   Source source = Source::kCommandLine;

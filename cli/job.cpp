@@ -136,7 +136,8 @@ Status Job::start(std::vector<std::string> words, std::vector<std::string> varia
 
 /// Runs after fork(), so it may only make system calls.
 void Job::execute(char* const* words, char* const* environment, int socket) const {
-  // Die with the parent, in case the parent and the watchdog are killed at the same time.
+  // Have the kernel kill the command if the parent dies. Normally the watchdog does that, but it
+  // may be killed together with the parent.
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   char go = 0;
   if (::recv(socket, &go, 1, 0) != 1) ::_exit(kExitNotExecutable);
@@ -199,8 +200,8 @@ void Job::on_stop(int signal) {
   ::kill(0, SIGTSTP);
   mask_signals(SIG_UNBLOCK, {SIGTSTP});  // the process stops here
   mask_signals(SIG_BLOCK, {SIGTSTP});
-  // If there is no shell to continue this process, the kernel ignores SIGTSTP and no SIGCONT will
-  // arrive. So resume the command here, unless it needs the terminal and would stop again.
+  // Resume the command without waiting for SIGCONT, which never arrives if this process has no
+  // shell. Skip this if the command needs the terminal, because it would only stop again.
   if (!needs_terminal) resume();
 }
 

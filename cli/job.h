@@ -89,7 +89,7 @@ class Job {
   bool has_forwarded_sigint_ = false;
   /// The controlling terminal, or -1.
   int terminal_ = -1;
-  /// True if the command gets the terminal whenever this process is in the foreground.
+  /// If true, hand the terminal to the command whenever this process is in the foreground.
   bool wants_terminal_ = false;
 };
 

@@ -64,8 +64,8 @@ StoredNode stored_node(const store::Opened& opened) {
   node.identity = opened.identity;
   std::vector<raft::ConfigurationAt> configurations = opened.restored.configurations;
   configurations.insert(configurations.begin(), opened.applied.configuration);
-  // Include older configurations. The newest change may never have been committed, and the members
-  // that it removed may still form the cluster.
+  // Include older configurations too. If the newest one was never committed, the members that it
+  // removes may still be running the cluster.
   for (auto at = configurations.rbegin(); at != configurations.rend(); ++at) {
     for (const raft::Member& member : at->configuration.members()) {
       if (node.identity && member.id.node == node.identity->node) {

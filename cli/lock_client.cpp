@@ -47,8 +47,8 @@ LockClient::LockClient(std::vector<std::string> members, net::Security security,
     : members_(std::move(members)),
       security_(std::move(security)),
       patience_(patience),
-      // A token may lack permission to read the status, and the node would count the request as
-      // denied. So with a token, ask for the status only if we know just one member.
+      // With a token, ask for the member list only if we know a single member. The token may lack
+      // the permission, and each attempt would then count as a denied request.
       learns_members_(security_.token.empty() || members_.size() == 1) {}
 
 Result<LockClient::Answer> LockClient::ask(const lock::Request& request,
@@ -102,8 +102,8 @@ void LockClient::learn_members() {
 Result<net::Reply> LockClient::call(const net::Call& call, BootClock::time_point deadline) {
   const BootClock::duration left = deadline - BootClock::now();
   const net::Clock::time_point now = net::Clock::now();
-  // Allow the handshake only half the time. It needs no disk access, so a node that is slow to
-  // answer it is probably hung.
+  // Give the handshake only half of the timeout. It needs no disk access, so a slow handshake
+  // probably means a hung node.
   net::Outcome outcome =
       net::ask(members_[current_], call, cluster_id_, now + std::min(left, patience_ / 2),
                now + std::min(left, patience_), security_);

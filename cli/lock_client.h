@@ -39,8 +39,7 @@ class LockClient {
   /// if is_rejected().
   Result<Answer> ask(const lock::Request& request, BootClock::time_point deadline,
                      const Pause& pause);
-  /// Asks the leader for the addresses of the members, unless this leader was asked before. Call
-  /// this after a successful ask().
+  /// Fetches the members' addresses, once per leader. Call this after a successful ask().
   void learn_members();
 
   /// Returns true if the last ask() failed for a reason that a retry cannot fix, such as a missing
@@ -60,7 +59,7 @@ class LockClient {
   std::vector<std::string> members_;
   const net::Security security_;
   const BootClock::duration patience_;
-  /// True if learn_members() should ask for the status. False if the user may lack permission.
+  /// If false, learn_members() does nothing, because the user may lack permission for the request.
   bool learns_members_;
   /// Position of the member to ask next. After an answer, that member is the leader.
   std::size_t current_ = 0;

@@ -15,8 +15,8 @@ constexpr std::chrono::milliseconds kBetweenRequests{50};
 /// Time limit for the linearizable read on the leader. The command's own timeout may be shorter.
 constexpr std::uint64_t kReadTimeoutUs = 5'000'000;
 
-/// Returns the longest uptime of any member. Members exchange their statistics, so the statistics
-/// of every member cover that whole period.
+/// Returns the longest uptime of any member. Members share their traffic statistics, so this is
+/// also how far back the statistics reach.
 std::uint64_t longest_uptime_s(const net::StatusReply& status) {
   std::uint64_t longest_us = 0;
   for (const net::MemberView& view : status.members) {

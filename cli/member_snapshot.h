@@ -31,7 +31,7 @@ class MemberSnapshot final : public store::ReadableFile {
 
   /// See net::BackupReply.
   std::uint64_t busiest_minute() const { return busiest_minute_; }
-  /// Length of the period in which busiest_minute() was found, in seconds.
+  /// Number of seconds of traffic statistics on which busiest_minute() is based.
   std::uint64_t counted_s() const { return counted_s_; }
   std::uint64_t cluster_id() const { return cluster_id_; }
   /// Notifies the member that a backup was made.

@@ -34,7 +34,7 @@ Result<raft::Configuration> read_members(RpcClient& rpc, const Addresses& contac
 }
 
 Error without_leader(const RpcClient& rpc, const Error& reason) {
-  // With a token, the cause may be a missing permission, so advice about the leader could mislead.
+  // Give no advice to a caller with a token, whose real problem may be a missing permission.
   if (rpc.has_token()) return reason;
   return Error{reason.message +
                ". Only a leader can change the membership, and electing one takes a majority of "
@@ -43,7 +43,7 @@ Error without_leader(const RpcClient& rpc, const Error& reason) {
 
 namespace {
 
-/// Returns true if nothing was done and a retry will not help.
+/// Returns true if the cluster definitely refused the request.
 bool refused_for_good(const Result<net::Reply>& reply) {
   if (!reply) return false;
   const auto* error = std::get_if<net::ErrorReply>(&*reply);

@@ -12,8 +12,8 @@ namespace ticketd::cli {
 /// after the move are listed last.
 std::string movements(const replica::RecoveryPlan& plan);
 
-/// Fails if a number from --floor is below the last known number of its sequence. Such a floor is
-/// outdated, and says nothing about numbers issued later. The error names the first such sequence.
+/// Fails if a number from --floor is outdated, that is, lower than the last number that its
+/// sequence is known to have issued. The error names the first such sequence.
 Status check_floors(const replica::RecoveryPlan& plan);
 
 }  // namespace ticketd::cli

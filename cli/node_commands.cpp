@@ -95,7 +95,7 @@ std::string NodeCommands::new_cluster(const std::string& address,
       "Then start the others. A node joins by itself if its log says that it must rejoin.\n"
       "Start each remaining node with its command below, plus its usual options:\n";
   for (const std::uint64_t id : others) {
-    // Leave out the options of this node, because other nodes have other paths and ports.
+    // Omit this node's options, because the other nodes have their own paths and ports.
     text += "  " +
             (is_service_ ? *this : NodeCommands()).join(address, std::to_string(id) + " --force") +
             "\n";

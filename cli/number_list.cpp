@@ -26,15 +26,14 @@ Result<std::pair<std::string, std::uint64_t>> parse_line(std::string_view line) 
   const std::string_view written = line.substr(0, tab);
   Result<std::string> key = unescaped(written);
   if (!key) return key.error();
-  // Reject raw bytes that number_line() would have escaped. An editor or another system must have
-  // put them there. To detect such bytes, escape the text again and compare the lengths. In valid
-  // text, only the backslashes grow: each becomes \x5c.
+  // Reject bytes that should have been escaped, since number_line() never writes them. To find
+  // them, escape the text again: valid text grows only by its backslashes, which become \x5c.
   constexpr std::size_t kAddedByEscape = 3;
   const auto escapes = static_cast<std::size_t>(std::count(written.begin(), written.end(), '\\'));
   if (escaped(written).size() != written.size() + kAddedByEscape * escapes) {
     return Error{"the key '" + escaped(*key).substr(0, kFaultBytesMax) +
                  "' contains control characters or bytes that are not UTF-8: save the list as "
-                 "UTF-8. If they belong to the key, write them as shown here"};
+                 "UTF-8. If the bytes are intended, escape them as in this message"};
   }
   if (key->size() > ticket::kMaxNameBytes) {
     return Error{"the key is longer than " + std::to_string(ticket::kMaxNameBytes) + " bytes"};

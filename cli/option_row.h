@@ -17,9 +17,9 @@ namespace ticketd::cli {
 
 /// Where an option may be set, and when a change takes effect.
 enum class Scope : std::uint8_t {
-  /// Only on the command line, because it applies to a single run of a command.
+  /// Allowed only on the command line. For options that affect a single run of a command.
   kCommandLine,
-  /// On the command line or in the environment. The configuration file is only for node options.
+  /// Allowed on the command line and in the environment, but not in the configuration file.
   kEnvironment,
   /// On the command line, in the environment or in the configuration file. Used for node options. A
   /// change takes effect when the node is restarted.

@@ -140,8 +140,8 @@ inline constexpr OptionRow kOptions[] = {
      "peer addresses of all nodes, including this one, separated by commas; the same on each node. "
      "A node without data starts the cluster with the others, or joins it"},
     {kNode, "found", 0, "ANSWER", "yes", FIELD(node.found, .choices = "yes no"),
-     "whether empty nodes of --cluster may start a new cluster: yes or no. Set it to no once the "
-     "cluster is complete, so that it cannot start over at 1 after all disks are lost"},
+     "whether nodes without data may create a new cluster from --cluster: yes or no. Set this to "
+     "no after the first start, so that numbers cannot start over if all disks are lost"},
     {kNode, "shutdown_delay", 0, "TIME", "0", FIELD(node.shutdown_delay),
      "after SIGTERM, serve for this long while /readyz returns 503, so that load balancers notice "
      "first"},
@@ -169,7 +169,7 @@ inline constexpr OptionRow kOptions[] = {
     {kSecurity, "tls_key", 0, "FILE", nullptr, FIELD(node.security.client_certificate.key),
      "private key of --tls-cert [in the same file]"},
     {kSecurity, "client_ca", 0, "FILE", nullptr, FIELD(node.security.client_certificate.ca),
-     "authorities that sign clients' certificates, with which clients can then authenticate"},
+     "CA certificates for verifying clients that authenticate with a certificate"},
     {kSecurity, "client_tls", 0, "MODE", nullptr,
      FIELD(node.security.client_tls, .choices = "off accept require"),
      "TLS for clients: off, accept (TLS and plain text on the same port) or require [require "
@@ -205,14 +205,14 @@ inline constexpr OptionRow kOptions[] = {
      "[the variable TICKETD_TOKEN]"},
     {client(kProven | only(kCopyTree), Scope::kEnvironment), "tls_ca", 0, "FILE", nullptr,
      FIELD(token.authorities),
-     "with a token or --tls: authorities that sign the nodes' --tls-cert [those that the system "
-     "trusts]. Makes copy-tree use TLS with the target"},
+     "CA certificates for verifying the nodes when using a token or --tls [the system's CAs]. For "
+     "copy-tree, this option turns on TLS with the target"},
     {client(only(kNext, kBench)), "count", 0, "N", "1",
      FIELD(next.count, .least = 1, .most = ticket::kMaxCount),
      "take N consecutive tickets, up to 1000000, and print FIRST-LAST"},
     {client(only(kNext)), "idempotency_key", 0, "K", nullptr, FIELD(next.idempotency_key),
-     "1 to 64 visible ASCII characters; the same key prints the same tickets again, and takes no "
-     "new ones"},
+     "1 to 64 visible ASCII characters; a retry with the same key prints the same tickets instead "
+     "of taking new ones"},
     {client(only(kGet)), "stale", 0, nullptr, nullptr, kNoField,
      "let any member answer from its own data, which may be old"},
     {client(only(kList)), "prefix", 0, "P", nullptr, FIELD(list.prefix),
@@ -234,8 +234,8 @@ inline constexpr OptionRow kOptions[] = {
      "keep the lock for at least this long, even if the command ends sooner, so that a machine "
      "whose clock is late does not run the same job again"},
     {kLocking, "time_to_live", 0, "TIME", "30s", FIELD(lock.ttl, .least = 1),
-     "the lock expires this long after its last renewal. The command survives an outage of the "
-     "cluster for half of this time"},
+     "the lock expires this long after its last renewal. The command keeps running through a "
+     "cluster outage of up to half this time"},
     {kLocking, "text", 0, "TEXT", nullptr, FIELD(lock.text),
      "text that others see while the lock is held, such as an address"},
     {kLocking, "quiet", 0, nullptr, nullptr, FIELD(lock.quiet),
@@ -250,19 +250,20 @@ inline constexpr OptionRow kOptions[] = {
      "sequential nodes, or \"get PATH\" [create /t-]"},
     {kBenchmark, "tls", 0, nullptr, nullptr, FIELD(bench.tls), "use TLS [plain text]"},
     {kBenchmark, "clients", 0, "N", "1",
-     FIELD(bench.load.clients, .least = 1, .most = load::kClientsMax), "connections, up to 20000"},
+     FIELD(bench.load.clients, .least = 1, .most = load::kClientsMax),
+     "number of connections, up to 20000"},
     {kBenchmark, "pipeline", 0, "N", "1",
      FIELD(bench.load.pipeline, .least = 1, .most = load::kPipelineMax),
-     "open requests per connection, up to 10000"},
+     "maximum number of pending requests per connection, up to 10000"},
     {kBenchmark, "time", 0, "S", "10",
      FIELD(bench.load.time, .least = load::kMillisecond, .most = kDay),
      "seconds to measure, 0.001 to 86400; no limit if only --requests is given"},
     {kBenchmark, "requests", 0, "N", nullptr,
      FIELD(bench.load.requests, .least = 1, .most = 1'000'000'000'000),
-     "requests to measure; with --time, whichever ends first"},
+     "number of requests to measure; --time may end the run earlier"},
     {kBenchmark, "rate", 0, "R", nullptr,
      FIELD(bench.load.rate, .least = 1, .most = load::kRateMax),
-     "send R requests per second on a schedule, and count latency from when a request was due "
+     "send R requests per second on a fixed schedule, and measure latency from the scheduled time "
      "[send the next request when a response arrives]"},
     {kBenchmark, "warmup", 0, "S", "1", FIELD(bench.load.warm_up, .most = kDay),
      "seconds to run before the measurement, 0 to 86400"},
@@ -294,8 +295,8 @@ inline constexpr OptionRow kOptions[] = {
     {kCopying, "to_auth", 0, "FILE", nullptr, FIELD(copy.to_auth),
      "credentials for the target, such as its super user's"},
     {kCopying, "from_tls_ca", 0, "FILE", nullptr, FIELD(copy.from_tls.ca),
-     "use TLS with the source: authorities that sign its certificate. For the target, use "
-     "--tls-ca"},
+     "connect to the source with TLS, and verify it with these CA certificates. For the target, "
+     "use --tls-ca"},
     {kCopying, "from_tls_cert", 0, "FILE", nullptr, FIELD(copy.from_tls.certificate),
      "client certificate for the source, with its private key in the same file; ZooKeeper usually "
      "requires one"},
@@ -323,7 +324,7 @@ inline constexpr OptionRow kOptions[] = {
      "WHICH",
      nullptr,
      {.choices = "copied all"},
-     "which nodes to delete if only the target has them: all, or copied (those that an earlier run "
+     "delete nodes that exist only at the target: all, or copied (only nodes that an earlier run "
      "with the same --record saw at the source)"},
     {kCopying, "record", 0, "FILE", nullptr, FIELD(copy.copy.record),
      "file that remembers the nodes of the source, for --delete copied"},

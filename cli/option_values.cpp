@@ -75,8 +75,8 @@ void Values::read(Option option, Address& to) {
 }
 
 void Values::read(Option option, server::Tls& to) {
-  // Do not use the index of the choice as the mode, because an option may offer only some of the
-  // modes.
+  // Look the value up in the full list of TLS modes. The option's own list may be shorter, so its
+  // indexes do not match the enum.
   if (choice(option); !fault_) {
     to = static_cast<server::Tls>(parse_choice(text(option), "off accept prefer require").value());
   }

@@ -32,9 +32,8 @@ class Values {
   }
   bool is_json() const { return fields.output == LogOptions::Format::kJson; }
 
-  /// Returns the value of `result`. If `result` is an error, records it together with the place
-  /// where the option was set, and returns T{}. Only an option that the user has set may have an
-  /// error.
+  /// Unwraps `result`. On failure, records the error along with where the option was set, and
+  /// returns T{}. A default value must never fail to parse.
   template <class T>
   T parsed(Option option, Result<T> result) {
     if (result) return *std::move(result);

@@ -238,8 +238,8 @@ Command command_of(Values& values) {
   UNREACHABLE("unknown command");
 }
 
-/// Returns the files that the node reads. The configuration file is included only if it belongs to
-/// the installed service. Any other configuration file may be a draft that the node never reads.
+/// Returns the files that the node reads. Includes the configuration file only for the installed
+/// service, because any other one may be just a draft that is being checked.
 std::vector<std::string> files_of(const Given& given) {
   std::vector<std::string> files;
   for (const OptionRow& row : kOptions) {

@@ -202,19 +202,19 @@ struct LockCommand {
 };
 
 struct BenchCommand {
-  /// All options except `stop`, `tls` and the token.
+  /// The parser leaves `stop`, `tls` and the token unset. They are filled in when the command runs.
   load::Options load;
   bool tls = false;
   bool json = false;
 };
 
 struct CopyTreeCommand {
-  /// All options except `stop` and the credentials. The credentials are in the files named below.
-  /// The file names may be empty.
+  /// The parser leaves `stop` and the credentials unset. The credentials are read later from the
+  /// optional files below.
   copy::Options copy;
   std::string from_auth;
   std::string to_auth;
-  /// Each side uses TLS if its `ca` is set.
+  /// TLS files for the source and the target. A connection uses TLS if `ca` is set.
   tls::CertificateFiles from_tls;
   tls::CertificateFiles to_tls;
   bool json = false;
@@ -256,7 +256,7 @@ struct TokenOptions {
   std::string file;
   /// The token from the environment. May be empty.
   std::string text;
-  /// File with the authorities of the nodes' certificates. Empty for the system's authorities.
+  /// File with the CA certificates for verifying the nodes. If empty, the system's CAs are used.
   std::string authorities;
 };
 
@@ -266,8 +266,8 @@ struct Invocation {
   /// Credentials of client commands for the peer port.
   server::SecurityOptions security{};
   TokenOptions token{};
-  /// The installed service's configuration file, which may name a cluster key that the user needs.
-  /// Empty if the options already name a key or a configuration file.
+  /// The installed service's configuration file, to suggest if a member demands a cluster key.
+  /// Empty if the user already gave a key or a configuration file.
   std::string keyed_file{};
 };
 

@@ -35,8 +35,8 @@ void check_times(const server::NodeOptions& node, Values& values) {
                  " ms is more than a third of --election-timeout (" +
                  std::to_string(node.election_timeout / 1000) + " ms)");
   }
-  // Members report their active clients every 200 ms. The shortest session timeout must be longer
-  // than four of these intervals.
+  // Members report active sessions every 200 ms, and a session must survive more than four such
+  // intervals.
   constexpr std::chrono::seconds kSessionMin{2};
   constexpr std::chrono::seconds kSessionMax{3'600};
   if (node.zookeeper_timeout_min < kSessionMin ||
@@ -132,8 +132,8 @@ void complete_node(Values& values) {
   const Given& given = values.given;
   server::NodeOptions& node = values.fields.node;
   if (given.has("redirect")) node.redirect_sequences = node.redirect;
-  // With --cluster, all nodes may share the same options, so --host cannot hold each node's own
-  // address. Listen on all interfaces by default.
+  // With --cluster, listen on all interfaces by default. That lets all nodes use identical options,
+  // without a separate --host for each.
   const bool by_list = given.command == CommandName::kRejoin && given.has("cluster");
   if (by_list && !given.has("host") && !is_on_this_machine(node.cluster)) node.host = "0.0.0.0";
   if (node.host == "0.0.0.0") {

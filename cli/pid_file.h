@@ -7,9 +7,8 @@
 
 namespace ticketd::cli {
 
-/// Owns the pid file and keeps it locked, from publish() until this object is destroyed. A crashed
-/// node leaves its pid file unlocked, so the lock reveals a stale file even if the process id was
-/// reused.
+/// Owns the pid file and keeps it locked, from publish() until this object is destroyed. An
+/// unlocked pid file is therefore stale, even if its process id has been reused.
 ///
 /// Until publish(), the file is called PATH.starting. The file is locked from the beginning, so if
 /// several processes start at the same time, only one succeeds. A child process inherits the lock.

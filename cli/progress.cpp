@@ -23,8 +23,7 @@ Progress::Progress()
       next_(std::chrono::steady_clock::now() + kInterval) {}
 
 Progress::~Progress() {
-  // Clear the line even if this process has not written it, because a child process may have shown
-  // the progress.
+  // Always clear the line, because a child process may have written to it.
   if (on_terminal_) print_part(kClearLine);
 }
 

@@ -62,9 +62,8 @@ std::vector<std::string> add_environment(Given& given,
   return ignored;
 }
 
-/// Returns true if the command applies to the installed service, because no option selects a node.
-/// Always returns false with --yes: without a confirmation prompt nobody would notice a wrong node,
-/// so scripts must name the node explicitly.
+/// Returns true if the command should default to the installed service's node. With --yes it never
+/// does, so that a script cannot destroy that node by accident.
 bool means_service(const Given& given, const Surroundings& surroundings) {
   constexpr Option kTelling[] = {"config", "path", "peer", "raft_port", "cluster", "verify", "yes"};
   const bool checks = given.command == CommandName::kRejoin && given.flag("check_config");

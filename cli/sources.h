@@ -11,8 +11,8 @@
 
 namespace ticketd::cli {
 
-/// Environment variable that contains the token. No option takes the token itself, because other
-/// users can read the arguments of a process, and can often read configuration files too.
+/// Environment variable that contains the token. There is deliberately no --token option, because
+/// other users can read command lines, and often configuration files too.
 inline constexpr std::string_view kTokenVariable = "TICKETD_TOKEN";
 
 /// Adds the options that `given` lacks, first from the environment, then from the configuration

@@ -81,7 +81,7 @@ bool Watchdog::note_exit(pid_t child) {
 
 /// Runs after fork(), and never returns to the caller's code.
 void Watchdog::watch(const JobProcesses& job, int socket) const {
-  // In its own session, the watchdog is not affected when a shell stops or kills `ticketd lock`.
+  // Start a new session, so that the watchdog survives if a shell stops or kills `ticketd lock`.
   ::setsid();
   sigset_t all;
   ::sigfillset(&all);

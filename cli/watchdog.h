@@ -39,8 +39,8 @@ class Watchdog {
   pid_t process_ = 0;
   int terminate_timer_ = -1;
   int kill_timer_ = -1;
-  /// Socket to the watchdog, which writes a byte to it on firing. If this process dies, the
-  /// watchdog reads end-of-file from the socket.
+  /// Socket connected to the watchdog process. The watchdog sends a byte when it fires, and sees
+  /// end-of-file if this process dies.
   int socket_ = -1;
 };
 

@@ -114,8 +114,8 @@ std::optional<Copier::Node> Copier::compare(const std::string& path, const Answe
   if (remembers()) record_->add(path);
   if (is_masked(found->acl)) {
     return refuse(
-        "the source hides the digests in its ACL: reading them requires ADMIN permission "
-        "(--from-auth)");
+        "the source hides the password digests in this node's ACL: reading them requires ADMIN "
+        "permission (see --from-auth)");
   }
   Node node{path, *std::move(found), std::nullopt};
   if (to.code == kNoNode) return node;
@@ -152,8 +152,8 @@ Result<std::string> Copier::objection_to(const Node& node) {
 /// Returns true if the target accepts requests of that size. To find out, tries to read a node with
 /// a very long name.
 Result<bool> Copier::takes(std::size_t request_bytes) {
-  // First try a request that exceeds the default limit by one byte. Most servers refuse that
-  // request, and then larger sizes need not be tested.
+  // First try one byte more than the default limit. Most servers refuse that size, which rules out
+  // all larger sizes too.
   for (const std::size_t bytes : {kRequestBytesMax + 1, request_bytes}) {
     if (request_bytes <= taken_bytes_ || bytes <= taken_bytes_ || bytes >= refused_bytes_) continue;
     const std::string name(bytes - bytes_of(get_stat("/")), 'x');
@@ -176,8 +176,8 @@ Status Copier::copy_nodes(std::span<Node> all) {
       continue;
     }
     nodes.push_back(&node);
-    // A dry run only checks that a new node is readable. Listing its children needs the same
-    // permission as reading its data, and avoids transferring the data.
+    // A dry run only needs to know that a new node is readable. So list its children, which needs
+    // the same permission as reading its data but does not transfer the data.
     const bool is_planned = options_.dry_run && !node.to;
     from.push_back(is_planned ? get_children(node.path) : get_data(node.path));
     if (node.to) to.push_back(from.back());
@@ -214,8 +214,8 @@ Status Copier::copy_nodes(std::span<Node> all) {
     const bool same_data = old && old->data == data->data;
     const bool same_acl = sorted(node.from.acl) == sorted(node.to->acl);
     if (same_data && same_acl) ++report_.unchanged;
-    // Rewrite a node with a time to live even if its data is unchanged. The write restarts the
-    // node's timer, just as a client may be doing to keep the source node alive.
+    // If the node has a time to live, write it even if its data is unchanged. The write restarts
+    // the timer, so the copy does not expire while a client keeps the original alive.
     const bool renews = same_data && kind.ttl_ms > 0 && !options_.dry_run;
     if (!same_data || renews)
       add(Write::What::kData, node, client::set_data(node.path, data->data));
@@ -245,8 +245,8 @@ void Copier::record_outcome(const Write& write, const Answer& answer) {
   }
   node.differs = false;
   if (creates) node.is_there = false;
-  // Another client has created the node, or the reply to an earlier attempt was lost. Compare the
-  // node again, but only once.
+  // The node already exists: another client created it, or an earlier attempt succeeded and its
+  // reply was lost. Queue the node for one more comparison.
   if (creates && answer.code == kNodeExists && met_.insert(node.path).second) {
     waiting_.push_back(node.path);
     return;

@@ -46,7 +46,7 @@ class Copier {
     NodeAcl from;
     /// Unset if the target does not have the node.
     std::optional<NodeAcl> to;
-    /// True if the target has the node, so that its children can be copied.
+    /// True if the node exists at the target. Otherwise its children cannot be copied.
     bool is_there = true;
     /// True if the target's data or ACL differed from the source's. Unless this is a dry run, the
     /// copy overwrites them.
@@ -61,8 +61,7 @@ class Copier {
     std::vector<Answer> from;
     std::vector<Answer> to;
   };
-  /// A parent node whose counter for sequential child names is lower at the target than at the
-  /// source.
+  /// A node whose counter for sequential child names must be advanced at the target.
   struct Behind {
     std::string path;
     std::uint32_t number = 0;
@@ -70,8 +69,8 @@ class Copier {
 
   // Defined in passes.cpp.
   Status follow();
-  /// Saves record_ if nodes were deleted since the last save. Call this periodically. The longer a
-  /// save takes, the longer the pause before the next one.
+  /// Saves record_ if nodes were deleted since the last save. Call this periodically. It limits its
+  /// own rate, so that slow saves do not dominate the run.
   Status save_deletions();
   Status copy_all();
   /// Creates the missing ancestors of the top node.
@@ -85,7 +84,7 @@ class Copier {
   Result<std::vector<std::string>> gone_at_source(const std::vector<std::string>& paths);
   Status remove_extras();
 
-  // Defined in copier.cpp. Each processes a batch of nodes.
+  // The following functions are defined in copier.cpp.
   Status scan(const std::vector<std::string>& paths, Reach reach);
   std::optional<Node> compare(const std::string& path, const Answer& from, const Answer& to);
   /// Returns why the target would refuse the node, or an empty string.

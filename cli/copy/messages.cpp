@@ -12,7 +12,7 @@ namespace {
 using client::make_request;
 using jute::Op;
 
-/// A version that no node has.
+/// No node has this version, so a version check against it always fails.
 constexpr std::int32_t kNoVersion = -2;
 constexpr std::int32_t kRecursive = 1;
 

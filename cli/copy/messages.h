@@ -22,8 +22,8 @@ using client::kOk;
 using client::Request;
 using client::Stat;
 
-/// Servers never return this code. Session uses it for a request that makes the server close the
-/// connection on every attempt.
+/// The result of a request that breaks the connection every time it is sent. Session generates this
+/// code; servers never return it.
 inline constexpr std::int32_t kConnectionLoss = -4;
 /// Returns a description of the code for the operator.
 std::string explained(std::int32_t code);
@@ -40,8 +40,8 @@ struct Answer {
   std::string body;
 };
 
-/// Returns how many children were ever created, which is the number in the next sequential name.
-/// Servers report only the low 31 bits of this count. ZooKeeper's own counter has only 31 bits.
+/// Returns how many children were ever created, modulo 2^31 (the range of ZooKeeper's counter). The
+/// next sequential child gets this number.
 inline std::uint32_t creations(const Stat& stat) {
   return (static_cast<std::uint32_t>(stat.children_version) +
           static_cast<std::uint32_t>(stat.children)) /
@@ -55,7 +55,7 @@ struct Kind {
   std::int64_t ttl_ms = 0;
 };
 
-/// Nodes whose path matches `pattern` are created with this kind. `*` matches any part of a name.
+/// Selects the kind for nodes whose path matches `pattern`. `*` matches any part of a name.
 struct KindRule {
   std::string pattern;
   Kind kind;

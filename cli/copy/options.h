@@ -12,10 +12,10 @@
 
 namespace ticketd::copy {
 
-/// Which nodes to delete at the target if the source does not have them.
+/// What to do with nodes that exist only at the target.
 enum class Removal : std::uint8_t {
   kNothing,
-  /// Only nodes that this run or an earlier one has seen at the source.
+  /// Delete a node only if this run or an earlier one saw it at the source.
   kCopied,
   kAll,
 };
@@ -56,8 +56,7 @@ struct Report {
   /// Number of parents whose counter for sequential names was advanced.
   std::uint64_t advanced = 0;
 
-  // Results of the last complete pass:
-  /// Number of nodes that were compared.
+  // The following counts cover only the last complete pass.
   std::uint64_t compared = 0;
   std::uint64_t unchanged = 0;
   std::uint64_t ephemeral = 0;

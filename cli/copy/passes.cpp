@@ -14,8 +14,8 @@ namespace {
 /// that may be busy.
 constexpr std::size_t kAtOnce = 5'000;
 constexpr std::chrono::milliseconds kNap{100};
-/// If the source does not support persistent watches, the copy pauses between passes. The pause is
-/// kPauses times the duration of the last pass, but never shorter than kBetweenPasses.
+/// Minimum pause between passes, used if the source has no persistent watches. After a slow pass,
+/// the pause grows to kPauses times the duration of that pass.
 constexpr std::chrono::seconds kBetweenPasses{1};
 constexpr int kPauses = 3;
 /// The minimum delay between two saves of the record, as a multiple of the last save's duration.
@@ -118,12 +118,12 @@ Status Copier::advance_counters() {
       const Answer& answer = (*answers)[i - begin];
       const std::optional<Stat> stat = answer.code == kOk ? read_stat(answer.body) : std::nullopt;
       if (!stat || creations(*stat) >= behind[i].number) continue;
-      // Skip empty containers. Advancing the counter would make the container look as if its last
-      // child had been deleted, and the server would then delete the container.
+      // Skip empty containers. Servers delete an empty container once it has had a child, and a
+      // nonzero counter would look as if it had.
       if (stat->children == 0 && kind_of(behind[i].path, options_.kinds).container) continue;
       if (!advances_) {
-        // Only ticketd supports this request. Both success and a permission error show that the
-        // target understands the request.
+        // Probe whether the target can advance counters directly, as only ticketd can. A permission
+        // error also counts as support.
         const Result<Answer> tried = to_.ask(copy::advance("/", 0));
         if (!tried) return tried.error();
         advances_ = tried->code == kOk || tried->code == kNoAuth;
@@ -257,9 +257,9 @@ Status Copier::follow() {
   return copy_all();
 }
 
-/// Saves the record after deletions, so that the file is current even if this process is killed.
-/// Somebody may later create a new node at the path of a deleted copy. If the record still listed
-/// that path, the next run with `--delete copied` would delete the new node.
+/// Saves the record soon after deletions, in case this process is killed. A stale record is
+/// dangerous: if somebody reuses a deleted path at the target, the next run with `--delete copied`
+/// would delete their node.
 Status Copier::save_deletions() {
   const auto began = Clock::now();
   if (!record_is_old_ || began < next_save_) return {};

@@ -108,8 +108,8 @@ Status Session::enter(const std::string& server) {
   const std::optional<client::ConnectResponse> response = client::read_connect_response(*answer);
   if (!response) return Error{"it does not speak ZooKeeper's protocol"};
   if (response->is_expired) {
-    // The next attempt starts a new session. Forget the last zxid, because the server may have
-    // started over with a new tree and lower zxids.
+    // Start a new session on the next attempt. Reset the zxid too, because a server that has lost
+    // its data has lower zxids and would refuse us.
     key_ = {};
     zxid_ = 0;
     return Error{"the session has expired"};

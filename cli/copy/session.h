@@ -39,7 +39,8 @@ class Session {
     std::chrono::milliseconds silence{5'000};
     /// Time limit for finding a working server, once the first connection has succeeded.
     std::chrono::milliseconds timeout{60'000};
-    /// Once this flag is set, `silence` replaces `timeout` as the time limit. May be null.
+    /// Once this flag is set, the search for a server gives up after `silence` instead of
+    /// `timeout`. May be null.
     const std::atomic<bool>* stop = nullptr;
     /// Called once per outage, when no server is available. Optional.
     std::function<void(const std::string& why)> on_trouble;

@@ -286,9 +286,9 @@ void Generator::take_reply(Client& client, const Reply& reply, Nanos at) {
   }
 }
 
-/// Handles the reply to one of the requests in opening_. A node counts as the leader if it answers
-/// or refuses these requests instead of redirecting them. The Redis protocol is an exception: every
-/// node answers AUTH, so only the first regular request identifies the leader.
+/// Handles the reply to one of a connection's initial requests (opening_). If the node answers or
+/// refuses instead of redirecting, it is the leader. This does not hold for Redis, where followers
+/// also answer AUTH.
 void Generator::take_opening_reply(Client& client, const Reply& reply, Nanos at) {
   --client.opening;
   if (reply.outcome == Outcome::kDone || reply.outcome == Outcome::kRefused) {

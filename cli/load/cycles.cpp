@@ -66,8 +66,8 @@ void Generator::hold(Client& client) {
   holders_.push_back(&client);
 }
 
-/// Releases the locks only after all replies of this event loop iteration were read. If locks were
-/// released immediately, hold() could never detect two simultaneous holders.
+/// Releases the locks once all replies of this event loop iteration have been read. The delay lets
+/// hold() detect a lock that was granted to two clients.
 void Generator::release_locks() {
   for (Client* client : holders_) {
     client->lock->is_held = false;
@@ -79,9 +79,9 @@ void Generator::release_locks() {
   holders_.clear();
 }
 
-/// Retries a busy lock. Called once per tick, because retrying without a pause would slow down the
-/// holder. At the end of a timed run, the client gives up and its attempt is not counted. Otherwise
-/// the waiters would finish at only one per tick, which would lower the measured rate.
+/// Retries a busy lock. Runs only once per tick, so that waiters do not slow down the holder. When
+/// a timed run ends, the attempt is dropped uncounted, because draining the waiters one per tick
+/// would lower the measured rate.
 void Generator::resume(Client& client, Nanos at) {
   client.is_paused = false;
   if (phase_ == Phase::kEnding && options_.requests == 0) {

@@ -251,7 +251,7 @@ void Generator::send_what_is_due(Nanos at) {
   while (may_send_on_schedule() && schedule_->next() <= at) {
     Client* client = next_with_room();
     if (client == nullptr) {
-      no_room_ = true;  // until a reply arrives
+      no_room_ = true;
       break;
     }
     if (client->connection.unsent().empty()) {

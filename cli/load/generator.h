@@ -135,8 +135,7 @@ class Generator {
   int epoll_;
   std::vector<Client> clients_;
   RequestWriter writer_;
-  /// The requests that each connection sends first. opening_work_ tells parse_reply() how to check
-  /// their replies.
+  /// The requests that each connection sends first, and the Work for parsing their replies.
   const std::vector<std::string> opening_;
   const Work opening_work_;
   Tally tally_;
@@ -145,11 +144,11 @@ class Generator {
   std::vector<Client*> holders_;
 
   Phase phase_ = Phase::kFinding;
-  /// True if nodes_.current() has answered. While this is false, only one client searches for a
-  /// node.
+  /// True once a working node has been found. Until then, only one client connects.
   bool found_ = false;
-  /// Number of clients that are disconnected now, and number that have never been connected.
+  /// Number of clients that are currently disconnected.
   std::size_t closed_ = 0;
+  /// Number of clients that have never been connected.
   std::size_t never_open_ = 0;
   /// Number of requests sent in the measurement.
   std::uint64_t asked_ = 0;

@@ -32,7 +32,7 @@ class HttpLocker : public Locker {
   const std::string token_;
 };
 
-/// Waits in the queue of ticketd's HTTP API.
+/// Takes and releases a lock through ticketd's HTTP API. Waiting clients queue on the server.
 class TicketdLocker final : public HttpLocker {
  public:
   TicketdLocker(const Work& work, const LockNames& names)
@@ -98,8 +98,8 @@ class EtcdLocker final : public HttpLocker {
  private:
   enum class Asked : std::uint8_t { kLease, kLock, kUnlock };
 
-  /// Returns the text between `opening` and the next quote, or an empty string. Avoids a JSON
-  /// parser, which would make the etcd benchmark use more client CPU than the other benchmarks.
+  /// Returns the text between `opening` and the next quote, or an empty string. A real JSON parser
+  /// would cost CPU time and make the comparison unfair to etcd.
   static std::string_view field(std::string_view json, std::string_view opening) {
     const std::size_t at = json.find(opening);
     if (at == std::string_view::npos) return {};

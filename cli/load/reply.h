@@ -15,11 +15,11 @@ namespace ticketd::load {
 /// The outcome of a request.
 enum class Outcome : std::uint8_t {
   kDone,
-  /// Nothing was done. The reply names the leader.
+  /// The request was not executed, and the reply redirects to the leader.
   kMoved,
-  /// Nothing was done, because there is no leader.
+  /// The request was not executed, because there is no leader.
   kNoLeader,
-  /// Nothing was done, for another reason.
+  /// The server refused to execute the request.
   kRefused,
   /// The server reports that the outcome is unknown.
   kUnknown,
@@ -40,7 +40,7 @@ struct Reply {
   /// The first and last ticket, if the request has taken tickets.
   std::uint64_t first = 0;
   std::uint64_t last = 0;
-  /// With kMoved: the leader's HOST:PORT.
+  /// The leader's HOST:PORT, if the outcome is kMoved.
   std::string_view leader{};
   /// The text of the reply, for error messages. Not meaningful if the outcome is kDone.
   std::string_view text{};

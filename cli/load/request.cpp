@@ -14,7 +14,8 @@
 namespace ticketd::load {
 namespace {
 
-/// Returns a template for the sequence names, in which every digit of the index is `digit`.
+/// Returns the sequence name with a placeholder for the key index, such as "orders-00000000" for
+/// the digit '0'.
 std::string name_with(const Work& work, char digit) {
   return work.keys == 1 ? work.sequence : work.sequence + "-" + std::string(kKeyDigits, digit);
 }

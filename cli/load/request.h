@@ -32,14 +32,14 @@ class RequestWriter {
   std::size_t digits_at_ = 0;
 };
 
-/// Returns a harmless request that followers redirect to the leader. Returns an empty string if no
-/// such probe is needed, because followers already redirect the requests of `work`. Also returns an
-/// empty string if the server might not be a ticketd.
+/// Returns a harmless request for finding the leader: followers answer it with a redirect. Returns
+/// an empty string if the benchmark's own requests are redirected, or if the server may not be
+/// ticketd.
 std::string leader_probe(const Work& work, std::string_view host);
 
 /// Returns the requests that a new connection must send first, one after the other.
 std::vector<std::string> opening(const Work& work, std::string_view host);
-/// Returns the Work that parse_reply() needs for the replies to opening().
+/// Returns the Work to pass to parse_reply() when parsing the replies to the opening() requests.
 Work opening_work(const Work& work);
 
 /// The xid of all requests in ZooKeeper's protocol.

@@ -28,7 +28,7 @@ struct Work {
   /// For Redis, the command to send, with spaces between the words. For ZooKeeper, either
   /// "create PATH" to create sequential nodes, or "get PATH" to read a node.
   std::string command;
-  /// HTTP: path and query.
+  /// Path and query of a custom HTTP request.
   std::string target;
   std::string method = "GET";
   std::string body;

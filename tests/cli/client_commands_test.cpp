@@ -26,7 +26,7 @@ Answer run_transfer(ScriptedCluster& cluster, std::uint64_t node) {
   return captured([&] { return transfer({target(), raft::NodeId(node)}, cluster); });
 }
 
-TEST_CASE("the status command also asks the leader, which knows each member's progress") {
+TEST_CASE("the status command gets each member's progress from the leader") {
   ScriptedCluster cluster(kTwo);
   cluster.leader = raft::NodeId(2);
   const Answer answer = captured([&] { return status({target(), false}, cluster); });

@@ -66,7 +66,7 @@ class Meeting {
   std::array<int, 2> ends_{};
 };
 
-TEST_CASE("the parent process exits with 0 once its daemon serves, and the daemon keeps running") {
+TEST_CASE("the parent exits with 0 once the daemon is ready, and the daemon keeps running") {
   const TemporaryDirectory directory;
   const Meeting go_on;
   const Meeting done;

@@ -39,7 +39,7 @@ class Shell:
             command, stdin=terminal, stdout=terminal, stderr=terminal, cwd=directory,
             env=environment, start_new_session=True)
         os.close(terminal)
-        # Split the prompt with quotes, so that the echo of this line is not mistaken for it.
+        # The extra quotes keep the terminal's echo of this line from matching the prompt.
         self.type("PS1='<rea''dy>'")
         self.type("ticketd() { printf '[%s]' \"$@\"; echo; }")
 

@@ -114,7 +114,7 @@ TEST_CASE("the leave command fails if another node answers at the node's address
     if (wrong == "cluster") cluster.impostor->cluster_id = 0xabd;
     const Answer answer = data.leave(cluster);
     CHECK(answer.code == 1);
-    CHECK(contains(answer.err, "belongs to node 2, but its address 127.0.0.1:9002 is answered"));
+    CHECK(contains(answer.err, "belongs to node 2, but the node running at 127.0.0.1:9002 is"));
     CHECK(contains(answer.err, "Nothing was changed"));
     CHECK(cluster.calls == Calls{"status 127.0.0.1:9002"});
     CHECK(data.is_there());
@@ -237,7 +237,7 @@ TEST_CASE("the leave command deletes the data of a node that was already removed
 
 TEST_CASE("the last voter cannot leave its cluster, and the error suggests 'ticketd drop'") {
   const std::vector<raft::Member> one = {voter(2, 3)};
-  SUBCASE("the members of a stopped node are read from its own data") {
+  SUBCASE("a stopped node learns from its own data that it is the last voter") {
     const NodeData data(one);
     ScriptedCluster cluster(one);
     const Answer answer = data.leave(cluster);
@@ -246,7 +246,7 @@ TEST_CASE("the last voter cannot leave its cluster, and the error suggests 'tick
     CHECK(cluster.calls.empty());
     CHECK(data.is_there());
   }
-  SUBCASE("the members of a running node are requested from the leader") {
+  SUBCASE("a running node learns from the leader that it is the last voter") {
     const NodeData data(one);
     const store::DirectoryLock process = data.run();
     ScriptedCluster cluster(one);

@@ -44,7 +44,7 @@ TEST_CASE("a log line in JSON format contains the details of its event as fields
   const std::string text = line(Format::kJson, "a \"message\"\n\xff");
   CHECK(text.find('\n') == text.size() - 1);
   auto json = nlohmann::json::parse(text);
-  json.erase("node");  // other tests may have set it
+  json.erase("node");  // present only if an earlier test has set the global node id
   CHECK(json == nlohmann::json{{"ts", "2025-12-20T07:30:15.007Z"},
                                {"level", "warning"},
                                {"event", "member_behind"},

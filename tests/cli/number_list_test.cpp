@@ -25,7 +25,7 @@ TEST_CASE("a sequence name can be written to a list and read back, whatever byte
   CHECK(parse_numbers(text).value() == numbers);
 }
 
-TEST_CASE("a list of sequences may have the line ends and the byte order mark of any editor") {
+TEST_CASE("a list of sequences may use any line endings, and may have a byte order mark") {
   const Numbers two = {{"", 7}, {"a", 0}};
   for (const std::string text : {"\t7\na\t0\n", "\t7\r\na\t0\r\n", "\xef\xbb\xbf\t7\na\t0",
                                  "a\t0\n\n\n\t7\n\n", "a\t0\n\t7\n\t3\n", "\t7\ra\t0\r"}) {

@@ -164,7 +164,7 @@ TEST_CASE("the peer port and the HTTP port may be 0, and a node may listen on al
   parsed<RunCommand>("--election-timeout 99 --heartbeat 33");
 }
 
-TEST_CASE("the status command sets may_found if --cluster is given, unless --found is 'no'") {
+TEST_CASE("'status --cluster' sets may_found, except with '--found no'") {
   CHECK_FALSE(parsed<StatusCommand>("status --check").may_found);
   CHECK(parsed<StatusCommand>("status --check --cluster a:1,b:1").may_found);
   CHECK_FALSE(parsed<StatusCommand>("status --check --cluster a:1,b:1 --found no").may_found);

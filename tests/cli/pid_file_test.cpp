@@ -65,7 +65,7 @@ TEST_CASE("a pid file can be used again after a process died while it was starti
   if (child == 0) {
     auto file = PidFile::reserve(path);
     const bool written = file.ok() && file->write().ok();
-    ::_exit(written ? 0 : 1);  // as if killed, without cleaning up
+    ::_exit(written ? 0 : 1);  // simulate a crash by skipping the destructors
   }
   int status = 1;
   ::waitpid(child, &status, 0);

@@ -80,7 +80,7 @@ std::string others_of(std::string_view name) {
   return ports;
 }
 
-TEST_CASE("the value of a list option may have blanks around its commas, wherever it is set") {
+TEST_CASE("spaces around the commas of a list option are ignored") {
   const RunCommand run =
       run_with("--config ticketd.conf", {"TICKETD_WEB_PAGES=http://a, https://b"},
                "cluster = a:9000, b:9000\t,c:9000\n"
@@ -230,7 +230,7 @@ TEST_CASE("commands use the installed service's data directory by default") {
         "'/var/lib/ticketd' (/etc/ticketd/ticketd.conf:1)");
 }
 
-TEST_CASE("the installed service is ignored by commands that start or explicitly select a node") {
+TEST_CASE("commands that start or name a node do not default to the installed service") {
   for (const char* line :
        {"", "start --id 1", "join a:1 --id 1", "next --peer a:1", "drop -P store", "next -p 9001",
         "drop --yes", "leave", "status --cluster a:1", "status --config other"}) {
@@ -256,7 +256,7 @@ TEST_CASE("client commands ignore the service's configuration if its cluster key
   CHECK(directory_of(parse_arguments({"drop"}, closed)) == "/var/lib/ticketd");
 }
 
-TEST_CASE("an unreadable service configuration fails only the commands that need it") {
+TEST_CASE("commands that do not need the service's configuration work if it is unreadable") {
   Surroundings closed;
   closed.service_file = kServiceFile;
   const auto drop = parse_arguments({"drop"}, closed);

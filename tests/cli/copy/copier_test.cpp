@@ -1,4 +1,4 @@
-// Copies between single-node clusters that run on threads of this process.
+// Tests copy-tree between two single-node clusters that run inside this process.
 #include "cli/copy/copier.h"
 
 #include <doctest/doctest.h>

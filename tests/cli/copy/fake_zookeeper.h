@@ -147,7 +147,7 @@ class FakeZookeeper {
   }
 
   const Nodes nodes_;
-  std::string name_;  // set by listener_
+  std::string name_;  // must be declared before listener_, whose initializer sets it
   const int listener_ = client::bind_to_free_port(name_);
   std::thread thread_;
 };

@@ -1,4 +1,4 @@
-// ticketd's own server must understand the requests of copy-tree.
+// Tests the encoding of copy-tree's requests, using the server's parser.
 #include "cli/copy/messages.h"
 
 #include <doctest/doctest.h>
@@ -19,7 +19,7 @@ tree::Change understood(const Request& request) {
   return written->changes.front();
 }
 
-TEST_CASE("the first rule that matches the path of a copied node determines the node's type") {
+TEST_CASE("a copied node gets its type from the first rule that matches its path") {
   const std::vector<KindRule> rules{{"/locks/*", {true, 0}}, {"/*/lease-*", {false, 60'000}}};
   const Acl acl{{1, "world", "anyone"}, {31, "digest", "ann:abc="}};
   const auto made = [&](const std::string& path) {

@@ -23,7 +23,7 @@ extern "C" int fdatasync(int descriptor) {
 namespace ticketd::copy {
 namespace {
 
-TEST_CASE("children are deleted before their parent, and a parent stays if a child stays") {
+TEST_CASE("a node is deleted only after all of its children") {
   const std::vector<Found> found{{"/a", 2, false},     {"/a/x", 0, false},  {"/a/y", 1, false},
                                  {"/a/y/z", 0, false}, {"/b", 1, false},    {"/b/held", 0, true},
                                  {"/c", 1, false},     {"/c/own", 0, false}};

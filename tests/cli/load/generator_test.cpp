@@ -51,7 +51,7 @@ TEST_CASE("a benchmark without a fixed rate counts every request once") {
   }
 }
 
-TEST_CASE("the load generator stops at the requested total, even if pipelines have room") {
+TEST_CASE("a benchmark sends exactly the requested number of requests, even with pipelining") {
   for (const std::uint64_t rate : {0u, 100'000u}) {
     std::uint64_t given = 0;
     StandIn leader(kTicketBytes, [&] { return simple(++given); });
@@ -122,7 +122,7 @@ TEST_CASE("the load generator follows a redirect to the leader") {
   CHECK(count(report, Outcome::kMoved) == 0);
 }
 
-TEST_CASE("if the leader dies, pending requests count as broken, and the next leader is found") {
+TEST_CASE("a benchmark continues with the new leader if the old one dies") {
   std::atomic<std::uint64_t> given{0};
   const auto give = [&]() -> std::optional<std::string> { return simple(++given); };
   std::atomic<bool> dead{false};

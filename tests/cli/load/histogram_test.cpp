@@ -51,7 +51,7 @@ TEST_CASE("a histogram accepts the largest 64-bit values") {
   CHECK(histogram.at(1) == std::numeric_limits<std::uint64_t>::max());
 }
 
-TEST_CASE("a histogram rounds quantiles up by less than one step") {
+TEST_CASE("a histogram overestimates a quantile by less than one bucket width") {
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
     CAPTURE(seed);
     Random random(seed);

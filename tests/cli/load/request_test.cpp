@@ -54,7 +54,7 @@ TEST_CASE("a benchmark uses every key once before it repeats any key") {
       CAPTURE(keys);
       Work work;
       work.protocol = protocol;
-      work.sequence = "s-00000000";  // looks like the suffix that is appended for each key
+      work.sequence = "s-00000000";  // these zeros must not be mistaken for the key index
       work.keys = keys;
       RequestWriter writer(work, "h:1");
       std::set<std::string> names;
@@ -80,7 +80,7 @@ TEST_CASE("each request is appended to the previous one in the output buffer") {
   CHECK(out == "*1\r\n$6\r\nTICKET\r\n*1\r\n$6\r\nTICKET\r\n");
 }
 
-TEST_CASE("a benchmark probes for the leader only if followers would forward its requests") {
+TEST_CASE("a benchmark sends a leader probe only if its own requests would not be redirected") {
   Work work;
   CHECK(leader_probe(work, "h:1").empty());
   CHECK(leader_probe(redis(), "h:1").empty());

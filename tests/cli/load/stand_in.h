@@ -31,7 +31,7 @@ class StandIn {
 
   const std::size_t request_bytes_;
   const Answer answer_;
-  std::string name_;  // set by listener_
+  std::string name_;  // must be declared before listener_, whose initializer sets it
   int listener_ = -1;
   int end_[2] = {-1, -1};
   std::thread thread_;
