@@ -9,8 +9,8 @@ namespace {
 using jute::Op;
 
 constexpr std::size_t kLengthBytes = 4, kPasswordBytes = 16;
-/// Maximum size of a frame. The limit also catches servers that speak a different protocol, because
-/// their first bytes decode to a size above it.
+/// Maximum size of a frame. This also detects a server that speaks a text protocol, because text
+/// decodes to a huge frame size.
 constexpr std::uint32_t kFrameBytesMax = 1 << 28;
 constexpr std::int32_t kAllPermissions = 31;
 

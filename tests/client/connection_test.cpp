@@ -56,7 +56,7 @@ class Echo {
   }
 
   const std::shared_ptr<const tls::Context> tls_;
-  std::string name_;  // set by the initializer of listener_
+  std::string name_;  // must be declared before listener_, whose initializer sets it
   const int listener_ = bind_to_free_port(name_);
   std::thread thread_;
 };
