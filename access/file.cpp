@@ -60,8 +60,8 @@ bool is_letter_or_digit(char c) {
   return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
 }
 
-/// Returns true for a host name or an address. Patterns are not allowed, because the name must
-/// identify one user.
+/// Returns true if `name` is a plain host name or address. Wildcards are refused, because a
+/// certificate name must identify a single user.
 bool is_certified_name(std::string_view name) {
   return !name.empty() && name.size() <= kHostBytesMax &&
          std::all_of(name.begin(), name.end(), [](char c) {

@@ -49,8 +49,8 @@ class Guard {
   void count_wrong_token(const std::string& address, Clock::time_point now = Clock::now());
 
  private:
-  /// Maximum number of addresses to remember. It is limited because unauthenticated clients may use
-  /// any number of addresses.
+  /// Maximum number of addresses to remember, so that clients with many addresses cannot exhaust
+  /// memory.
   static constexpr std::size_t kAddressesMax = 1'000;
   struct WrongTokens {
     std::uint64_t not_logged = 0;

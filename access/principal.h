@@ -48,8 +48,8 @@ class Principal {
   /// Returns nullopt if the client has the permission. Otherwise returns a refusal, and counts it.
   std::optional<Refusal> authorize(Permission permission, const Subject& subject = {});
 
-  /// Like authorize(), but any permission is enough. Use this for requests that ask which nodes the
-  /// cluster has, because every client needs to know that.
+  /// Like authorize(), but any permission is enough. Use this for cluster discovery requests, which
+  /// every client needs.
   std::optional<Refusal> authorize_as_client();
 
   /// Returns true if the client must authenticate before it may do anything.

@@ -27,7 +27,7 @@ std::string answer(const std::optional<Refusal>& refusal) {
 
 }  // namespace
 
-TEST_CASE("a client must authenticate, unless anonymous clients have a permission") {
+TEST_CASE("authentication is required if anonymous clients have no permissions") {
   const std::string token = new_token();
   Guard guard{rules_of(line_for("web", token))};
   Principal principal(guard, "127.0.0.1");

@@ -15,7 +15,7 @@ TEST_CASE("every token is different, and is identified by its hash") {
   CHECK(digest_of(token) == sha256(token));
 }
 
-TEST_CASE("text is hashed only if it has the format of a token") {
+TEST_CASE("digest_of() refuses text that is not a well-formed token") {
   const std::string token = new_token();
   for (const std::string& wrong :
        {std::string(), std::string("password"), token + "a", token.substr(1), "x" + token.substr(1),
