@@ -150,8 +150,8 @@ void LogWriter::Shared::write_batch() {
 LogWriter::LogWriter(int descriptor, LostNote lost_note)
     : shared_(std::make_shared<Shared>(descriptor, std::move(lost_note))),
       thread_([shared = shared_] { shared->run(); }) {
-  // Wait until the thread has started. It allocates memory while starting, and a fork() at that
-  // moment would leave a sanitizer's allocator locked in the child.
+  // Wait until the thread is running. Starting a thread allocates memory, and under a sanitizer a
+  // concurrent fork() would leave the allocator locked in the child.
   shared_->running.wait();
 }
 

@@ -8,7 +8,7 @@
 
 namespace ticketd {
 
-/// What a '+' in the encoded text stands for: a plus in a path, but a space in a query or a form.
+/// How to decode '+': literally (in a path), or as a space (in a query or form).
 enum class Plus { kPlus, kSpace };
 
 /// Decodes %XX. Fails if the result is not valid UTF-8. Error messages are fragments such as "is

@@ -71,8 +71,8 @@ class TrafficBook {
   Traffic over(std::uint64_t begin, std::uint64_t end) const;
 
   std::vector<Second> seconds_ = std::vector<Second>(kSeconds);
-  /// One past the newest recorded second. The initial value is kSeconds, so that end_ - kSeconds
-  /// cannot underflow.
+  /// The newest recorded second plus 1. Starts at kSeconds, so that end_ - kSeconds cannot
+  /// underflow.
   std::uint64_t end_ = kSeconds;
 };
 

@@ -109,7 +109,7 @@ TEST_CASE("if a reader exits, only the lines that it missed are lost") {
   pipe.stop_reading();
   log.write("nobody\nreads\nthis\n");
   CHECK(log.flush());
-  // Continue with another pipe, as if a new reader had opened a named pipe.
+  // Swap in a fresh pipe, to simulate a new reader that opens a named pipe.
   const Pipe next;
   std::promise<void> put_in_place;
   log.do_after([&] {

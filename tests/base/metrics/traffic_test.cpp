@@ -41,7 +41,7 @@ TEST_CASE("a TrafficBook forgets old data, even after a long pause") {
   CHECK(tickets + book.last_minute().tickets == 9);
 }
 
-TEST_CASE("the ticket total of a time step does not change once the step is over") {
+TEST_CASE("the ticket count of a completed interval never changes") {
   TrafficBook book;
   for (std::uint64_t at = 0; at < 5; ++at) book.add(at, second(at));
   CHECK(book.steps().back().tickets == 10);
