@@ -6,8 +6,8 @@ namespace ticketd::http {
 
 namespace {
 
-/// Explains how to take a ticket. Sent when a request for "/" uses the wrong method, which can
-/// happen because some clients change the method when they follow a redirect.
+/// Returns the body of a 405 for "/". A common cause is a client that turned POST into GET when it
+/// followed a redirect.
 std::string how_to_take_a_ticket(std::string_view server) {
   return "Take tickets with POST, for example:\n"
          "  curl -X POST " +
@@ -84,7 +84,7 @@ Response nothing_done(std::string_view why) {
 
 Response leader_without_address() {
   return nothing_done(
-      "the leader's HTTP address is unknown, so there is no redirect. Try another node.");
+      "cannot redirect, because the leader's HTTP address is unknown. Try another node.");
 }
 
 Response refused(const RequestError& error) {

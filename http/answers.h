@@ -19,43 +19,43 @@ std::string line(std::string_view text);
 /// the placeholder HOST:PORT.
 std::string origin(std::string_view host, bool secure);
 
-/// 400 with the reason.
+/// Returns a 400 response with `why` as its body.
 Response bad_request(const Error& why);
 /// Returns 401 if a different token may help, otherwise 403.
 Response denied(const access::Refusal& refusal);
-/// 403 for a cross-site request from a web page (CSRF). GET and HEAD are exempt.
+/// Returns the 403 response to a cross-site request from a web page (CSRF).
 Response of_foreign_page();
-/// 404.
 Response not_found(std::string_view path);
-/// 405. `allow` is the value of the Allow header. `server` is the URL at which the client reached
-/// this server.
+/// Returns a 405 response. `allow` is the value of the Allow header. `server` is the URL at which
+/// the client reached this server.
 Response method_not_allowed(std::string_view path, std::string allow, std::string_view server);
-/// 301, 307 or 308. Redirects to the same path and query on the node `leader`.
+/// Returns a redirect (301, 307 or 308) to the same path and query on the node `leader`.
 Response redirect(Status status, std::string_view leader, std::string_view target);
-/// 303 to the status page. The location is relative, so it also works behind a proxy.
+/// Returns a 303 redirect to the status page. The URL is relative, so it works behind a proxy.
 Response see_status();
-/// 503 with the reason phrase "Leader unavailable" and no body.
+/// Returns a 503 response with the reason phrase "Leader unavailable" and no body.
 Response leader_unavailable();
-/// 503, because the leader has no HTTP address.
+/// Returns the 503 response for when the leader has no HTTP address to redirect to.
 Response leader_without_address();
-/// 503 with the reason why nothing was done. The client may retry.
+/// Returns a 503 response for a request that had no effect and may be retried.
 Response nothing_done(std::string_view why);
 
 // --- Errors after which the connection is closed -------------------------------------------------
 
 /// The response to a request that the parser has rejected.
 Response refused(const RequestError& error);
-/// 400, because the client closed its side in the middle of a request.
+/// Returns the 400 response for a client that closed its connection in the middle of a request.
 Response cut_short();
-/// 408, because the request was not complete after `limit`.
+/// Returns the 408 response for a request that did not arrive completely within `limit`.
 Response too_slow(std::chrono::milliseconds limit);
-/// 503, because `limit` connections are open already.
+/// Returns the 503 response for when `limit` connections are already open.
 Response too_many_connections(std::size_t limit);
-/// 503, while the node is waiting to join.
+/// Returns the 503 response of a node that is still waiting to join its cluster.
 Response not_yet_admitted();
-/// 400, for clients that use plain text on a TLS port. `host` is the Host header of the request.
+/// Returns the 400 response to plain HTTP on a TLS port. `host` is the request's Host header.
 Response https_only(std::string_view host);
-/// 400, for clients that use TLS on a plain-text port. Such clients cannot read the response.
+/// Returns the 400 response to a TLS handshake on a plain HTTP port, although a TLS client cannot
+/// read it.
 Response http_only();
 
 }  // namespace ticketd::http

@@ -101,8 +101,8 @@ void Connection::answer(const Request& request, const Route& route, Framing fram
   route.answer(exchange);
 }
 
-/// Handles a request from a client that the server is refusing. Only the monitoring routes are
-/// answered normally.
+/// Handles a request on a connection that the server has refused, for instance at the connection
+/// limit. Only the monitoring routes still work.
 void Connection::begin_refused(const Request& request, Framing framing) {
   connection_.end_input();
   framing.persistent = false;

@@ -28,8 +28,8 @@ class Reply {
   /// Redirects the client to the leader at `address` (HOST:PORT), which is empty if the leader has
   /// no HTTP address.
   void redirect(Status status, std::string_view address) const;
-  /// Returns true if the client has closed the connection, or at least its sending side. Does not
-  /// answer the request.
+  /// Returns true if the client has closed or half-closed the connection. The request must still be
+  /// answered.
   bool client_has_left() const;
 
  private:
@@ -48,8 +48,8 @@ class Exchange {
   const Request& request() const { return request_; }
   /// Returns the path segment at "{key}" in the route, still percent-encoded.
   std::string_view key() const { return key_segment(route_, request_.path()); }
-  /// Returns true if the client can follow a redirect to another node. Clients of a Unix socket
-  /// cannot. Neither can web pages in --web-pages, because browsers hide the page's origin after a
+  /// Returns true if the client can follow a redirect to another node. Returns false on a Unix
+  /// socket. Also returns false for pages in --web-pages, because browsers drop the origin on a
   /// redirect.
   bool may_redirect() const;
 

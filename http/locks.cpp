@@ -28,8 +28,8 @@ using lock::View;
 constexpr std::uint64_t kTtlMsDefault = 30'000;
 constexpr std::uint64_t kListedDefault = 100;
 constexpr std::uint64_t kFencingNumberMax = std::numeric_limits<std::int64_t>::max();
-/// Maximum size of one lock in a response. A lock has three strings (name, owner and text), and
-/// JSON may escape each of their bytes as six (\u0000).
+/// Maximum size of one lock in a response: three strings (name, owner and text), each up to six
+/// times longer after JSON escaping (\u0000).
 constexpr std::size_t kViewBytes = lock::kTextBytesMax * 3 * 6 + 256;
 
 // --- Requests ------------------------------------------------------------------------------------
@@ -253,7 +253,7 @@ void renew_lock(const Exchange& exchange, lock::Locks& locks) {
   locks.ask(std::move(renew), Responder(exchange, renewed));
 }
 
-/// Releases the lock. If the request has no fencing number, only removes the owner from the queue.
+/// Releases the lock. A request without a fencing number instead cancels the owner's wait.
 void release_lock(const Exchange& exchange, lock::Locks& locks) {
   Parameters given(exchange);
   const std::string name = given.name();

@@ -68,8 +68,8 @@ std::vector<Route> monitor_routes(Monitor& monitor) {
     exchange.answer({.body = monitor.metrics(), .type = ContentType::kMetrics});
   });
   Route live = get("/livez", [](Exchange& exchange) {
-    // Pass whenever the node responds. A failed liveness check causes a restart, and a restart
-    // helps only if the node hangs.
+    // Always report success. A failed liveness check triggers a restart, which only helps if the
+    // node is too stuck to respond at all.
     exchange.answer({.body = is_verbose(exchange.request().query()) ? "ok event loop\n" : "ok\n"});
   });
   Route ready = get("/readyz", [&monitor](Exchange& exchange) {

@@ -24,8 +24,8 @@ struct Check {
 class Monitor {
  public:
   virtual ~Monitor() = default;
-  // checks() and metrics() always return immediately: even while the node joins or shuts down, or
-  // if there is no leader, no majority or no free disk space.
+  // checks() and metrics() never block, whatever state the node is in: joining, shutting down,
+  // without a leader or majority, or out of disk space.
   virtual std::vector<Check> checks() = 0;
   /// Returns the metrics in Prometheus's text format.
   virtual std::string metrics() = 0;

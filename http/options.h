@@ -31,9 +31,8 @@ struct MessageLimits {
 /// its way, and the load balancer would return an error to its client.
 inline constexpr std::chrono::milliseconds kIdleTime{620'000};
 
-/// How a follower answers a request that the leader must handle.
-/// In the three redirect modes, GET and HEAD always get 307. In mode k301, only POST gets 301, and
-/// every other method gets 307.
+/// How a follower answers a request that the leader must handle. Redirects of GET and HEAD always
+/// use 307. Mode k301 applies only to POST, and uses 307 for other methods.
 enum class RedirectMode {
   k301,
   k307,

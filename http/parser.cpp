@@ -76,7 +76,7 @@ Parsed Parser::next_head(std::string_view& input) {
       return fail(Status::kBadRequest, "malformed request: " + std::string(lines_.error()));
     }
     if (found == LineScanner::Found::kEmptyLine && !seen_line_) {
-      // Old clients send an additional empty line after a body (RFC 9112, 2.2).
+      // Skip empty lines before a request. Old clients send one after a body (RFC 9112, 2.2).
       head_.clear();
       input.remove_prefix(offset);
       continue;
@@ -195,7 +195,7 @@ Parsed Parser::llhttp_failure() {
     return fail(error_.status, std::move(error_.message));
   }
   const llhttp_errno_t outcome = llhttp_get_errno(&llhttp_);
-  // The format of the request line was already checked, so these errors mean an unknown method.
+  // These errors can only mean an unknown method, because we already validated the request line.
   if (outcome == HPE_INVALID_METHOD || outcome == HPE_INVALID_CONSTANT) {
     return fail(Status::kNotImplemented, "unknown method");
   }
@@ -254,7 +254,7 @@ bool Parser::check_framing(const char* end) {
       return refuse(Status::kBadRequest, "malformed chunk: " + std::string(lines_.error()));
     }
     if (found == LineScanner::Found::kLine && empty_line_due_) {
-      return refuse(Status::kBadRequest, "malformed chunk: longer than its size");
+      return refuse(Status::kBadRequest, "malformed chunk: longer than its declared size");
     }
     empty_line_due_ = empty_line_due_ && found == LineScanner::Found::kNothing;
   }

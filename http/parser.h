@@ -119,8 +119,8 @@ class Parser {
   /// point into it.
   std::string head_;
   bool head_was_read_ = false;
-  /// Copies of the request's strings. Used if the head's buffer may be gone before the body is
-  /// complete, or if a slash had to be added to the target.
+  /// Storage for the request's strings when they cannot point into the input: the body arrives in a
+  /// later read, or the target needed a leading slash.
   std::string target_;
   std::string host_;
   std::string idempotency_key_;

@@ -113,7 +113,7 @@ bool Parser::read_target(std::string_view target) {
 }
 
 bool Parser::on_header_field(std::string_view name) {
-  // Ignore trailers. Unlike a header name, a trailer name may arrive in several pieces.
+  // Remember the names of headers only. Trailers are ignored, and their names may arrive in pieces.
   fields_.name = phase_ == Phase::kHead ? name : std::string_view();
   if (!consists_of(name, kToken)) {
     return refuse(Status::kBadRequest, "malformed header name");
@@ -167,7 +167,7 @@ bool Parser::read_transfer_encoding(std::string_view value) {
   const std::string_view first = trimmed(value.substr(0, value.find(',')));
   const bool chunked_first = equals_ignoring_case(first, "chunked");
   if (++fields_.transfer_codings > 1 || first.empty() || (chunked_first && first != value)) {
-    return refuse(Status::kBadRequest, "malformed or more than one Transfer-Encoding");
+    return refuse(Status::kBadRequest, "malformed or repeated Transfer-Encoding");
   }
   if (!chunked_first) {
     return refuse(Status::kNotImplemented, "the only supported transfer coding is chunked");

@@ -22,8 +22,8 @@ class Pipeline {
                      Framing framing);
   /// Adds a response that is complete already.
   void push_written(std::string bytes, Framing framing);
-  /// Makes the metrics count the most recently added request once its response is written. By
-  /// default, requests are not counted.
+  /// Marks the newest request to be counted in the metrics when its response is written. Unmarked
+  /// requests are not counted.
   void count_last(metrics::Request counted) { ring_.back().counted = counted; }
 
   // The following functions require a pending request.

@@ -6,9 +6,8 @@ namespace ticketd::http {
 
 namespace {
 
-/// Returns true if the host is an IP address or localhost. Other names are not trusted, because an
-/// attacker could make a name point to the attacker's server first, and then to this node (DNS
-/// rebinding).
+/// Returns true if the host is an IP address or localhost. Any other name is open to DNS rebinding,
+/// where an attacker re-points their own domain to this node.
 bool leads_to_one_machine(std::string_view host) {
   if (host.starts_with('[')) return true;
   host = host.substr(0, host.find(':'));

@@ -172,7 +172,7 @@ void ResponseWriter::write(std::string& out, const Response& response, Framing f
   if (!response.constant) {
     write_header(out, "Cache-Control", "no-store");
   } else if (framing.site.empty()) {
-    // This response lacks CORS headers, so caches must not serve it to a --web-pages origin.
+    // Keep caches from serving this response to a page in --web-pages, which needs CORS headers.
     write_header(out, "Vary", "Origin");
   }
   if (response.preflight) {

@@ -32,7 +32,7 @@ struct Response {
   /// must not contain control characters.
   std::string location{};
   std::string allow{};
-  /// True for a 401 if the request contained an invalid token.
+  /// Set in a 401 response if the client sent an invalid token, rather than no token.
   bool wrong_token = false;
   /// True for the response to a CORS preflight that permits the page to send its request.
   bool preflight = false;
@@ -81,7 +81,7 @@ class ResponseWriter {
  private:
   std::string server_;
   std::time_t time_ = -1;
-  /// "Server: ...\r\nDate: ...\r\n"
+  /// The preformatted Server and Date headers, which every response contains.
   std::string common_;
 };
 

@@ -209,8 +209,7 @@ std::variant<ParsedRequest, Response> look_up_sequences(const Request& request,
 
 namespace {
 
-/// Parses a listing parameter whose value is a name or part of one: either the prefix to match, or
-/// the name after which the listing continues. The result may be empty.
+/// Parses the `prefix` or `after` parameter of a list request. The result may be empty.
 Result<std::string> name_part(std::string_view query, std::string_view parameter) {
   auto value = single(query, parameter);
   if (!value) {

@@ -83,9 +83,8 @@ class Handler {
 
  private:
   void ask(const Exchange& exchange, ParsedRequest asked) const {
-    // A node that is the leader when the request arrives never redirects, because the client may
-    // not expect that. If the node loses its leadership before it can answer, it forwards the
-    // request to the new leader.
+    // Decide now whether to redirect. If this node is the leader but loses leadership before it
+    // answers, it forwards the request instead, because its client may not expect a redirect.
     const bool redirects =
         mode_ != RedirectMode::kProxy && !service_.leads() && exchange.may_redirect();
     const auto elsewhere = redirects ? ticket::Elsewhere::kRefuse : ticket::Elsewhere::kForward;

@@ -16,7 +16,7 @@ bool prefers_json(const std::vector<std::string>& values) {
   return accept.prefers_json();
 }
 
-TEST_CASE("JSON is preferred if the Accept header names it and gives text no higher weight") {
+TEST_CASE("JSON is chosen if the Accept header ranks it at least as high as text") {
   for (const char* value :
        {"application/json", "Application/JSON", " application/json ; charset=utf-8",
         "application/json;q=0.001", "application/json, text/plain", "text/plain, application/json",
@@ -51,7 +51,7 @@ TEST_CASE("a media range with a malformed weight is ignored") {
   CHECK(prefers_json({"text/plain;q=7, application/json;q=0.1"}));
 }
 
-TEST_CASE("HTML is preferred if the Accept header names it and does not prefer JSON") {
+TEST_CASE("HTML is chosen if the Accept header ranks it at least as high as JSON") {
   const auto prefers_html = [](const char* value) {
     Accept accept;
     accept.add(value);

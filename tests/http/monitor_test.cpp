@@ -52,8 +52,7 @@ TEST_CASE_FIXTURE(ServerFixture, "/status returns JSON, except to browsers") {
   CHECK(body_of(answer) == "{}");
 }
 
-TEST_CASE_FIXTURE(ServerFixture,
-                  "/status returns a page with a content security policy to browsers") {
+TEST_CASE_FIXTURE(ServerFixture, "browsers get /status as HTML with a Content-Security-Policy") {
   start();
   auto client = connect();
   client->send(last_request("GET /status?prefix=a%3C&after=ab&limit=7", "Accept: text/html\r\n"));

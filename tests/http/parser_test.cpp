@@ -77,7 +77,7 @@ TEST_CASE("HTTP/1.0 needs no Host") {
         std::vector<std::string>{"POST / host= 1.0 close"});
 }
 
-TEST_CASE("later minor versions are parsed like HTTP/1.1") {
+TEST_CASE("newer HTTP/1.x versions are parsed like HTTP/1.1") {
   check_every_cut(
       "POST /1 HTTP/1.2\r\nHost: h\r\n\r\n"
       "POST /2 HTTP/1.9\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nA\r\n0\r\n\r\n"

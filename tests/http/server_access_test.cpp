@@ -143,7 +143,7 @@ TEST_CASE_FIXTURE(GuardedServer, "a client that does not authenticate is disconn
   REQUIRE(user->wait_for("200 OK"));
   CHECK(anonymous->wait_for_end());
   CHECK(status_of(anonymous->received) == "200 OK");
-  // The authenticated connection was opened at the same time, but stays open.
+  // The authenticated client has been connected just as long, but is not disconnected.
   user->send(last_request("POST /seq/orders", bearer()));
   CHECK(user->wait_for("Connection: close"));
 }
@@ -190,7 +190,7 @@ TEST_CASE_FIXTURE(ServerFixture, "a web page of an allowed site can read every r
   // Caches must not return a response that was meant for a different origin.
   CHECK(exchange(last_request("GET /openapi.json")).find("\r\nVary: Origin\r\n") !=
         std::string::npos);
-  // No redirect, because the browser would not send the page's origin to the leader.
+  // A follower forwards a web page's request, because a redirect would lose the Origin header.
   service.leader = services::LeaderThere{{"", {{"http", "l:1"}}}};
   CHECK(status_of(exchange(last_request("POST /", page))) == "200 OK");
   CHECK(status_of(exchange(last_request("POST /"))) == "301 Moved Permanently");

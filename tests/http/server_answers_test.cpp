@@ -31,7 +31,8 @@ TEST_CASE_FIXTURE(ServerFixture, "a connection stays open for the next request")
   CHECK(server->connections() == 1);
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "later minor versions are answered as HTTP/1.1") {
+TEST_CASE_FIXTURE(ServerFixture,
+                  "a request with a newer HTTP/1.x version gets an HTTP/1.1 response") {
   start();
   auto client = connect();
   client->send("POST / HTTP/1.2\r\nHost: h\r\n\r\nPOST / HTTP/1.2\r\nHost: h\r\n\r\n");
@@ -67,7 +68,7 @@ TEST_CASE_FIXTURE(ServerFixture, "a follower redirects with the configured statu
   }
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "a follower in proxy mode answers for the leader") {
+TEST_CASE_FIXTURE(ServerFixture, "a follower in proxy mode forwards the request to the leader") {
   service.leader = services::LeaderThere{{"", {}}};
   start({.redirect = RedirectMode::kProxy});
   CHECK(body_of(exchange(kPostAndClose)) == "1");
@@ -154,7 +155,8 @@ TEST_CASE_FIXTURE(ServerFixture, "the client receives the error for a malformed 
            {"POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 65537\r\n\r\n", "413 Content Too Large"},
            {"POST / HTTP/1.1\r\nHost: h\r\nA: " + std::string(17'000, 'a'),
             "431 Request Header Fields Too Large"}}) {
-    // The unread data after the request must not cause a reset that loses the response.
+    // Append data that the server never reads. It must not trigger a TCP reset, which would discard
+    // the response.
     const std::string answer = exchange(c.bytes + std::string(200'000, 'x'));
     CHECK(answer.starts_with("HTTP/1.1 " + c.line + "\r\n"));
     CHECK(answer.find("\r\nConnection: close\r\n") != std::string::npos);

@@ -70,7 +70,7 @@ void leave_answers_unread(ServerFixture& fixture, Client& client) {
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "unread responses do not extend the timeout of a client's next request") {
+                  "a slow request times out even while earlier responses are still unread") {
   // Use limits so high that the server keeps reading and never considers the connection stalled.
   start({.limits = {.pipeline = 1 << 20,
                     .output_bytes = 1 << 30,
@@ -95,9 +95,13 @@ TEST_CASE_FIXTURE(ServerFixture,
 
 TEST_CASE_FIXTURE(ServerFixture, "an idle connection is closed without a response") {
   start({.limits = {.idle_time = 50ms}});
-  SUBCASE("the client sends nothing") { CHECK(exchange("") == ""); }
-  SUBCASE("the client sends only empty lines") { CHECK(exchange("\r\n\r\n") == ""); }
-  SUBCASE("the client goes idle after a request") { CHECK(exchange(kPost).ends_with("\r\n\r\n1")); }
+  SUBCASE("a connection that never sends anything is closed") { CHECK(exchange("") == ""); }
+  SUBCASE("a connection that sends only empty lines is closed") {
+    CHECK(exchange("\r\n\r\n") == "");
+  }
+  SUBCASE("a connection that goes idle after a request is closed") {
+    CHECK(exchange(kPost).ends_with("\r\n\r\n1"));
+  }
 }
 
 TEST_CASE_FIXTURE(ServerFixture, "a connection with a pending request is not idle") {
@@ -281,7 +285,7 @@ TEST_CASE_FIXTURE(ServerFixture,
   auto client = connect();
   client->send("bad\r\n\r\n");
   REQUIRE(client->wait_for_end());
-  // The client does not close the connection, so the server must.
+  // The client keeps its side open, so the server must close the connection itself.
   CHECK(until([&] { return server->connections() == 0; }));
 }
 

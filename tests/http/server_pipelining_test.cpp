@@ -53,7 +53,7 @@ TEST_CASE_FIXTURE(ServerFixture, "pipelined requests run concurrently, and are a
   start();
   auto client = connect();
   client->send(repeated(kPost, 1000));
-  // No request waits for an earlier response.
+  // All requests reach the service before any of them is answered.
   REQUIRE(until([&] { return service.waiting.size() == 1000; }));
   for (std::size_t i = 1000; i > 1; --i) {
     service.waiting[i - 1](ticket::Done{i, 1});

@@ -117,8 +117,7 @@ TEST_CASE_FIXTURE(Routes, "PUT moves a sequence forward to the number in the bod
   CHECK(brief(ask("PUT /", "", "5")) == "409 Conflict: it is at 99\n");
 }
 
-TEST_CASE_FIXTURE(Routes,
-                  "a read with at_least waits on the node that received it, even on a follower") {
+TEST_CASE_FIXTURE(Routes, "a follower serves a waiting read (at_least) itself") {
   service.sequences = {{"a", 7}};
   service.leader = services::LeaderThere{{"", {{"http", "h:1"}}}};
   start();
@@ -198,7 +197,7 @@ TEST_CASE_FIXTURE(Routes, "sequences are listed page by page") {
   CHECK(std::get<ticket::Listing>(service.asked->query).limit == 1);
 }
 
-TEST_CASE_FIXTURE(Routes, "every node answers stale reads itself, in every mode") {
+TEST_CASE_FIXTURE(Routes, "a stale read is never redirected or forwarded") {
   service.sequences = {{"a", 7}};
   for (const services::Leader& leader :
        std::vector<services::Leader>{services::LeaderHere{}, kThere, services::NoLeader{}}) {
@@ -339,8 +338,8 @@ TEST_CASE_FIXTURE(Routes, "requests with large responses run one at a time, and 
   while (answered < 20) {
     REQUIRE(until([&] { return !service.queries_waiting.empty(); }));
     loop.poll();
-    // Only one request runs at a time, because the server reserves memory for a full page of
-    // results, which uses up the connection's budget.
+    // Only one request runs at a time, because a full page of results could use up the connection's
+    // memory budget.
     REQUIRE(service.queries_waiting.size() == 1);
     ++answered;
     std::exchange(service.queries_waiting, {})[0](ticket::QueryResult{});

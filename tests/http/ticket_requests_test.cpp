@@ -249,7 +249,7 @@ TEST_CASE("sequences are listed page by page") {
 TEST_CASE("bytes_at_most() gives an upper bound for the memory that a request needs") {
   CHECK(bytes_at_most(ParsedRequest{}) == 0);
   CHECK(bytes_at_most(std::get<ParsedRequest>(parse(kPost, "/seq/abc", {.keys = {"de"}}))) == 5);
-  // The estimate is not less than the size of the largest response.
+  // The estimate must cover the largest possible response.
   const std::size_t page = bytes_at_most(std::get<ParsedRequest>(parse(kGet, "/seq?limit=2")));
   CHECK(page >= 2 * (std::size_t{255} * 6 +
                      std::string(R"({"key":"","last":"18446744073709551615"},)").size()));
