@@ -25,8 +25,8 @@ inline constexpr bool kIsNumber = false;
 template <class Kind>
 inline constexpr bool kIsNumber<raft::Number<Kind>> = true;
 
-/// Returns the maximum value of a field of type T. Set `reads` when decoding: terms and indexes
-/// have a lower maximum when they are received than when they are sent.
+/// Returns the maximum value of a field of type T. Pass `reads` = true when decoding, because
+/// received terms and indexes have a stricter limit.
 template <class T>
 constexpr std::uint64_t varint_max(bool reads) {
   if constexpr (std::is_same_v<T, raft::Term> || std::is_same_v<T, raft::Index>) {
@@ -118,8 +118,8 @@ class Writer : public Archive<Writer> {
     append_string(value.substr(0, kProseBytesMax));
   }
   void bytes(const char*, const raft::Payload& value) { append_string(value.view()); }
-  /// Uses the oldest log format if the protocol version is below 3. Such peers cannot read newer
-  /// formats.
+  /// Encodes the configuration. Protocol versions below 3 get the oldest log format, because those
+  /// peers cannot read newer formats.
   void configuration(const char*, const raft::Configuration& value) {
     append_string((since(3) ? value : value.in_format(raft::kOldestLogFormat)).encode());
   }

@@ -62,13 +62,13 @@ struct JoinCall {
   raft::Addresses addresses;
   /// The newest log format that the joining node can read.
   raft::LogFormat newest_format = 0;
-  /// If true, the request is refused if the member that it would replace is still alive.
+  /// If true, the leader refuses to replace a member that is still alive.
   bool spare_living = false;
   /// True to join as a permanent learner. If false, a node that is already a permanent learner is
   /// promoted to voter.
   bool learner = false;
-  /// True if the caller believes that it is already a member. Such a request never admits a new
-  /// node: it is refused if the caller is not a member.
+  /// True if the caller believes that it is already a member. If that is wrong, the leader refuses
+  /// the request instead of adding the caller.
   bool is_member = false;
 
   bool operator==(const JoinCall&) const = default;
@@ -228,11 +228,11 @@ struct ErrorReply {
   Code code = Code::kRefused;
   std::string message;
   std::string leader_peer_address;
-  /// For kOverflow and kBehind: true if this reply repeats the answer to an earlier request with
-  /// the same idempotency key.
+  /// True if this error was replayed from an earlier request with the same idempotency key. Only
+  /// for kOverflow and kBehind.
   bool replayed = false;
-  /// For kNoLeader: true if the cluster has had no leader for longer than an election takes, so
-  /// that an immediate retry is useless.
+  /// True if the cluster has had no leader for longer than an election takes, so an immediate retry
+  /// is useless. Only for kNoLeader.
   bool leaderless = false;
 
   bool operator==(const ErrorReply&) const = default;

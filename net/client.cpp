@@ -17,8 +17,8 @@ namespace {
 constexpr std::chrono::milliseconds kPause{50};
 /// Each member gets 1/kHandshakePart of the timeout to answer the handshake.
 constexpr int kHandshakePart = 4;
-/// An idempotent call waits 1/kAnswerPart of the remaining time for a reply, and then moves on to
-/// another member. The first member may be cut off from the cluster.
+/// An idempotent call waits only 1/kAnswerPart of the remaining time for a reply. This leaves time
+/// to try other members if the first one is cut off from the cluster.
 constexpr int kAnswerPart = 2;
 
 bool certainly_not_done_yet(const ErrorReply& error) {
@@ -104,8 +104,8 @@ class Search {
     return ErrorReply{ErrorReply::Code::kUnknown, message, "", false};
   }
 
-  /// Call this if an earlier attempt may have succeeded. If the call is a change and `reply` is an
-  /// inconclusive error (see is_verdict()), returns "outcome unknown". Otherwise returns `reply`.
+  /// Turns an inconclusive error (see is_verdict()) for a ChangeCall into "outcome unknown".
+  /// Returns other replies unchanged. Call this if an earlier attempt may have succeeded.
   static Reply in_view_of_earlier(const Call& call, Reply reply) {
     if (!std::holds_alternative<ChangeCall>(call) || is_verdict(reply)) {
       return reply;
@@ -143,13 +143,13 @@ class Search {
   std::size_t next_ = 0;
   std::optional<std::string> hint_;
   std::string last_;
-  /// leaderless_ is set if a member reported in this round that the cluster has had no leader for
-  /// longer than an election takes. hopeful_ is set if a member returned any other retryable error.
+  /// Errors seen in this pass over the members. leaderless_: the cluster has had no leader for
+  /// longer than an election takes. hopeful_: any other retryable error.
   bool leaderless_ = false, hopeful_ = false;
   bool gives_up_ = false;
-  /// barring_ counts the members in this round whose cluster key differs from this client's.
-  /// barred_ is true once any round has found such a member.
+  /// Number of members in this pass whose cluster key differs from the client's.
   std::size_t barring_ = 0;
+  /// True once any member was found to use a different cluster key.
   bool barred_ = false;
   /// True if an earlier attempt may have carried out the call.
   bool may_be_done_ = false;

@@ -19,8 +19,8 @@ class Client {
   /// `timeout` limits each call.
   explicit Client(std::chrono::milliseconds timeout, Security security = {});
 
-  /// From now on, sends no calls to nodes of other clusters. Such a node may answer if an address
-  /// was reassigned.
+  /// Restricts later calls to nodes of this cluster. This guards against an address that was
+  /// reassigned to a node of a different cluster.
   void expect_cluster(std::uint64_t cluster_id) { cluster_id_ = cluster_id; }
 
   /// Makes call_leader() fail early in two cases: the responding members have had no leader for

@@ -39,8 +39,7 @@ FrameType type_of(const Frame& frame);
 /// what is wrong.
 Result<Frame> decode(FrameType type, std::string_view payload,
                      std::uint8_t version = kProtocolVersion);
-/// Like the function above, but constructs the result in place. `frame` is unspecified after an
-/// error.
+/// Decodes a payload directly into `frame`. `frame` is unspecified after an error.
 Status decode(FrameType type, std::string_view payload, std::uint8_t version,
               std::optional<Frame>& frame);
 

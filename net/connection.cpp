@@ -98,7 +98,7 @@ void Connection::read() {
 
 void Connection::take_read(std::string_view received) {
   if (finishing_) {
-    return;  // discard the data by not committing it to the decoder
+    return;  // the connection is closing, so discard the data
   }
   last_heard_ = Clock::now();
   if (speech_ == Speech::kOpen) {

@@ -45,10 +45,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Connection(asio::ip::tcp::socket socket, Expected expected, Clock::duration stall_limit,
              std::shared_ptr<Warnings> warnings);
 
-  /// Call this before start() on an accepted connection. Enables TLS if the peer's first byte
-  /// starts a TLS handshake. tls::Channel::accept() describes the two contexts; if both are null,
-  /// TLS is refused. If the handshake fails, `refused` is called with the reason, and any messages
-  /// sent afterward go out in plain text.
+  /// Enables TLS on an accepted connection if the peer starts a TLS handshake. Call this before
+  /// start(). See tls::Channel::accept() for `members` and `callers`; if both are null, TLS is
+  /// refused. If the handshake fails, calls `refused` with the reason and sends later messages in
+  /// plain text.
   void accept_tls(std::shared_ptr<const tls::Context> members,
                   std::shared_ptr<const tls::Context> callers, tls::Handshakes& handshakes,
                   std::function<void(const std::string& reason)> refused);
@@ -58,7 +58,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   void start(std::shared_ptr<ConnectionHandler> handler);
 
-  /// Sets the read size, and the frame types to accept from the next frame on.
+  /// Sets the accepted frame types, starting with the next frame. Also sets the size of each read.
   void expect(Expected expected, std::size_t read_bytes);
   void set_stall_limit(Clock::duration limit) { stall_limit_ = limit; }
 

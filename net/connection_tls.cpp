@@ -64,8 +64,8 @@ void Connection::take_step(const std::string& received, tls::Handshakes::Step st
     }
   } else if (refused_) {
     speech_ = Speech::kPlain;
-    // Queue the alert, so that it goes out in one write with the explanation that refused_() sends.
-    // Otherwise a peer that reads only once could miss the explanation.
+    // Queue the TLS alert, so that it is sent in the same write as the explanation from refused_().
+    // A peer that reads only once then gets both.
     gathering_ = std::move(step.to_send);
     refused_(step.status.error().message);
   } else {

@@ -77,7 +77,7 @@ class Exchange {
     while (status && !channel_->is_open()) {
       status = read(deadline);
     }
-    barred_ = barred_ || hung_up_;  // releases without TLS support just close the connection
+    barred_ = barred_ || hung_up_;  // a node too old for TLS just closes the connection
     declined_ = declined_ || hung_up_;
     return status;
   }
@@ -307,9 +307,9 @@ Status open(std::optional<Exchange>& exchange, const std::string& name,
   return status;
 }
 
-/// Like the function above, but a caller with a token falls back to plain text if the node is on
-/// the same machine and refuses TLS. There is no fallback if the caller has specified a certificate
-/// authority.
+/// Connects and completes the handshake. A caller with a token falls back to plain text if the node
+/// is on the same machine and refuses TLS. Specifying a certificate authority disables this
+/// fallback.
 Status open(std::optional<Exchange>& exchange, const std::string& name,
             const asio::ip::tcp::endpoint& endpoint, std::optional<std::uint64_t> cluster_id,
             Clock::time_point deadline, const Security& security) {

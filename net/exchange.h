@@ -32,9 +32,8 @@ struct Outcome {
 Outcome ask(const std::string& address, const Call& call, std::optional<std::uint64_t> cluster_id,
             Clock::time_point handshake_by, Clock::time_point deadline, const Security& security);
 
-/// Like the function above, but takes resolved addresses and uses the first one that answers the
-/// handshake. The time until `handshake_by` is split among the addresses, so that an unresponsive
-/// address leaves time for the others.
+/// Sends the call to the first of `endpoints` that answers the handshake. The time until
+/// `handshake_by` is split among the endpoints, so that an unresponsive one cannot use it all up.
 Outcome ask(const std::string& name, const Endpoints& endpoints, const Call& call,
             std::optional<std::uint64_t> cluster_id, Clock::time_point handshake_by,
             Clock::time_point deadline, const Security& security);

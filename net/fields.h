@@ -438,7 +438,8 @@ void fields(A& wire, M& m) {
   wire("offset", m.piece.offset);
   wire("busiest_minute", m.busiest_minute);
   wire.bytes("data", m.piece.data);
-  wire.require(m.piece.data.size() <= kBackupPieceBytesMax, "the piece is longer than 256 KiB");
+  wire.require(m.piece.data.size() <= kBackupPieceBytesMax,
+               "the backup chunk is longer than 256 KiB");
   wire.require(m.piece.offset <= m.piece.total_bytes &&
                    m.piece.data.size() <= m.piece.total_bytes - m.piece.offset,
                "the piece ends beyond total_bytes");

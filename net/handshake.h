@@ -88,8 +88,7 @@ struct Probed {
   enum class State : std::uint8_t {
     /// The node belongs to no cluster.
     kEmpty = 0,
-    /// The node knows from its disk that its cluster has never opened, that is, has never issued
-    /// numbers.
+    /// The node's cluster has not opened yet (has never issued numbers), according to its disk.
     kClosed = 1,
     /// The node belongs to a cluster, but cannot tell whether that cluster has begun to issue
     /// numbers.
@@ -102,7 +101,7 @@ struct Probed {
   /// 0 if the state is kEmpty.
   std::uint64_t cluster_id = 0;
   raft::MemberId member;
-  /// The --cluster list of the node. Empty if there is none, or if the cluster is open.
+  /// The node's --cluster list. Empty if it has none, or if its cluster already issues numbers.
   std::vector<std::string> founders;
   /// What the node is waiting for, as text for messages. Empty if the node is not waiting.
   std::string waits_for;

@@ -46,7 +46,7 @@ void PeerLink::wake() {
 }
 
 void PeerLink::nudge() {
-  // Keep backing off if the last connection broke soon after it was made. Otherwise two peers whose
+  // Skip the backoff only if the last connection was made a while ago. Otherwise two peers whose
   // connections keep breaking would make each other reconnect in a tight loop.
   if (state_ == State::kWaiting && Clock::now() - ready_at_ > core_->election_timeout()) {
     state_ = State::kRest;
@@ -96,7 +96,7 @@ void PeerLink::resolve() {
     return resolved(*std::exchange(late_, std::nullopt));
   }
   if (resolving_) {
-    return;  // this attempt waits for the result of the pending lookup, or times out
+    return;  // a name lookup is already running, so wait for its result
   }
   resolving_ = true;
   core_->resolve(*address, [link = weak_from_this()](Result<Endpoints> found) {
@@ -244,9 +244,9 @@ void PeerLink::attempt_failed(const std::string& reason) {
   const bool lost = !backlog_.empty();
   backlog_.clear();
   wait();
-  // Report dropped bulk messages. Otherwise a snapshot chunk would be resent only after a long
-  // timeout. The control lane needs no report here, because its disconnection was already reported
-  // and its messages are resent soon.
+  // Report messages that were dropped on the bulk lane, so that a snapshot chunk is resent without
+  // a long timeout. Messages on the control lane are resent soon anyway, and that lane has already
+  // reported its disconnection.
   if (lost && lane_ == Lane::kBulk) {
     core_->later([self = shared_from_this()] {
       if (self->state_ != State::kClosed && self->core_->events() != nullptr) {
@@ -263,9 +263,9 @@ void PeerLink::tell(const std::string& reason, const std::string& text) {
   }
 }
 
-/// Waits for a random time between half and all of the backoff, so that peers that were
-/// disconnected together do not reconnect together. The next attempt always begins within half an
-/// election timeout, so that a peer that returns does not miss an election.
+/// Waits for a random time between 50% and 100% of the backoff, so that peers do not all reconnect
+/// at once. Waits at most half an election timeout, so that a restarted peer does not miss an
+/// election.
 void PeerLink::wait() {
   const Clock::duration longest = core_->election_timeout() / 2 - core_->sweep_interval();
   const Clock::duration full = std::min<Clock::duration>(backoff_, longest);
@@ -299,8 +299,8 @@ void PeerLink::on_broken(const std::string& reason) {
   let_go();
   if (state_ == State::kHandshake &&
       version_ > (by_tls ? kOldestVersionOverTls : kOldestProtocolVersion)) {
-    // Older releases silently close the connection if they do not support our protocol version.
-    // Retry with an older one (but see speaks_newest_).
+    // An older release silently closes the connection if it does not support our protocol version,
+    // so retry with an older version. If speaks_newest_ is set, first retry with the same version.
     if (!std::exchange(speaks_newest_, false)) --version_;
     return connect();
   }

@@ -55,9 +55,9 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   /// Skips the backoff and dials now. Used, for example, when the peer has just connected to this
   /// node.
   void nudge();
-  /// Call this when the last connection with the peer has ended. Dials the peer to check whether it
-  /// is still alive, because a proxy may have closed the connections. Calls TransportCore::lost()
-  /// if the peer does not answer soon.
+  /// Dials the peer to check whether it is still alive, and calls TransportCore::lost() if it does
+  /// not answer soon. Call this when the last connection with the peer has ended. That alone does
+  /// not prove that the peer is down, because a proxy may have closed the connections.
   void check_peer();
 
   /// Queues a message. If the link is still connecting, the message waits, and is dropped if the
@@ -165,8 +165,8 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
 
   /// Protocol version of the current handshake.
   std::uint8_t version_ = kProtocolVersion;
-  /// True if the peer supported the newest version on the last connection. In that case a failed
-  /// handshake may be a proxy's fault, so the link retries once before it tries an older version.
+  /// True if the last connection used the newest protocol version. A failed handshake is then
+  /// retried once with the same version, because a proxy may have caused the failure.
   bool speaks_newest_ = false;
 
   /// Frames to send once the link is ready. They use the oldest protocol version, because the

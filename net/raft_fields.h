@@ -17,7 +17,7 @@ void fields(A& wire, M& m) {
   wire("leadership_transfer", m.leadership_transfer);
   wire.require(m.term.value > 0, "term is 0");
   wire.require(is_place(m.last_log_index, m.last_log_term), "one of last_log_* is 0");
-  wire.require(m.last_log_term <= m.term, "last_log_term is above term");
+  wire.require(m.last_log_term <= m.term, "last_log_term is above the message's term");
 }
 
 template <class A, Like<raft::VoteResponse> M>
@@ -70,7 +70,7 @@ void fields(A& wire, M& m) {
   wire("commit_index", m.commit_index);
   wire.require(m.term.value > 0, "term is 0");
   wire.require(is_place(m.prev_log_index, m.prev_log_term), "one of prev_log_* is 0");
-  wire.require(m.prev_log_term <= m.term, "prev_log_term is above term");
+  wire.require(m.prev_log_term <= m.term, "prev_log_term is above the message's term");
   entry_fields(wire, m);
 }
 
@@ -81,7 +81,7 @@ void fields(A& wire, M& m) {
   wire("index", m.index);
   wire("conflict_index", m.conflict_index);
   wire("conflict_term", m.conflict_term);
-  wire.require(m.conflict_term <= m.term, "conflict_term is above term");
+  wire.require(m.conflict_term <= m.term, "conflict_term is above the message's term");
 }
 
 template <class A, Like<raft::HeartbeatRequest> M>
@@ -108,7 +108,8 @@ void fields(A& wire, M& m) {
   wire.bytes("data", m.chunk.data);
   wire.require(m.chunk.snapshot_id.index.value > 0 && m.chunk.snapshot_id.term.value > 0,
                "the snapshot's index or term is 0");
-  wire.require(m.chunk.snapshot_id.term <= m.term, "the snapshot's term is above term");
+  wire.require(m.chunk.snapshot_id.term <= m.term,
+               "the snapshot's term is above the message's term");
   wire.require(m.chunk.offset <= m.chunk.total_bytes &&
                    m.chunk.data.size() <= m.chunk.total_bytes - m.chunk.offset,
                "the chunk ends beyond total_bytes");

@@ -9,9 +9,8 @@ namespace ticketd::net {
 /// an idempotency key.
 bool may_be_repeated(const Call& call);
 
-/// Returns true if the reply comes from the state machine. If the call has an idempotency key or a
-/// CallId, such a reply is final, even for earlier attempts. All other replies are errors that
-/// leave the outcome of earlier attempts unknown.
+/// Returns true if the reply comes from the state machine. For a call with an idempotency key or a
+/// CallId, such a reply also settles the outcome of earlier attempts. No other reply does.
 bool is_verdict(const Reply& reply);
 
 }  // namespace ticketd::net

@@ -24,8 +24,9 @@ struct Security {
   /// The host names that members' certificates may contain. In "*.tickets.example", the * matches
   /// exactly one label. If the list is empty, all names are allowed.
   std::vector<std::string> names{};
-  /// The context for accepting callers that have only a token, not a key or certificate (see
-  /// Context::for_clients()). Null if the node refuses such callers. Only nodes use this field.
+  /// TLS context for incoming callers that authenticate only with a token (see
+  /// Context::for_clients()). Null if the node refuses such callers. Commands do not use this
+  /// field.
   std::shared_ptr<const tls::Context> callers{};
   /// The token of a caller that has no key or certificate. Empty for all other callers.
   std::string token{};
@@ -58,9 +59,9 @@ std::string protection_of(const tls::Channel* channel);
 /// if there is no explanation. The text is not authenticated, so use it only for display.
 std::string words_behind_alert(std::string_view received);
 
-/// Returns an error message for `channel`, which failed with `error` after receiving `received`.
-/// Appends the remote node's explanation, if any. Omits the explanation if the node refused our
-/// certificate, because it then only lists the kinds of credentials that the node accepts.
+/// Returns an error message for a failed TLS channel. Appends the remote node's explanation if
+/// `received` contains one. If the node refused our certificate, the explanation is omitted because
+/// it would add nothing useful.
 std::string failure_in_words(const Error& error, const tls::Channel& channel,
                              std::string_view received);
 

@@ -147,8 +147,9 @@ void Session::take(const ClientHello& hello) {
   welcome(Expected::kRequests, kClientReadBytes);
 }
 
-/// Determines the caller's permissions. Callers with the cluster key have all permissions. So do
-/// plain-text callers without a token, because they could impersonate a member anyway.
+/// Determines the caller's permissions. A caller with the cluster key has all permissions. So does
+/// a plain-text caller without a token, because on a port that accepts plain text anyone can pose
+/// as a member.
 Status Session::learn_rights(const ClientHello& hello) {
   const tls::Channel* const channel = connection_->channel();
   const bool is_stranger = channel == nullptr ? !hello.token.empty() : channel->is_caller();
@@ -231,8 +232,8 @@ void Session::take(Request request) {
   if (auto refusal = rights_ ? rights_->refuse(request.call) : std::nullopt) {
     return respond(request.id, *std::move(refusal));
   }
-  // Clients may not forward requests. The leader remembers the call ids of each caller, and only
-  // has room for the members.
+  // Only members may forward requests. The leader stores call ids for each sender, and has room
+  // only for the members.
   if (is_client_ && std::holds_alternative<ForwardCall>(request.call)) {
     return respond(request.id,
                    ErrorReply{ErrorReply::Code::kForbidden, "only members forward requests", ""});
@@ -266,7 +267,7 @@ void Session::respond(std::uint64_t id, Reply reply) {
     return;
   }
   if (long_one) {
-    // If the call may have changed something, kBusy would wrongly tell the caller that it has not.
+    // kBusy promises that nothing was done, so use kUnknown if the call may have made a change.
     const auto code = may_have_changed ? ErrorReply::Code::kUnknown : ErrorReply::Code::kBusy;
     return respond(id, ErrorReply{code, "too many unread responses", ""});
   }

@@ -53,12 +53,11 @@ class Session : public ConnectionHandler, public std::enable_shared_from_this<Se
   };
   /// Unset for a client, and after make_way().
   const std::optional<Member>& member() const { return member_; }
-  /// Call this when the member has opened a newer connection on this lane. If both are control
-  /// connections with the same origin, keeps this one open and returns true. It then still answers
-  /// pending requests, but ignores Raft messages. Otherwise closes this connection and returns
-  /// false.
+  /// Call this when the member has opened a newer connection on this lane. Normally closes the old
+  /// connection and returns false. If both are control connections with the same origin, returns
+  /// true instead: the old one stays open to answer pending requests, but ignores Raft messages.
   bool make_way(const Member& newer);
-  /// Undoes make_way(), after the member has closed the newer connection instead of this one.
+  /// Makes this the member's active connection again, after the newer one was closed.
   void come_back() {
     if (former_) member_ = std::exchange(former_, std::nullopt);
   }

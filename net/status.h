@@ -44,13 +44,13 @@ struct MemberStatus {
   raft::Addresses addresses{};
   /// Time since the sender started. Unset if the sender's release does not report it.
   std::optional<std::uint64_t> uptime_us{};
-  /// Says what is nearly full if space_low is set: the disk (true) or the database map, whose size
-  /// is --db-size (false). Unset if the sender's release does not report this.
+  /// If space_low is set: true if the disk is nearly full, false if the database (--db-size) is.
+  /// Unset if the sender's release does not report this.
   std::optional<bool> disk_short{};
   /// Version of ticketd that the sender runs. Empty if the sender's release does not report it.
   std::string version{};
-  // The next two values are not stored on disk. They survive the restart of a member because the
-  // other members remember them.
+  // last_backup_s and peak_rate are not stored on disk. A restarted member learns them from the
+  // other members.
   /// Unix time of the last backup through any member, or 0 if it is not known.
   std::uint64_t last_backup_s = 0;
   /// The number of tickets in the busiest minute of the current day, and of the day before.
@@ -84,7 +84,8 @@ struct MemberView {
   /// Why the answering node cannot connect to the member's peer address. Empty if it can connect,
   /// has not tried, or does not report the reason.
   std::string unreachable{};
-  /// True if the answering node is on its own --cluster list, but this member is not.
+  /// True if this member is missing from the answering node's --cluster list. Set only if that list
+  /// contains the answering node itself.
   bool unlisted = false;
 
   bool operator==(const MemberView&) const = default;
@@ -124,7 +125,8 @@ struct StatusReply {
   std::uint64_t used_bytes = 0;
   std::uint64_t free_bytes = 0;
   bool space_low = false;
-  std::uint64_t journal_flushes = 0;  // this and the counters below reset on restart
+  /// Disk activity since the node started.
+  std::uint64_t journal_flushes = 0;
   std::uint64_t checkpoints = 0;
   std::uint64_t checkpoint_bytes = 0;
   std::uint64_t last_checkpoint_bytes = 0;

@@ -12,8 +12,8 @@ Result<std::shared_ptr<TcpTransport>> TcpTransport::open(asio::io_context& loop,
   if (Status status = core->listen(); !status) {
     return status.error();
   }
-  // The deleter closes the core but does not destroy it. Pending handlers also own the core, so it
-  // lives until the last handler has finished.
+  // Releasing the returned pointer only closes the core. The core is destroyed later, when its last
+  // pending handler has finished.
   TcpTransport* transport = core.get();
   return std::shared_ptr<TcpTransport>(
       transport, [core = std::move(core)](TcpTransport* /*transport*/) { core->close(); });

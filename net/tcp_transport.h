@@ -78,9 +78,9 @@ class TcpTransport : public Transport {
   virtual void turn_away() = 0;
   /// Starts to accept and dial connections. `events` must remain valid until close() has returned.
   virtual void start(TransportEvents& events) = 0;
-  /// Sets the security settings for new connections, and reconnects to one member per second. After
-  /// `renewal_time`, closes the connections that the new settings do not allow, again at a rate of
-  /// one member per second.
+  /// Sets the security settings for new connections, and replaces the existing connections. After
+  /// `renewal_time`, closes any connections that the new settings forbid. Both steps handle one
+  /// member per second.
   virtual void set_security(Security security) = 0;
   virtual std::uint16_t port() const = 0;
   virtual TransportCounters counters() const = 0;

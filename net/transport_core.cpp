@@ -315,8 +315,8 @@ void TransportCore::lost(raft::MemberId peer) {
     if (events_ == nullptr || has_connection(peer)) {
       return;
     }
-    // Close the peer's bulk connection as well. If the peer was the leader, data still buffered
-    // there would make it look alive.
+    // Close the peer's bulk connection too. Otherwise data that is still buffered there could make
+    // a dead leader look alive.
     std::erase_if(sessions_, [peer](const std::shared_ptr<Session>& session) {
       const bool left = session->member() && session->member()->id == peer;
       if (left) {
@@ -375,9 +375,9 @@ void TransportCore::later(std::function<void()> event) {
   }
 }
 
-/// Runs the callbacks in later_. Callbacks that are added meanwhile wait for the next turn of the
-/// event loop, so that retries cannot block the loop. Removes one callback at a time, because a
-/// callback may call close(), which runs the remaining ones.
+/// Runs the callbacks in later_. New callbacks wait for the next turn of the event loop, so that
+/// retries cannot block the loop. Pops each callback before running it, because it may call
+/// close(), which also drains the queue.
 void TransportCore::run_later() {
   for (std::size_t count = later_.size(); count > 0 && !later_.empty(); --count) {
     const std::function<void()> event = std::move(later_.front());

@@ -36,10 +36,9 @@ class TransportCore final : public TcpTransport,
   /// Number of accepted connections that are reserved for members, so that clients cannot lock them
   /// out.
   static constexpr std::size_t kMemberReserve = 2 * raft::Configuration::kMaxMembers;
-  /// Maximum number of additional connections that are still in their handshake. At this limit, the
-  /// transport closes the oldest such connection from the address that has the most. So a flood of
-  /// unauthenticated connections can slightly delay a member's TLS handshake, but cannot lock the
-  /// member out.
+  /// Maximum number of extra connections that are still in their handshake. At this limit, the
+  /// transport finds the address with the most such connections and closes its oldest one. So a
+  /// connection flood can slightly delay a member, but cannot lock it out.
   static constexpr std::size_t kUnknownConnectionsMax = 64;
 
   TransportCore(asio::io_context& loop, TcpOptions options);
@@ -132,7 +131,8 @@ class TransportCore final : public TcpTransport,
   /// Returns true if there is a connection on the control lane with that peer, in either direction.
   bool has_connection(raft::MemberId peer);
 
-  // transport_renewal.cpp: renews open connections after a change of the security settings
+  // These functions replace open connections after the security settings have changed. They are
+  // defined in transport_renewal.cpp.
   void renew(Clock::time_point now);
   void begin_renewal(Clock::time_point now);
   void follow_renewal(Clock::time_point now);

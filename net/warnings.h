@@ -14,15 +14,14 @@ namespace ticketd::net {
 /// kind.
 class Warnings {
  public:
-  /// Once this many warnings have been logged in a window, a further warning is logged only if it
-  /// is the first of its kind.
+  /// Number of warnings per time window after which repeated kinds of warnings are suppressed.
   static constexpr std::size_t kBurst = 10;
   /// Maximum number of distinct kinds of warnings per time window. Without a limit, remote peers
   /// could flood the log by provoking new kinds.
   static constexpr std::size_t kKindsMax = 50;
   static constexpr std::chrono::seconds kWindow{10};
 
-  /// `kind` is the constant part of the text.
+  /// Logs `text` unless it is rate-limited. Warnings with the same `kind` count as repeats.
   void warn(const std::string& kind, const std::string& text,
             Clock::time_point now = Clock::now()) {
     if (now - window_began_ >= kWindow) {

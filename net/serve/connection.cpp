@@ -128,8 +128,8 @@ void Connection::write_soon() {
   }
 }
 
-/// Parses and writes until nothing changes. Each write may make room for requests that are waiting
-/// in input_ or in the protocol.
+/// Parses requests and writes responses until neither makes progress. Writing may make room for
+/// requests that are waiting in input_ or in the protocol.
 void Connection::advance() {
   const auto may_go_on = [this](bool wrote) {
     const Load load = protocol_->load();
@@ -296,8 +296,8 @@ void Connection::check_time(Clock::time_point now) {
   }
 }
 
-/// Disconnects a refused client that stays silent, after sending it the reason. This frees its
-/// place, because only a limited number of refused connections may be open at a time.
+/// If a refused client stays silent, sends it the reason and disconnects it. Only a limited number
+/// of refused connections may be open at a time.
 void Connection::check_refused(Clock::duration idle) {
   if (idle >= limits_.linger_time) {
     end(*refusal_);
@@ -351,7 +351,7 @@ void Connection::close() {
 }
 
 void Connection::on_ready(bool room_again) {
-  // the calls below may close this connection
+  // Keep this object alive, because the calls below may close the connection.
   const std::shared_ptr<Connection> self = shared_from_this();
   if (room_again && serving()) {
     advance();

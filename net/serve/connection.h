@@ -71,8 +71,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   void resume();
   /// Enforces the timeouts. Call this periodically.
   void check_time(Clock::time_point now);
-  /// Call this when there is no room for another client. If this connection's client is still
-  /// silent or unauthenticated after a grace period, closes the connection and returns true.
+  /// Closes the connection and returns true if its client is still silent or unauthenticated after
+  /// a grace period. The server calls this to make room for a new client.
   bool give_way(Clock::time_point now);
   /// Makes the next response the last one, if the protocol can announce that (HTTP: `Connection:
   /// close`).
@@ -101,8 +101,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   /// Returns the reason if the client is being refused. In that case the protocol may answer one
   /// request, without calling a service.
   std::optional<Reason> refusal() const { return refusal_; }
-  /// Returns when the server began its current batch of work: reading requests or writing
-  /// responses. Cheaper than reading the clock. Requires serving().
+  /// Returns the start time of the server's current batch of reads or writes. Cheaper than reading
+  /// the clock. Requires serving().
   Clock::time_point batch_time() const { return owner_->ready_set().time(); }
   Transport transport() const { return socket_.transport(); }
   /// See Socket::client().
@@ -122,7 +122,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   /// Returns the output buffer. A protocol may append a response directly if no earlier response is
   /// still pending.
   std::string& output() { return out_; }
-  /// Schedules Protocol::write_ready(). Use this for output that no service call has triggered.
+  /// Schedules Protocol::write_ready(). Use this for unsolicited output, such as events.
   void write_soon();
   /// Call this before calling a service. Keeps the connection and its protocol alive until
   /// call_ended(). Both may be destroyed during call_ended().
@@ -189,7 +189,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   /// Input that arrived while there was no room for more requests. Holds at most one read buffer
   /// plus one TLS record.
   std::string input_;
-  /// True if no more requests are accepted. A partly received request is not completed either.
+  /// True if no more input is parsed, not even the rest of a partial request.
   bool input_ended_ = false;
   bool discards_ = false;
   bool parsing_ = false;

@@ -8,9 +8,8 @@ namespace ticketd::serve {
 
 inline constexpr std::size_t kConnectionsMax = 10'000;
 
-/// Limits and timeouts of a server. Timeouts are checked periodically, so they may fire late, by up
-/// to a quarter of the shortest timeout or 5 ms, whichever is longer. The idle timeout may be late
-/// by twice that amount.
+/// Limits and timeouts of a server. Timeouts may fire up to one check interval late, and the idle
+/// timeout up to two. The check interval is a quarter of the shortest timeout, but at least 5 ms.
 struct Limits {
   /// Maximum number of open connections. At this limit, a new client displaces one that has sent
   /// nothing yet or has not authenticated. If no such client is found, the new one is refused with
@@ -29,7 +28,7 @@ struct Limits {
   /// Connections that send no request for this long are closed. 0 disables this timeout, but TCP
   /// keep-alive still detects dead clients (see Listener).
   std::chrono::milliseconds idle_time{0};
-  /// Time limit for authenticating, if the client has no permissions until then. When the server is
+  /// Time limit for a client that must authenticate before it may do anything. When the server is
   /// at its connection limit, the client gets only a tenth of this time.
   std::chrono::milliseconds authentication_time{30'000};
   /// The connection is closed if a response is pending and the client reads nothing for this long.

@@ -47,9 +47,8 @@ struct Endpoint {
 /// event loop's thread.
 class Listener : public std::enable_shared_from_this<Listener> {
  public:
-  /// Receives an accepted client. A Unix socket connection is also passed as a tcp::socket, which
-  /// then merely wraps the descriptor. So get the client's address with client_of(), not with
-  /// remote_endpoint().
+  /// Called with each accepted socket. Unix sockets are also wrapped in a tcp::socket, so use
+  /// client_of() instead of remote_endpoint() to get the client's address.
   using OnAccept = std::function<void(asio::ip::tcp::socket)>;
 
   /// Binds and listens. Skips addresses that this machine does not have, but fails if no address

@@ -54,18 +54,17 @@ class Protocol {
   virtual Load load() const = 0;
   /// Appends everything that can be sent, with responses in the order of the requests.
   virtual void write_ready(std::string& out) = 0;
-  /// Returns the length of the first message in `out`. Used to put each message into its own TLS
-  /// record. Some clients read one message and then poll the socket, so they would miss a second
-  /// message in the same record.
+  /// Returns the length of the first message in `out`, so that each message gets its own TLS
+  /// record. Some clients poll the socket after each message, and would miss a second message that
+  /// arrived in the same record.
   virtual std::size_t message_bytes(std::string_view out) const { return out.size(); }
-  /// Called when a slow client has read some of its responses. Treat this as a sign of life: the
-  /// client's requests cannot show that it is alive, because the server has paused reading them.
+  /// Called when a slow client has read some of its responses. Treat this as a sign of life,
+  /// because the server does not read the client's requests while the client is behind.
   virtual void note_reading() {}
   /// Queues a last message with the reason for closing, if the protocol supports that.
   virtual void last_words(Reason why) = 0;
-  /// Returns true if the protocol handles one request even from a refused client (see
-  /// Connection::refusal()). This is useful if it can answer without calling a service. If false,
-  /// the client only receives last_words().
+  /// Returns true if the protocol answers one request from a refused client, without calling a
+  /// service (see Connection::refusal()). If false, such a client only gets last_words().
   virtual bool answers_refused() const { return false; }
   /// Marks the latest pending request as the final one on this connection. The response to it
   /// announces that the connection will be closed, if the protocol supports that.

@@ -22,11 +22,10 @@ class ReadySet : public std::enable_shared_from_this<ReadySet> {
  public:
   class Member {
    public:
-    /// Called when the socket has become readable or writable. `read_on` is set if the peer has
-    /// closed or broken the connection, or has sent urgent data, as telnet does. In these cases
-    /// read until there is nothing left: a short read no longer proves that the socket is empty,
-    /// and no further event will report the rest. This function may add and remove members,
-    /// including this one.
+    /// Called when the socket has become readable or writable. If `read_on` is set, keep reading
+    /// until the socket is empty, even after a short read, because no further event will come. It
+    /// is set when the peer has closed or broken the connection, or has sent urgent data (as telnet
+    /// does). This function may add and remove any member, including itself.
     virtual void ready(bool readable, bool writable, bool read_on) = 0;
 
    protected:

@@ -75,8 +75,8 @@ std::vector<std::string> SecureSocket::proven_names() const {
 
 bool SecureSocket::readable() const {
   if (!tls_ || tls_->ends) return socket_.readable();
-  // A client that closes its side before the server's first answer has abandoned the handshake. If
-  // it closes later, it may just be done sending, and still expect a response.
+  // If the client hangs up before the server's first handshake message, it has given up. If it
+  // hangs up later, it may have just finished sending and still expect a response.
   if (!tls_->channel) return !tls_->answered && socket_.reads_on();
   return !tls_->fault.empty() || !tls_->early.empty() || tls_->channel->ended() ||
          socket_.readable();

@@ -36,7 +36,6 @@ class SecureSocket final : private Socket::User {
     ~User() = default;
   };
 
-  /// See Socket.
   SecureSocket(asio::ip::tcp::socket socket, User& user)
       : socket_(std::move(socket), *this), user_(user) {}
 
@@ -55,8 +54,7 @@ class SecureSocket final : private Socket::User {
   Clock::duration handshake_time(Clock::time_point now) const;
   /// Returns the names in the client's verified certificate, or an empty list if it has sent none.
   std::vector<std::string> proven_names() const;
-  /// Returns why the handshake failed, or an empty string if it has not failed. The text refers to
-  /// the client as "it".
+  /// Returns why the handshake failed, or an empty string if it has not failed.
   std::string handshake_fault() const { return tls_ ? tls_->fault : std::string(); }
 
   // --- Like Socket -------------------------------------------------------------------------------
@@ -67,14 +65,13 @@ class SecureSocket final : private Socket::User {
   bool ended() const;
   /// Returns true if the client has closed its side, even if some of its data is still unread.
   bool has_hung_up() const { return socket_.reads_on(); }
-  /// Returns the number of accepted bytes (see Socket). The next call must begin with the bytes
-  /// that were not accepted, because they may be encrypted already.
+  /// Like Socket::write(). After a partial write, the next call must start with the remaining
+  /// bytes, because they may already be encrypted.
   std::optional<std::size_t> write(std::string_view bytes);
   std::optional<Clock::time_point> full_since() const { return socket_.full_since(); }
   bool takes_bytes(Clock::time_point now) { return socket_.takes_bytes(now); }
   /// Closes the sending side (see Socket). Further input is not decrypted.
   bool end_writing();
-  /// See Socket.
   void forget_sent() { socket_.forget_sent(); }
   void close();
   asio::ip::tcp::endpoint client() const { return socket_.client(); }

@@ -276,8 +276,8 @@ void Server::Inside::check_later() {
 /// request.
 void Server::Inside::check() {
   const Connection::Clock::time_point now = Connection::Clock::now();
-  // Iterate backward. When a connection closes, the last one in the list takes its place. Going
-  // backward, that last connection has already been checked, so none is skipped.
+  // Iterate backward, because closing a connection moves the last element into its position. A
+  // forward loop would skip that element.
   for (std::size_t i = connections_.size(); i > 0; --i) {
     const std::shared_ptr<Connection> connection = connections_[i - 1];
     connection->check_time(now);

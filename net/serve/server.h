@@ -47,8 +47,7 @@ class Server {
 
   /// Number of connections, including the ones that are being closed.
   std::size_t connections() const;
-  /// Number of connections with that transport. Clients that have not sent anything count as plain
-  /// text.
+  /// Number of plain-text or TLS connections. A client that has sent nothing counts as plain text.
   std::size_t connections(Transport transport) const;
 
   /// Connections that the server rejected since it started.

@@ -67,8 +67,8 @@ class Slots {
   /// releases a slot.
   void let_in() {
     if (std::exchange(letting_in_, true)) return;
-    // An address is skipped only if it holds at least `free_` slots. Few addresses can hold that
-    // many, so the loop is short.
+    // This loop is short: it skips only addresses that hold at least `free_` slots, and there are
+    // few of those.
     for (std::size_t passed = 0; free_ > 0 && passed < turns_.size();) {
       const asio::ip::address address = turns_.front();
       turns_.pop_front();

@@ -36,8 +36,8 @@ class SlowRequests {
     asio::ip::address client;
     Subject subject{};
   };
-  /// Returns the timestamps of the log entry whose requests are being answered. Returns null if
-  /// there is no such entry, or if this node did not propose the entry.
+  /// Returns the timestamps of the log entry that contains the request being answered. Returns null
+  /// if there is no such entry, or if another node proposed it.
   using Entry = std::function<const metrics::EntryTimes*()>;
 
   explicit SlowRequests(asio::io_context& loop) : timer_(loop) {}

@@ -31,7 +31,7 @@ ssize_t uninterrupted(Call call) {
 
 asio::ip::tcp::endpoint client_of(asio::ip::tcp::socket& socket) {
   asio::ip::tcp::endpoint client;
-  // A Unix socket address may not fit and is then truncated, but its family is still valid.
+  // getpeername() may truncate the address of a Unix socket, but the address family stays valid.
   auto bytes = static_cast<socklen_t>(client.capacity());
   if (::getpeername(socket.native_handle(), client.data(), &bytes) != 0) return {};
   return client.data()->sa_family == AF_UNIX ? unix_client() : client;
@@ -54,9 +54,9 @@ bool Socket::join(ReadySet& set) {
   return true;
 }
 
-/// Turns "writable" events on or off, for Unix sockets only. A Unix socket reports such an event
-/// whenever the client reads, which would cost an extra wakeup per response. TCP reports one only
-/// after the buffer was full.
+/// Turns "writable" events on or off for a Unix socket, which would otherwise cause a wakeup each
+/// time the client reads. Does nothing for TCP, which reports such events only after its buffer was
+/// full.
 void Socket::report_room(bool reports) {
   if (is_unix_) ready_set_->report_room(socket_, ticket_, reports);
 }

@@ -71,8 +71,8 @@ class Socket final : private ReadySet::Member {
   /// takes_bytes() resets this time whenever it detects progress.
   std::optional<Clock::time_point> full_since() const { return full_since_; }
   /// Returns true if the socket buffer is full, but the client has received data since the last
-  /// call. This detects progress sooner than epoll, which reports room only when a third of the
-  /// buffer is free. With a slow client, that may take minutes.
+  /// call. epoll cannot detect this progress: it waits until a third of the buffer is free, which
+  /// may take minutes with a slow client.
   bool takes_bytes(Clock::time_point now);
 
   /// Closes the sending side. The client can still send. Returns false if the connection is broken.

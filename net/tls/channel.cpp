@@ -230,8 +230,8 @@ std::unique_ptr<Channel> Channel::dial(std::shared_ptr<const Context> context,
   channel->host_ = host;
   SSL* const ssl = channel->ssl_;
   SSL_set_connect_state(ssl);
-  // Verify certificates even if a key is used. Otherwise a server could ignore the key and send any
-  // certificate.
+  // Verify certificates even when dialing with a cluster key. Otherwise a server without the key
+  // could get accepted with an arbitrary certificate.
   SSL_set_verify(ssl, SSL_VERIFY_PEER, Callbacks::verify);
   if (!channel->context_->keys() &&
       X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host.c_str()) != 1) {
@@ -261,8 +261,8 @@ Status Channel::shake_hands() {
   if (result != 1) {
     const int error = SSL_get_error(ssl_, result);
     if (error == SSL_ERROR_WANT_CLIENT_HELLO_CB) {
-      // Fail if the client has sent more data, because OpenSSL would lose it. A correct client
-      // waits for the server's answer first.
+      // A correct client waits for the server's answer now. Reject any extra data, because OpenSSL
+      // would lose it while the handshake is paused.
       if (!wire_.received.empty()) return Error{"it sent data before the handshake was answered"};
       paused_ = true;
       return {};
@@ -286,13 +286,13 @@ Status Channel::read(std::string& plain) {
       ended_ = error == SSL_ERROR_ZERO_RETURN;
       if (ended_) return {};
       if (error != SSL_ERROR_WANT_READ) return Error{why()};
-      // The peer has sent only part of a handshake message, and seal() would not work until the
-      // rest arrives. Treat this as an error, because real peers do not split these messages.
+      // Reject a partial handshake message, because seal() would fail until the rest arrives. Real
+      // peers do not split these messages.
       if (SSL_in_init(ssl_) != 0) return Error{"it sent an incomplete TLS handshake message"};
       return {};
     }
     plain.append(record.data(), size);
-    // Another call would allocate a buffer, only to find that there is nothing to read.
+    // Stop if no input is left, because another read would allocate a buffer for nothing.
     if (wire_.received.empty() && SSL_has_pending(ssl_) == 0 && SSL_in_init(ssl_) == 0) break;
   }
   return {};

@@ -47,8 +47,8 @@ class Channel {
   /// Appends the TLS close message to `to_send`.
   void finish(std::string& to_send);
 
-  /// Returns true if the handshake is paused before its expensive step. This happens only for
-  /// callers without a key (see is_caller()), so that members can go first. Call open() to resume.
+  /// Returns true if the handshake is paused before its expensive step. Handshakes of callers
+  /// without a key (see is_caller()) pause to give members priority. Call open() to resume.
   bool is_paused() const { return paused_; }
   /// Returns true if the handshake is complete.
   bool is_open() const { return open_; }

@@ -18,8 +18,8 @@ namespace ticketd::tls {
 
 namespace {
 
-/// A pre-shared key works only with cipher suites that use the same hash as the key. These are
-/// OpenSSL's preferred suites for SHA-256.
+/// OpenSSL's preferred SHA-256 cipher suites. A pre-shared key works only with suites that use the
+/// same hash function as the key.
 constexpr const char* kSuitesForKeys = "TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256";
 
 /// Returns the reason why the last OpenSSL call failed.
@@ -77,8 +77,8 @@ Context::Made Context::for_members(const CertificateFiles& files) {
   SSL_CTX_set_min_proto_version(made->context_, TLS1_3_VERSION);
   SSL_CTX_set_num_tickets(made->context_, 0);
   SSL_CTX_set_verify(made->context_, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
-  // Accept server certificates from the dialing side, because public authorities no longer issue
-  // client certificates.
+  // Let the dialing member present a server certificate, because public CAs no longer issue client
+  // certificates.
   SSL_CTX_set_purpose(made->context_, X509_PURPOSE_ANY);
   return std::shared_ptr<const Context>(made);
 }

@@ -30,8 +30,8 @@ class Context {
   /// For both sides of connections between members. Uses TLS 1.3 with a pre-shared key, which
   /// authenticates both sides and does not expire.
   static std::shared_ptr<const Context> for_members(ClusterKeys keys);
-  /// Like the function above, but with certificates. Each side needs a certificate from an
-  /// authority in `files.ca`. The dialing side may use a server certificate.
+  /// For both sides of connections between members that use certificates. Each side needs a
+  /// certificate from an authority in `files.ca`. The dialing side may use a server certificate.
   static Made for_members(const CertificateFiles& files);
   /// For the client ports. Uses TLS 1.2 or later. Clients may authenticate with a certificate if
   /// `files.ca` is set.

@@ -38,7 +38,7 @@ void Handshakes::take(std::unique_ptr<Channel> channel, std::string received, Do
   try {
     thread_ = std::thread([this] { work(); });
   } catch (const std::system_error&) {
-    // The job stays in the queue. The next take() tries again to start the thread.
+    // The thread could not start. The job stays queued, and the next take() tries again.
   }
 }
 

@@ -51,8 +51,7 @@ TEST_CASE("the queue for a peer that never reads is limited, and the peer is dis
 }
 
 TEST_CASE("a slow peer stays connected as long as it reads") {
-  // Use a longer timeout. The peer runs in this process too, so a pause of the process would
-  // otherwise make the peer look silent.
+  // Use a longer timeout, so that a pause of the test process does not make the peer look silent.
   TcpOptions options = small_queue();
   options.election_timeout = 2 * kElectionTimeout;
   Pair pair(4096, options);
@@ -150,7 +149,7 @@ TEST_CASE("a client that does not read its responses is disconnected") {
   CHECK(batches > 10);
 }
 
-TEST_CASE("a call to a service has an unknown outcome if its reply does not fit into the queue") {
+TEST_CASE("a service call ends with kUnknown if its reply does not fit into the send queue") {
   asio::io_context loop;
   TestNode node(loop, 1);
   node.answer = [](const Call&) { return ServiceReply{std::string(500'000, 'x')}; };
@@ -265,8 +264,7 @@ TEST_CASE("clients above the limit are refused, and members can still connect") 
   client_of(loop, node);
 }
 
-TEST_CASE(
-    "the number of connections without a handshake is limited, and members can still connect") {
+TEST_CASE("connections that never send a handshake are limited, and cannot lock members out") {
   asio::io_context loop;
   TcpOptions options = TestNode::defaults();
   options.max_connections = 4;

@@ -312,7 +312,7 @@ TEST_CASE("members that redirect to each other do not cause a busy loop") {
   CHECK(first.asked + second.asked < 40);
 }
 
-TEST_CASE("the client repeats a read with an unknown outcome, but never a request for a ticket") {
+TEST_CASE("after an unknown outcome, the client retries a read but not a ticket request") {
   asio::io_context loop;
   Server uncertain(loop, 1, [](const Call&) { return error(ErrorReply::Code::kUnknown); });
   Server certain(loop, 2, [](const Call&) { return DoneReply{"here"}; });
@@ -364,8 +364,8 @@ TEST_CASE("a change is not reported as failed if an earlier attempt may have suc
     code = refusal;
     CHECK(*Client(kTimeout).call_leader(both, take(1, "k")) == Reply(error(Code::kUnknown)));
   }
-  // These answers come from the state machine, which remembers the idempotency key, so they also
-  // settle the outcome of earlier attempts.
+  // These errors are final even after an attempt with an unknown outcome, because they come from
+  // the state machine, which remembers the idempotency key.
   for (const Code answer : {Code::kOverflow, Code::kBehind, Code::kKeyReused}) {
     code = answer;
     CHECK(*Client(kTimeout).call_leader(both, take(1, "k")) == Reply(error(answer)));

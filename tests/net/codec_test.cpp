@@ -154,8 +154,8 @@ std::string edited(std::string payload, Random& random) {
 }
 
 TEST_CASE("encoding a decoded payload restores the same bytes") {
-  // The edited payloads have correct checksums, like payloads from a faulty or different
-  // implementation.
+  // The payloads are edited at random, to imitate a faulty sender whose checksums are still
+  // correct.
   int taken = 0;
   int refused = 0;
   CHECK(rc::check("any payload", [&] {
@@ -235,9 +235,10 @@ TEST_CASE("an AppendRequest with impossible values is refused") {
   CHECK(fault_of(kType, {5, 9, 4, 8, 1, 1, 2, 2, 9, 9}).find("log format 9") != std::string::npos);
   CHECK(fault_of(kType, {5, 9, 4, 8, 1, 1, 2, 2, 1, 0}).find("without members") !=
         std::string::npos);
-  // First, an entry count above the number of remaining bytes. Second, a term step of 2^64 - 1.
+  // The entry count exceeds the number of remaining bytes.
   CHECK(fault_of(kType, {5, 9, 4, 8, 0x7f, 1, 0, 0}).find("entry_count is 127") !=
         std::string::npos);
+  // The entry's term is 2^64 - 1 above the previous term.
   CHECK(fault_of(kType, {5, 9, 4, 8, 1, 255, 255, 255, 255, 255, 255, 255, 255, 255, 1, 0, 0})
             .find("entry is above") != std::string::npos);
   // The last index would be 2^62.
@@ -245,9 +246,10 @@ TEST_CASE("an AppendRequest with impossible values is refused") {
             .find("index is too large") != std::string::npos);
 }
 
-TEST_CASE("other messages with impossible values are refused") {
+TEST_CASE("impossible values are refused in messages other than AppendRequest") {
   CHECK(fault_of(FrameType::kVoteRequest, {0, 1, 1, 0, 0}).find("term is 0") != std::string::npos);
-  CHECK(fault_of(FrameType::kVoteRequest, {2, 1, 3, 0, 0}).find("above term") != std::string::npos);
+  CHECK(fault_of(FrameType::kVoteRequest, {2, 1, 3, 0, 0}).find("term is above") !=
+        std::string::npos);
   CHECK(fault_of(FrameType::kVoteRequest, {2, 0, 1, 0, 0}).find("last_log_* is 0") !=
         std::string::npos);
   CHECK(fault_of(FrameType::kVoteRequest, {2, 1, 1, 2, 0}).find("pre_vote is 2") !=
@@ -265,7 +267,7 @@ TEST_CASE("other messages with impossible values are refused") {
   CHECK(chunk(9, 5, 10, 8) == "");
   CHECK(chunk(0, 5, 10, 8).find("is 0") != std::string::npos);
   CHECK(chunk(9, 0, 10, 8).find("is 0") != std::string::npos);
-  CHECK(chunk(9, 6, 10, 8).find("above term") != std::string::npos);
+  CHECK(chunk(9, 6, 10, 8).find("term is above") != std::string::npos);
   CHECK(chunk(9, 5, 10, 9).find("beyond total_bytes") != std::string::npos);
   CHECK(chunk(9, 5, 10, 11).find("beyond total_bytes") != std::string::npos);
   CHECK(fault_of(FrameType::kRequest, {1, 0}).find("kind is 0") != std::string::npos);
@@ -276,8 +278,8 @@ TEST_CASE("other messages with impossible values are refused") {
 }
 
 TEST_CASE("a node accepts only terms and indexes that it can still increment") {
-  // The limit for sending is higher than the limit for receiving, so a node can still increment the
-  // largest number that it accepts.
+  // The limit for sending is higher than for receiving, so that a node can send any accepted number
+  // plus one.
   const auto taken = [](std::uint64_t number) {
     return fault(decode(FrameType::kHeartbeatResponse,
                         payload_of(raft::Message(raft::HeartbeatResponse{raft::Term(number), 9}))));

@@ -77,7 +77,7 @@ TEST_CASE("a connection breaks if the peer acknowledges no data for too long") {
   CHECK(bench.handler->broken.size() == 1);
 }
 
-TEST_CASE("the time limit for acknowledgments also applies to data in the kernel's buffer") {
+TEST_CASE("a connection also times out if unacknowledged data is only in the kernel's buffer") {
   Bench bench;
   for (int i = 0; i < 100 && unacknowledged_bytes(bench.connection->socket()) == 0; ++i) {
     bench.queue(2000);
@@ -107,7 +107,7 @@ TEST_CASE(
   CHECK(bench.handler->broken.empty());
 }
 
-TEST_CASE("a pause of this process does not count as silence of the peer") {
+TEST_CASE("a connection does not time out just because our own process was paused") {
   Bench bench;
   bench.queue(1 << 20);
   bench.pass(kSweep);

@@ -47,8 +47,8 @@ TEST_CASE("a dialer keeps retrying even after a permanent refusal") {
       run_until(loop, [&] { return a.refusals.size() == 6; }));
   const Clock::time_point began = Clock::now();
   REQUIRE(run_until(loop, [&] { return a.refusals.size() == 12; }));
-  // The next six attempts take at least six times the minimum pause. The upper limit allows twice
-  // the maximum pause for each attempt, because the machine may be busy.
+  // Six more attempts must take at least six minimum pauses. The upper bound is twice the expected
+  // maximum, because the machine may be busy.
   CHECK(Clock::now() - began >= 6 * to_duration(kElectionTimeout) / 5);
   CHECK(Clock::now() - began < 6 * to_duration(kElectionTimeout));
 }

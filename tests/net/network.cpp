@@ -179,9 +179,9 @@ BareListener::BareListener(asio::io_context& loop, int receive_bytes)
       port_(acceptor_.local_endpoint().port()) {
   acceptor_.non_blocking(true);
   if (receive_bytes > 0) {
-    // Set the options on the listening socket, so that accepted sockets have small windows from the
-    // beginning. Segments must be small too. With the huge segments of the loopback interface, the
-    // windows would open in a few large steps.
+    // Accepted sockets inherit these options, so their TCP windows are small from the start. Limit
+    // the segment size too, because the huge segments on loopback would open a window in a few
+    // large steps.
     acceptor_.set_option(asio::socket_base::receive_buffer_size(receive_bytes));
     const int segment_bytes = 1000;
     ::setsockopt(acceptor_.native_handle(), IPPROTO_TCP, TCP_MAXSEG, &segment_bytes,

@@ -55,8 +55,8 @@ TEST_CASE("there is a sample of every message") {
                                        : response ? response->reply.index()
                                                   : 0);
   }
-  // Count the message types. Three of Frame's alternatives hold variants, so count their
-  // alternatives instead.
+  // Count the message types. Three alternatives of Frame contain nested variants (Message, Call and
+  // Reply), whose alternatives count individually.
   CHECK(found.size() == std::variant_size_v<Frame> - 3 + std::variant_size_v<raft::Message> +
                             std::variant_size_v<Call> + std::variant_size_v<Reply>);
 }

@@ -37,7 +37,7 @@ struct TwoNodes {
   TestNode a, b;
 };
 
-TEST_CASE("members with the same key exchange small and large messages, and calls") {
+TEST_CASE("members with the same key can exchange calls, small messages and large messages") {
   const Security security = with_keys(Mode::kRequire, tls::new_cluster_key());
   TwoNodes nodes(security, security);
   REQUIRE(nodes.connect());

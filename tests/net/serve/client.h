@@ -92,8 +92,7 @@ class Client {
     std::size_t from = 0;
     return run_until(loop_, [&] {
       const bool found = received.find(text, from) != std::string::npos;
-      // Start the next search a little before the end, because `text` may have arrived only in
-      // part.
+      // Next time, search the end of the buffer again, because it may hold the start of `text`.
       from = received.size() - std::min(received.size(), text.size());
       return found;
     });

@@ -136,8 +136,7 @@ TEST_CASE_FIXTURE(Fixture, "a client's address is known even after it has discon
   CHECK(socket->client().address().to_string() == "127.0.0.1");
 }
 
-TEST_CASE_FIXTURE(Fixture,
-                  "data after an urgent byte is read immediately, and the urgent byte is skipped") {
+TEST_CASE_FIXTURE(Fixture, "a TCP urgent byte is skipped, and does not delay the data after it") {
   Client client(loop, server->port());
   // Send directly, without running the event loop, so that all bytes arrive before the server
   // reads.

@@ -79,8 +79,7 @@ TEST_CASE("pending events of a removed socket are dropped, even if its slot is r
   Listener first, second, third;
   REQUIRE(set.set->add(one.ends[0], first, first.ticket));
   REQUIRE(set.set->add(two.ends[0], second, second.ticket));
-  // Both sockets are ready. The one that gets its event first removes the other one and adds a
-  // third.
+  // Both sockets are ready. The first callback to run removes the other socket and adds a new one.
   bool replaced = false;
   const auto replace = [&](Listener& other) {
     return [&, removed = &other] {

@@ -57,7 +57,7 @@ TEST_CASE("give_back() releases the memory of a large ring once it is empty") {
   CHECK(Counted::alive == few);
 }
 
-TEST_CASE("a ring behaves like a deque whose elements keep their numbers") {
+TEST_CASE("a ring behaves like a deque with stable element numbers") {
   CHECK(rc::check("a deque", [] {
     Ring<std::string> ring;
     std::deque<std::string> expected;

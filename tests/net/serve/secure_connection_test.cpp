@@ -145,8 +145,8 @@ struct Secured {
   tls::Authority authority{"Shop CA"};
   std::string file = authority.issue({"IP:127.0.0.1"});
   std::shared_ptr<const tls::Context> certified = *tls::Context::for_clients({file, "", ""});
-  /// The TLS context of the test's clients. Created by for_members(), because members check the
-  /// server more strictly than clients do.
+  /// The TLS context of the test's clients. Uses for_members() to get the strictest checks of the
+  /// server's certificate.
   std::shared_ptr<const tls::Context> dialer =
       *tls::Context::for_members(tls::CertificateFiles{file, "", authority.file()});
   asio::io_context loop{1};
@@ -281,7 +281,7 @@ TEST_CASE_FIXTURE(Secured, "a TLS client is told immediately that the port does 
   CHECK(server->refusals().tls == 1);
 }
 
-TEST_CASE_FIXTURE(Secured, "a server that is not ready also rejects clients over TLS") {
+TEST_CASE_FIXTURE(Secured, "a server that is not ready rejects TLS clients too") {
   speak_tls(true);
   server->turn_away();
   TlsClient client(loop, server->port(), dialer);
@@ -378,7 +378,7 @@ TEST_CASE_FIXTURE(Secured, "the handshakes of disconnected clients are dropped")
 }
 
 TEST_CASE("an idle connection is closed with a TLS notification") {
-  // The idle timeout is longer than a handshake takes with ThreadSanitizer.
+  // Leave enough time for the handshake, which is slow under ThreadSanitizer.
   Secured secured({.idle_time = std::chrono::milliseconds(1000)});
   secured.speak_tls();
   secured.server->start();

@@ -268,7 +268,7 @@ TEST_CASE("a client shows its certificate to a server that asks for one") {
   CHECK(no_key.error().message.ends_with("contains no private key in PEM format: append the key"));
 }
 
-TEST_CASE("a certificate for servers is accepted from members, but not from clients") {
+TEST_CASE("a member may dial with a server certificate, but a client may not") {
   Authority authority("Shop CA");
   const std::string for_servers = authority.issue({"DNS:a.example"});
   Authority::Wanted wanted{"DNS:a.example"};

@@ -38,8 +38,8 @@ TEST_CASE("a key file may have several keys, comments, blank lines and a byte or
 
 TEST_CASE("an error in a key file names the line, but does not reveal the key") {
   const std::string good = new_cluster_key();
-  // The message must not just tell the operator to create a new key, because a new key would lock
-  // the member out of its cluster.
+  // The error must first suggest copying the key, because a new key would lock a member out of its
+  // existing cluster.
   const std::string how =
       ": copy the file from another member, or create a key for a new cluster with `ticketd key`";
   CHECK(error_of("") == "cluster.key contains no cluster key" + how);
