@@ -30,8 +30,8 @@ class AsioLoop : public replica::Loop {
   asio::steady_timer timer_;
   std::function<void()> turn_handler_;
   std::function<void()> handler_;
-  /// When the timer will fire. If an alarm is postponed, as happens with every heartbeat,
-  /// set_alarm() does not reset the timer. The timer fires early instead, and is then set again.
+  /// When the timer will fire. Every heartbeat postpones the alarm, so set_alarm() avoids resetting
+  /// the timer for a later time. Instead, the timer fires early and is then set again.
   std::optional<raft::Time> armed_;
   std::optional<raft::Time> wanted_;
 };

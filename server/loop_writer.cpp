@@ -46,7 +46,7 @@ void LoopWriter::post(Job job) {
 }
 
 void LoopWriter::post_turn() {
-  // Post twice, so that the job runs after everything that the current handler is about to post.
+  // Post twice, so that the job is queued after anything else that the current handler posts.
   asio::post(loop_, [this, &loop = loop_, alive = alive_] {
     asio::post(loop, [this, alive] {
       if (*alive) take_turn();
@@ -124,8 +124,8 @@ void LoopWriter::run_loop() {
 
 void LoopWriter::wake_standby() {
   changed_.notify_all();
-  // Wake the standby thread with an empty event, posted from the worker thread. If this thread
-  // posted it, Asio might keep it in a thread-private queue until the current handler returns.
+  // Wake the standby thread with an empty event. Let the worker thread post it, because Asio may
+  // hold back an event from this thread until the current handler returns.
   worker_.post([&loop = loop_] { asio::post(loop, [] {}); });
 }
 

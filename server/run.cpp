@@ -72,8 +72,8 @@ class NodeProcess {
               std::function<void()> serving)
       : options_(options), begin_(begin), signals_(signals), serving_(std::move(serving)) {}
   ~NodeProcess() {
-    // The node has stopped, so ignore stop signals. But if it is about to start over, clear the
-    // handler instead, so that a stop signal ends the process immediately.
+    // Ignore further stop signals, because the node has already stopped. If it is about to start
+    // over, restore the default instead: a stop signal ends the process immediately.
     signals_.on_stop(begins_again() ? std::function<void()>() : [] {});
     signals_.on_new_options([](const NodeOptions&) {});
     signals_.on_hang_up([] {});
@@ -176,7 +176,8 @@ Status NodeProcess::open() {
   if (auto read = permissions_.install(options_.security, reloads_); !read) return read;
   const auto listening = listen();
   if (!listening) return listening.error();
-  // Destroy the data only after the steps above, so that a wrong option cannot cause data loss.
+  // --force destroys the data only now, after the startup checks, so that a wrong option cannot
+  // cause data loss.
   if (begin_.force) {
     lock = start_over(std::move(*lock));
     if (!lock) return lock.error();
@@ -272,8 +273,8 @@ void NodeProcess::forget_cluster() {
   spdlog::warn(
       "leaving a cluster that was never opened, or that opened without this node; starting over");
   forgets_ = true;
-  // Close the replica first. Otherwise the replica could acknowledge the entry that opens the
-  // cluster, and that entry would then be deleted with the disk.
+  // Close the replica first, because its data is about to be deleted. Otherwise it could still
+  // acknowledge the log entry that opens the cluster, and then lose that entry.
   member_->replica().close();
   stop(kExitOk);
 }
@@ -384,8 +385,8 @@ void NodeProcess::log_serving() const {
                zookeeper_port ? " zookeeper port " + std::to_string(*zookeeper_port) : "");
 }
 
-/// Searches for members of the cluster that a recovery or restore has replaced. This finds old
-/// members that do not know this node's address; the others connect by themselves.
+/// After a recovery or restore, searches for members of the old cluster that are still running. Old
+/// members connect on their own only if they know this node's address.
 void NodeProcess::look_for_old_members() {
   replica::Peers& peers = member_->replica().peers();
   if (member_->replica().options().old_addresses.empty()) return;

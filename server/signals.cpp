@@ -41,7 +41,9 @@ void hold_signals() {
 
 Signals::Signals(Handlers handlers)
     : handlers_(std::move(handlers)), thread_([this] { listen(); }) {
-  running_.wait();  // wait for the thread to start, for the same reason as in LogWriter
+  // Wait for the thread to start. A fork() during its startup could leave a sanitizer's allocator
+  // locked in the child.
+  running_.wait();
 }
 
 Signals::~Signals() {

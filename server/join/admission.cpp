@@ -80,8 +80,8 @@ struct Standing {
   bool learner = false;
 };
 
-/// Asks the cluster whether the node is still a member. Assumes that it is if there is no answer.
-/// That happens if the cluster has no leader, or was replaced by `ticketd recover`.
+/// Asks the cluster whether the node is still a member. Assumes yes if there is no answer, as when
+/// the cluster has no leader or was replaced by `ticketd recover`.
 Standing standing_of(const store::Identity& before, const store::Identity& asking,
                      const PeerSecurity& security) {
   Standing standing{false, asking.learner};
@@ -203,9 +203,9 @@ Status settle_identity(store::LmdbDisk& disk, const std::string& path, const Beg
 }
 
 bool needs_admission(const store::Opened& opened) {
-  // An admitted node also asks again if its log is still empty. It does not know the members yet,
-  // and they may have an outdated address for it. Asking again with the same token is harmless,
-  // because the cluster only updates the address.
+  // A node with an empty log asks again even if it was already admitted. It does not know the
+  // members yet, and they may have an outdated address for it. Repeating the request is harmless,
+  // because the cluster recognizes the join token and only updates the address.
   return opened.identity->incarnation.value == 0 || opened.restored.last_index.value == 0;
 }
 

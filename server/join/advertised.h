@@ -14,9 +14,8 @@
 
 namespace ticketd::server {
 
-/// Returns the advertised address for one protocol. `own` is the protocol's own option, which
-/// overrides --advertise. The advertised port is the listening port `port`, unless `own` specifies
-/// one.
+/// Returns the address to advertise for one protocol. `own` is the value of an option such as
+/// --advertise-peer, and overrides --advertise. Uses `port` unless `own` includes a port.
 std::string advertised(const NodeOptions& options, const std::optional<Address>& own,
                        std::uint16_t port);
 

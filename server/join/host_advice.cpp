@@ -72,7 +72,8 @@ std::vector<std::string> host_warnings(const std::string& host, const std::strin
                        "--advertise HOST");
   }
   const std::vector<std::string> addresses = addresses_of(host);
-  // Check only --host. Other machines resolve the name in --advertise themselves.
+  // Warn only about --host. The name in --advertise is resolved on other machines, so it does not
+  // matter what it resolves to here.
   if (host != kDebianOwnName &&
       std::find(addresses.begin(), addresses.end(), kDebianOwnName) != addresses.end()) {
     warnings.push_back("the host name " + host + " resolves to " + kDebianOwnName +

@@ -15,9 +15,9 @@ std::vector<std::string> look_up(const std::string& host);
 /// Returns the addresses of all network interfaces.
 std::vector<asio::ip::address> own_addresses();
 
-/// Returns the wildcard address on which to listen. This is "::", which also accepts IPv4, if the
-/// --cluster list contains IPv6 addresses or the machine has only IPv6 addresses. Otherwise it is
-/// "0.0.0.0". `own` contains the machine's addresses.
+/// Returns the wildcard address on which to listen, normally "0.0.0.0". Returns "::" (IPv4 and
+/// IPv6) if the --cluster list has IPv6 addresses, or if the machine has only IPv6 addresses. `own`
+/// lists the machine's addresses.
 std::string any_host(const std::vector<std::string>& cluster,
                      const std::vector<asio::ip::address>& own = own_addresses());
 

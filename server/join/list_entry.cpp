@@ -26,8 +26,8 @@ constexpr std::chrono::seconds kSayAgain{10};
 constexpr std::chrono::seconds kWrongAtMost{15};
 constexpr std::chrono::seconds kAskFor{3};
 
-/// Returns true if this node listens directly on the address `entry`, which rules out a load
-/// balancer.
+/// Returns true if this node listens directly on the address `entry`, so that no load balancer can
+/// be in between.
 bool listens_at(const NodeOptions& options, const std::string& entry) {
   Address address = parse_address(entry).value();
   if (address.host == "localhost") address.host = "127.0.0.1";
@@ -63,10 +63,9 @@ ListEntry::ListEntry(const NodeOptions& options, const PeerSecurity& security,
   node_.may_found = options.found;
 }
 
-/// A node with an identity may still use the --cluster list if it has acknowledged nothing. There
-/// are two cases: `ticketd join` started the node, but it is not admitted yet. Or the node founded
-/// a cluster or joined one before it opened, and has no join token and no log entries (see
-/// enter()).
+/// A node with an identity still follows the --cluster list if it has acknowledged nothing. That is
+/// true while `ticketd join` waits for admission. It is also true for a node of a cluster that had
+/// not opened yet, if the node has no join token and no log entries (see enter()).
 bool ListEntry::is_needed(const store::Opened& opened) {
   return !opened.identity || opened.identity->incarnation.value == 0 ||
          (opened.restored.last_index.value == 0 && opened.identity->join_token == 0);
@@ -112,8 +111,8 @@ bool ListEntry::is_settled(replica::ProbeResult& result) {
     result.shared = "a different node answered there earlier";
   if (!result.shared.empty()) alone_since_.reset();
   if (result.shared.empty() && !alone_since_) alone_since_ = now;
-  // No answer means that the node cannot reach its own address, so more probes would not help. The
-  // node's options may still identify its entry on the list (see place_said()).
+  // If the probe got no answer, the node cannot reach its own address, so stop probing.
+  // place_said() may still find the node's entry on the list from its options.
   return alone_since_ && (!result.answer || now - *alone_since_ >= kWrongAtMost ||
                           listens_at(options_, options_.cluster.front()));
 }
@@ -161,8 +160,8 @@ Result<ListEntry::Entered> ListEntry::enter(
     identity.node = joined->self.node;
     identity.incarnation = joined->self.incarnation;
     identity.cluster_id = joined->cluster_id;
-    // Do not store the join token before the cluster has opened, because it may never open. Without
-    // a token, the node consults the --cluster list again after a restart (see is_needed()).
+    // Store the join token only if the cluster has opened. A cluster may never open, and then the
+    // missing token makes a restarted node follow the --cluster list again (see is_needed()).
     const State state = replica::state_of(configuration, joined->self, true);
     if (state != State::kClosed) {
       identity.join_token = configuration.find(joined->self)->join_token;

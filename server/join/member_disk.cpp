@@ -38,8 +38,8 @@ Status MemberDisk::open_database(store::DirectoryLock lock) {
     spdlog::info("checking the whole database in {} first: {}", options_.path, why);
   };
   const auto post = [this](std::function<void()> job) { asio::post(loop_, std::move(job)); };
-  // Flush on the event loop only with durability "high". The lower levels flush rarely, so their
-  // flushes are large and run on a separate thread.
+  // With durability "high", flush on the event loop. Lower levels flush rarely and in large
+  // batches, so they use a separate thread.
   store::LmdbDisk::MakeWriter make_writer;
   if (options_.durability == Durability::kHigh) {
     make_writer = [this] { return std::make_unique<LoopWriter>(loop_); };

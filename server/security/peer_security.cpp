@@ -92,7 +92,7 @@ Result<net::Security> read_peer_security(const SecurityOptions& options) {
 }
 
 bool is_exposed(const NodeOptions& options) {
-  // This also covers a node without a key or certificate, whose peer_tls is always kOff.
+  // A node without a key or certificate needs no separate check, because its peer_tls is kOff.
   return options.security.peer_tls != Tls::kRequire && !options.security.open_access &&
          !is_loopback(options.host);
 }

@@ -39,9 +39,8 @@ class PeerSecurity {
   net::Security now() const;
 
  private:
-  /// loading() loads the members' key or certificate, and loading_callers() loads the certificate
-  /// that callers see. They are separate so that a half-replaced certificate for callers cannot
-  /// delay a change of the cluster key.
+  /// The members' key or certificate is reloaded separately from the certificate shown to callers.
+  /// Otherwise a half-replaced certificate could delay a change of the cluster key.
   Reloads::Load loading(const SecurityOptions& options);
   Reloads::Load loading_callers(const SecurityOptions& options);
   void install(net::Security security);

@@ -19,9 +19,9 @@ constexpr const char* kAccessGroup = "access";
 
 Rules rules_without_file(bool is_open, bool by_list) {
   if (is_open) return Rules::without_file({Permission::kAdmin});
-  // With --cluster, callers may take numbers, which at worst leaves gaps. They may not advance a
-  // sequence, because a single request could exhaust it. Local callers are no exception, because a
-  // local proxy may forward requests from anybody.
+  // With --cluster, clients may take numbers, which at worst leaves gaps. They may not advance a
+  // sequence, because a single request could exhaust it. This also applies to local clients,
+  // because one of them may be a proxy for remote ones.
   if (by_list)
     return Rules::without_file({Permission::kTake, Permission::kRead, Permission::kLock,
                                 Permission::kObserve, Permission::kTree});

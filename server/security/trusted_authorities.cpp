@@ -29,7 +29,7 @@ Status check_apart(const tls::Authorities& members, const tls::Authorities& othe
 }
 
 constexpr const char* kByClients = " (--client-ca), so any client could pose as a member";
-constexpr const char* kByAnybody = ", which everyone trusts, so anyone could pose as a member";
+constexpr const char* kByAnybody = ", a public trust store, so anyone could pose as a member";
 
 }  // namespace
 

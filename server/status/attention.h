@@ -16,8 +16,8 @@ std::string access_note(const std::vector<MemberRow>& members);
 /// is silent, and is missing from the leader's --cluster list.
 std::string replaced_note(const std::vector<MemberRow>& members);
 
-/// Returns advice on how to prevent nodes from founding a second cluster after all volumes were
-/// lost. Empty if the configuration already prevents it.
+/// Returns advice to set `found = no`, so that the nodes do not start a second cluster if they lose
+/// all their volumes. Empty if no advice is needed.
 std::string founding_note(const StatusView& view);
 
 /// Returns one sentence per problem, without a final period. Omits problems that health_of()

@@ -17,9 +17,10 @@ struct Page {
   StatusView view;
   /// Recent traffic of the cluster (see metrics::TrafficBook::steps()).
   std::vector<metrics::Traffic> steps;
-  /// The request for a page of sequences, the sequences on that page, and whether more follow.
+  /// The query for the sequences to show.
   ticket::Listing listing;
   std::vector<ticket::Found> sequences;
+  /// True if there is a next page of sequences.
   bool more = false;
   /// The last number that the unnamed sequence has issued, if any. Shown only on the first page.
   std::optional<std::uint64_t> unnamed;

@@ -309,7 +309,7 @@ std::string format_news(const StatusView& view) {
   for (const MemberRow& row : merged_members(view)) {
     if (row.status && row.status->newest_format < active) {
       return "node " + number(row.member.id.node) +
-             " cannot read it: start the newer ticketd there again";
+             " cannot read this format: start the newer ticketd on that node again";
     }
     const raft::LogFormat reads = row.status ? row.status->newest_format : raft::kOldestLogFormat;
     oldest = std::min(oldest.value_or(reads), reads);

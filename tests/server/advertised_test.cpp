@@ -7,7 +7,7 @@
 namespace ticketd::server {
 namespace {
 
-TEST_CASE("a protocol's own advertised host and port override the defaults") {
+TEST_CASE("the advertised host and port can be overridden for each protocol") {
   NodeOptions options;
   CHECK(advertised(options, {}, 9000) == "127.0.0.1:9000");
   options.advertise = "tickets.example";
@@ -16,7 +16,7 @@ TEST_CASE("a protocol's own advertised host and port override the defaults") {
   CHECK(advertised(options, Address{"::1", 19000}, 9000) == "[::1]:19000");
 }
 
-TEST_CASE("link-local addresses are advertised to clients without the zone of this machine") {
+TEST_CASE("a link-local address is advertised to clients without its IPv6 zone") {
   NodeOptions options;
   options.host = "fe80::5%eth0";
   CHECK(advertised(options, {}, 9000) == "[fe80::5%eth0]:9000");

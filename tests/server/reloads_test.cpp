@@ -88,8 +88,8 @@ TEST_CASE("a changed file is reloaded, and an unchanged one is not read again") 
   Reloads reloads(kSoon);
   REQUIRE(pair.watch(reloads));
   CHECK(pair.active == 1);
-  // Groups are checked in alphabetical order. So once `second` is reloaded, `pair` has been checked
-  // too.
+  // Groups are checked in alphabetical order, so a reload of "second" proves that "pair" was
+  // checked.
   FilePair second;
   REQUIRE(reloads.set("second", {second.file("one")}, notifying([&] { return second.load(); })));
   second.write("one", "1");
@@ -132,8 +132,8 @@ TEST_CASE("each explicit reload reports its error, even if the previous one fail
   {
     std::atomic<int> loads = 0;
     Reloads reloads(std::chrono::hours(1));
-    // The error changes although the file looks unchanged. For example, chmod can make a file
-    // readable without changing its modification time.
+    // The second load fails differently, although the file looks unchanged. This happens after a
+    // chmod, which does not change the modification time.
     reloads.replace("keys", {"/dev/null"}, notifying([&]() -> Status {
                       return Error{++loads == 1 ? "no permission" : "no key"};
                     }));

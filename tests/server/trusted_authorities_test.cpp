@@ -79,7 +79,7 @@ TEST_CASE("a publicly trusted authority is refused for members") {
   TrustedAuthorities authorities({"/nowhere.pem", store});
   const Status refused = authorities.set_members(tls::read_authorities(shop.file()), kNothing);
   CHECK(error_of(refused).starts_with("the authority /CN=Shop CA is in " + shop.file() +
-                                      " (--peer-ca) and in " + store + ", which everyone trusts"));
+                                      " (--peer-ca) and in " + store + ", a public trust store"));
   SecurityOptions options;
   options.peer_names = {"*.tickets.example"};
   CHECK(authorities.set_members(tls::read_authorities(shop.file()), options));

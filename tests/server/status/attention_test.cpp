@@ -53,8 +53,7 @@ TEST_CASE("`ticketd remove` is suggested for a silent voter that is not on the -
   CHECK(silent_for(7'200'000'000) == gone);
   CHECK(silent_for(59'000'000).empty());
   CHECK(silent_for(std::nullopt).empty());
-  // A member that has never sent a message is reported once the leader has been running for long
-  // enough.
+  // If a member has never sent a message, the leader's uptime counts as the length of its silence.
   change(view, 0, [](net::MemberView& leader) { leader.status->uptime_us = 7'200'000'000; });
   CHECK(silent_for(std::nullopt) == gone);
   CHECK(status_text(view).find(gone[0]) != std::string::npos);
@@ -84,7 +83,7 @@ TEST_CASE("a member that is low on space is reported, with advice on what to do"
         Notes{"node 2 has 50.0 MiB of free space left: make room on its disk"});
 }
 
-TEST_CASE("a node of an open cluster is reported if its options still allow founding a new one") {
+TEST_CASE("the status warns if a running cluster's options still allow founding a new cluster") {
   StatusView view = healthy();
   view.may_found = true;
   const std::string note = founding_note(view);

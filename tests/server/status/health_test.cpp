@@ -110,7 +110,7 @@ TEST_CASE("the health report says that no numbers are issued while a voter is lo
   CHECK(fault(view) == "issuing no numbers: node 3 is short of space");
 }
 
-TEST_CASE("a cluster that issues no numbers is reported as down, even if it is also at risk") {
+TEST_CASE("a cluster that issues no numbers is reported as down, not merely at risk") {
   StatusView view = cluster_of(3);
   view.leader->members[1].status->space_low = true;
   view.leader->members[2].last_heard_us = 40'000'000;

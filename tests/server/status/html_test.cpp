@@ -24,7 +24,7 @@ TEST_CASE("non-ASCII characters are kept, and invalid ones are replaced") {
   CHECK(text("a\xff<") == "a\ufffd&lt;");
 }
 
-TEST_CASE("hidden characters are marked") {
+TEST_CASE("invisible characters are highlighted in HTML") {
   const auto marked = [](const std::string& mark, const std::string& character) {
     return "<bdi class=\"hidden\" data-is=\"" + mark + "\">" + character + "</bdi>";
   };

@@ -108,7 +108,7 @@ TEST_CASE("fields that an older leader omits are taken from the local node") {
   CHECK(merged->uptime_us == 5);
 }
 
-TEST_CASE("the lag is 0 if a member is ahead of the index that the leader reported") {
+TEST_CASE("a member's lag is 0 if it is ahead of the leader's reported last index") {
   StatusView view{reply(id(2, 3), Role::kFollower), leader_reply()};
   view.leader->members[1].match_index = Index(120);
   CHECK(merged_members(view)[1].lag == 0);
@@ -297,10 +297,11 @@ TEST_CASE("the status text shows the active log format, and what blocks a newer 
   view.node.log_format = 4;
   CHECK(says("log format 4"));
   view.leader->members[2].status->newest_format = 3;
-  CHECK(says("log format 4; node 3 cannot read it: start the newer ticketd there again"));
+  CHECK(says(
+      "log format 4; node 3 cannot read this format: start the newer ticketd on that node again"));
 }
 
-TEST_CASE("the uptime switches to a larger unit once it reaches two of that unit") {
+TEST_CASE("the uptime is shown in minutes from 2 min, hours from 2 h, and days from 2 d") {
   const std::vector<std::pair<std::uint64_t, std::string>> told = {
       {0, "0 s"},    {119, "119 s"},    {120, "2 min"},   {7199, "119 min"},
       {7200, "2 h"}, {172'799, "47 h"}, {172'800, "2 d"}, {8'640'000, "100 d"}};
