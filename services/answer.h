@@ -11,7 +11,7 @@ struct Refusal {
   enum class Why {
     /// This member does not lead, or lost its leadership before anything was done.
     kNoLeader,
-    /// Too many requests are waiting, or the cluster is not open yet.
+    /// Too many requests are waiting, or the cluster does not accept changes yet.
     kBusy,
     /// Free space is below the reserve.
     kNoSpace,

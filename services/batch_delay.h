@@ -27,7 +27,7 @@ class BatchDelay {
   /// Maximum number of entries in a row that skip the wait because earlier waits gained nothing.
   static constexpr std::uint32_t kSkippedMax = 256;
 
-  /// Call this after requests have been answered. The clients may soon send their next requests.
+  /// Call this after answering requests, because their clients may soon send more.
   void answered(std::size_t requests) { missing_ += requests; }
   /// Call this when requests have arrived, from any client.
   void came(raft::Time now, std::size_t requests);

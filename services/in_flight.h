@@ -27,8 +27,9 @@ class InFlight {
   using Answer = typename Traits::Answer;
   using Waiter = services::Waiter<Answer>;
   using Waiters = std::vector<Waiter>;
-  /// Maximum number of requests in all proposals. A Waiter counts as Waiter::times requests. A
-  /// request that timed out still counts until every request in its entry has been answered.
+  /// Maximum total number of proposed requests. A Waiter may stand for several requests
+  /// (Waiter::times). A request that timed out still counts until its whole entry has been
+  /// answered.
   static constexpr std::size_t kMaxHeld = std::size_t{4} * 65'536;
   std::size_t room() const { return kMaxHeld - held_; }
 
@@ -99,7 +100,8 @@ class InFlight {
 
  private:
   struct Proposal {
-    /// The waiters, in the order of the entry's outcomes. Waiter::done is null after a timeout.
+    /// The waiters, in the order of the entry's outcomes. A waiter that has timed out stays in the
+    /// list, with a null Waiter::done.
     Waiters waiters;
     std::size_t size = 0;
   };

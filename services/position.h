@@ -30,8 +30,8 @@ struct Position {
   /// Sum of the hashes of all records and of `counters`, modulo 2^64. A sum can be updated at a
   /// cost that does not depend on the number of records.
   std::uint64_t digest = 0;
-  /// Counters of the ticket service. They are stored here because the first release stored them
-  /// here. Other services keep their counters in records.
+  /// Counters of the ticket service, kept here for compatibility with the first release. Other
+  /// services keep their counters in records.
   std::array<std::uint64_t, 4> counters{};
 
   bool operator==(const Position&) const = default;

@@ -76,8 +76,8 @@ class Proposer {
     }
     return std::nullopt;
   }
-  /// Returns a refusal if `requests` more requests cannot be accepted, and nullopt otherwise. If
-  /// `grows` is false, the requests need no new space and are accepted even if space is low.
+  /// Returns a refusal if there is no room for this many requests, and nullopt otherwise. Set
+  /// `grows` to false for requests that need no new space: they are accepted even if space is low.
   std::optional<Refusal> full(std::size_t requests, bool grows = true) const {
     using Why = Refusal::Why;
     if (requests > queue_.room()) {

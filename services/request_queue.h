@@ -14,12 +14,12 @@
 
 namespace ticketd::services {
 
-/// The caller that waits for the answer to a request, or to a run of identical requests.
+/// A caller that waits for the answer to one request, or to several identical requests.
 template <class Answer>
 struct Waiter {
   std::function<void(Answer)> done;
   raft::Time deadline;
-  /// Number of requests in the run. Each has its own outcome.
+  /// Number of identical requests that this waiter stands for. Each has its own outcome.
   std::uint32_t times = 1;
 };
 
@@ -39,7 +39,7 @@ class RequestQueue {
   static constexpr std::size_t kMaxGroup = 4'096;
   static constexpr std::size_t kMaxWaiting = 65'536;
 
-  /// Number of queued requests, counting a Waiter as Waiter::times requests.
+  /// Number of queued requests. Identical requests that share a Waiter are counted individually.
   std::size_t size() const { return requests_; }
   std::size_t room() const { return kMaxWaiting - requests_; }
   bool empty() const { return requests_ == 0; }
@@ -49,9 +49,9 @@ class RequestQueue {
     const std::size_t times = waiter.times;
     push({std::move(request), std::move(waiter), times});
   }
-  /// Adds requests that must go into the same entry, next to each other. Each request needs its own
-  /// waiter, and all waiters must have the same deadline. The requests must fit into room() and
-  /// must not exceed kMaxGroup.
+  /// Adds requests that must be adjacent in the same entry. Each request needs its own waiter, and
+  /// all waiters must have the same deadline. The number of requests must not exceed room() or
+  /// kMaxGroup.
   void add_together(std::vector<Request> requests, Waiters waiters) {
     ENSURE_EQ(requests.size(), waiters.size());
     std::size_t together = 0;
@@ -143,7 +143,7 @@ class RequestQueue {
   /// moves the rest.
   std::vector<Waiting> waiting_;
   std::size_t next_ = 0;  // <= waiting_.size()
-  /// Sum of Waiter::times over the elements from next_ on.
+  /// Number of queued requests, as returned by size().
   std::size_t requests_ = 0;
   std::optional<raft::Time> next_expiry_;
 };

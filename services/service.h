@@ -59,7 +59,7 @@ class Host {
   /// Returns an error message if free space is too low for requests that add data. Otherwise
   /// returns an empty string.
   virtual std::string lack_of_space() = 0;
-  /// Time limit for a request, counted from the moment when the leader is known.
+  /// Time limit for a request. It starts once the leader is known.
   virtual raft::Micros timeout() const = 0;
 
   /// Calls `done` as soon as a leader is known, or with NoLeader after about an election timeout.
@@ -138,9 +138,9 @@ class Service {
   virtual void applied(LogPosition place, const Command* command) = 0;
   /// Called when a snapshot has replaced the state up to `index`.
   virtual void replaced(raft::Index index) = 0;
-  /// Called after one or more calls of applied() and replaced().
+  /// Called once after each series of calls to applied() or replaced().
   virtual void settled() {}
-  /// Called when this member does not lead. Queued requests will not be proposed here.
+  /// Called when this member is not the leader, and so will not propose the queued requests.
   virtual void not_leading() {}
   /// Called when there is a new leader, or when the same leader has begun a new term. Requests to
   /// the previous leader may be lost.

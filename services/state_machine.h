@@ -22,14 +22,14 @@ class Command {
   virtual ~Command() = default;
   /// Replicated time that the leader wrote into the entry.
   virtual std::uint64_t time_us() const = 0;
-  /// Appends the keys of the records that apply() needs and that are not cached. Call this again
-  /// once those records are cached, because they may refer to other records.
+  /// Appends to `keys` the uncached records that apply() needs. Call this again after loading them,
+  /// because they may refer to further records.
   virtual void missing(const StateStore& state, std::vector<std::string>& keys) const = 0;
   /// Called once. Concrete commands store the outcome for their service.
   virtual void apply(StateStore& state) = 0;
 };
 
-/// Summary of a set of records: the number of each kind, and the sum of their hashes.
+/// Summary of a set of records: the number of records of each kind, and the sum of their hashes.
 class Census {
  public:
   void add(std::string_view key, std::string_view value);
@@ -65,14 +65,15 @@ class StateMachine {
   /// Returns why the service cannot write entries in `log_format`, or an empty string if it can.
   /// Before first_log_format() is active, some members may be unable to apply these entries.
   std::string obstacle(raft::LogFormat log_format) const;
-  /// Decodes an entry that this or an earlier release wrote. The error says what to do.
+  /// Decodes an entry written by this release or an earlier one. On failure, the error message
+  /// tells the user what to do.
   virtual Result<std::unique_ptr<Command>> decode(std::string_view entry) const = 0;
 
   // --- For records of a snapshot or a database that may be damaged -------------------------------
   /// Returns true if this service may have written the record.
   virtual bool accepts(std::string_view key, std::string_view value) const = 0;
-  /// Fails if `census` does not match `position`. The caller puts "it" in front of the error
-  /// message, so the message must begin with a verb.
+  /// Fails if `census` does not match `position`. The error message must begin with a verb, because
+  /// the caller prefixes it with the word "it".
   virtual Status matches(const Census& census, const Position& position) const;
   /// Returns the part of the digest that comes from Position::counters.
   virtual std::uint64_t counters_hash(const Position& position) const;
@@ -95,7 +96,8 @@ class StateMachines {
   const std::vector<const StateMachine*>& all() const { return all_; }
 
   Result<std::unique_ptr<Command>> decode(std::string_view entry) const;
-  /// See StateMachine::obstacle(). Requires a command of one of these services.
+  /// Returns why `entry` cannot be written in `log_format`, or an empty string if it can. The entry
+  /// must belong to one of these services.
   std::string obstacle(std::string_view entry, raft::LogFormat log_format) const;
   /// Returns true if `machine` handles the entry.
   static bool owns(const StateMachine& machine, std::string_view entry);

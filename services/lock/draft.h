@@ -21,7 +21,7 @@ namespace ticketd::lock {
 /// returns true.
 class Draft {
  public:
-  /// `refused` is the outcome of the previous attempt. Its view of the locks may be newer than
+  /// `refused` is the outcome of the previous attempt, and may contain newer lock states than
   /// `table`. `now_us` is the replicated time, which only the leader knows.
   Draft(const Table& table, const Outcome& refused, std::optional<std::uint64_t> now_us)
       : table_(table), refused_(refused), now_us_(now_us) {}
@@ -42,11 +42,11 @@ class Draft {
   /// Releases the lock, whoever holds it.
   void remove(std::string_view name);
 
-  /// Returns true if the attempt depended on the replicated time, which this member could only
-  /// estimate. The attempt must then be repeated with the time that the leader reports.
+  /// Returns true if this member had to estimate the replicated time for this attempt. In that
+  /// case, repeat the attempt with the time that the leader reports.
   bool has_guessed() const { return has_guessed_; }
   /// Returns the Commit for this attempt. If `has_failed` or has_guessed() is true, the Commit
-  /// changes nothing. It only verifies that the locks that were read are still the same.
+  /// makes no changes, and only checks that the attempt has read current data.
   Commit commit(bool has_failed = false) const;
 
  private:

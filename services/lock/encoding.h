@@ -21,7 +21,7 @@ struct Batch {
   std::uint64_t time_us = 0;
   /// The leader's wall clock, in milliseconds since 1970.
   std::uint64_t wall_clock_ms = 0;
-  /// Only requests for which is_change() returns true.
+  /// Contains only changes (see is_change()), because reads need no log entry.
   std::vector<Request> requests;
 };
 

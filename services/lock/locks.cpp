@@ -17,8 +17,8 @@ namespace {
 
 constexpr const char* kShuttingDown = "this node is shutting down; try another one";
 
-/// Returns the answer to a long poll that this member must end early. If the client is queued for
-/// the lock, the outcome is unknown, because the client stays queued and may still get the lock.
+/// Returns the answer to a long poll that this member must end early. A client in the lock's queue
+/// gets Unknown, because it stays in the queue and may still get the lock.
 Answer interrupted(const Wait& wait, std::string why) {
   if (wait.owner.empty()) return Refusal{Refusal::Why::kBusy, std::move(why)};
   return Unknown{std::move(why)};
@@ -35,8 +35,8 @@ Answer answer_to(const Request& request, const services::LeaderReply& reply) {
   return Unknown{"cannot decode the leader's reply"};
 }
 
-/// Returns true if the answer to a retry leaves open whether the first attempt took effect. For
-/// example, a repeated Release is refused once the lock has seen kReleasesKept later releases.
+/// Returns true if the answer to a retry does not show whether the first attempt took effect. For
+/// example, a retried Release may be refused only because the lock has forgotten the first one.
 bool is_inconclusive(const Request& request, const Answer& answer) {
   const auto* outcome = std::get_if<Outcome>(&answer);
   if (outcome == nullptr) return std::holds_alternative<Refusal>(answer);
@@ -55,8 +55,8 @@ void Locks::ask(const Request& request, Done done) {
 /// Sends the request to the leader, and retries if the outcome is unknown. A Commit with changes is
 /// not retried. The retry is done here because Host::ask_leader() cannot interpret the replies.
 void Locks::send(Request request, bool may_be_done, raft::Time deadline, Done done) {
-  // A member that has applied no entry does not know the log format yet, so it leaves this check to
-  // the leader.
+  // Until it has applied an entry, a member does not know the log format. In that case, only the
+  // leader checks that the format supports locks.
   const bool knows_format = host_->state().position().index != raft::Index(0);
   if (std::string old = machine_.obstacle(host_->log_format()); knows_format && !old.empty()) {
     return done(Refusal{Refusal::Why::kBusy, std::move(old)});
@@ -230,9 +230,9 @@ void Locks::load(std::string after) {
   });
 }
 
-/// Called once table_ is loaded. This member may have skipped entries in which a waiting owner got
-/// its lock and lost it again. Such an owner is no longer queued and would wait needlessly. So
-/// owners that are still waiting get Unknown, which makes their clients retry.
+/// Called once table_ is loaded. A waiting owner may have received and lost its lock in entries
+/// that this member skipped. That owner has left the queue, so there is nothing to wait for. To be
+/// safe, answer Unknown to all owners that are still waiting, so that their clients retry.
 void Locks::finish_loading() {
   is_loaded_ = true;
   for (const std::string& name : waits_.names()) answer_fulfilled(name);
@@ -254,8 +254,8 @@ void Locks::applied(services::LogPosition place, const services::Command* comman
   granted_ += effects.granted;
   expired_ += effects.expired;
   for (const Summary& summary : effects.changed) table_.update(summary);
-  // Long polls on other members may be waiting for this entry. announce() also wakes this member,
-  // so that it schedules the next Sweep.
+  // Notify the other members, whose long polls may be waiting for this entry. announce() also wakes
+  // this member, which then schedules the next Sweep.
   if (host_->leads() && !effects.changed.empty()) host_->announce(place.index);
   proposer_.applied(place, effects.outcomes);
   for (const Summary& summary : effects.changed) answer_fulfilled(summary.view.name);

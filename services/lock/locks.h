@@ -25,8 +25,8 @@ namespace ticketd::lock {
 struct Options {
   /// Returns the number of milliseconds since 1970.
   std::function<std::uint64_t()> wall_clock_ms = [] { return std::uint64_t{0}; };
-  /// Maximum number of held locks. The same limit applies separately to the total number of queued
-  /// owners, and to the number of free locks whose past releases are remembered.
+  /// Maximum number of held locks. Also the maximum number of owners in all queues, and the maximum
+  /// number of free locks that still have a record.
   std::size_t locks_max = 100'000;
   /// Maximum number of long polls on this member.
   std::size_t waits_max = 32'768;
@@ -56,7 +56,8 @@ class Locks final : public services::Service {
   void take(Take take, HasLeft has_left, Done done);
   /// Carries out a Renew, Release, Leave, Show or List. Reads are linearizable.
   void ask(const Request& request, Done done);
-  /// Like Show, but waits for up to `wait_ms` while the lock's View::number equals `number`.
+  /// Like Show, but first waits up to `wait_ms` for the lock's fencing number to differ from
+  /// `number`.
   void watch(std::string name, std::uint64_t number, std::uint64_t wait_ms, HasLeft has_left,
              Done done);
   /// Runs `attempt`, then commits its changes unless a lock that it read has changed in the
@@ -109,8 +110,8 @@ class Locks final : public services::Service {
     Done done;
   };
 
-  // locks.cpp
-  /// `may_be_done` is true if an earlier attempt of this change has an unknown outcome.
+  // Defined in locks.cpp.
+  /// `may_be_done` is true if an earlier attempt to send this change may have taken effect.
   void send(Request request, bool may_be_done, raft::Time deadline, Done done);
   void attempt(std::function<bool(Draft&)> run, const Outcome& refused, raft::Time deadline,
                Done done);
@@ -124,7 +125,7 @@ class Locks final : public services::Service {
   void load(std::string after);
   void finish_loading();
 
-  // locks_leader.cpp
+  // Defined in locks_leader.cpp.
   std::optional<services::Refusal> refuse(const Request& request, std::size_t bytes) const;
   void sweep();
   Outcome read(const Request& request);
@@ -140,7 +141,8 @@ class Locks final : public services::Service {
   Table table_;
   /// False while table_ is being loaded from the records.
   bool is_loaded_ = false;
-  /// Counts the loads of table_, so that a load can detect that a snapshot has started a newer one.
+  /// Incremented each time table_ starts loading. A load stops if this value changes, which happens
+  /// when a snapshot is installed.
   std::uint64_t loads_ = 0;
   Waits waits_;
   /// Number of open long polls, including those still waiting for the leader's first reply.
@@ -154,8 +156,8 @@ class Locks final : public services::Service {
   Proposer proposer_;
   /// Size of the requests in proposer_.
   std::size_t pending_bytes_ = 0;
-  /// Reads get consecutive ids in order of arrival. The front of reads_ has the id first_read_. A
-  /// confirmation has been requested for all ids below first_unconfirmed_.
+  /// Pending reads, oldest first. Their ids are consecutive and start at first_read_.
+  /// first_unconfirmed_ is the first read that still needs a call to Host::confirm_read().
   std::deque<Read> reads_;
   std::uint64_t first_read_ = 0;
   std::uint64_t first_unconfirmed_ = 0;

@@ -162,8 +162,8 @@ void Locks::finish_reads(std::uint64_t end, const char* refusal) {
   }
 }
 
-/// Answers a read from the table. A lock is reported as held until a log entry expires it. Going by
-/// this member's clock would be wrong, because a new leader could still accept a renewal.
+/// Answers a read from the table. An overdue lock is still reported as held until a log entry
+/// expires it, because a new leader could still accept a renewal.
 Outcome Locks::read(const Request& request) {
   Outcome outcome;
   if (const auto* list = std::get_if<List>(&request)) {

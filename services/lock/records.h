@@ -26,11 +26,11 @@ struct Holder {
   std::uint64_t since_ms = 0;
   /// 0 if the lock never expires.
   std::uint64_t expires_us = 0;
-  /// If the owner got the lock from the queue with a single Take and has sent nothing since, this
-  /// is the log index of that Take. Otherwise 0. See Abandon.
+  /// Log index of the Take that got this lock from the queue, provided that the owner has sent no
+  /// other request. Otherwise 0. Only such a Take can be undone with Abandon.
   std::uint64_t only_take = 0;
-  /// True if the holder got the lock before a recovery. In the lost entries, the lock may have
-  /// passed to a different owner, so the holder's fencing number must never be confirmed again.
+  /// True if the holder got the lock before a recovery. Its fencing number must never be confirmed
+  /// again, because a lost log entry may have given the lock to a different owner.
   bool is_revoked = false;
 };
 
@@ -56,7 +56,7 @@ struct Released {
 /// The record of a lock. Exists while the lock has a holder or remembers a release.
 struct Lock {
   std::optional<Holder> holder;
-  /// Empty if there is no holder.
+  /// The owners that wait for the lock. Always empty if the lock is free.
   std::vector<Waiter> queue;
   /// The oldest release is first.
   std::vector<Released> releases;

@@ -64,9 +64,9 @@ struct Leave {
   std::uint64_t take_index = 0;
 };
 
-/// Undoes the Take at `take_index` after its client disconnected without an answer. Removes the
-/// owner from the queue, or releases the lock. Has no effect if the owner has sent another request
-/// since, because the owner may then know that it holds the lock.
+/// Undoes the Take at `take_index`, whose client disconnected before it got an answer. Removes the
+/// owner from the queue, or releases the lock. Does nothing if the owner has sent a later request,
+/// because the answer to that request may have told the owner that it holds the lock.
 struct Abandon {
   std::string name;
   std::string owner;
@@ -77,7 +77,7 @@ struct Abandon {
 struct Step {
   enum class Action : std::uint8_t { kKeep, kPut, kRemove };
   std::string name;
-  /// The View::number and View::expires_us that the lock must still have.
+  /// The lock's expected fencing number and expiry time. The Commit is refused if they differ.
   std::uint64_t number = 0;
   std::uint64_t expires_us = 0;
   Action action = Action::kKeep;
@@ -104,17 +104,19 @@ struct List {
 
 // --- Requests that only the cluster itself makes -------------------------------------------------
 
-/// Removes expired holders and waiters from the named locks. Also deletes the records of named
-/// locks that are free and were last released at or before `released_us`.
+/// Removes expired holders and waiters from the locks in `names`. If one of these locks has been
+/// free since `released_us` or earlier, deletes its record.
 struct Sweep {
   std::vector<std::string> names;
   std::uint64_t released_us = 0;
 };
 
-/// Written by a recovery or a restore. Skips all fencing numbers that lost members may have issued.
+/// Advances the fencing number past all numbers that lost members may have issued. Written by a
+/// recovery or a restore.
 struct Resume {};
 
-/// Follows a Resume. Empties the queues of these locks, and bars their holders from renewing.
+/// Empties the queues of these locks, and prevents their holders from renewing. Written by a
+/// recovery, after the Resume.
 struct Revoke {
   std::vector<std::string> names;
 };
@@ -149,7 +151,8 @@ struct View {
   std::uint64_t waiting = 0;
 
   bool is_held() const { return number != 0; }
-  /// Returns the time that is left at the replicated time `now_us`. Requires a lock that expires.
+  /// Returns the time from `now_us` (replicated time) until the lock expires. The lock must have an
+  /// expiry time.
   std::uint64_t remaining_ms(std::uint64_t now_us) const {
     return expires_us > now_us ? (expires_us - now_us) / 1'000 : 0;
   }
@@ -168,7 +171,7 @@ enum class Verdict : std::uint8_t {
 
 struct Outcome {
   Verdict verdict = Verdict::kDone;
-  /// The state of the requested locks after the request. For a List, one page of locks.
+  /// The locks named in the request, in their resulting state. For a List, one page of locks.
   std::vector<View> locks{};
   /// True if more locks follow this page.
   bool more = false;

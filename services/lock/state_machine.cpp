@@ -126,8 +126,8 @@ class Execution {
 
   Verdict enqueue(Lock& lock, const Take& take) {
     Waiter waiter{take.owner, take.text, take.ttl_ms, after(take.wait_ms), index_};
-    // Mark the waiter as repeated if its owner was already queued by an earlier Take in this batch.
-    // Both Takes have the same log index, so abandoning the first would otherwise undo the second.
+    // Two Takes in the same batch have the same log index. If this owner already has one, mark the
+    // waiter as repeated, so that abandoning the first Take does not undo the second.
     waiter.has_repeated = !enqueued_.emplace(take.name, take.owner).second;
     const auto place = std::ranges::find(lock.queue, take.owner, &Waiter::owner);
     if (place != lock.queue.end()) {
@@ -217,8 +217,8 @@ class Execution {
   }
 
   Verdict apply(const Resume& /*resume*/) {
-    // Normally continue from the clock. A clock that is behind the last number must be wrong, so in
-    // that case skip a fixed amount instead.
+    // Fencing numbers normally continue from the wall clock. If the clock is behind the last
+    // number, the clock is wrong, so advance the number by a fixed amount instead.
     constexpr std::uint64_t kSkipped = std::uint64_t{1} << 32;
     last_number_ = clock_number() > last_number_ ? clock_number() : last_number_ + kSkipped;
     return Verdict::kDone;

@@ -29,7 +29,7 @@ Summary summary_of(std::string name, const Lock& lock);
 
 /// The results of applying a Batch.
 struct Effects {
-  /// One for each request.
+  /// One outcome for each request.
   std::vector<Outcome> outcomes;
   /// The locks whose records have changed.
   std::vector<Summary> changed;
@@ -64,7 +64,8 @@ class StateMachine final : public services::StateMachine {
   Result<std::unique_ptr<services::Command>> decode(std::string_view entry) const override;
   bool accepts(std::string_view key, std::string_view value) const override;
   std::string_view recovery_prefix() const override { return kLockPrefix; }
-  /// Returns a Resume, then Revoke requests for all locks.
+  /// Returns the first commands after a recovery: a Resume, followed by Revokes that cover all
+  /// locks.
   std::vector<std::string> recovery(const std::vector<services::Record>& records,
                                     const services::Resumed& at) const override;
 };

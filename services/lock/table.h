@@ -29,7 +29,7 @@ class Table {
   /// Returns null if the lock is free. The pointer is valid until the next update().
   const Summary* find(std::string_view name) const;
   View view(std::string_view name) const;
-  /// Returns an outcome with Outcome::locks and Outcome::more set.
+  /// Returns one page of locks. Sets only Outcome::locks and Outcome::more.
   Outcome list(const List& list) const;
   /// Number of held locks.
   std::size_t held() const { return held_.size(); }
@@ -54,7 +54,7 @@ class Table {
   Schedule expiring_;
   /// The locks in free_, ordered by their last release.
   Schedule released_;
-  /// Sum of View::waiting over held_.
+  /// Number of owners in all queues.
   std::size_t waiting_ = 0;
 };
 

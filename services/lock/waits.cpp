@@ -38,8 +38,8 @@ std::vector<Wait> Waits::take_fulfilled(const std::string& name, const Table& ta
     for (auto at = by_lock_.lower_bound({name, owner, least}); at != last;) {
       const auto each = at++;
       const std::uint64_t index = each->second.wait.index;
-      // Keep waiting if the owner got the lock through a different Take. That Take may still be
-      // abandoned, which would release the lock.
+      // If the owner got the lock through a different Take, keep waiting. The other Take may still
+      // be abandoned, and that would release the lock.
       const bool is_own = owner.empty() || held->only_take == 0 || held->only_take == index;
       if (index <= applied && is_own) fulfilled.push_back(take(each));
     }

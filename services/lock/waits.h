@@ -15,8 +15,7 @@
 
 namespace ticketd::lock {
 
-/// Returns true if the client has disconnected. Call it only until the client's request is
-/// answered.
+/// Returns true if the client has disconnected. Do not call it after the request has been answered.
 using HasLeft = std::function<bool()>;
 
 /// A long poll. Waits either for `owner` to get the lock, or for the lock's holder to change.
@@ -26,7 +25,8 @@ struct Wait {
   std::string owner;
   /// The View::number that the client last saw. Used only if `owner` is empty.
   std::uint64_t number = 0;
-  /// Log index at which the wait began. States of the lock from before this index are ignored.
+  /// Log index at which the wait began. The wait is not fulfilled before this member has applied
+  /// that index.
   std::uint64_t index = 0;
   raft::Time until;
   HasLeft has_left;

@@ -11,8 +11,7 @@
 namespace ticketd::ticket {
 
 Answer to_answer(const Outcome& outcome);
-/// Returns the single answer to a run of requests (Request::times), given their consecutive
-/// outcomes.
+/// Combines the outcomes of several identical requests (Request::times) into one answer.
 Answer to_answer(std::span<const Outcome> run);
 /// Returns the answer to one request of a group.
 Answer answer_at(const GroupAnswer& group, std::size_t index);

@@ -30,7 +30,7 @@ class BatchBuilder {
     if (plain) {
       open_.emplace(request.sequence, operations_.size());
     } else if (open != open_.end()) {
-      // Later requests must not be merged into an operation that precedes this request.
+      // Stop merging into the earlier operation, so that later requests cannot overtake this one.
       open_.erase(open);
     }
     keyed_ = keyed_ || !request.key.empty();

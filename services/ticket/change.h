@@ -23,7 +23,7 @@ enum class Kind : std::uint8_t {
   kAdvance = 2,
   /// Deletes a named sequence. If it is used again, it starts over and repeats its numbers.
   kRemove = 3,
-  /// Raises the first number of new named sequences. Written only by a recovery.
+  /// Raises the number at which new named sequences start. Written only by a recovery.
   kRaiseBeginning = 4,
 };
 

@@ -16,8 +16,8 @@ inline constexpr std::uint8_t kCommandType = 1;
 /// Maximum number of requests in one entry. A leader splits longer queues.
 inline constexpr std::size_t kMaxRequestsPerBatch = 65'536;
 
-/// One or more requests of the same kind for one sequence. Has the same effect as separate
-/// operations with one request each.
+/// One or more requests of the same kind for one sequence. The effect is the same as if each
+/// request were applied separately.
 struct Operation {
   Kind kind = Kind::kTake;
   std::string sequence;
@@ -49,11 +49,12 @@ struct KeyLimits {
 /// at least one operation, and there may be several for the same sequence.
 struct Batch {
   std::uint64_t stamp_us = 0;
-  /// Used and written only if an operation has a key.
+  /// Ignored, and not encoded, unless an operation has an idempotency key.
   KeyLimits limits;
   std::vector<Operation> operations;
 
-  /// Number of values in all operations. Applying the batch yields one outcome for each.
+  /// Returns the number of requests in all operations. Applying the batch yields one outcome per
+  /// request.
   std::size_t requests() const;
   bool operator==(const Batch&) const = default;
 };

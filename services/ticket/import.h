@@ -38,7 +38,7 @@ struct Imported {
 
 /// Requires 1 to kMaxMoves moves.
 std::string encode_import(std::span<const Move> moves);
-/// Returns the moves as requests. The error is a message for the caller.
+/// Decodes an import into one request per move. The error message is meant for the sender.
 Result<std::vector<Request>> decode_import(std::string_view bytes);
 
 Imported imported(const GroupAnswer& answers);

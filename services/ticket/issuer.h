@@ -22,7 +22,7 @@
 namespace ticketd::ticket {
 
 struct IssuerOptions {
-  /// Limits for idempotency keys while this member leads.
+  /// Limits for idempotency keys. They apply only while this member is the leader.
   KeyLimits key_limits;
   /// Allows clients to delete sequences.
   bool allow_delete = false;
@@ -46,7 +46,7 @@ class Issuer final : public services::Service {
   /// Carries out the requests in order, in one entry, without requests of other clients in between.
   void change(raft::Time now, std::vector<Request>&& requests, raft::Micros timeout,
               GroupDone done);
-  /// Available on every member (see Queries).
+  /// Returns the object that answers reads. Available on followers as well as on the leader.
   Queries& queries() { return *queries_; }
   /// Changes the limits that this member writes into new entries while it leads.
   void set_key_limits(const KeyLimits& limits) { options_.key_limits = limits; }
@@ -70,8 +70,8 @@ class Issuer final : public services::Service {
   void stop() override { queries_->refuse_awaiting(); }
   bool is_idle() const override { return proposer_.is_idle(); }
   void close() override;
-  /// Handles an import (services/ticket/import.h). All other ticket requests bypass this function
-  /// and use their own message types, for compatibility with existing releases.
+  /// Handles only imports (services/ticket/import.h). All other ticket requests have their own
+  /// message types, for compatibility with existing releases.
   bool serve(std::string_view request, raft::Micros timeout,
              std::function<void(services::LeaderReply)> reply) override;
   services::RequestCounts request_counts() const override {

@@ -79,7 +79,8 @@ Queries::Shared Queries::add(Query query, raft::Micros timeout, QueryDone done) 
   return pending;
 }
 
-/// Adds the query to `list`. The lists need no size limit, because every query is also in all_.
+/// Adds the query to `list`. The list needs no size limit of its own, because every query is also
+/// in all_, whose size is limited.
 void Queries::put_into(List& list, const Shared& pending) {
   ENSURE(pending->list == nullptr && pending->done != nullptr);
   pending->list = &list;
@@ -179,8 +180,8 @@ std::function<void()> Queries::answer_when_cached(std::vector<Shared> queries) {
   };
 }
 
-/// Returns the keys of the next `most` sequences of a lookup, or of all that remain. Keys that are
-/// already cached are included, because checking the cache also takes time.
+/// Returns the keys of a lookup's next sequences, up to `most` of them. Cached keys count toward
+/// this limit, because checking the cache also takes time.
 std::vector<std::string> Queries::next_keys(Pending& pending, std::size_t most) {
   std::vector<std::string> keys;
   const auto* lookup = std::get_if<Lookup>(&pending.query);

@@ -36,7 +36,8 @@ class Queries {
   /// Maximum number of pending queries, and maximum total size of the sequence names in them.
   static constexpr std::size_t kMaxWaiting = 65'536;
   static constexpr std::size_t kMaxBytes = 64 << 20;
-  /// Maximum number of queries that wait for a sequence to reach a number. Leaves room for others.
+  /// Maximum number of queries that wait for a sequence to reach a number. Less than kMaxWaiting,
+  /// to leave room for ordinary reads.
   static constexpr std::size_t kMaxAwaiting = kMaxWaiting / 2;
 
   explicit Queries(services::Host& host) : host_(host) {}
@@ -45,11 +46,12 @@ class Queries {
   void read(Query query, raft::Micros timeout, QueryDone done);
   /// Answers from the current records of this member.
   void read_stale(Query query, QueryDone done);
-  /// Answers once this member has applied the entry at index `not_before`, and the sequence has
-  /// reached `read.at_least`. Answers NotDone at `deadline`.
+  /// Answers once this member has applied index `not_before` and the sequence has reached
+  /// `read.at_least`. If that has not happened by `deadline`, answers NotDone.
   void await(const Read& read, raft::Index not_before, raft::Time deadline, QueryDone done);
 
-  /// Asks the cluster to confirm that this member still leads, once for all unconfirmed queries.
+  /// Asks the cluster to confirm that this member still leads. One confirmation covers all queries
+  /// that are waiting for one.
   void begin_reads();
   /// Call this after an entry with these changes has been applied.
   void note_changes(const Batch& batch);
@@ -82,14 +84,15 @@ class Queries {
     /// The list that contains this query in addition to all_, or null.
     List* list = nullptr;
     List::iterator place_in_list;
-    /// For a lookup: number of sequences that are cached or being loaded.
+    /// For a lookup: how many of its sequences are already cached or being loaded.
     std::size_t cached = 0;
     /// For a lookup of one sequence: the query waits until the sequence's last number has reached
     /// this value.
     std::optional<std::uint64_t> at_least;
     /// The query is answered only when this member has applied the entry at this index.
     raft::Index not_before;
-    /// Position in awaiting_ while the query waits for a number.
+    /// The query's entry in awaiting_. Set only while the query waits for its sequence to reach
+    /// `at_least`.
     std::optional<Awaiting::iterator> awaits;
   };
 

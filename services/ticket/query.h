@@ -17,7 +17,7 @@ inline constexpr std::size_t kMaxListed = 1'000;
 inline constexpr std::size_t kMaxLookupNames = 16'384;
 inline constexpr std::size_t kMaxLookupBytes = 64 << 10;
 
-/// Requests the last numbers of these sequences, within the limits above.
+/// A request for the last number of each sequence. Limited by kMaxLookupNames and kMaxLookupBytes.
 struct Lookup {
   std::vector<std::string> sequences;
 
@@ -28,7 +28,7 @@ struct Lookup {
 struct Listing {
   std::string prefix;
   std::string after;
-  /// 1 to kMaxListed.
+  /// Maximum number of sequences to return, from 1 to kMaxListed.
   std::size_t limit = 100;
 
   bool operator==(const Listing&) const = default;

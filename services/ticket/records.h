@@ -39,8 +39,8 @@ struct Outcome {
     /// The sequence would pass 2^64 - 1; nothing changed. `first` and `count` are 0.
     kOverflow = 2,
     /// kAdvance would have moved the sequence backward; nothing changed. `first` is the sequence's
-    /// last number. For an unknown sequence, it is the highest number that the sequence may have
-    /// issued.
+    /// last number. If the sequence has no record, `first` is the highest number that it may have
+    /// issued before a recovery.
     kBehind = 3,
     /// The idempotency key was first used with a different kind, sequence or value; nothing
     /// changed.
@@ -66,7 +66,7 @@ struct KeyRecord {
   std::string sequence;
   std::uint64_t value = 0;
   std::string key;
-  /// kDone, kOverflow or kBehind.
+  /// The outcome of the original request. Its result is kDone, kOverflow or kBehind.
   Outcome outcome;
 
   bool operator==(const KeyRecord&) const = default;
@@ -89,8 +89,8 @@ std::optional<KeyRecord> decode_key_record(std::string_view value);
 /// Returns true if the key and the value form a valid record of the ticket service.
 bool is_record(std::string_view record_key, std::string_view value);
 
-/// Returns the part of the digest that comes from Counters::beginning. Returns 0 if that counter is
-/// 0. Otherwise hashes the counter under a reserved key that no record uses.
+/// Returns the contribution of Counters::beginning to the digest: 0 if the counter is 0, and
+/// otherwise the counter's hash under a reserved key.
 std::uint64_t beginning_hash(std::uint64_t beginning);
 
 }  // namespace ticketd::ticket

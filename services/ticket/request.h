@@ -22,7 +22,8 @@ inline constexpr std::uint32_t kMaxGroup = 4'096;
 struct Request {
   /// Any kind except kRaiseBeginning.
   Kind kind = Kind::kTake;
-  /// Empty for the unnamed sequence, whose first number is 1. Must be set for kRemove.
+  /// Name of the sequence. Empty means the unnamed sequence, which starts at 1 and cannot be
+  /// removed.
   std::string sequence{};
   /// Has the same meaning as in Operation::values.
   std::uint64_t value = 1;
@@ -79,7 +80,7 @@ struct NotDone {
   std::optional<raft::Addresses> leader{};
 };
 
-/// The message of kOverflow.
+/// The error message for NotDone::Why::kOverflow.
 inline constexpr std::string_view kUsedUp =
     "the sequence would exceed 18446744073709551615; no numbers were taken";
 
@@ -93,7 +94,7 @@ using Answer = std::variant<Done, NotDone, Unknown>;
 /// (Done or NotDone), in order. NotDone means that no request was carried out. Unknown means that
 /// the batch may or may not be applied, but never in part.
 using GroupAnswer = std::variant<std::vector<Answer>, NotDone, Unknown>;
-/// After NotDone, the client may try again.
+/// The answer to a read. If it is NotDone, the client may retry.
 using QueryAnswer = std::variant<QueryResult, NotDone>;
 
 }  // namespace ticketd::ticket

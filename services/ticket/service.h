@@ -10,10 +10,10 @@ namespace ticketd::ticket {
 
 /// What to do with a request if another member leads.
 enum class Elsewhere {
-  /// Forward it to the leader. If that leader steps down before it carries out the request, forward
-  /// the request to the next leader.
+  /// Forward the request to the leader. If the leader steps down before it carries out the request,
+  /// forward the request again to its successor.
   kForward,
-  /// Refuse it. NotDone::leader contains the leader's addresses.
+  /// Refuse the request, and return the leader's addresses in NotDone::leader.
   kRefuse,
 };
 
@@ -34,7 +34,7 @@ class Service {
   /// clients in between.
   virtual void ask(std::vector<Request> requests, Elsewhere elsewhere,
                    std::function<void(GroupAnswer)> done) = 0;
-  /// Reads sequences. Linearizable unless the read is stale.
+  /// Reads sequences. The read is linearizable unless Read::stale is set.
   virtual void ask(Read read, Elsewhere elsewhere, std::function<void(QueryAnswer)> done) = 0;
 };
 

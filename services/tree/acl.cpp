@@ -58,7 +58,8 @@ bool is_valid(const Identity& who) {
   return who.scheme == "ip" && parse_network(who.id);
 }
 
-/// Returns true if the client authenticated as this identity. An IP address does not count.
+/// Returns true for an identity that the ACL scheme `auth` can expand to. IP addresses and the
+/// super user are excluded.
 bool is_proven(const Identity& who) { return who.scheme != "ip" && who.scheme != "super"; }
 
 bool fits(const Identity& named, const Identity& client) {

@@ -45,7 +45,8 @@ using Acl = std::vector<AclEntry>;
 inline constexpr std::size_t kAclBytesMax = 8 << 10;
 inline constexpr std::size_t kAclEntriesMax = 64;
 
-/// Returns the ACL to store when `client` requests `asked`, or nullopt if `asked` is invalid.
+/// Validates the ACL that a client has sent, and returns the form to store. Returns nullopt if the
+/// ACL is invalid.
 std::optional<Acl> accept_acl(const Acl& asked, const Identities& client);
 
 /// Returns `acl`, but expands an empty ACL into an entry that allows everything to everybody.

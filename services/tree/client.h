@@ -43,16 +43,17 @@ class Client {
   /// Called after on_written(), once all events of the log entry were delivered. Only then may the
   /// client use a Reader.
   virtual void on_settled() = 0;
-  /// Called when contact with the leader is restored after Tree::may_hear() returned false.
+  /// Called when this member is in contact with the leader again, if Tree::may_hear() has returned
+  /// false for this client.
   virtual void on_contact() = 0;
   /// Called when the outcomes of pending requests can no longer be known. The client must close the
   /// connection without answering these requests. This is the last callback.
   virtual void on_lost(std::string_view why) = 0;
   /// Returns the client's identities. Watches fire only for nodes that the client may read.
   virtual const Identities& identities() const = 0;
-  /// Called after each operation of the client's session, following on_written() if there was a
-  /// result. `find` reads the tree as it was right after that operation, before later operations of
-  /// the same log entry. `find` is valid only during this call.
+  /// Called after each operation of the client's session, and after its on_written() call, if any.
+  /// `find` reads the tree as it was right after that operation, without later operations of the
+  /// same log entry. `find` is valid only during this call.
   virtual void on_operation(const FindNode& /*find*/) {}
 
  private:

@@ -14,7 +14,7 @@ namespace {
 
 /// A batch is written as version 2 if Batch::large_sessions is set, and as version 1 otherwise.
 constexpr std::uint8_t kVersion = 2;
-/// Limit for passwords that clients send.
+/// Maximum length of a session password that a client may send.
 constexpr std::size_t kPasswordBytesMax = 64;
 
 /// Maximum number of operations to reserve memory for, because a malformed entry may claim to

@@ -119,7 +119,7 @@ struct Attach {
 struct Write {
   std::uint64_t session = 0;
   std::uint64_t epoch = 0;
-  /// Position of this write among the session's writes with the same epoch, counted from 1.
+  /// Serial number of this write. Starts at 1 for each connection (epoch) of the session.
   std::uint64_t ordinal = 0;
   Identities client;
   std::vector<Change> changes;
@@ -130,8 +130,8 @@ struct Write {
 struct Close {
   std::uint64_t session = 0;
   std::uint64_t epoch = 0;
-  /// Has the same meaning as Write::ordinal. 0 if the Close is not one of the connection's writes,
-  /// for instance because the session has expired.
+  /// Serial number among the connection's writes, like Write::ordinal. 0 if the Close is not
+  /// ordered with those writes, for instance when the leader closes an expired session.
   std::uint64_t ordinal = 0;
 
   bool operator==(const Close&) const = default;
@@ -167,8 +167,8 @@ struct Batch {
 /// The log format that introduced the tree. Releases that only read earlier formats do not have the
 /// tree.
 inline constexpr raft::LogFormat kSinceLogFormat = 4;
-/// The log format that introduced large sessions. Earlier releases allow fewer ephemeral nodes for
-/// each session, and delete all of them in one entry.
+/// The log format that raised the limit of ephemeral nodes per session. Earlier releases have a
+/// lower limit, and delete all ephemeral nodes of a session in one entry.
 inline constexpr raft::LogFormat kLargeSessionsSince = 5;
 
 /// The first byte of an entry.

@@ -41,7 +41,7 @@ class Draft {
   }
   void take_back();
 
-  /// Writes all changes to the state store. Afterwards, call rewind() before any other function.
+  /// Writes all changes to the state store. To use the draft again, call rewind() first.
   void finish();
   /// Forgets all changes, so that find() returns the values from before the entry. Does not change
   /// the state store.
@@ -56,8 +56,8 @@ class Draft {
     /// The value that the state store had before the entry.
     std::optional<std::string> before;
     Content content;
-    /// Number of the last group that changed the record. The first change in each group saves the
-    /// earlier state for take_back().
+    /// Identifies the last group of changes (see begin()) that modified this record. A group's
+    /// first change to the record saves the old value for take_back().
     std::uint64_t write = 0;
   };
   Slot& slot(const std::string& key);

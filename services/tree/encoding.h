@@ -13,7 +13,7 @@ namespace ticketd::tree {
 /// A varint of at most 32 bits.
 std::uint32_t take_u32(ByteReader& in);
 
-/// Encodes nullopt as null, which is different from empty data.
+/// Encodes a node's data. The encoding distinguishes null (nullopt) from empty data.
 void put_data(ByteWriter& out, const std::optional<std::string>& data);
 std::optional<std::string> take_data(ByteReader& in);
 

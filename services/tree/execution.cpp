@@ -17,7 +17,8 @@ std::int32_t next_version(std::int32_t version) {
   return next == kAnyVersion ? 0 : next;
 }
 
-/// Shift counts that turn the Unix time into the first zxid and the first session id. See found().
+/// The first zxid and the first session id are the Unix time, shifted left by these numbers of
+/// bits.
 constexpr int kZxidsOfTime = 20, kSessionsOfTime = 14;
 
 bool differs(std::int32_t asked, std::int32_t version) {
@@ -37,7 +38,7 @@ Stat stat_of(const Node& node) {
   stat.created_ms = node.created_ms;
   stat.modified_ms = node.modified_ms;
   stat.version = node.version;
-  // The version counts the creations plus the deletions of children. The number of deletions is
+  // children_version counts how often a child was created or deleted. The number of deletions is
   // `creations - children`.
   stat.children_version = low(2 * node.creations - node.children);
   stat.acl_version = node.acl_version;
@@ -63,8 +64,9 @@ void Execution::read_totals() {
 }
 
 /// Creates the nodes that every tree has, and derives the first zxid and session id from `time`.
-/// Normally `time` is in seconds (tree_leader.cpp). After a recovery it is in milliseconds, because
-/// earlier releases used milliseconds and the new ids must exceed any that were lost.
+/// `time` is normally in seconds (tree_leader.cpp). A recovery passes milliseconds, because the
+/// lost ids may come from an earlier release that used milliseconds, and the new ids must be
+/// higher.
 void Execution::found(std::uint64_t time) {
   // This cluster may replace an earlier one whose clients are still running, so the new numbers
   // must be higher than the earlier cluster's.
@@ -311,7 +313,7 @@ Verdict Execution::carry_out(const Refuse& change, const Write& /*write*/, Outco
   return {.code = change.code};
 }
 
-/// Requires the permission to create children, because creating children also advances the counter.
+/// The client needs the permission to create children, which would advance the same counter.
 Verdict Execution::carry_out(const Advance& change, const Write& write, Outcome& /*outcome*/) {
   std::optional<Node> found = node(change.path);
   if (!found) return {.code = Code::kNoNode};
@@ -336,7 +338,8 @@ Outcome Execution::apply(const Sweep& operation) {
 }
 
 Outcome Execution::apply(const Skip& /*operation*/) {
-  // A cluster makes fewer than 2^kLostBits changes between two snapshots.
+  // Assume that a recovery loses fewer than 2^kLostBits changes, because a cluster never makes that
+  // many between two snapshots.
   constexpr int kLostBits = 32;
   totals_.zxid = ((totals_.zxid >> kLostBits) + 2) << kLostBits;
   totals_.next_session += std::uint64_t{1} << kLostBits;

@@ -38,7 +38,7 @@ class Execution {
 
   /// Applies the entry. Call it once.
   std::vector<Outcome> run();
-  /// Implements BatchCommand::node_after() by replaying the operations in the drafts. That way,
+  /// Implements BatchCommand::node_after(). Replays the first `operations` operations, so that
   /// run() does not have to keep intermediate values, which are rarely needed.
   std::optional<Node> node_after(std::size_t operations, std::string_view path);
 

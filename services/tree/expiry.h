@@ -12,9 +12,9 @@
 
 namespace ticketd::tree {
 
-/// Tracks when each session was last heard from. A client may assume that its session is alive for
-/// a full timeout after its last message: a third for the reply to arrive, plus two thirds of
-/// waiting after that. For safety, a session expires only after 1.25 times its timeout.
+/// Tracks when each session was last heard from. A client may rely on its session for a full
+/// timeout after its last message: the reply may take a third of the timeout, and the client then
+/// waits for another two thirds. For safety, a session expires only after 1.25 times its timeout.
 ///
 /// The timeouts do not run while this process is suspended, because messages from clients may be
 /// waiting unread.
@@ -31,7 +31,7 @@ class Expiry {
   void begin(raft::Time now);
   /// Adds a session, or restarts its timeout.
   void keep(raft::Time now, std::uint64_t session, std::uint64_t epoch, std::uint32_t timeout_ms);
-  /// Records that the session was heard from `ago` microseconds before `now`.
+  /// Records that the session's last message arrived at time `now - ago`.
   void heard(raft::Time now, std::uint64_t session, raft::Micros ago);
   void drop(std::uint64_t session) { leases_.erase(session); }
   bool knows(std::uint64_t session) const { return leases_.contains(session); }

@@ -51,7 +51,7 @@ class Listings {
   void list(const std::string& path, Done done);
   /// Call this for every applied event.
   void note(const Event& event);
-  /// Call this after note(). Evicts lists that exceed the limit.
+  /// Evicts lists until the cache is within its size limit. Call this after note().
   void settle();
   void clear();
   std::size_t records_at_once() const { return records_at_once_; }

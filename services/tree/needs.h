@@ -15,8 +15,8 @@
 
 namespace ticketd::tree {
 
-/// Collects the keys of needed records that are not cached. A record may refer to further ones, so
-/// check again once the collected records are cached.
+/// Collects the keys of the uncached records that an entry needs. Check again after loading them,
+/// because they may refer to further records.
 class Needs {
  public:
   explicit Needs(const services::StateStore& state) : state_(state) {

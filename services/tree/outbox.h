@@ -29,7 +29,8 @@ namespace ticketd::tree {
 /// Tree. Use only on the event loop's thread.
 class Outbox {
  public:
-  /// First byte of the calls to the leader. The operations follow, each with its length.
+  /// First byte of a call to the leader. The rest of the call is a list of length-prefixed
+  /// operations.
   static constexpr char kCall = 'w';
   /// Maximum size of an operation, so that it fits into a call.
   static constexpr std::size_t kOperationBytesMax = services::kMaxCallBytes - 64;

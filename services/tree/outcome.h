@@ -51,7 +51,7 @@ struct Event {
   };
   Kind kind = Kind::kCreated;
   std::string path;
-  /// Empty (open) if everybody may read the node.
+  /// Determines who may see the event. Empty if everybody may read the node.
   Acl acl;
 
   bool operator==(const Event&) const = default;
@@ -67,8 +67,8 @@ struct Outcome {
     kNoSession,
     /// The session has moved to a newer connection.
     kFenced,
-    /// Not applied, because an earlier write of the same connection is missing. Both will be sent
-    /// again.
+    /// Not applied, because an earlier write of the same connection is missing from the log. The
+    /// member will send both writes again.
     kAhead,
     /// There are too many sessions.
     kFull,

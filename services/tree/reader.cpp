@@ -124,8 +124,7 @@ void Reader::children(const std::string& path, std::function<void(const Found&)>
 struct Reader::Walk {
   /// Nodes whose children have not all been counted yet.
   std::vector<std::string> parents;
-  /// Where counting stopped: the key of the most recently counted child of the current parent. The
-  /// current parent is the last one in `parents`.
+  /// Key of the child that was counted last. Its parent is parents.back().
   std::string cursor;
   std::uint64_t count = 0;
   std::uint64_t data_bytes = 0;
@@ -168,8 +167,8 @@ void Reader::count_on(const std::shared_ptr<Walk>& walk) {
       if (node.children == 0) continue;
       below.push_back((path == "/" ? "" : path) + "/" + child_name(record, range.prefix));
     }
-    // `parents` is a stack, with the current parent on top. If that parent has more children to
-    // count, keep it on top by inserting the new parents below it.
+    // `parents` is a stack, with the current parent on top. If the current parent has more children
+    // to count, it must stay on top, so insert the new parents below it.
     const auto place = walk->parents.end() - (is_last ? 0 : 1);
     walk->parents.insert(place, below.begin(), below.end());
     count_on(walk);

@@ -22,8 +22,8 @@ struct Found {
   std::optional<Node> node;
   /// The complete data, even if it is stored in a separate record.
   std::optional<std::string> data;
-  /// Null if names were not requested, or if there are too many. Valid only until the callback
-  /// returns.
+  /// The names of the children. Null if they were not requested, or if there are too many. Valid
+  /// only until the callback returns.
   const Listings::Names* names = nullptr;
 };
 

@@ -43,7 +43,8 @@ struct Node {
     kEphemeral = 1,
     /// Deleted once its last child has been deleted.
     kContainer = 2,
-    /// Deleted when it has no children and has not been written for `owner` milliseconds.
+    /// Deleted when it has no children and has not been written for its time to live. The field
+    /// `owner` stores that time, in milliseconds.
     kTtl = 3,
   };
   Kind kind = Kind::kPersistent;
@@ -64,8 +65,8 @@ struct Node {
   /// Number of children created so far, which is also the next sequential number.
   std::uint64_t creations = 0;
   std::uint64_t children = 0;
-  /// Higher than the numeric suffix of every child that a client has named explicitly. Sequential
-  /// names from this number on cannot collide with such a child, so they need no existence check.
+  /// Sequential names are known to be unused from this number on, so they need no existence check.
+  /// A lower number may be taken, because clients can also create such names explicitly.
   std::uint64_t free_from = 0;
   Acl acl;
   /// Unset if the data is null (as opposed to empty), or is stored in a separate record.
@@ -103,7 +104,7 @@ struct Session {
 struct Pass {
   /// Exactly kPasswordBytes long.
   std::string password;
-  /// Random value from the last Attach, used to recognize a copy of that Attach.
+  /// Random value from the last Attach. Detects whether the same Attach is in the log twice.
   std::uint64_t nonce = 0;
 
   bool operator==(const Pass&) const = default;

@@ -20,7 +20,7 @@ std::string random_bytes(const std::function<std::uint64_t()>& random) {
   return out.take();
 }
 
-/// Returns the token that identifies an Attach. An Open is identified by its password.
+/// Returns the token that identifies a pending Attach. For an Open, the token is its password.
 std::string token_of(std::uint64_t nonce) { return std::to_string(nonce); }
 
 }  // namespace
@@ -174,8 +174,8 @@ void Tree::answer_written(std::uint64_t ordinal, const Outcome& outcome) {
     case Outcome::Fate::kNoSession:
       return cut_off(*session.client, "its session has expired");
     case Outcome::Fate::kFenced:
-      // The session has moved, so this write was rejected. It may be just a duplicate of a write
-      // that was already answered, so disconnect the client only if it is still waiting for it.
+      // The write was rejected because the session has moved. Disconnect the client only if it is
+      // still waiting for this write, which may be a duplicate of one that was already answered.
       if (is_first) cut_off(*session.client, "its session moved to another connection");
       return;
     case Outcome::Fate::kRepeated:
@@ -239,8 +239,9 @@ void Tree::stop() {
   part_with_idle();
 }
 
-/// Disconnects the clients that have no pending writes, so that they move to another member. Other
-/// clients stay until their writes are answered, because a retried write could fail or apply twice.
+/// Disconnects the clients that have no pending writes, so that they move to another member. A
+/// client with pending writes stays connected until they are answered. Otherwise it would have to
+/// retry them, and a retry could fail or be applied twice.
 void Tree::part_with_idle() {
   std::vector<Client*> clients;
   for (const auto& [id, session] : sessions_) {
@@ -284,9 +285,9 @@ void Tree::answer(const Operation& operation, const Outcome& outcome) {
     const auto carried = sessions_.find(outcome.session);
     if (carried != sessions_.end() && outcome.fate == Outcome::Fate::kDone &&
         carried->second.epoch < outcome.epoch) {
-      // If the session has moved to another member, the old client may keep reading here, as in
-      // ZooKeeper. If we closed the old client's connection, that client would reconnect at once,
-      // and the two clients would take the session from each other forever.
+      // If the session has moved to another member, keep the old connection open for reads, as
+      // ZooKeeper does. If it were closed, its client would reconnect immediately, and the two
+      // clients would take the session from each other forever.
       carried->second.newest = outcome.epoch;
       if (openings_.contains(token)) {
         cut_off(*carried->second.client, "its session moved to another connection");
@@ -300,8 +301,8 @@ void Tree::answer(const Operation& operation, const Outcome& outcome) {
     if (ended == sessions_.end()) return;
     const bool is_asked_here = close->ordinal > 0 && ended->second.epoch == outcome.epoch;
     if (is_asked_here) return answer_written(close->ordinal, outcome);
-    // True if the Close was fenced, because another connection attached to the session before the
-    // client could close it.
+    // True if the Close was rejected because a newer connection had already attached to the
+    // session.
     const bool is_late =
         outcome.fate == Outcome::Fate::kFenced && outcome.epoch > ended->second.epoch;
     if (outcome.fate == Outcome::Fate::kDone || is_late) {

@@ -85,8 +85,8 @@ class Tree final : public services::Service {
   Totals totals() const;
   /// Zxid of the last change that clients may have seen.
   Zxid zxid() const { return zxid_; }
-  /// Returns true if this member has exchanged reports with the leader within the last quarter of
-  /// `timeout_ms`. If not, a client with that session timeout cannot rely on its session.
+  /// Returns true if this member was in contact with the leader within the last `timeout_ms` / 4.
+  /// Otherwise a client with that session timeout cannot rely on its session.
   bool is_in_contact(std::uint32_t timeout_ms) const;
   /// Returns false if nothing may be sent to the client now, because this member is out of contact
   /// with the leader. The client would take any message as proof that its session is alive. If the
@@ -96,7 +96,7 @@ class Tree final : public services::Service {
     return is_in_contact(std::min(options_.timeout_min_ms, Options().timeout_min_ms));
   }
   const Options& options() const { return options_; }
-  /// Returns true while this member stops and its clients move to other members.
+  /// Returns true while this member is shutting down and its clients are moving to other members.
   bool is_stopping() const { return stopping_; }
   Watches& watches() { return watches_; }
   Listings& listings() { return *listings_; }
@@ -205,7 +205,8 @@ class Tree final : public services::Service {
   bool stopping_ = false;
   /// True if the tree has records, which means that it has been used.
   bool founded_ = false;
-  /// True if operations arrived out of order.
+  /// True if a write was skipped because an earlier write is missing. The outbox then sends both
+  /// again.
   bool came_ahead_ = false;
   Watches watches_;
   std::optional<Outbox> outbox_;
@@ -217,9 +218,9 @@ class Tree final : public services::Service {
   std::unordered_map<std::string, Opening> openings_;
   /// The token of each client's pending Open or Attach, by client number.
   std::unordered_map<std::uint64_t, std::string> token_by_client_;
-  /// Pending Open operations whose clients have disconnected, as a map from token to number in the
-  /// outbox. No client will learn of such a session, so it is closed as soon as it is created. If
-  /// the Open was logged twice, the second session simply expires.
+  /// Pending Opens whose clients have disconnected. Maps each token to the Open's number in the
+  /// outbox. Such a session is closed as soon as it is created, because no client knows about it.
+  /// If the Open was logged twice, the second session simply expires.
   std::unordered_map<std::string, std::uint64_t> unclaimed_;
   /// Close operations that leave() has scheduled, ordered by due time.
   std::deque<std::pair<raft::Time, Close>> ending_;
@@ -227,8 +228,8 @@ class Tree final : public services::Service {
   std::map<std::uint64_t, Client*> answered_;
   std::deque<Sync> syncs_;
 
-  /// Time of the last contact with the leader (see is_in_contact()). As of this time, the leader
-  /// knew of all client activity on this member, and this member had caught up with the leader.
+  /// Time of the last contact with the leader (see is_in_contact()). At that time, this member had
+  /// reported all client activity to the leader, and had caught up with the leader's log.
   std::optional<raft::Time> contact_at_;
   /// Clients that wait for Client::on_contact(), by number.
   std::map<std::uint64_t, Client*> held_;

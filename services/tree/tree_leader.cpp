@@ -26,8 +26,8 @@ constexpr char kReport = 'l';
 constexpr char kSync = 's';
 const std::string kYes = "1";
 
-/// Returns true if the write may need more space, so that it must be refused while space is low.
-/// Opening a session is always allowed, because its client may want to delete nodes.
+/// Returns true if the write may need more space. Such writes are refused while space is low.
+/// Clients can still open a session then, so that they can delete nodes.
 bool grows(const Write& write) {
   return std::any_of(write.changes.begin(), write.changes.end(), [](const Change& change) {
     return std::holds_alternative<Create>(change) || std::holds_alternative<SetData>(change) ||
@@ -75,9 +75,9 @@ bool Tree::take(std::vector<std::string> operations, Origin origin) {
   if (queued_bytes_ > kQueueBytesMax || !host_->why_closed().empty()) return false;
   if (!machine_.obstacle(host_->log_format()).empty()) return false;
   const bool is_full = !host_->lack_of_space().empty();
-  // Every member must be able to decode the log, and a different release may have encoded these
-  // operations. Check all of them before queuing the first, because the sender repeats the whole
-  // batch after a refusal.
+  // Check that the operations can be decoded, because the sender may run a different release, and
+  // every member must be able to read the log. Check all of them before queuing any, because the
+  // sender repeats the whole batch after a refusal.
   for (std::string& bytes : operations) {
     if (!is_full && origin == Origin::kOwn) break;
     auto operation = decode_operation(bytes);
@@ -244,7 +244,8 @@ bool Tree::is_in_contact(std::uint32_t timeout_ms) const {
 }
 
 bool Tree::may_hear(Client& client) {
-  // Shortcut that avoids the session lookup: is_serving() implies contact for any timeout.
+  // Skip the session lookup: a member that is serving has had recent enough contact with the leader
+  // for any session timeout.
   if (is_serving()) return true;
   const Session* session = session_of(client);
   if (session == nullptr || is_in_contact(session->timeout_ms)) return true;
@@ -252,10 +253,11 @@ bool Tree::may_hear(Client& client) {
   return false;
 }
 
-/// Disconnects clients once this member has been out of contact with the leader for half their
-/// session timeout, so that they have time to find another member. Call this right after report(),
-/// before the leader's reply can restore contact. Otherwise delayed answers might be sent to a
-/// client whose session has expired.
+/// Disconnects a client if this member has had no contact with the leader for half the client's
+/// session timeout. That leaves the client time to find another member.
+///
+/// Call this right after report(), before the leader's reply can restore contact. Otherwise delayed
+/// answers might be sent to a client whose session has expired.
 void Tree::cut_off_silenced(raft::Time now) {
   std::vector<Client*> silenced;
   for (const auto& [token, opening] : openings_) {

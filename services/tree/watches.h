@@ -27,8 +27,9 @@ inline constexpr std::uint8_t kAnyWatch = 15;
 
 class Watches {
  public:
-  /// Memory limit for the watches of one client, enough for about 300,000 watches. When the client
-  /// leaves, they are all deleted in one step, which must take less than an election timeout.
+  /// Memory limit for the watches of one client, enough for about 300,000 watches. When a client
+  /// leaves, deleting its watches blocks the event loop, and must take less than an election
+  /// timeout.
   static constexpr std::size_t kBytesOfClient = 96 << 20;
   /// Approximate memory for a watch without its path.
   static constexpr std::size_t kWatchBytes = 250;
