@@ -76,9 +76,10 @@ struct Command {
   std::string_view flags;
   /// Parses a command that needs the ticket service or the cluster. Null for all other commands.
   ParseCommand* parse = nullptr;
-  /// With kCounted, the second argument is the number of keys that follow it.
+  /// kCounted means that the second argument gives the number of keys, and the keys follow, as in
+  /// EVAL.
   enum class Keys : std::uint8_t { kNone, kFirst, kAll, kCounted };
-  /// Which arguments are keys.
+  /// Specifies which of the command's arguments are keys.
   Keys keys = Keys::kNone;
 };
 

@@ -105,7 +105,7 @@ void Connection::count_refused(const Command& command) {
 std::optional<access::Refusal> Connection::authorize(const Command& command, Arguments arguments) {
   const std::optional<access::Permission> id = needed(command, arguments);
   if (!id) return is_for_clients(command, arguments) ? principal_.authorize_as_client() : std::nullopt;
-  // An access file takes precedence over --redis-admin.
+  // --redis-admin is ignored if there is an access file.
   const bool by_option = owner_.options().remote_admin && !principal_.has_access_file();
   if (id == access::Permission::kAdmin && by_option) return std::nullopt;
   const Arguments keys = keys_of(command, arguments);
@@ -122,7 +122,7 @@ void Connection::take_repeats(ticket::Request& request, std::string_view& input)
   if (!request.key.empty()) {
     return;  // with an idempotency key, each copy must get the same reply as the first
   }
-  // Ignore Limits::output_bytes here, because the reply to each copy is only a number.
+  // The copies are not limited by Limits::output_bytes, because each reply is just a number.
   const std::size_t room =
       std::min<std::size_t>(connection_.limits().pipeline - pipeline_.size(), ticket::kMaxTimes);
   const std::size_t repeats = parser_.take_repeats(input, room - 1);

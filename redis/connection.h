@@ -87,8 +87,8 @@ class Connection final : public serve::Protocol, private Clients {
   std::string own_line() const override { return describe(); }
   std::string all_lines() const override { return owner_.describe_all(); }
 
-  // `input` is the data that follows the request. If `input` starts with copies of the request,
-  // they may be removed and handled as one batch.
+  // `input` is the data after the request. Any copies of the request at the start of `input` may be
+  // removed and handled together with the request.
   void begin(Arguments arguments, std::string_view& input);
   void carry_out(const Command& command, Arguments arguments, std::string_view& input);
   void refuse_asked(const Command& command, std::string_view text);
@@ -101,12 +101,12 @@ class Connection final : public serve::Protocol, private Clients {
   void reset();
   void refuse(std::string_view text);
 
-  /// Answers the last request with the output of `write`.
+  /// Answers the most recent request. `write` is called to produce the reply.
   template <class Write>
   void reply(Write write);
   void reply_error(std::string_view text);
 
-  // connection_calls.cpp
+  // Defined in connection_calls.cpp.
   bool serving() const { return connection_.serving(); }
   void call_begun() { connection_.call_begun(); }
   void call_ended() { connection_.call_ended(); }
@@ -121,7 +121,7 @@ class Connection final : public serve::Protocol, private Clients {
   void find_leader(OnLeader on_leader);
   void on_done(std::uint64_t place, const ticket::Answer& outcome);
   void tell_if_slow(std::uint64_t place);
-  /// Calls `write` with the result and a ReplyWriter.
+  /// Answers a read. If the read succeeded, calls `write` with the result and a ReplyWriter.
   template <class Write>
   void on_found(std::uint64_t place, const ticket::QueryAnswer& outcome, Write write);
   void on_not_done(std::uint64_t place, const ticket::NotDone& not_done);
@@ -132,13 +132,13 @@ class Connection final : public serve::Protocol, private Clients {
   template <class Write>
   void answer(std::uint64_t place, Write write);
 
-  // connection_locks.cpp
+  // Defined in connection_locks.cpp.
   void ask_locks(Arguments arguments);
   void ask_script(const Command& command, Arguments arguments);
   void ask_locks(LockCall call);
   void transact(std::uint64_t place, const std::shared_ptr<LockCall>& call);
 
-  // connection_transaction.cpp
+  // Defined in connection_transaction.cpp.
   bool is_queued(const Command& command) const;
   void queue(const Command& command, Arguments arguments);
   void begin_transaction();
@@ -152,7 +152,7 @@ class Connection final : public serve::Protocol, private Clients {
 
   serve::Connection& connection_;
   Owner& owner_;
-  /// What happens to requests for tickets if another node leads.
+  /// Whether to forward or redirect ticket requests if another node is the leader.
   const ticket::Elsewhere elsewhere_;
   access::Principal principal_;
   Parser parser_;
@@ -166,8 +166,8 @@ class Connection final : public serve::Protocol, private Clients {
   std::uint64_t next_to_ask_ = 0;
   /// True while ask_next() runs. Its loop also handles requests that are added in the meantime.
   bool asking_ = false;
-  /// Numbers of pending changes and pending reads. At least one of them is 0, except during
-  /// find_leader() and transact().
+  /// Number of pending changes and of pending reads. Changes and reads never run concurrently, so
+  /// one counter is always 0, except that find_leader() and transact() increment both.
   std::size_t changes_ = 0;
   std::size_t reads_ = 0;
 };

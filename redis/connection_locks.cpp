@@ -92,8 +92,9 @@ void Connection::ask_locks(LockCall call) {
   ask(ParsedCommand{Locking{std::make_shared<LockCall>(std::move(call)), bytes}});
 }
 
-/// Runs a lock transaction. It counts as both a read and a change, so that later requests wait.
-/// Otherwise they could overtake the transaction while it is being retried.
+/// Runs a lock transaction. It is counted as both a pending read and a pending change, which blocks
+/// all later requests. Otherwise a later request could overtake a transaction that is being
+/// retried.
 void Connection::transact(std::uint64_t place, const std::shared_ptr<LockCall>& call) {
   call_begun();
   ++reads_;

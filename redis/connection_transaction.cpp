@@ -18,8 +18,8 @@ constexpr std::string_view kDiscarded =
 
 }  // namespace
 
-/// Returns true if a transaction is open and the command becomes part of it. Only commands that end
-/// the transaction are not queued.
+/// Returns true if the command must be queued in an open transaction. That applies to all commands
+/// except the ones that end the transaction.
 bool Connection::is_queued(const Command& command) const {
   if (transaction_ == nullptr) {
     return false;
@@ -102,7 +102,7 @@ void Connection::on_queued(std::uint64_t place, Transaction& transaction,
   reply_leader(place, leader);
 }
 
-/// Answers an EXEC whose transaction failed while the EXEC was waiting in the pipeline.
+/// Replies with an error to a pipelined EXEC whose transaction has failed in the meantime.
 void Connection::discard(std::uint64_t place) {
   pipeline_.end_as(place, metrics::Outcome::kRefused);
   answer(place, [](ReplyWriter& writer) { writer.error(kDiscarded); });

@@ -46,7 +46,8 @@ char take_escaped(std::string_view& line) {
   return c;
 }
 
-/// Takes the rest of a quoted part, and its closing quote, from the front of `line`.
+/// Call this after an opening quote. Consumes `line` up to and including the closing quote, and
+/// appends the quoted characters to `text`.
 bool take_quoted(std::string_view& line, char quote, std::string& text) {
   while (!line.empty()) {
     const bool backslash = line[0] == '\\' && line.size() >= 2;

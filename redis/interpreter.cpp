@@ -1,5 +1,5 @@
-// Lua is compiled as C++, so its errors are exceptions, and functions that it calls may have
-// objects with destructors.
+// Lua is compiled as C++, so it raises errors as exceptions. That makes it safe to use objects with
+// destructors in functions that Lua calls.
 #include "redis/interpreter.h"
 
 #include <array>
@@ -67,7 +67,7 @@ getmetatable("").__index = globals.string
 return read_only("", globals), globals
 )lua";
 
-/// Positions of the results of kSandbox, which stay on the stack of the Lua state.
+/// Stack indexes of the two values that kSandbox returns. The values stay on the Lua stack.
 constexpr int kEnvironmentAt = 1;
 constexpr int kGlobalsAt = 2;
 /// Garbage is collected between scripts, once this many bytes have accumulated.
@@ -157,7 +157,7 @@ class ResultWriter {
                  std::to_string(kScriptReplyBytesMax) + " bytes)"};
   }
 
-  /// The array ends before the first nil.
+  /// Writes a Lua table as an array, stopping at the first nil element.
   Status write_array(int depth) {
     if (depth > kScriptReplyDepthMax) {
       return Error{"ERR the reply of the script has too many nested arrays (limit: " +
@@ -248,7 +248,7 @@ class Interpreter::State {
  private:
   struct Running {
     const Call& call;
-    /// The limit for used_bytes_.
+    /// Maximum value that used_bytes_ may reach during this run.
     std::size_t bytes_max;
     /// Set when the script exceeds a limit. Every later instruction then fails, so the script
     /// cannot recover with pcall.
@@ -296,7 +296,8 @@ class Interpreter::State {
     lua_error(lua);
   }
 
-  /// redis.call() raises an error, and redis.pcall() returns it.
+  /// Implements redis.call() and redis.pcall(). If the command fails, call() raises the error,
+  /// while pcall() returns it.
   template <bool kRaises>
   static int redis_call(lua_State* lua) {
     const Result<LockReply> reply = of(lua).call_with_stack();
@@ -343,9 +344,9 @@ class Interpreter::State {
     if (used_bytes_ > live_bytes_ + kGarbageBytesMax) collect();
   }
 
-  /// Runs a full collection, then stops the collector. As a result, garbage counts toward a
-  /// script's memory limit. This also avoids a Lua 5.1 bug: a collection during parsing can free a
-  /// live string.
+  /// Runs a full garbage collection, then turns automatic collection off. So a script's garbage
+  /// counts toward its memory limit. Turning it off also avoids a Lua 5.1 bug in which a collection
+  /// during parsing frees a live string.
   void collect() {
     lua_gc(lua_, LUA_GCCOLLECT, 0);
     lua_gc(lua_, LUA_GCSTOP, 0);

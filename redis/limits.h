@@ -28,8 +28,8 @@ struct TransactionLimits {
 inline constexpr std::size_t kScriptBytesMax = 8 * 1024;
 /// Maximum number of scripts in the cache of a node.
 inline constexpr std::size_t kScriptsMax = 500;
-/// Number of maximum-size scripts that a node compiles per second. Compile time can be quadratic in
-/// the size, so a script of half the size counts as a quarter of a script.
+/// Compile budget per second, in scripts of the maximum size. Compile time can be quadratic in the
+/// size, so a script of half the size costs a quarter as much.
 inline constexpr std::size_t kLargestScriptsPerSecond = 8;
 /// Maximum memory that one run allocates, including its garbage.
 inline constexpr std::size_t kScriptMemoryBytesMax = 1024 * 1024;
@@ -38,7 +38,7 @@ inline constexpr int kScriptCallArgumentsMax = 128;
 inline constexpr std::size_t kScriptReplyBytesMax = 32 * 1024;
 /// Maximum number of nested arrays in a reply.
 inline constexpr int kScriptReplyDepthMax = 8;
-/// Grace period at the start of each script run. It does not count toward the time limits below.
+/// Each script may run for this long before its time starts to count toward the time limits.
 inline constexpr std::chrono::microseconds kScriptTimeFree{100};
 /// Maximum processor time for one script run, and for all script runs within one second.
 inline constexpr std::chrono::milliseconds kScriptTimeMax{5};

@@ -19,7 +19,8 @@ constexpr std::int64_t kSecond = 1'000;
 
 LockReply integer_reply(std::int64_t value) { return value; }
 
-/// Parses a time to live, given in `unit_ms`. Returns 0 if the time is not positive.
+/// Parses a time to live and multiplies it by `unit_ms` to get milliseconds. Returns 0 if the time
+/// is not positive.
 Result<std::uint64_t> parse_ttl_ms(std::string_view text, std::int64_t unit_ms) {
   const std::optional<std::int64_t> ttl = parse_integer(text);
   if (!ttl) return Error{"ERR value is not an integer or out of range"};
@@ -56,7 +57,7 @@ Result<SetOptions> parse_set_options(Arguments given) {
   return options;
 }
 
-/// Returns false if the condition in `options` does not hold.
+/// Sets the lock. Returns false, and changes nothing, if the NX or XX condition does not hold.
 Result<bool> put_lock(std::string_view name, std::string_view token, const SetOptions& options,
                       lock::Draft& draft) {
   if (token.empty() || token.size() > lock::kTextBytesMax) {
@@ -136,7 +137,8 @@ Status check_lock_keys(Arguments keys, lock::Draft& draft, access::Principal& pr
     if (!draft.has_room_for(key)) {
       return Error{"ERR a script may use at most " + std::to_string(lock::kStepsMax) + " locks"};
     }
-    // Read the lock now, so that has_room_for() counts it when the next key is checked.
+    // Reading the lock adds it to the draft, so that the has_room_for() check of the next key
+    // counts it.
     if (keys.size() > 1) draft.owner(key);
   }
   return {};

@@ -14,8 +14,8 @@ namespace {
 
 /// Maximum size of a line that contains a count or a length, including the newline.
 constexpr std::size_t kNumberLineBytes = 32;
-/// Number of bytes to copy to the buffer at a time. It is small, so that little is copied beyond
-/// the end of the request.
+/// Number of bytes to copy into the buffer at a time. Kept small, to avoid copying much data that
+/// belongs to the next request.
 constexpr std::size_t kPieceBytes = 256;
 /// Buffers that have grown beyond this size are freed after use.
 constexpr std::size_t kBytesKept = 4096;

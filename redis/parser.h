@@ -57,8 +57,7 @@ class Parser {
   enum class Expected : std::uint8_t { kAny, kCount, kLength, kData, kInline };
   enum class Step : std::uint8_t { kMore, kWhole, kWrong };
 
-  /// Continues to parse the request at the start of `text`, from the position that the last call
-  /// has reached.
+  /// Parses the request at the start of `text`, resuming where the previous call stopped.
   Step scan(std::string_view text);
   Step scan_count(std::string_view text);
   Step scan_length(std::string_view text);
@@ -82,7 +81,7 @@ class Parser {
   Expected expected_ = Expected::kAny;
   /// Offset up to which the current request has been parsed.
   std::size_t at_ = 0;
-  /// For an inline command: there is no newline before this position.
+  /// Offset at which to resume searching for the newline that ends an inline command.
   std::size_t searched_ = 0;
   std::size_t arguments_left_ = 0;
   std::size_t length_ = 0;

@@ -90,8 +90,8 @@ void Pipeline::write(const Slot& slot, std::string& out) {
   reply_run(slot.asked.shape, slot.done, slot.times, writer);
 }
 
-/// Adds a slot's requests to the metrics. If the slot holds several identical requests, the last
-/// few may have been refused.
+/// Adds a slot's requests to the metrics. A slot can hold several identical requests, some of which
+/// may have succeeded while the rest were refused.
 void Pipeline::count(const Slot& slot, metrics::Requests& requests,
                      metrics::Clock::time_point now) {
   const std::uint32_t done = slot.state == Slot::State::kNumbers ? slot.done.times : slot.times;

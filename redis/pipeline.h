@@ -19,7 +19,7 @@ class Pipeline {
   /// Adds a request that arrived at `now` and has not been passed to the service yet. Returns its
   /// position in the queue (`place` in the functions below).
   std::uint64_t push(ParsedCommand asked, Protocol protocol, metrics::Clock::time_point now);
-  /// Adds a request that is answered later, but not by the service.
+  /// Adds a request that will be answered later without a call to the ticket service.
   std::uint64_t push_waiting(Protocol protocol);
   /// Adds a reply that is complete already.
   void push_written(std::string bytes);
@@ -28,7 +28,7 @@ class Pipeline {
   std::uint64_t begin() const { return ring_.end() - ring_.size(); }
   std::uint64_t end() const { return ring_.end(); }
 
-  // The following functions require a pending request.
+  // In the following functions, `place` must refer to a request that has not been answered yet.
   bool is_asked(std::uint64_t place) { return ring_.at(place).state == Slot::State::kAsked; }
   /// Returns true if the request only reads. Requires is_asked().
   bool reads(std::uint64_t place) { return only_reads(ring_.at(place).asked); }
@@ -47,7 +47,8 @@ class Pipeline {
   Shape shape(std::uint64_t place) { return ring_.at(place).asked.shape; }
   /// Returns the Redis Cluster slot of the request's key. Call take_asked() first.
   std::uint16_t key_slot(std::uint64_t place) { return ring_.at(place).key_slot; }
-  /// Returns the name of the request's sequence. Valid from take_asked() until the answer.
+  /// Returns the name of the request's sequence. Call this after take_asked(), and before the
+  /// request is answered.
   const std::string& sequence(std::uint64_t place) { return ring_.at(place).text; }
   const metrics::Request& counted(std::uint64_t place) { return ring_.at(place).counted; }
   /// Sets the request's outcome for the metrics. The default is success.
@@ -89,7 +90,7 @@ class Pipeline {
     std::uint32_t times = 1;
     ticket::Done done;
     metrics::Request counted;
-    /// The part of held_bytes_ for this slot.
+    /// This slot's share of Pipeline::held_bytes_.
     std::size_t held_bytes = 0;
     ParsedCommand asked;
     /// The sequence name while the request is pending, or the complete reply in state kWritten.

@@ -70,7 +70,8 @@ std::string redirect_address(const Address& address);
 /// Returns the Redis Cluster slot of a key, which is based on the key's CRC16. If the key has a
 /// non-empty hash tag ("{...}"), only the tag is hashed.
 std::uint16_t key_slot(std::string_view key);
-/// Returns the ClusterView that a CLUSTER command asks for. Answers other subcommands directly.
+/// For CLUSTER SLOTS, SHARDS and NODES, returns the view to send later. For all other subcommands,
+/// writes the reply immediately.
 std::variant<std::monostate, ClusterView> reply_cluster(Arguments arguments,
                                                         const Surroundings& around,
                                                         ReplyWriter& reply);

@@ -18,8 +18,8 @@ std::string quoted(std::string_view name) {
   return "'" + std::string(name.substr(0, kShownBytesMax)) + "'";
 }
 
-/// Returns true for names without spaces and control characters, because clients split the lines of
-/// CLIENT LIST at spaces.
+/// Returns true if the name is short enough and has only visible ASCII characters. Spaces are not
+/// allowed because they separate the fields of CLIENT LIST.
 bool is_client_name(std::string_view name) {
   return name.size() <= kNameBytesMax &&
          std::all_of(name.begin(), name.end(), [](char c) { return c > ' ' && c <= '~'; });
@@ -34,8 +34,8 @@ std::string bad_client_name(const std::string& what) {
 /// The user name that clients send if they only have a password.
 constexpr std::string_view kAnyUser = "default";
 
-/// Authenticates the caller. Returns the error reply, or nullopt after success. Without an access
-/// file, the default user may have any password.
+/// Authenticates the caller. Returns nullopt on success, and the error reply otherwise. Without an
+/// access file, any password is accepted for the default user.
 std::optional<std::string_view> fault_of(std::string_view user, std::string_view password,
                                          access::Principal& principal) {
   constexpr std::string_view kWrong =

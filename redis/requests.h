@@ -20,9 +20,9 @@ namespace ticketd::redis {
 enum class Shape : std::uint8_t {
   /// The number as a simple string, such as "+42".
   kSimple,
-  /// The first number.
+  /// The first number that was issued.
   kNumber,
-  /// The first and the last number.
+  /// The first and the last number that were issued.
   kRange,
   /// The last number of one sequence, or -1.
   kLast,
@@ -35,7 +35,7 @@ enum class ClusterView : std::uint8_t { kSlots, kShards, kNodes };
 
 class Transaction;
 
-/// A command inside MULTI. If this node leads, the reply is QUEUED.
+/// A command inside MULTI. The leader answers it with QUEUED.
 struct Queued {
   std::shared_ptr<Transaction> transaction;
   /// Slot of the key, for redirects.
@@ -52,7 +52,7 @@ struct LockCall;
 /// A lock command or a script.
 struct Locking {
   std::shared_ptr<LockCall> call;
-  /// See bytes_at_most().
+  /// Upper bound for the memory of this request and its reply.
   std::size_t bytes = 0;
 };
 

@@ -39,8 +39,8 @@ class ScriptTimer {
     script_time_ += spent;
     second_time_ += spent;
     if (script_time_ >= kScriptTimeMax) return Verdict::kScriptTooSlow;
-    // Apply the shared limit only to slow scripts. A fast one can get here if the thread was
-    // preempted.
+    // The per-second limit applies only to slow scripts. A fast script can reach this point if the
+    // thread was preempted.
     const bool is_slow = script_time_ >= kScriptTimeFree;
     return is_slow && second_time_ >= kScriptTimePerSecondMax ? Verdict::kAllTooSlow
                                                               : Verdict::kGoOn;

@@ -24,8 +24,8 @@ class Scripts {
   /// A shared pointer, so that a pending request can still run a script that the cache has evicted.
   using Bytecode = std::shared_ptr<const std::string>;
 
-  /// Compiles and caches a script, unless it is cached already. If load() or find() fails, the
-  /// error message is the complete error reply.
+  /// Compiles and caches a script, unless it is cached already. Error messages from load() and
+  /// find() can be sent to the client as they are.
   Result<Bytecode> load(std::string_view source);
   /// `digest` has 40 hexadecimal digits.
   Result<Bytecode> find(std::string_view digest);
@@ -37,7 +37,8 @@ class Scripts {
  private:
   struct Cached {
     Bytecode bytecode;
-    /// The value of uses_ at the last use.
+    /// Value of the counter uses_ when this script was last used. The lowest value is evicted
+    /// first.
     std::uint64_t used = 0;
   };
 

@@ -29,9 +29,9 @@ void Server::start(ticket::Service& service, Operations& operations, Transact tr
   serve::Server::start();
 }
 
-/// Runs a lock transaction. If it completes immediately, as a script without locks does, `done` is
-/// postponed to the next turn of the event loop. Otherwise a long pipeline of such scripts could
-/// delay the heartbeats.
+/// Runs a lock transaction. A script that uses no locks completes immediately, and a long pipeline
+/// of such scripts could delay heartbeats. So if a transaction completes immediately, `done` is
+/// postponed to the next turn of the event loop.
 void Server::transact(std::function<bool(lock::Draft&)> attempt, lock::Done done) {
   const auto has_returned = std::make_shared<bool>(false);
   transact_(std::move(attempt),

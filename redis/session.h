@@ -15,7 +15,6 @@ namespace ticketd::redis {
 struct Session {
   std::uint64_t id = 0;
   Protocol protocol = Protocol::kResp2;
-  /// May be empty.
   std::string name;
   std::string library;
   std::string library_version;

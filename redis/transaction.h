@@ -45,7 +45,6 @@ class Transaction {
   /// is true, and take_lookup() if reads() is true.
   std::vector<ticket::Request> take_requests();
   ticket::Lookup take_lookup();
-  /// Unlike take_requests() and take_lookup(), these accessors do not move anything out.
   const std::vector<ticket::Request>& requests() const { return requests_; }
   const ticket::Lookup& lookup() const { return lookup_; }
 
@@ -56,7 +55,7 @@ class Transaction {
   void reply(ReplyWriter& writer) const;
 
  private:
-  /// One command, or a run of equal ones.
+  /// One command, or several consecutive identical commands.
   struct Part {
     /// Writes the reply to a command that does not need the service. Null for other commands.
     using Reply = void(const Part& part, ReplyWriter& writer);
