@@ -90,8 +90,8 @@ Connection::Connection(serve::Connection& connection, Owner& owner)
 
 Connection::~Connection() { leave_tree(); }
 
-/// Detaches from the session. If the client has no permission for the tree and has never used it,
-/// the session expires early, so that unauthenticated clients cannot pile up sessions.
+/// Detaches from the session. The session expires early if the client has no permission for the
+/// tree and has never used the tree. This keeps unauthenticated clients from piling up sessions.
 void Connection::leave_tree() {
   if (stage_ != Stage::kEntering && stage_ != Stage::kServing) return;
   owner_.tree().leave(*this, is_unused_ && !principal_.may(access::Permission::kTree));
@@ -165,12 +165,13 @@ void Connection::write_ready(std::string& out) {
     out.append(ready_);
     ready_.clear();
   }
-  // Continue with requests that were waiting for room.
+  // Resume the requests that were waiting for space in the output buffer.
   if (stage_ == Stage::kServing && !queue_.empty()) advance();
 }
 
 std::size_t Connection::message_bytes(std::string_view out) const {
-  // The answer to a four-letter word is text without a length, and nothing follows it.
+  // The answer to a four-letter command has no length prefix. It is the only message in `out`, so
+  // limit the result to the size of `out`.
   return std::min(out.size(), kLengthBytes + length_of(out));
 }
 
@@ -207,9 +208,9 @@ void Connection::greet(std::string_view frame) {
   std::optional<Greeting> greeting = read_greeting(frame);
   if (!greeting) return end(kNoGreeting);
   tree::Tree& tree = owner_.tree();
-  // Refuse a client that has seen a newer state than this node has. For a resumed session, this
-  // check is left to on_attached(), so that a client of a deleted cluster is told "session expired"
-  // instead of being refused.
+  // Refuse a new session if the client has seen a newer zxid than this node. For a resumed session,
+  // on_attached() makes this check later, so that a client of a deleted cluster gets "session
+  // expired" instead of a refusal.
   if (greeting->session == 0 && tree.zxid() > 0 &&
       greeting->last_zxid_seen > static_cast<std::int64_t>(tree.zxid())) {
     return end(kHasSeenMore);
@@ -322,8 +323,8 @@ bool Connection::start_write(Request& request) {
     }
   }
   if (!refused && !owner_.tree().write(*this, std::move(written->changes))) {
-    // The write became too large when the ACL scheme `auth` was expanded to the client's
-    // identities.
+    // The write is too large for a log entry. That can happen when the ACL scheme `auth` is
+    // expanded to the client's identities.
     refused = tree::Code::kBadArguments;
   }
   if (refused) {

@@ -27,10 +27,12 @@
 namespace ticketd::zookeeper {
 
 /// Handles one client's requests, which take effect and are answered in order. Consecutive writes
-/// run in parallel. A read waits until all earlier writes are applied here, and must not see later
-/// writes. Most reads may need the disk, so they block later requests. The exception is a
-/// "deferred" read of a single small node: later writes are sent without waiting, and the read is
-/// answered together with the write before it.
+/// run in parallel. A read waits until this member has applied all earlier writes, and must not see
+/// later writes.
+///
+/// A read normally blocks later requests, because it may need the disk. But a read of a single
+/// small node can be "deferred": later writes are sent without waiting, and the read is answered
+/// together with the write before it.
 class Connection final : public serve::Protocol, private tree::Client {
  public:
   /// The interface that a connection uses to call its server.
@@ -41,9 +43,9 @@ class Connection final : public serve::Protocol, private tree::Client {
     virtual std::uint64_t next_number() = 0;
     virtual Counters& counters() = 0;
     virtual metrics::Requests& counted_requests(serve::Transport transport) = 0;
-    /// May be null.
+    /// Returns the log for slow requests, or null if there is none.
     virtual serve::SlowRequests* slow_requests() = 0;
-    /// Answers a four-letter word (is_word), immediately or later.
+    /// Answers a four-letter command, such as `ruok`. `done` may be called immediately or later.
     virtual void answer_word(std::string_view word, std::function<void(std::string)> done) = 0;
     /// Credentials of the super user. Empty if there is none.
     virtual const std::string& super() const = 0;
@@ -142,12 +144,13 @@ class Connection final : public serve::Protocol, private tree::Client {
   template <class Write>
   void answer_with(Write write);
 
-  // connection_deferred.cpp
-  /// Returns false if later requests must wait for this read.
+  // Defined in connection_deferred.cpp.
+  /// Tries to defer the read. Returns false if later requests must wait for it.
   bool defer_read(Request& request);
 
-  // connection_reads.cpp: requests that change nothing
-  /// `find` is set for a deferred read, which must use it instead of `reader_`.
+  // Defined in connection_reads.cpp.
+  /// Starts a request that changes nothing. A deferred read passes `find`, which is then used
+  /// instead of `reader_`.
   void start_read(const Request& request, const tree::FindNode& find = {});
   void get_data(const Read& read, const tree::FindNode& find);
   void exists(const Read& read, const tree::FindNode& find);
@@ -192,8 +195,8 @@ class Connection final : public serve::Protocol, private tree::Client {
   std::string ready_;
   std::deque<Request> queue_;
   std::size_t queued_bytes_ = 0;
-  /// Number of requests at the front of queue_ that are pending writes or deferred reads. The first
-  /// of them is a write.
+  /// Number of requests at the front of queue_ that are in progress: a write, followed by further
+  /// writes or deferred reads.
   std::size_t sent_ = 0;
   /// Number of deferred reads in queue_. At most kDeferredReadsMax.
   std::size_t deferred_ = 0;

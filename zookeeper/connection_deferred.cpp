@@ -8,8 +8,8 @@ namespace ticketd::zookeeper {
 
 namespace {
 
-/// Maximum number of deferred reads per connection. Bounds the memory for their answers, which are
-/// produced even if the client has stopped reading, and can each reach the maximum node size.
+/// Maximum number of deferred reads per connection. This limits memory use, because the reads are
+/// answered even if the client has stopped reading, and each answer can be as large as a node.
 constexpr std::size_t kDeferredReadsMax = 16;
 static_assert(kDeferredReadsMax * kFrameBytesMax <= kUnreadBytesMax / 2);
 
@@ -40,8 +40,9 @@ bool Connection::defer_read(Request& request) {
   return true;
 }
 
-/// Answers the deferred reads that are queued right after the write that was just answered. They
-/// see the tree as of that write, so later operations in the same entry trigger their watches.
+/// Answers the deferred reads that directly follow the write that was just answered. These reads
+/// see the tree as it was right after that write. Later operations in the same entry can therefore
+/// trigger the watches that the reads set.
 void Connection::on_operation(const tree::FindNode& find) {
   // Suppress advance() during the loop. on_settled() calls it afterward.
   const bool was_advancing = std::exchange(advancing_, true);

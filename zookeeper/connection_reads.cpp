@@ -15,8 +15,8 @@ using tree::Code;
 
 namespace {
 
-/// Returns the identity of a user in ACLs. The identity does not depend on the user's token or
-/// certificate, which may change. It cannot collide with the digest of a password.
+/// Returns the identity that represents a user in ACLs. It stays the same when the user's token or
+/// certificate changes, and it never equals the digest of a password.
 tree::Identity identity_of(const access::User& user) { return {"digest", user.name + ":ticketd"}; }
 
 }  // namespace
@@ -216,8 +216,8 @@ void Connection::read_on(const std::shared_ptr<MultiRead>& multi) {
   while (std::exchange(multi->answered, false)) {
     if (multi->next == 0) multi->events = events_;
     if (multi->next == multi->reads.size()) {
-      // The client received an event while a read was waiting for the disk. The answer must not be
-      // older than that event, so start again.
+      // If the client received an event while a read was waiting for the disk, start again. The
+      // answer must not be older than that event.
       if (multi->events != events_) {
         multi->next = 0;
         multi->results.clear();
@@ -268,7 +268,7 @@ void Connection::read_on(const std::shared_ptr<MultiRead>& multi) {
 void Connection::set_watches(jute::Reader& in, bool persistent_too) {
   struct Wanted {
     std::string path;
-    /// Index of the list that contained this path. A request has up to five lists.
+    /// Which of the request's lists the path came from. Each kind of watch has its own list.
     int list = 0;
   };
   const auto since = static_cast<tree::Zxid>(in.i64());

@@ -22,15 +22,15 @@ inline constexpr std::size_t kUnauthenticatedFrameBytesMax = 64 << 10;
 /// Maximum number of identities per connection. Limited because every write includes all of them.
 inline constexpr std::size_t kIdentitiesMax = 20;
 inline constexpr std::size_t kCredentialBytesMax = 512;
-/// Maximum size of the answers and events that a client has not read. Beyond it, the connection is
-/// closed.
+/// A connection is closed if its client leaves more than this many bytes of answers and events
+/// unread.
 inline constexpr std::size_t kUnreadBytesMax = 32 << 20;
 /// Maximum size of the answer to a multi-read request. Once it is exceeded, the remaining reads
 /// fail.
 inline constexpr std::size_t kMultiReadBytesMax = 4 << 20;
 
-/// These timeouts are longer than any session timeout. So if a client stops sending or reading, its
-/// session expires before its connection is closed.
+/// The connection timeouts are longer than any session timeout. So if a client stops sending or
+/// reading, its session expires before its connection is closed.
 inline serve::Limits default_limits() {
   serve::Limits limits;
   limits.output_bytes = 2 << 20;

@@ -15,7 +15,7 @@ namespace ticketd::zookeeper {
 inline constexpr std::int32_t kEventXid = -1;
 
 void put_stat(jute::Writer& out, const tree::Stat& stat);
-/// `masked` hides the hashes in digest identities.
+/// Writes an ACL. If `masked` is true, hides the password hashes in `digest` identities.
 void put_acl(jute::Writer& out, const tree::Acl& acl, bool masked);
 void put_header(jute::Writer& out, std::int32_t xid, tree::Zxid zxid, tree::Code code);
 
@@ -32,7 +32,8 @@ void append_written(std::string& out, std::int32_t xid, const tree::Outcome& out
 /// Writes the header of one part of the answer to a multi, or its end marker.
 void put_part(jute::Writer& out, Op op, tree::Code code);
 void put_end(jute::Writer& out);
-/// Writes a part that contains an error. The format has the error code twice.
+/// Writes the result of a failed part of a multi. The protocol repeats the error code in the header
+/// and the body.
 void put_failed_part(jute::Writer& out, tree::Code code);
 
 }  // namespace ticketd::zookeeper

@@ -73,8 +73,8 @@ Change read_create(Op op, jute::Reader& in, const tree::Identities& client) {
   if (!has_form_of_path(change.path)) return Refuse{Code::kBadArguments};
   auto accepted = tree::accept_acl(acl, client);
   if (!accepted) return Refuse{Code::kInvalidAcl};
-  // For a sequential node, check the length with the longest possible suffix. One digit is enough
-  // to check the syntax.
+  // A sequential node gets a numeric suffix. Check the path's length with the longest possible
+  // suffix, and its syntax with a one-digit suffix.
   if (change.path.size() + (mode->sequential ? kDigitsMax : 0) > tree::kPathBytesMax ||
       !tree::is_valid_path(mode->sequential ? change.path + '0' : change.path)) {
     return Refuse{Code::kBadArguments};

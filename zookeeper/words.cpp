@@ -32,7 +32,8 @@ std::string decimal(double number) {
   return short_form;
 }
 
-/// Returns a ZooKeeper version, because tools use it to decide which commands to send.
+/// Returns a version that looks like ZooKeeper's, because tools use it to decide which commands to
+/// send.
 std::string version(const Facts& facts) {
   return "3.8.0-ticketd-" + facts.version + ", built on unknown";
 }
@@ -137,7 +138,7 @@ std::string say_watches(const Facts& facts) {
          " paths\nTotal watches:" + std::to_string(facts.watches) + "\n";
 }
 
-/// Writes each heading with its lines below it.
+/// Formats the groups as text: each heading is followed by its lines, indented with a tab.
 std::string grouped(const std::map<std::string, std::vector<std::string>>& groups) {
   std::string text;
   for (const auto& [heading, lines] : groups) {

@@ -23,7 +23,7 @@ class Reader {
   std::optional<std::string> buffer();
   /// Reads null as an empty string, because some clients encode empty strings as null.
   std::string text();
-  /// Number of items that follow. Null counts as 0.
+  /// Reads the number of items in a list. Returns 0 for a null list.
   std::size_t count();
 
   void fail();
