@@ -88,7 +88,7 @@ void Counter::propose() {
 }
 
 void Counter::applied(services::LogPosition place, const services::Command* command) {
-  // machine() decoded the command, so it is an Add.
+  // The cast is safe because machine() decoded the command.
   const auto* add = static_cast<const Add*>(command);
   proposer_.applied(place,
                     add != nullptr ? std::span(add->counts()) : std::span<const std::uint64_t>());

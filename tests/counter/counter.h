@@ -62,7 +62,7 @@ struct Traits {
 
 class Counter : public services::Service {
  public:
-  /// Can be called on any member.
+  /// Adds `amount` to the counter. Works on any member, not only on the leader.
   void add(std::uint64_t amount, std::function<void(Traits::Answer)> done) {
     proposer_.forward(machine_, amount, std::move(done));
   }

@@ -14,8 +14,8 @@ namespace ticketd::redis {
 
 using Words = std::vector<std::string>;
 
-/// The parsed requests. `end` is empty on success, "!" plus the message after an error, and "..."
-/// if the last request is incomplete.
+/// The parsed requests, and how parsing ended. `end` is empty on success. It is "!" followed by the
+/// message after an error, and "..." if the last request is incomplete.
 struct Read {
   std::vector<Words> requests;
   std::string end;
@@ -23,15 +23,15 @@ struct Read {
   bool operator==(const Read&) const = default;
 };
 
-/// Parses a first piece of `first` bytes, then pieces of `size` bytes. Takes up to two repeats of a
-/// request at a time, like a connection does.
+/// Feeds the input to a parser in pieces: `first` bytes, then `size` bytes at a time. Like a
+/// connection, it also calls take_repeats(), with a limit of two copies.
 inline Read parse_all(std::string_view bytes, std::size_t first, std::size_t size,
                       const RequestLimits& limits = {}) {
   Parser parser(limits);
   Read read;
   std::size_t piece = first;
   while (!bytes.empty()) {
-    // Copied, so that AddressSanitizer detects reads beyond the piece.
+    // Copy the piece, so that AddressSanitizer detects reads beyond its end.
     const std::string_view taken = bytes.substr(0, piece);
     const std::vector<char> copy(taken.begin(), taken.end());
     bytes.remove_prefix(copy.size());

@@ -73,7 +73,7 @@ TEST_CASE("an array with anything but bulk strings is refused") {
   check_wrong("*1\r\n\r\n", "expected '$', got '?'");
 }
 
-TEST_CASE("a number with too many digits is refused before its line ends") {
+TEST_CASE("a length with too many digits is refused without waiting for the end of the line") {
   check_wrong("*" + std::string(31, '1'), "too big mbulk count string");
   check_wrong("*1\r\n$" + std::string(31, '1'), "too big bulk count string");
 }

@@ -25,7 +25,7 @@ void check_both(const Write& write, const std::string& expected) {
   CHECK(in(Protocol::kResp3, write) == expected);
 }
 
-TEST_CASE("a change gets an error if there is no leader") {
+TEST_CASE("a write gets a CLUSTERDOWN error if there is no leader") {
   const std::string expected = "-CLUSTERDOWN No Raft leader\r\n";
   check_both(
       [](ReplyWriter& reply) {

@@ -15,8 +15,7 @@ std::string needs_token(const std::string& action) {
   return "-NOAUTH a token is required to " + action + ": send it with AUTH\r\n";
 }
 
-/// A server whose only user, `web`, may take and read numbers of sequences whose names begin with
-/// `orders`.
+/// A server with a single user, `web`. That user may use only the sequences that match `orders*`.
 struct GuardedServer : ServerFixture {
   GuardedServer() {
     install("take:orders* read:orders*");

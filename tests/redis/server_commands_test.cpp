@@ -21,7 +21,7 @@ TEST_CASE_FIXTURE(ServerFixture, "PING and ECHO reply as in Redis") {
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "the error for an unknown command has its name, without line breaks") {
+                  "an unknown command's name is quoted in the error, without line breaks") {
   CHECK(exchange("FOO a b\r\n") == "-ERR unknown command 'FOO'\r\n");
   CHECK(exchange("*1\r\n$5\r\nA\r\n+B\r\n") == "-ERR unknown command 'A  +B'\r\n");
   CHECK(exchange(std::string(1000, 'x') + "\r\n") ==

@@ -21,7 +21,8 @@ struct ForwardingFixture : ServerFixture {
   }
 };
 
-TEST_CASE_FIXTURE(ForwardingFixture, "a forwarding follower serves takes, reads and transactions") {
+TEST_CASE_FIXTURE(ForwardingFixture,
+                  "a follower with --redis-forward serves tickets, reads and transactions") {
   CHECK(exchange("TICKET a\r\nTICKET a\r\nTICKET.GET a\r\n") == ":0\r\n:1\r\n:1\r\n");
   CHECK(exchange("MULTI\r\nTICKET a\r\nTICKET b\r\nEXEC\r\n") ==
         "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:2\r\n:0\r\n");

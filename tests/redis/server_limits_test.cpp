@@ -49,7 +49,7 @@ TEST_CASE_FIXTURE(ServerFixture, "an HTTP request is refused before its body is 
   CHECK_FALSE(service.changed);
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "a connection above the limit gets an error") {
+TEST_CASE_FIXTURE(ServerFixture, "a new client gets an error if the connection limit is reached") {
   start_limited({.connections = 2});
   auto first = connect();
   auto second = connect();

@@ -15,7 +15,7 @@ TEST_CASE_FIXTURE(ServerFixture, "pipelined requests run concurrently, and are a
   service.hold = true;
   start();
   auto client = connect();
-  // Adjacent requests differ in their bytes, so that they are not combined.
+  // Alternate between two encodings of TICKET, so that the server does not combine the requests.
   client->send(repeated(kTicket + "TICKET\r\n", 500));
   REQUIRE(until([&] { return service.waiting.size() == 1000; }));
   for (std::size_t i = 1000; i > 1; --i) {
@@ -52,7 +52,7 @@ TEST_CASE_FIXTURE(ServerFixture, "identical adjacent requests are combined") {
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "identical requests are refused once the sequence has reached its last number") {
+                  "identical requests succeed until the sequence runs out, then are refused") {
   service.answer = ticket::Done{.first = 7, .count = 1, .times = 2};
   CHECK(
       exchange(repeated("TICKET a\r\n", 3)) ==
@@ -98,7 +98,7 @@ TEST_CASE_FIXTURE(ServerFixture,
   loop.poll();
   CHECK(service.queries_waiting.empty());
   takes[0](ticket::Done{0, 1});
-  // Both reads run concurrently. The third take starts once both are answered.
+  // The two reads run concurrently. The third ticket request waits until both are answered.
   REQUIRE(service.queries_waiting.size() == 2);
   CHECK(service.waiting.empty());
   auto reads = std::exchange(service.queries_waiting, {});

@@ -17,7 +17,7 @@ TEST_CASE_FIXTURE(ServerFixture, "TICKET returns the next number as a simple str
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "TICKET KEY returns an integer, and with COUNT the first and last number") {
+                  "TICKET KEY returns an integer, and adding COUNT makes it return a range") {
   CHECK(exchange("TICKET a\r\nTICKET a\r\nticket a count 10\r\nTICKET a COUNT 1\r\n") ==
         ":0\r\n:1\r\n*2\r\n:2\r\n:11\r\n*2\r\n:12\r\n:12\r\n");
 }

@@ -111,7 +111,7 @@ TEST_CASE_FIXTURE(ServerFixture, "a follower redirects each command, and aborts 
   CHECK(service.changed_together.empty());
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "a transaction waits as a whole while no leader is known") {
+TEST_CASE_FIXTURE(ServerFixture, "all commands of a transaction wait until a leader is known") {
   service.hold_leader = true;
   start();
   auto client = connect();

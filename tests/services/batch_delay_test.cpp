@@ -28,13 +28,13 @@ TEST_CASE("the batch delay ends once every client that was just answered has sen
   CHECK_FALSE(batch_delay.wait(after(150)));
   batch_delay.proposed();
   CHECK_FALSE(batch_delay.until());
-  // Do not wait for the clients of the proposed entry: they cannot send more requests until they
-  // have been answered.
+  // The next entry is not delayed, because the other clients are still waiting for their answers
+  // and cannot send more requests.
   batch_delay.came(after(200), 1);
   CHECK_FALSE(batch_delay.wait(after(200)));
 }
 
-TEST_CASE("requests that arrive while no entry can be proposed shorten the next batch delay") {
+TEST_CASE("the batch delay does not wait for requests that arrived before it began") {
   BatchDelay batch_delay;
   batch_delay.answered(64);
   batch_delay.stop();
@@ -73,10 +73,10 @@ TEST_CASE("the batch delay ends when requests stop arriving, or when it reaches 
   CHECK(slow.wait(after(now)));
 }
 
-TEST_CASE("the batch delay is used less often while it gains nothing, and resumes once it helps") {
+TEST_CASE("the batch delay backs off after useless waits, and resumes after a useful one") {
   BatchDelay batch_delay;
-  /// Returns the number of entries up to and including the next delayed one. If `useless` is set,
-  /// no requests arrive during the delay.
+  /// Proposes entries until one is delayed, and returns how many were proposed. If `useless` is
+  /// set, no requests arrive during the delay.
   const auto entries_until_wait = [&](bool useless) {
     for (int entries = 1;; ++entries) {
       batch_delay.answered(2);

@@ -49,7 +49,7 @@ struct Members : replica::testing::Cluster {
     loop.poll();
   }
 
-  /// Returns false if `done` does not hold within a minute of the members' time.
+  /// Runs the cluster until `done` returns true. Returns false after a minute of virtual time.
   template <class Done>
   bool run_until(Done done) {
     const raft::Time end = world.now() + 60'000'000;

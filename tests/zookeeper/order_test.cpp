@@ -39,7 +39,7 @@ class OneAtATime {
  public:
   explicit OneAtATime(const History& history) : history_(history) {}
 
-  /// Runs the step at position `zxid` in the history. `zxid` comes from the server's actual answer.
+  /// Runs the step in the model, at the point in the history where the real server ran it (`zxid`).
   void carry_out(std::int32_t xid, const Step& step, std::int64_t zxid) {
     // No request may take effect before an earlier request of the same client.
     RC_ASSERT(zxid >= zxid_);
@@ -105,7 +105,7 @@ struct Pipeline {
     }
   }
 
-  /// Reads up to the last answer, and adds the successful writes to `history`.
+  /// Receives the answers to all steps, and adds the successful writes to `history`.
   void receive(History& history) {
     while (zxids.size() < steps.size()) {
       const Message message = client.receive().value();
@@ -225,7 +225,7 @@ TEST_CASE("a deferred read returns no data if the client loses its permission wh
   client.set("/a", "first");
   const std::int32_t read = client.send(Op::kGetData, "/a");
   client.set("/a", "second");
-  // Virtual time stands still, so neither write is committed.
+  // Neither write is committed, because virtual time does not advance here.
   REQUIRE(
       serve::testing::run_until(members.loop, [&] { return tree.request_counts().waiting == 2; }));
   options.guard->install(*access::parse_rules("* - observe", "file"));

@@ -69,7 +69,7 @@ TEST_CASE_FIXTURE(One, "an unknown request is refused, and ends the connection")
   CHECK(run_until([&] { return client.ended(); }));
 }
 
-TEST_CASE_FIXTURE(One, "each type of read has its own response") {
+TEST_CASE_FIXTURE(One, "each type of read is answered in its own response format") {
   make("/a");
   make("/a/b");
   make("/a/c");

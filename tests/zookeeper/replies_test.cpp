@@ -66,7 +66,7 @@ TEST_CASE("the response for an expired session has no timeout, id or password") 
                      "00000000000000000000000000000000"));
 }
 
-TEST_CASE("an event has its type and its path, and the zxid -1") {
+TEST_CASE("a watch event contains its type, its path, and a zxid of -1") {
   std::string out;
   append_event(out, {tree::Event::Kind::kDataChanged, "/a", {}});
   CHECK(out == bytes("0000001e ffffffff ffffffffffffffff 00000000 00000003 00000003 "
@@ -79,7 +79,7 @@ TEST_CASE("an error response is only a header") {
   CHECK(out == bytes("00000010 00000015 0000000000000005 ffffff9b"));
 }
 
-TEST_CASE("each type of write has its own response") {
+TEST_CASE("each type of write is answered in its own response format") {
   const tree::Outcome outcome{.zxid = 5, .results = {{Code::kOk, "/a", kStat}}};
   const std::string header = bytes("00000015 0000000000000005 00000000");
   const std::string path = bytes("00000002 '/a'");
@@ -97,8 +97,7 @@ TEST_CASE("each type of write has its own response") {
   CHECK(answer(refused, {Op::kCreate}) == bytes("00000010 00000015 0000000000000005 ffffff92"));
 }
 
-TEST_CASE(
-    "the response to a multi has a result for each change, and create2 is answered like create") {
+TEST_CASE("the response to a multi has one result per change, and reports create2 as create") {
   const tree::Outcome outcome{.zxid = 5,
                               .results = {{Code::kOk, "/a", kStat}, {Code::kOk, "", kStat}}};
   CHECK(answer(outcome, {Op::kCreate2, Op::kDelete}, true) ==

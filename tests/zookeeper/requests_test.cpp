@@ -127,7 +127,7 @@ TEST_CASE("each write request is parsed into the change that it describes") {
   }
 }
 
-TEST_CASE("a request that is truncated anywhere is malformed") {
+TEST_CASE("a truncated request is malformed, wherever it is cut off") {
   std::vector<Sample> samples = kSamples;
   samples.push_back({Op::kMulti, multi({{Op::kCheck, versioned("/a")}, kSamples[0]})});
   for (const Sample& sample : samples) {
@@ -159,7 +159,7 @@ TEST_CASE("the flags of a create request set the node's type, and must match the
     const auto change = std::get<tree::Create>(read_one(op, create("/a", c.flags, ttl_ms)));
     CHECK(change.kind == c.kind);
     CHECK(change.sequential == c.sequential);
-    // kCreate refuses the TTL flags, and kCreateTtl refuses all other flags.
+    // Flags for a TTL node are valid only with kCreateTtl, and kCreateTtl accepts no other flags.
     const bool fits = !has_ttl;
     CHECK(refusal(fits ? Op::kCreateTtl : Op::kCreate, create("/a", c.flags, 1)) ==
           Code::kBadArguments);
@@ -195,8 +195,8 @@ TEST_CASE("an invalid path is refused") {
     CHECK(refusal(Op::kSetData, set_data(path)) == Code::kBadArguments);
     CHECK(refusal(Op::kSetAcl, set_acl(path)) == Code::kBadArguments);
     CHECK(refusal(Op::kAdvance, advance_to(path, 0)) == Code::kBadArguments);
-    // ZooKeeper does not validate the path of a delete if it starts with '/'. It just reports that
-    // the node does not exist.
+    // For a delete, ZooKeeper only checks that the path starts with '/'. Any other invalid path is
+    // reported as a missing node.
     const bool is_absolute = path.starts_with('/');
     CHECK(refusal(Op::kDelete, versioned(path)) ==
           (is_absolute ? Code::kNoNode : Code::kBadArguments));

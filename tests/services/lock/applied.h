@@ -1,4 +1,4 @@
-// The lock service's state machine on records in memory.
+// Test helper that runs the lock service's state machine on in-memory records.
 #pragma once
 
 #include <cstdint>

@@ -58,7 +58,7 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("a repeated release gets the same answer until the lock has forgotten it") {
+TEST_CASE("a retried release succeeds again as long as the lock remembers the first one") {
   Applied locks;
   const Release release{"a", "ann", locks.after(Take{"a", "ann", kTtlMs}).number};
   CHECK(locks.verdict(release) == Verdict::kDone);

@@ -13,7 +13,7 @@ Request take(std::string sequence, std::uint64_t count, std::string key = {}) {
   return {Kind::kTake, std::move(sequence), count, std::move(key)};
 }
 
-/// A queue that returns batches.
+/// A request queue whose next_group() returns the requests as a batch.
 struct RequestQueue : Proposer::Queue {
   Batched next_group(std::uint64_t stamp_us, KeyLimits limits) {
     return to_batch(Proposer::Queue::next_group(), stamp_us, limits);
@@ -111,7 +111,7 @@ TEST_CASE("requests that must be atomic go into the same group, next to each oth
   CHECK(queue.expire(raft::Time(100)).size() == 3);
 }
 
-TEST_CASE("a full queue returns each request once, in order") {
+TEST_CASE("requests leave a full queue in order, without duplicates") {
   RequestQueue queue;
   std::vector<int> answered;
   for (std::size_t i = 0; i < RequestQueue::kMaxWaiting; ++i) {
@@ -158,7 +158,7 @@ TEST_CASE("a request with an earlier deadline expires before older requests") {
   CHECK_FALSE(queue.next_expiry());
 }
 
-TEST_CASE("takes are not merged across a request that has an idempotency key or a different kind") {
+TEST_CASE("two takes are not merged if an idempotent request or another change is between them") {
   RequestQueue queue;
   std::vector<int> answered;
   queue.add(take("a", 1), waiter(answered, 0));

@@ -147,10 +147,10 @@ TEST_CASE("a batch with invalid contents is refused") {
   SUBCASE("a count encoded in more bytes than necessary") {
     refusal(head + bytes({1, 1, 0, 1, 0x81, 0}));
   }
-  SUBCASE("a number of values that exceeds the size of the batch") {
+  SUBCASE("an operation that claims to have more values than fit into the batch") {
     refusal(head + bytes({1, 1, 0, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1, 1}));
   }
-  SUBCASE("more operations than the batch has bytes") {
+  SUBCASE("a batch that claims to have more operations than fit into it") {
     refusal(head + bytes({0xff, 0xff, 3, 1, 0, 1, 1}));
   }
   SUBCASE("a name that is too long") {

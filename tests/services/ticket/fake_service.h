@@ -67,13 +67,13 @@ class FakeService : public Service {
 
   services::Leader leader = services::LeaderHere{};
   bool hold_leader = false;
-  /// If set, calls wait until the test answers them. Otherwise they get `answer` or, if that is
-  /// unset, the real result.
+  /// If true, calls wait until the test answers them. If false, they are answered immediately: with
+  /// `answer` if it is set, and with the real result otherwise.
   bool hold = false;
   std::optional<Answer> answer;
   std::optional<GroupAnswer> answer_group;
   std::optional<QueryAnswer> query_answer;
-  /// The last numbers of the unnamed sequence and of the named ones.
+  /// Last number issued by the unnamed sequence (`last`) and by each named one (`sequences`).
   std::uint64_t last = 0;
   std::map<std::string, std::uint64_t> sequences;
   std::size_t forwarded = 0;

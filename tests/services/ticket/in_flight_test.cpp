@@ -16,7 +16,7 @@ using raft::Time;
 using services::LogPosition;
 using InFlight = services::InFlight<Traits>;
 
-/// Appends one letter for each answer: t(aken), n(ot done), u(nknown).
+/// Records each answer as a letter: 't' for taken, 'n' for not done, 'u' for unknown.
 struct Journal {
   std::string letters;
   Waiter waiter(std::uint64_t deadline) {
@@ -40,7 +40,7 @@ TEST_CASE("a proposal fails if an entry of a different term is applied at its in
   CHECK(in_flight.empty());
 }
 
-TEST_CASE("of two proposals at the same index, the one with the applied entry's term succeeds") {
+TEST_CASE("if two proposals share an index, only the one that was committed succeeds") {
   for (const bool newer : {false, true}) {
     Journal older, younger;
     InFlight in_flight;
@@ -110,7 +110,7 @@ TEST_CASE("a proposal counts toward the limit until all its requests are answere
   CHECK(in_flight.room() == InFlight::kMaxHeld);
 }
 
-TEST_CASE("a repeated request gets one answer that covers all its repetitions") {
+TEST_CASE("identical requests that share a waiter get one combined answer") {
   InFlight in_flight;
   std::vector<Answer> answers;
   const auto waiter = [&](std::uint32_t times) {

@@ -1,4 +1,4 @@
-// The busiest minute of the last day, as seen by all members together.
+// Tests how members track the peak rate of tickets, and how they combine their rates.
 #include "services/ticket/peak_rate.h"
 
 #include <doctest/doctest.h>

@@ -1,4 +1,4 @@
-// The ticket state machine on records in memory, for tests that apply log entries.
+// Test helper that runs the ticket state machine on in-memory records.
 #pragma once
 
 #include <cstdint>

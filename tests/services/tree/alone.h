@@ -59,7 +59,7 @@ class Alone : public services::Host {
   }
 
   raft::LogFormat format = raft::kNewestLogFormat;
-  /// Runs while a range is read from the disk.
+  /// Test hook that is called while a range of records is being read from the disk.
   std::function<void()> on_cache;
 
  private:

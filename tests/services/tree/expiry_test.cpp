@@ -55,7 +55,7 @@ TEST_CASE_FIXTURE(Fixture, "a silent session is reported repeatedly until it is 
   CHECK(pass(5 * kSecond).empty());
 }
 
-TEST_CASE_FIXTURE(Fixture, "each epoch of a session has its own timeout") {
+TEST_CASE_FIXTURE(Fixture, "a session's timeout is replaced when its client reconnects") {
   expiry.keep(now, 7, 1, 10'000);
   expiry.keep(now, 7, 2, 1'000);
   CHECK(pass(2 * kSecond).front() == Expiry::Silent{7, 2});
@@ -63,7 +63,7 @@ TEST_CASE_FIXTURE(Fixture, "each epoch of a session has its own timeout") {
   CHECK(pass(9 * kSecond).empty());
 }
 
-TEST_CASE_FIXTURE(Fixture, "a session does not expire because the process was suspended") {
+TEST_CASE_FIXTURE(Fixture, "session timeouts are paused while the process is suspended") {
   expiry.keep(now, 7, 1, 4'000);
   now = now + 100 * kSecond;
   CHECK(expiry.advance(now).empty());

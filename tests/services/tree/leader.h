@@ -15,7 +15,7 @@
 
 namespace ticketd::tree {
 
-/// Tuesday, December 22, 2026.
+/// The wall clock of the tests: December 22, 2026.
 inline constexpr std::uint64_t kNowMs = 1'797'900'000'000;
 
 struct Leader {
@@ -35,7 +35,7 @@ struct Leader {
   Tree tree;
 };
 
-/// A leader with a client.
+/// A Leader with helpers that act as a client.
 struct Used : Leader {
   std::uint64_t open() {
     REQUIRE(takes({encode(Open{std::string(kPasswordBytes, 'p'), 10'000})}));

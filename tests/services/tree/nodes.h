@@ -1,4 +1,4 @@
-// The tree's state machine on records in memory, for tests that apply log entries.
+// Test helper that runs the tree's state machine on in-memory records.
 #pragma once
 
 #include <cstddef>
@@ -54,9 +54,8 @@ struct Nodes {
     return apply({std::move(operation)}, time_ms).front();
   }
 
-  /// Opens a session.
   std::uint64_t open() { return apply_one(Open{std::string(kPasswordBytes, 'p'), 10'000}).session; }
-  /// Returns the session's next write.
+  /// Builds a Write with the session's next ordinal.
   Write write(std::uint64_t session, std::vector<Change> changes, Identities client = {}) {
     return {session, 1, ++ordinals[session], std::move(client), std::move(changes)};
   }

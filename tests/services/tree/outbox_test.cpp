@@ -27,7 +27,7 @@ struct Follower final : Alone {
   void answer(const LeaderReply& reply) { std::exchange(answers, {}).at(0)(reply); }
 
   services::Leader leader = services::LeaderThere{};
-  /// The operations of each call.
+  /// The operations that were sent to the leader, one list per call.
   std::vector<std::vector<std::string>> asked;
   std::vector<std::function<void(LeaderReply)>> answers;
 };
@@ -87,7 +87,8 @@ TEST_CASE_FIXTURE(Fixture, "a new leader gets all operations that are not applie
   CHECK(host.asked.back() == std::vector<std::string>{"b", "c"});
 }
 
-TEST_CASE_FIXTURE(Fixture, "a leader accepts its own operations without a call") {
+TEST_CASE_FIXTURE(Fixture,
+                  "the leader's own operations are queued directly, without a network call") {
   host.leader = services::LeaderHere{};
   takes = false;
   outbox.add("a");

@@ -7,7 +7,7 @@
 namespace ticketd::tree {
 namespace {
 
-TEST_CASE("a valid path has no empty names, and only characters that Java clients accept") {
+TEST_CASE("a path is invalid if it has an empty name or a character that Java clients refuse") {
   for (const char* path : {"/", "/a", "/a/b", "/...", "/\u00e9", "/a b", "/\uffef"}) {
     CAPTURE(path);
     CHECK(is_valid_path(path));

@@ -96,7 +96,7 @@ class Model {
   Code carry_out(std::uint64_t, const Advance& change) {
     const auto found = nodes.find(change.path);
     if (found == nodes.end()) return Code::kNoNode;
-    // Raise the counter as if that many children had been created and deleted.
+    // Raise the counter to change.number, as if children had been created and deleted again.
     while (found->second.creations < change.number) {
       ++found->second.creations;
       ++found->second.deletions;

@@ -22,7 +22,7 @@ TEST_CASE("the zxids of a new tree are integers that JavaScript represents exact
   CHECK(leader.tree.totals().time_ms == kNowMs);
 }
 
-TEST_CASE("a tree that is created one second later starts more than a million zxids higher") {
+TEST_CASE("the first zxid of a new tree grows by over a million per second of wall-clock time") {
   const auto zxid_founded_at = [](std::uint64_t time) {
     Alone host;
     Tree tree({.random = [] { return 7; }, .wall_clock_ms = [time] { return time; }});

@@ -71,7 +71,8 @@ TEST_CASE_FIXTURE(Fixture, "watches fire only for clients that may read the node
   CHECK(fire(Kind::kDataChanged, "/n", {{kRead, b.own.front()}}) == Clients{&b});
 }
 
-TEST_CASE_FIXTURE(Fixture, "a client that reaches its limit keeps its existing watches") {
+TEST_CASE_FIXTURE(Fixture,
+                  "a client that reaches the memory limit for watches keeps its existing watches") {
   const auto path = [](std::size_t number) {
     std::string made = "/" + std::to_string(number);
     made.resize(32'000, 'x');
