@@ -50,8 +50,8 @@ void Node::State::handle(MemberId from, const AppendRequest& request) {
   const std::span<const Entry> news = not_held(log, request.entries);
   const Index proved = request.prev_log_index + request.entries.size();
   if (request.prev_log_index < commit_index()) {
-    // The request begins inside our committed entries, which must match the leader's. Tell the
-    // leader to continue after our commit index.
+    // The request overlaps our committed entries, which must match the leader's. Acknowledge all of
+    // them, so that the leader continues after our commit index.
     const bool conflicts = !news.empty() && news.front().index <= commit_index();
     ENSURE_MSG(!conflicts, "a leader contradicts a committed entry");
     acknowledge_append(from, commit_index());
@@ -65,8 +65,8 @@ void Node::State::handle(MemberId from, const AppendRequest& request) {
   if (!news.empty()) {
     store(news);
   }
-  // This request only proves that our log matches the leader's up to `proved`. Do not commit later
-  // entries, because they may come from an earlier leader.
+  // Our log is only known to match the leader's up to the end of this request (`proved`). Do not
+  // commit later entries, because they may come from an earlier leader.
   commit_as_follower(std::min(request.commit_index, proved));
   acknowledge_append(from, proved);
 }

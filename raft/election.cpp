@@ -24,9 +24,9 @@ void Node::State::hurry() {
     election_due = std::min(election_due, now + *fast_retry + random.below(*fast_retry));
 }
 
-/// Counts a voter that has refused this candidate or is unreachable. If the remaining voters cannot
-/// form a majority, the next election attempt starts soon. The failed leader cannot vote either,
-/// which explains the `+ 1`.
+/// Counts a voter that has refused this candidate or is unreachable. Brings the next election
+/// attempt forward if the remaining voters cannot form a majority. The `+ 1` accounts for the
+/// failed leader, which cannot vote either.
 void Node::State::count_refusal() {
   ++refusals;
   if (refusals + 1 > configuration().voter_count() - configuration().quorum_size()) {
@@ -65,9 +65,9 @@ void Node::State::election_timed_out() {
   }
 }
 
-// A server that is being removed may have to campaign until its removal is committed. If the other
-// servers lack the removal entry, their logs are too short to get this server's vote, so it may be
-// the only one that can win (thesis 4.2.2).
+// A server that is being removed may campaign until its removal is committed. It may be the only
+// server that can win: if no other server has the removal entry, this server has the longest log
+// and refuses to vote for them (thesis 4.2.2).
 bool Node::State::may_campaign() const {
   const bool leaving = log.configuration().index > commit_index() &&
                        committed_configuration().configuration.is_voter(self());

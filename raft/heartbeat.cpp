@@ -10,7 +10,8 @@ namespace ticketd::raft {
 
 namespace {
 
-/// If a large entry is transferred more slowly than this, it is considered lost.
+/// The slowest expected link speed. Determines how long to wait before a large entry counts as
+/// lost.
 constexpr std::uint64_t kSlowestBytesPerSecond = 5'000;
 
 }  // namespace

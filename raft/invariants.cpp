@@ -80,7 +80,7 @@ void Node::State::check_follower(const Progress& follower) const {
     bytes += append.bytes;
   }
   ENSURE_EQ(bytes, follower.window_bytes);
-  // Without its newest append, the window must be below the byte limit.
+  // Only the newest append may push the window over max_inflight_bytes.
   ENSURE(follower.window.empty() ||
          bytes - follower.window.back().bytes < options.max_inflight_bytes);
   ENSURE_LT(before, follower.next_index);

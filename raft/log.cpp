@@ -16,7 +16,8 @@ Log::Log(SnapshotId compacted, std::vector<TermStart> term_starts,
       term_starts_(std::move(term_starts)),
       configurations_(std::move(configurations)),
       cached_(std::make_move_iterator(cached.begin()), std::make_move_iterator(cached.end())) {
-  // If nothing was compacted, there is no configuration before the log, so insert an empty one.
+  // The list must begin with the configuration at the compacted index. If nothing has been
+  // compacted yet, use an empty one.
   if (configurations_.empty() || configurations_.front().index > compacted_.index) {
     configurations_.insert(configurations_.begin(), ConfigurationAt{});
   }

@@ -73,7 +73,7 @@ class Log {
   Index last_;
   /// The first term begins at compacted_.index + 1. Empty if the log has no entries.
   std::vector<TermStart> term_starts_;
-  /// Never empty. Only the first configuration has an index <= compacted_.index.
+  /// The configuration at compacted_.index, followed by all later ones. Never empty.
   std::vector<ConfigurationAt> configurations_;
   std::deque<Entry> cached_;                     // consecutive, ends at last_
   std::size_t cached_bytes_ = 0;                 // the sum of charge() over cached_

@@ -16,8 +16,8 @@ using LogFormat = std::uint32_t;
 
 inline constexpr LogFormat kOldestLogFormat = 3;
 inline constexpr LogFormat kNewestLogFormat = 5;
-/// The first log format with permanent learners. Programs that only know older formats promote
-/// every learner that rejoins with an empty disk.
+/// The first log format that supports permanent learners. Older releases would promote such a
+/// learner if it rejoined with an empty disk.
 inline constexpr LogFormat kLearnersStaySince = 4;
 
 }  // namespace ticketd::raft

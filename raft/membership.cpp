@@ -240,9 +240,9 @@ void Node::State::refresh_followers() {
                   });
 }
 
-/// Returns true if every initial member has stored the configuration in which the initial members,
-/// and no others, are voters. After that, these nodes cannot bootstrap a second cluster unless all
-/// of them lose their disks.
+/// Returns true if the configuration consists of exactly the initial members, all of them voters,
+/// and each of them has stored it. From then on, these nodes cannot bootstrap a second cluster
+/// unless all of them lose their disks.
 bool Node::State::all_founders_hold_it() const {
   const Index full = log.configuration().index;
   return configuration().is_full() &&

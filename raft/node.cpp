@@ -1,5 +1,5 @@
-// The public functions of Node. Each event advances the clock, is handled, and may then trigger the
-// next configuration change (pursue_intents).
+// The public functions of Node. Each event handler advances the clock, handles the event, and then
+// starts the next configuration change if one is due (pursue_intents).
 #include "raft/node.h"
 
 #include <algorithm>

@@ -16,9 +16,9 @@ void Outbox::post(Envelope envelope, std::optional<SaveId> rests_on) {
   }
 }
 
-// Merges the acknowledgement in `envelope` into the newest held message, if that is also an
-// acknowledgement for the same node and the same save. Returns false if `envelope` must be queued
-// separately.
+// Tries to merge the acknowledgement in `envelope` into the newest held message. That works if both
+// are acknowledgements to the same node and wait for the same save. Returns false if `envelope`
+// must be queued separately.
 bool Outbox::widens_newest(const Envelope& envelope, SaveId rests_on) {
   const auto* newer = std::get_if<AppendResponse>(&envelope.message);
   if (newer == nullptr || !newer->success || held_.empty()) {

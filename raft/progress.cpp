@@ -28,7 +28,7 @@ std::size_t SnapshotSending::next_chunk_bytes(const Options& options) const {
   }
   const std::uint64_t room =
       std::min<std::uint64_t>({window.bytes(), offered, options.snapshot_window_bytes});
-  // Keep chunks small enough that the link stays busy while the next chunk is read.
+  // Fit several chunks into the window, so that the link stays busy while the next one is read.
   const std::size_t chunk = std::clamp<std::size_t>(room / 8, options.snapshot_chunk_bytes,
                                                     options.max_snapshot_chunk_bytes);
   return out == 0 || out + chunk <= room ? chunk : 0;

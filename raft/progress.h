@@ -75,8 +75,8 @@ struct Progress {
   Index next_index;   // next entry to send
   ReplicationState state = ReplicationState::kProbe;
 
-  /// Highest commit index that the follower may have learned from us. An append lets the follower
-  /// commit only up to the last entry in that append, and a heartbeat only up to match_index.
+  /// Highest commit index that this leader has sent to the follower. It is capped at the last entry
+  /// of an append, and at match_index for a heartbeat, because the follower can commit no further.
   Index told_commit;
 
   /// In state kProbe, true while a probe is unanswered. Only one probe is in flight at a time.
@@ -111,8 +111,7 @@ struct Progress {
   /// The newest read round that the follower has confirmed.
   std::uint64_t round = 0;
 
-  /// Enters state kProbe. The first probe starts after index `after`, up to which both logs
-  /// probably agree.
+  /// Enters state kProbe. `after` is a guess at the last index on which both logs agree.
   void become_probe(Index after, Time now);
   void become_replicate(Time now);
   void become_snapshot();

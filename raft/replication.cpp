@@ -163,8 +163,8 @@ void Node::State::append_refused(Progress& follower, const AppendResponse& respo
     return;  // this refusal answers an outdated request
   }
   const Index hint = std::min(response.conflict_index, response.index - 1);
-  // If the hint is in the compacted part of the log, terms cannot be compared. The next probe then
-  // starts a snapshot transfer.
+  // If the hinted entry has been compacted, its term is unknown. Use the hint as it is, so that the
+  // next probe starts a snapshot transfer.
   const Index agreed =
       hint < log.compacted().index ? hint : log.last_index_not_above(response.conflict_term, hint);
   follower.become_probe(agreed, now);

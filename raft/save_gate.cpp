@@ -19,8 +19,8 @@ std::optional<SaveId> SaveGate::needed(const HardState& hard, Index index) const
 }
 
 void SaveGate::truncated(Index first) {
-  // The outstanding save may still write the truncated entries, but the next save will replace
-  // them. Lower both indexes below `first`, so that no message relies on the truncated entries.
+  // Stop counting the truncated entries as saved, so that no message relies on them. The
+  // outstanding save may still write them, but the next save will replace them.
   durable_index_ = std::min(durable_index_, first - 1);
   handed_index_ = std::min(handed_index_, first - 1);
 }

@@ -130,10 +130,10 @@ struct Node::State {
   std::optional<MemberId> leader;
   Time leader_heard_at;  // used only while not leading
   Time election_due;     // used only while not leading
-  /// Short delay between election attempts, used after the connection to the leader breaks so that
-  /// a successor is elected quickly. Doubles with each attempt. If it is unset or has reached
-  /// election_timeout_min, the normal election timeout applies. Refused votes can end an attempt
-  /// early. Silence cannot, because the voters may be waiting for their disks.
+  /// Short delay between election attempts, so that a failed leader is replaced quickly. Set when
+  /// the connection to the leader breaks, and doubled with each attempt. If it is unset or has
+  /// reached election_timeout_min, the normal election timeout applies. An attempt ends early only
+  /// if votes are refused, because silent voters may just be waiting for their disks.
   std::optional<Micros> fast_retry;
   /// Number of refused votes and pre-votes since the last candidacy began. A voter may be counted
   /// twice, which at worst starts the next election attempt early.
@@ -168,9 +168,9 @@ struct Node::State {
   /// Returns true if the outstanding save has taken too long, or if Node::reads_hang() has reported
   /// hung reads.
   bool disk_hangs() const;
-  /// Returns true if this leader should test whether its disk is hung, because an entry is still
-  /// uncommitted and nothing has been saved for a while. The followers could be waiting for entries
-  /// that the leader cannot read.
+  /// Returns true if this leader should test its disk, because an entry is still uncommitted and
+  /// nothing has been saved for a while. A hung disk could be keeping the leader from reading
+  /// entries that the followers need.
   bool is_disk_suspect() const;
   /// Sends a message once the term, the vote, and the log up to `promised` are durable.
   void send(MemberId to, Message message, Index promised = Index(0));

@@ -44,7 +44,7 @@ bool Node::State::meet_newer_term(MemberId from, const Message& message) {
   std::optional<MemberId> new_leader;
   if (const auto* request = std::get_if<VoteRequest>(&message)) {
     if (request->pre_vote) {
-      return true;  // a pre-vote names a future term, so keep ours
+      return true;  // a pre-vote only proposes a term, so do not adopt it
     }
     if (!request->leadership_transfer && has_live_leader()) {
       return false;  // a removed or isolated member cannot depose a working leader
@@ -63,9 +63,9 @@ bool Node::State::meet_newer_term(MemberId from, const Message& message) {
   return true;
 }
 
-/// Responds with our term, so that an old leader steps down and an old candidate catches up.
-/// Without this, a node whose term is newer than the leader's would be stuck: it ignores the
-/// leader, and its pre-votes are refused.
+/// Answers a message from an older term with our own term, so that a stale leader steps down and a
+/// stale candidate catches up. Otherwise we would be stuck: we ignore the stale leader, and its
+/// followers refuse our pre-votes.
 void Node::State::answer_older_term(MemberId from, const Message& message) {
   const Term term = current_term();
   if (const auto* vote = std::get_if<VoteRequest>(&message)) {

@@ -10,7 +10,7 @@
 namespace ticketd::raft {
 namespace {
 
-/// Keeps all entries, even compacted ones, until they are truncated.
+/// A simple model of Log. Unlike Log, it keeps compacted entries.
 struct ModelLog {
   SnapshotId compacted;
   ConfigurationAt first_configuration;

@@ -37,8 +37,7 @@ TEST_CASE("members with the same seed draw different election timeouts") {
   CHECK(drawn.size() == 3);
 }
 
-TEST_CASE(
-    "a pre-vote request names the next term, but changes neither the sender's term nor its vote") {
+TEST_CASE("requesting a pre-vote changes neither the sender's term nor its vote") {
   Start start = at_term(4);
   start.log = entries(1, {2, 3});
   Stage stage(start);
@@ -152,7 +151,8 @@ TEST_CASE("a leader steps down if no majority answers it for election_timeout_ma
   start.configuration = voters({1, 2, 3, 4, 5});
   Stage stage(start);
   stage.lead({2, 3});
-  // An old leader that reaches only one follower must not keep the others from electing a new one.
+  // The leader hears from only one follower. It must step down, so that it does not block the
+  // election of a new leader.
   stage.pass_heard_by(kDefaults.election_timeout_max - kDefaults.heartbeat_interval, {2});
   CHECK(stage.node().role() == Role::kLeader);
   stage.pass_heard_by(kDefaults.heartbeat_interval, {2});

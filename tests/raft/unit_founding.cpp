@@ -24,7 +24,8 @@ TEST_CASE(
   Stage stage(with_log_of(closed({1, 2, 3})));
   stage.elect({2, 3});
   stage.acknowledge({2});
-  // The configuration is committed, but node 3 has not stored it and may be in another cluster.
+  // The configuration is committed, but the cluster stays closed until node 3 has stored it too.
+  // Until then, node 3 could belong to another cluster.
   REQUIRE(stage.node().commit_index() == stage.node().last_index());
   CHECK_FALSE(is_open(stage));
   stage.acknowledge({3});
@@ -39,7 +40,7 @@ TEST_CASE("a cluster does not open while one of its founders is missing") {
   CHECK_FALSE(is_open(stage));
 }
 
-TEST_CASE("a cluster opens even if a learner that should replace a live founder stays silent") {
+TEST_CASE("a silent replacement for a live founder is removed, so that the cluster can open") {
   Member replacement;
   replacement.id = {NodeId(2), Incarnation(9)};
   replacement.promote = true;

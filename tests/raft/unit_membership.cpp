@@ -187,7 +187,7 @@ TEST_CASE("a replaced voter is removed only after its replacement has become a v
   catch_up(stage, id);
   CHECK(stage.node().configuration().configuration.voter_count() == 4);
   stage.acknowledge({2});
-  // Member 3 stays for now, because only 2 of 4 voters have stored its replacement's promotion.
+  // Member 3 is not removed yet, because the promotion of its replacement is still uncommitted.
   CHECK(stage.node().configuration().configuration.find(member(3)));
   catch_up(stage, id);
   CHECK(!stage.node().configuration().configuration.find(member(3)));

@@ -41,7 +41,7 @@ TEST_CASE("a read is answered once a majority confirms a heartbeat round that be
   CHECK(stage.reads[0].index == Index(1));
 }
 
-TEST_CASE("a delayed response to an earlier heartbeat round does not confirm a later one") {
+TEST_CASE("a late heartbeat response does not confirm a newer heartbeat round") {
   Stage stage = leader_of_five();
   read(stage);
   stage.carry_out();

@@ -60,7 +60,7 @@ TEST_CASE("the number of appends in flight is limited") {
     propose(stage, "x");
   }
   CHECK(stage.take<AppendRequest>(2).size() == 3);
-  stage.receive(2, stored(1, 2));  // makes room for one append, which contains all waiting entries
+  stage.receive(2, stored(1, 2));  // frees a slot in the window for one more append
   CHECK(stage.take_one<AppendRequest>(2).entries.size() == 2);
 }
 

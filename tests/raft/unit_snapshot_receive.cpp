@@ -14,7 +14,7 @@ SnapshotRequest piece(std::uint64_t offset, std::size_t size, std::uint64_t term
   return {Term(term), {snapshot_id, file, 100, offset, Payload(std::string(size, 'x'))}};
 }
 
-/// A response that requests the chunk at `next_offset`, because all later chunks were dropped.
+/// A response that asks the leader to resume at `next_offset`.
 SnapshotResponse wants(std::uint64_t next_offset) {
   return {Term(3), kSnapshotId, kFile, next_offset, false};
 }
@@ -81,7 +81,7 @@ TEST_CASE("a follower stages snapshot chunks one by one, then replaces its state
   CHECK(stage.applied[0].index == Index(11));
 }
 
-TEST_CASE("a follower answers a snapshot chunk at a wrong offset with the offset that it expects") {
+TEST_CASE("if a snapshot chunk has the wrong offset, the follower replies with the expected one") {
   Stage stage(follower());
   stage.receive(2, piece(60, 40));  // as if this node had restarted in the middle of the transfer
   CHECK(stage.take_one<SnapshotResponse>(2) == wants(0));
@@ -186,7 +186,7 @@ TEST_CASE("a late chunk of an abandoned snapshot does not interrupt the newer on
   CHECK(stage.installs.size() == 1);
 }
 
-TEST_CASE("a follower skips a snapshot and commits its log if it has the snapshot's last entry") {
+TEST_CASE("a follower does not install a snapshot whose last entry is already in its log") {
   Start start = follower(entries(1, {1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 2, 3}), 2);
   Stage stage(start);
   stage.receive(2, piece(0, 60));

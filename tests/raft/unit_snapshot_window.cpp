@@ -95,7 +95,7 @@ TEST_CASE("a response to an abandoned chunk does not change the snapshot window"
   CHECK(window.bytes() == 0);
 }
 
-TEST_CASE("a late response to a chunk is not mistaken for a fast response to its retransmission") {
+TEST_CASE("a late response to a resent chunk does not distort the measured round-trip time") {
   SnapshotWindow window;
   window.sent(0, 1'000, Time(0));
   window.answered(1'000, 10'000, Time(100'000));

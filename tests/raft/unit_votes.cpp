@@ -93,8 +93,7 @@ TEST_CASE("a candidate requests votes only after its own vote is durable") {
   CHECK(stage.sent.empty());
   REQUIRE(stage.saves.size() == 1);
   CHECK(*stage.saves[0].hard_state == HardState{Term(1), true, member(1), Index(0)});
-  // The candidate's own vote does not count until it is durable, so one more vote is not a majority
-  // yet.
+  // One vote is not enough to win, because the candidate's own vote is not durable yet.
   stage.receive(2, VoteResponse{Term(1), false, true});
   CHECK(stage.node().role() == Role::kCandidate);
   stage.confirm();
