@@ -9,7 +9,7 @@ namespace ticketd::replica {
 
 namespace {
 
-/// Maximum number of records to prefetch for the entries that are queued after the first one.
+/// Maximum number of records to prefetch for entries further back in the queue.
 constexpr std::size_t kCachedAhead = 4'096;
 /// Maximum number of prefetch rounds for one entry. Each round follows references from the records
 /// loaded so far: for example a session, then its ephemeral nodes, then their parents. An entry
@@ -124,7 +124,7 @@ bool Applier::cache_first() {
   stage_ = Stage::kCaching;
   caching_since_ = loop_.now();
   owner_.cache(std::move(keys), [this, number = ++asked_] {
-    // A snapshot may have been installed in the meantime.
+    // Ignore an outdated callback: a snapshot may have been installed during the read.
     if (stage_ != Stage::kCaching || number != asked_) return;
     stage_ = Stage::kReady;
     run();
@@ -156,7 +156,7 @@ void Applier::check_invariants() const {
     bytes += entry.charge();
   }
   ENSURE_EQ(bytes, bytes_);
-  // In stage kReady, queued entries would never be applied.
+  // An idle Applier must have an empty queue, or the queued entries would never be applied.
   ENSURE(entries_.empty() || stage_ != Stage::kReady);
   ENSURE(decoded_ || next_ == nullptr);
 }

@@ -20,7 +20,8 @@ class ClusterTraffic {
     kUpToDate,
     /// There is no leader, so no tickets are issued.
     kNoLeader,
-    /// This member lags, so the entries that it applies now may be old.
+    /// This member is catching up, so the tickets that it applies now may have been issued long
+    /// ago.
     kBehind,
   };
 

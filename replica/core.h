@@ -35,7 +35,7 @@ struct ReplicaOptions {
   /// The leader activates a new log format once all members have supported it for this long. If
   /// unset, only an operator can activate it.
   std::optional<raft::Micros> upgrade_after = 3'600'000'000;
-  /// A joining node contacts these members if it has no configuration and no leader connects to it.
+  /// Members that a joining node contacts if it has no configuration and no leader connects to it.
   std::vector<net::Peer> contacts{};
   /// Peer addresses of the old cluster's members. Set if this cluster was recovered or restored
   /// from the data of an old cluster (old_members.h).

@@ -20,8 +20,8 @@ bool continues_run(const ticket::Request& run, const ticket::Request& request) {
          run.times + request.times <= ticket::kMaxTimes && run.sequence == request.sequence;
 }
 
-/// `run` answers several identical requests that were merged into one. Returns the part of that
-/// answer for `times` of these requests, starting at `offset`.
+/// Splits up `run`, the combined answer to several identical requests. Returns the answer to
+/// `times` of these requests, starting at `offset`.
 ticket::Answer part_of(const ticket::Answer& run, std::uint32_t offset, std::uint32_t times) {
   const auto* done = std::get_if<ticket::Done>(&run);
   if (done == nullptr) return run;
@@ -51,8 +51,8 @@ void send_alone(Replica& replica, const ticket::Request& request, raft::Micros t
 // --- Gathering -----------------------------------------------------------------------------------
 
 void Forwarder::add(ticket::Request request, raft::Micros timeout, ticket::AnswerDone done) {
-  // Send a deletion in its own call. If the deletion is forbidden, the leader refuses the whole
-  // call.
+  // Send a deletion in its own call, because a forbidden deletion makes the leader refuse all other
+  // requests in the same call.
   const bool goes_alone = request.kind == ticket::Kind::kRemove;
   const std::uint32_t times = request.times;
   make_room(goes_alone ? ticket::kMaxGroup : times, timeout);

@@ -1,4 +1,4 @@
-// Forwards the changes that this member's clients request to the leader.
+// Forwards change requests from this member's clients to the leader.
 #pragma once
 
 #include <cstddef>
@@ -45,7 +45,7 @@ class Forwarder {
   struct Batch {
     std::vector<ticket::Request> requests;
     std::vector<Caller> callers;
-    /// The sum of ticket::Request::times.
+    /// Number of requests before merging (the sum of ticket::Request::times).
     std::size_t size = 0;
     raft::Micros timeout = 0;
     raft::Time deadline;

@@ -121,8 +121,9 @@ std::optional<std::string> in_two_clusters(const View& view,
   return std::nullopt;
 }
 
-/// Waits because several nodes share this node's address, for instance behind a load balancer.
-/// Otherwise each of these nodes would bootstrap its own cluster or replace another member.
+/// Returns the verdict to wait because an address leads to several nodes, for instance through a
+/// load balancer. If these nodes went ahead, each would bootstrap its own cluster or replace
+/// another member.
 Verdict wait_for_own_address(const View& view, std::size_t place) {
   return wait_for("a --cluster list that names each node: " + view.address(place) +
                   " leads to more than one node (" + view.shared(place) +
@@ -157,8 +158,8 @@ Verdict decide_empty(const Listed& node, const View& view, std::size_t place) {
   return {Act::kFound, {}, place};
 }
 
-/// Decides what a node must do if its disk proves that its cluster was never opened. If the other
-/// nodes do not join this node's cluster, this node must join their cluster.
+/// Decides for a node whose cluster has certainly never opened. The node either waits for the
+/// others, or discards its data so that it can join their cluster.
 Verdict decide_bootstrapping(const Listed& node, const View& view) {
   // A node's id is derived from its position on the list. If the position has changed, for instance
   // after a DNS error was fixed, this node's stored id now belongs to another node.
@@ -166,15 +167,15 @@ Verdict decide_bootstrapping(const Listed& node, const View& view) {
   if (const auto silent = view.silent_one()) return wait_for(view.silent(*silent));
   bool all_here = true, another_counts = false;
   for (std::size_t i = 0; i < view.size(); ++i) {
-    if (!view.answer(i)) continue;  // only this node's own address can be without an answer here
+    if (!view.answer(i)) continue;  // only our own address may have been silent
     const net::Probed& other = *view.answer(i);
     const bool here = other.state != State::kEmpty && other.cluster_id == node.self.cluster_id;
     const bool may_be_open = other.state == State::kFull || other.state == State::kOpen;
-    // This node's own cluster may be open already, even if this node's log does not show that yet.
+    // Another member reports that our cluster may be open, although our log does not show it yet.
     if (here && may_be_open) return wait_for("a leader");
     all_here = all_here && here;
-    // If neither cluster has opened, the one with the higher id wins. Without this tie-break, each
-    // would wait for the other.
+    // Yield to another cluster if it may be open. Between two closed clusters, the higher id wins,
+    // so that they do not wait for each other forever.
     another_counts = another_counts || may_be_open ||
                      (other.state == State::kClosed && other.cluster_id > node.self.cluster_id);
   }
@@ -220,8 +221,8 @@ Verdict decide_by_list(const Listed& node, const std::vector<ProbeResult>& resul
 State state_of(const raft::Configuration& newest, raft::MemberId self, bool joined_early) {
   if (!newest.empty() && newest.is_open()) return State::kOpen;
   if (newest.is_full()) return State::kFull;
-  // Until the node's own admission is in its log, the node cannot tell whether the cluster was
-  // already full. To be safe, assume that the cluster was full.
+  // If a node's log does not contain its own admission yet, the cluster may have been full before
+  // the node joined. To be safe, assume that it was.
   return newest.find(self) != nullptr || joined_early ? State::kClosed : State::kFull;
 }
 

@@ -18,7 +18,7 @@ namespace ticketd::replica {
 
 /// Result of probing one address of the list.
 struct ProbeResult {
-  /// Unset if nobody answers there.
+  /// Unset if no node answers at the address.
   std::optional<net::Probed> answer;
   /// Short reason why there is no answer.
   std::string silence{};
@@ -68,7 +68,7 @@ std::optional<std::size_t> place_on_list(const Listed& node,
 /// Returns what the node must do now. Requires the same `results` as place_on_list().
 Verdict decide_by_list(const Listed& node, const std::vector<ProbeResult>& results);
 
-/// Returns the state of a member's cluster, as far as the member's disk proves it. `newest` is the
+/// Returns the state of a member's cluster, judging only by the member's own disk. `newest` is the
 /// newest configuration in the member's log. `joined_early` is true if the member bootstrapped the
 /// cluster, or joined before the cluster was full.
 net::Probed::State state_of(const raft::Configuration& newest, raft::MemberId self,

@@ -97,7 +97,7 @@ void LeaderCalls::answer_searches() {
   while (!searches_.empty()) {
     const auto found = leader();
     if (!found) return;
-    // Remove the search first, because its callback may call find() and add to the queue.
+    // Pop the search before running its callback, which may call find() and change the queue.
     const Search search = std::move(searches_.front());
     searches_.pop_front();
     search.done(*found);
@@ -216,8 +216,8 @@ void LeaderCalls::send(const std::shared_ptr<Asked>& asked, raft::MemberId leade
   core_.transport.call(leader, asked->call, left, ended);
 }
 
-/// Answers the call, or schedules the next attempt. `is_lost` is set if the leader may have
-/// answered, but the connection broke.
+/// Handles the result of one attempt: passes the reply to the caller, or schedules a retry.
+/// `is_lost` is true if the connection broke, so that the leader's reply may have been lost.
 void LeaderCalls::attempted(const std::shared_ptr<Asked>& asked, net::Reply reply, bool is_lost) {
   const auto* error = std::get_if<net::ErrorReply>(&reply);
   const bool is_unknown = error && error->code == Code::kUnknown;

@@ -34,8 +34,8 @@ bool MemberBook::reported(raft::MemberId member, const net::MemberStatus& status
   if (committed_.find(member) == nullptr && !advertised_.contains(member)) return false;
   reports_[member] = {status, now, true};
   refusals_.erase(member);
-  // The member has seen every configuration up to its applied index, so the addresses in its report
-  // are at least as new as the addresses in those configurations.
+  // Date the reported addresses by the member's applied index. They are at least as new as any
+  // configuration that the member has applied.
   return are_addresses(status.addresses) &&
          note_advertised(member, status.addresses, status.applied_index);
 }
@@ -161,9 +161,8 @@ std::optional<net::Refused> refuse_hello(const net::Hello& hello, std::uint64_t 
       committed.configuration.find(hello.from) != nullptr) {
     return std::nullopt;
   }
-  // A member's incarnation is the index of the configuration that admitted the member, and is never
-  // reused. So if a committed configuration at or after that index lacks the member, the member was
-  // removed.
+  // A member's incarnation is the log index at which it was admitted. If our committed
+  // configuration is at least that new and does not list the sender, the sender has been removed.
   if (!committed.configuration.empty() && committed.index.value >= hello.from.incarnation.value) {
     return refuse(Reason::kRemoved, "the cluster has removed that member");
   }

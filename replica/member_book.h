@@ -34,10 +34,9 @@ class MemberBook {
   /// logging. That is the case for the first refusal, for a new reason, and for the first refusal
   /// after a status report from the member.
   bool refusal_is_news(raft::MemberId member, net::Refused::Reason reason);
-  /// Call this when `configuration` is committed. Forgets removed members. Also forgets the
-  /// addresses that a member advertised before it knew `configuration`. Those addresses may be
-  /// stale, for instance after a partition, and must not override newer addresses that the cluster
-  /// has committed in the meantime.
+  /// Call this when `configuration` is committed. Forgets removed members. Also forgets addresses
+  /// that were advertised before the member knew `configuration`, so that a stale address cannot
+  /// override a newer committed one, for instance after a partition.
   void committed(const raft::ConfigurationAt& configuration);
   /// Records the addresses of `peers`, as reported by another member. `committed` is the index of
   /// that member's newest committed configuration. Until forget_told(), these addresses override

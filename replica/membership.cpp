@@ -56,9 +56,9 @@ std::string fault_of(const net::JoinCall& call, const raft::Configuration& confi
 
 }  // namespace
 
-/// Waits until the entry at `index` has been applied, then calls `is_so` to check whether the
-/// change took effect. On success, responds with the message `done`. Otherwise a different entry
-/// was committed at that index, and the response is an error that mentions `what`.
+/// Waits until the entry at `index` has been applied, then responds with the message `done` if
+/// `is_so` confirms the change. Otherwise another leader has overwritten the entry, and the
+/// response is an error that mentions `what`.
 void Membership::await_change(raft::Index index, std::function<bool()> is_so, std::string done,
                               const std::string& what, const net::Responder& respond) {
   const std::string lost = "leadership was lost before " + what + " was confirmed";
@@ -103,7 +103,7 @@ void Membership::answer(const net::JoinCall& call, const net::Responder& respond
   const LogEvent event("member_joining", {{"peer", id.node.value}});
   spdlog::info("node {} joins as a {}learner, incarnation {}", id.node.value,
                call.learner ? "permanent " : "", id.incarnation.value);
-  // The joiner may have moved since an earlier attempt.
+  // The joiner's addresses may have changed since an earlier attempt to join.
   peers_.admitted(id, call.addresses);
   waits_.add(
       [this, respond, id, learner = call.learner] {
@@ -146,8 +146,8 @@ void Membership::begin_removal(const raft::Member& member, raft::Index expected,
   if (member.voter && configuration.voter_count() == 1) {
     return respond(leader_.refusal(raft::Refusal::kLastVoter, member.id.node));
   }
-  // Wait for a fresh message from a majority of the new configuration. A member that has just died
-  // still looks alive, so without this wait the removal could leave no live majority.
+  // Wait until a majority of the remaining voters has been heard from again. A member that has just
+  // died still looks alive, so removing another one now could leave no live majority.
   const raft::Configuration next = configuration.without(member.id);
   waits_.add(
       [this, respond, next, id = member.id, expected, asked = core_.now()] {
@@ -232,8 +232,8 @@ void Membership::hand_over(std::optional<raft::MemberId> target, const net::Resp
 }
 
 void Membership::answer(const net::LeaveCall&, const net::Responder& respond) {
-  // Expect the removal only for a limited time, because the leader may refuse it. A later removal
-  // by an operator must not be mistaken for the requested one.
+  // The leader may refuse to remove this node, so the request to leave expires. Otherwise a later
+  // removal by an operator would look as if this node had asked for it.
   leaving_until_ = core_.now() + kLeaveTimeout;
   respond(net::DoneReply{"this node will shut down once the cluster has removed it"});
 }
@@ -365,8 +365,8 @@ void Membership::follow() {
 /// Returns the reason why `format` cannot be activated now, such as a member that must be upgraded
 /// first. Returns an empty string if it can be activated.
 std::string Membership::obstacle_to(raft::LogFormat format) const {
-  // Refuse if space is low. The entry that activates the format is written directly to the
-  // database, and a node that has no room for it could not save any later entry either.
+  // Refuse if space is low. The entry that activates the format bypasses the journal and goes
+  // straight to the database. If it did not fit there, it would block all later entries.
   if (std::string lack = core_.host.lack_of_space(); !lack.empty()) return lack;
   for (const raft::Member& member : core_.members().members()) {
     if (member.id == core_.self()) continue;

@@ -27,8 +27,8 @@ std::uint64_t successor_of(std::uint64_t before);
 bool yields_to(std::uint64_t own, std::uint64_t other);
 
 /// Returns the peer addresses of the old cluster's members if this disk was recovered or restored.
-/// The result may also be non-empty without a recovery, if the node was one of the first members of
-/// a cluster that was bootstrapped with a --cluster list.
+/// A non-empty result does not prove a recovery: the first members of a cluster that was
+/// bootstrapped with --cluster may also have such addresses.
 std::vector<std::string> old_addresses(const store::Identity& identity);
 
 /// Members of the old cluster that have recently contacted this node, or answered it.

@@ -16,8 +16,8 @@ namespace {
 /// After this many election timeouts without a leader, this node asks the other members for the
 /// current addresses. There may be a leader that cannot reach this node.
 constexpr std::uint64_t kElectionsAlone = 2;
-/// A member of the old cluster is assumed to be running until it has been silent for this long plus
-/// an election timeout. While it runs, it reconnects at shorter intervals.
+/// A member of the old cluster counts as running until it has been silent for this long plus an
+/// election timeout. A running member tries to reconnect more often than that.
 constexpr raft::Micros kOldMemberCounts = 5'000'000;
 /// How long a recovered node delays requests while it searches for members of the old cluster. A
 /// service manager may be starting those members at the same time. This is longer than the Prober's
@@ -29,16 +29,16 @@ constexpr raft::Micros kSearchForOldMembers = 4'000'000;
 std::string why_other_cluster_counts(const net::Hello& hello, raft::MemberId self,
                                      const raft::Configuration& own) {
   if (hello.to.node != self.node) return {};
-  // A sole member with incarnation 1 bootstrapped this cluster on an empty disk. After a recovery
-  // the incarnation is higher, and connections from the old cluster are expected.
+  // True if this node bootstrapped its cluster on an empty disk and is still alone. A recovered
+  // node is also alone, but has a higher incarnation and expects connections from its old cluster.
   const bool founder = own.members().size() == 1 && self.incarnation == raft::Incarnation(1);
   const std::vector<std::string>& list = own.founders();
   const bool listed = std::find(list.begin(), list.end(), hello.addresses.peer) != list.end();
   const std::string counts = "cluster " + std::to_string(hello.cluster_id) + " lists node " +
                              std::to_string(self.node.value) + " at this address as a member";
-  // If our cluster was never opened, give it up: it has issued no numbers, but the caller's cluster
-  // may have. There is one exception. If this node joined an existing cluster whose --cluster list
-  // includes the caller, decide_by_list() resolves the conflict.
+  // Give up our cluster if it was never opened, because only the caller's cluster can have issued
+  // numbers. Exception: if we are not a lone founder and the caller is on our --cluster list,
+  // decide_by_list() resolves the conflict.
   if (state_of(own, self, false) == net::Probed::State::kClosed && (founder || !listed)) {
     return counts +
            ", and this node's own cluster was never opened: start all nodes with a --cluster list "
@@ -318,8 +318,8 @@ void Peers::watch_old_members() {
   }
 }
 
-/// Asks for the leadership if the leader is unaware that the old cluster is still running. Such a
-/// leader would keep issuing numbers, whereas this member will refuse to.
+/// Asks the leader to hand over leadership if it has not noticed that the old cluster is still
+/// running. That leader would keep issuing numbers, and this member will not.
 void Peers::take_over_from_unaware_leader() {
   const raft::Micros timeout = core_.options.raft.election_timeout_max;
   const auto answered = [this, timeout](const net::CallResult& result) {

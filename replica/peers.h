@@ -60,7 +60,7 @@ class Peers {
   /// Returns the leader if it is another member, and has been heard from within an election
   /// timeout.
   std::optional<raft::Member> other_leader() const;
-  /// Returns other_leader(), or this member while it leads.
+  /// Like other_leader(), but returns this member if it is the leader.
   std::optional<raft::MemberId> leader() const;
   /// Returns the number of microseconds since this member last led or heard from a leader of any
   /// term. Returns 0 at the leader, and nullopt if there was no leader since this member started.

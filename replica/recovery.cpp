@@ -21,7 +21,8 @@ namespace {
 constexpr std::size_t kOperationsPerEntry = 1'000;
 constexpr std::size_t kRecordsPerPage = 1'000;
 
-/// Applies all remaining entries, because any of them may have been acknowledged.
+/// Applies the rest of the log, because even an entry that looks uncommitted here may have been
+/// acknowledged to a client.
 Status apply_rest(const store::Opened& opened, services::StateStore& state_store) {
   for (const raft::Entry& entry : opened.restored.entries) {
     if (entry.index <= state_store.position().index) continue;
@@ -74,9 +75,9 @@ raft::Term last_term(const raft::Restored& restored) {
   return restored.term_starts.empty() ? restored.compacted.term : restored.term_starts.back().term;
 }
 
-/// Returns the newest configuration that contains the node, or nullptr if the cluster has removed
-/// the node. A removal that may be uncommitted is ignored: the removal may never have reached
-/// another node, and this node may be the only one left.
+/// Returns the newest configuration that lists the node, or nullptr if the node's removal is known
+/// to be committed. An uncommitted removal is ignored, because it may never have reached another
+/// node, and this node may be the only survivor.
 const raft::Configuration* newest_with(raft::MemberId self, const raft::Restored& restored) {
   const raft::Index known = std::max(restored.hard_state.commit_index, restored.applied_index);
   for (auto at = restored.configurations.rbegin(); at != restored.configurations.rend(); ++at) {
@@ -103,8 +104,8 @@ raft::Entries entries_of(const RecoveryPlan& plan, const raft::Configuration& al
       batch.operations.clear();
     }
   }
-  // Raise the start value for new sequences last. Otherwise a sequence that appears only in
-  // `floors` would start at plan.beginning, even if its floor is lower.
+  // This operation must come last. It raises the first number of new sequences, and would otherwise
+  // also affect the sequences that are created above from a lower floor.
   batch.operations.push_back({ticket::Kind::kRaiseBeginning, "", {plan.beginning}, {}});
   append(raft::EntryType::kCommand, ticket::encode(batch));
   const services::Resumed now{plan.stamp_us, wall_clock_ms(), plan.members.log_format()};

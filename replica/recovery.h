@@ -34,16 +34,15 @@ struct RecoveryPlan {
   raft::Index commit_index;
   bool must_rejoin = false;
   std::uint64_t forward = 0;
-  /// Every sequence with its last number, as if all entries of the log were committed. The number
-  /// is unset if only `floors` contains the sequence.
+  /// Every sequence with its last number, assuming that the whole log is committed. The number is
+  /// unset for a sequence that is known only from `floors`.
   std::vector<ticket::Found> sequences;
   /// Floors: last numbers that the operator has specified for some sequences. A sequence with a
   /// floor continues right after the floor, and does not move by `forward`. A floor must not be
   /// lower than the sequence's last number in `sequences`.
   std::map<std::string, std::uint64_t> floors;
-  /// The number at which new named sequences start after this recovery. It equals the previous
-  /// starting number plus `forward`, because a sequence that existed only on the lost nodes may
-  /// have started at the previous number.
+  /// The first number of named sequences that are created after this recovery. It is raised by
+  /// `forward`, because a name that looks new may have been in use on the lost nodes.
   std::uint64_t beginning = 0;
   /// Records that the services need in order to build their recovery commands
   /// (services::StateMachine::recovery()).

@@ -156,7 +156,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   void handle(const SnapshotInstalled& installed);
   void handle(const LogCompacted& compacted) { node_.compacted(compacted.index); }
 
-  // Reactions to what a turn has changed
+  // Called after a turn to react to its changes
   void follow_changes();
   void count_term();
   void log_role() const;

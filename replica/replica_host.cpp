@@ -18,10 +18,10 @@ using Code = net::ErrorReply::Code;
 
 namespace {
 
-/// Returns an error message if the leader believes that this node has entries that the node lacks.
-/// A node acknowledges only durable entries, so either this node runs on an old copy of its data,
-/// or a second instance of the node is running. The cluster may depend on the missing entries, so
-/// the caller must not pass the leader's message to raft::Node.
+/// Returns an error message if this node lacks entries that it has acknowledged to the leader. That
+/// happens if the node runs on an old copy of its data, or if a second instance of it is running.
+/// The cluster may depend on the missing entries, so the caller must not pass the leader's message
+/// to raft::Node.
 std::string stale_data(const raft::Node& node, const raft::Envelope& envelope) {
   const auto* heartbeat = std::get_if<raft::HeartbeatRequest>(&envelope.message);
   if (heartbeat == nullptr || envelope.to != node.self() || envelope.from == node.self() ||
@@ -69,8 +69,9 @@ std::uint64_t Replica::time_us() {
   return lead_time_us_ + (now - lead_began_);
 }
 
-/// Checks the newest configuration, because this node may not know a committed one yet. That is
-/// safe: no command can be committed before the entry that opens the cluster.
+/// Uses the newest configuration even if it is uncommitted, because this node may not know a
+/// committed one yet. That is safe, because commands commit only after the entry that opens the
+/// cluster.
 std::string Replica::why_closed() const {
   std::string closed = ticketd::replica::why_closed(
       core_.members(), [this](raft::MemberId member) { return peers_.is_present(member); });

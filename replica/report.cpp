@@ -163,8 +163,7 @@ void Report::expire(raft::Time now) {
   }
   const bool behind =
       core_.node.commit_index().value - core_.host.state().position().index.value >= kBehindMax;
-  // Without a majority in reach, this node cannot tell whether the cluster is down or running
-  // without it.
+  // A node that cannot reach a majority may just be cut off, so it must not count an outage.
   const bool alone = !peers_.leader() && !leader_.majority_is_present();
   const auto view = behind || alone || !peers_.last_contact() ? ClusterTraffic::View::kBehind
                     : peers_.leader()                         ? ClusterTraffic::View::kUpToDate

@@ -21,8 +21,8 @@ void add(const services::Record& record, RecoveryPlan& plan) {
   }
 }
 
-/// Adds the sequences that are in `floors` but not in the backup. Skips floors below `beginning`,
-/// because any sequence that is newer than the backup has `beginning` as its first number.
+/// Adds the sequences that are in `floors` but not in the backup. A floor below `beginning` is
+/// skipped, because such a sequence will start at `beginning` anyway.
 void add_unknown(std::uint64_t beginning, RecoveryPlan& plan) {
   std::map<std::string, std::uint64_t> unknown = plan.floors;
   for (const ticket::Found& found : plan.sequences) unknown.erase(found.sequence);

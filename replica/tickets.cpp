@@ -98,8 +98,9 @@ void Tickets::find_leader(ticket::Elsewhere elsewhere, std::function<void(Answer
   });
 }
 
-/// Wraps `done` for a request that must not be forwarded. If this member has lost leadership, the
-/// wrapper finds the new leader and names it in the refusal. No search begins after `latest`.
+/// Wraps `done` for a request that must not be forwarded. If the request fails because this member
+/// no longer leads, the wrapper looks up the new leader and names it in the refusal. It skips the
+/// lookup once `latest` has passed.
 template <class Answer>
 std::function<void(Answer)> Tickets::naming_leader(ticket::Elsewhere elsewhere, raft::Time latest,
                                                    std::function<void(Answer)> done) {

@@ -40,7 +40,7 @@ bool Waits::has_entries() const {
                      [](const Wait& wait) { return wait.what == For::kEntry; });
 }
 
-/// An attempt may add another wait. It goes to the end of the queue and is tried in the next turn.
+/// A callback may add a new wait, which goes to the end of the queue and is tried in the next turn.
 void Waits::attempt_all() {
   std::size_t kept = 0;
   for (std::size_t left = waits_.size(); left > 0; --left) {

@@ -98,7 +98,7 @@ TEST_CASE("if too many nodes forward changes, the least recently active one is f
   CHECK(Copy(changes, call(1, 1)).is_new);
 }
 
-TEST_CASE("the answer to a change from an earlier term is not used for a change from a new term") {
+TEST_CASE("a call in a new term does not get the answer to a call from an earlier term") {
   ForwardedChanges changes;
   CHECK(Copy(changes, call(7, 1, 1)).is_new);
   const Copy earlier(changes, call(7, 1, 1));

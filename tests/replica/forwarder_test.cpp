@@ -113,7 +113,7 @@ TEST_CASE("a forbidden deletion does not fail the changes that are forwarded wit
   CHECK(cluster.done(2).first == 1);
 }
 
-TEST_CASE("after a lost reply and a leader change, only ungrouped changes with a key are retried") {
+TEST_CASE("only single requests with an idempotency key are retried at a new leader") {
   Forwarding cluster;
   cluster.network.lost_replies = 1'000;
   cluster.add({.sequence = "a"});
@@ -130,8 +130,7 @@ TEST_CASE("after a lost reply and a leader change, only ungrouped changes with a
   CHECK(std::holds_alternative<ticket::Unknown>(cluster.group));
 }
 
-TEST_CASE(
-    "with a leader of an older release, changes are forwarded singly and groups are refused") {
+TEST_CASE("if the leader runs an older release, changes are forwarded one by one and groups fail") {
   Forwarding cluster;
   cluster.network.version = net::kOldestVersionOfForwardCalls - 1;
   cluster.add({.sequence = "a"});

@@ -126,7 +126,7 @@ TEST_CASE("a node neither founds nor joins a cluster through an address that sev
             advice);
 }
 
-TEST_CASE("founding a cluster obeys the may_found option and an explicit position in the list") {
+TEST_CASE("a node respects may_found and its configured position on the --cluster list") {
   Listed node;
   node.self.process = kSelf;
   node.self.founders = kList;
@@ -139,7 +139,7 @@ TEST_CASE("founding a cluster obeys the may_found option and an explicit positio
   CHECK(decide_by_list(node, parse_probes("- me empty", node.self)).act == Act::kRefuse);
 }
 
-TEST_CASE("a member abandons a closed cluster only if it is sure that the cluster never opened") {
+TEST_CASE("a member abandons its cluster only if it is sure that the cluster never opened") {
   struct Case {
     const char* results;
     bool has_leader_contact;
@@ -167,7 +167,7 @@ TEST_CASE("a member abandons a closed cluster only if it is sure that the cluste
     const Verdict verdict = decide_by_list(node, parse_probes(each.results, node.self));
     CHECK(verdict.act == (each.forgets ? Act::kForget : Act::kWait));
   }
-  // This node joined as the second node of the list, but now answers at the third address.
+  // The node has the id of the list's second address, but now finds itself at the third.
   CHECK(decide_by_list(node, parse_probes("7closed - me", node.self)).act == Act::kForget);
   node.has_new_list = true;
   for (const char* results : {"7closed me -", "7closed - -", "empty empty empty", "me me empty"}) {
@@ -216,7 +216,7 @@ TEST_CASE("a joining node reuses the id of the member at its address, or else ta
   CHECK(applicant(open, "b:1", 1).replace);
   CHECK(applicant(open, "c:1", 2).node == raft::NodeId(3));
   CHECK_FALSE(applicant(open, "c:1", 2).replace);
-  // This node's position on the list would give it an id that another member already has.
+  // The id for this position on the list is taken, so the node gets a free id.
   CHECK(applicant(open, "d:1", 0).node == raft::NodeId(3));
   CHECK_FALSE(applicant(open, "d:1", 0).replace);
 }

@@ -89,7 +89,7 @@ TEST_CASE("addresses learned from other members are used until they are forgotte
   CHECK(book.told_of(raft::Index(12), {{id(1, 1), "was:1"}, {id(2, 4), "moved:1"}}));
   CHECK_FALSE(book.told_of(raft::Index(12), {{id(2, 4), "moved:1"}}));
   CHECK(peers() == std::vector<net::Peer>{{id(2, 4), "moved:1"}});
-  SUBCASE("reports with the same index are merged, and a higher index replaces them") {
+  SUBCASE("addresses from the same configuration are merged, and newer ones replace them") {
     CHECK(book.told_of(raft::Index(12), {{id(3, 8), "new:1"}}));
     CHECK_FALSE(book.told_of(raft::Index(11), {{id(2, 4), "before:1"}}));
     CHECK(peers() == std::vector<net::Peer>{{id(2, 4), "moved:1"}, {id(3, 8), "new:1"}});
@@ -117,7 +117,8 @@ TEST_CASE("a status report always updates the address of its sender") {
   report.addresses = {"second:1", {}};
   book.note_advertised(id(2, 4), report.addresses, raft::Index(9));
   const auto first = configuration(10, {voter(id(1, 1), "a:1"), voter(id(2, 4), "first:1")});
-  // Commit an earlier address of the member. The member has not applied this entry yet.
+  // Commit a configuration that has an outdated address for the member, and that the member has not
+  // applied yet.
   book.committed(first);
   CHECK_FALSE(book.moved(first.configuration));
   CHECK(book.reported(id(2, 4), report, raft::Time(100)));

@@ -82,7 +82,7 @@ TEST_CASE("a leader issues no numbers while a member of the old cluster keeps co
 }
 
 TEST_CASE(
-    "if the old cluster contacts a member but not the leader, that member becomes the leader") {
+    "a follower takes over leadership if only it has noticed that the old cluster is running") {
   Recovered cluster;
   const std::uint64_t unaware = cluster.await_leader();
   const std::uint64_t aware = unaware == 1 ? 2 : 1;

@@ -145,7 +145,7 @@ TEST_CASE("two recoveries advance sequences twice, even if the node did not run 
   CHECK(node.next("known") == 2'005);
 }
 
-TEST_CASE("after a recovery, a deleted sequence that is used again starts like an unknown one") {
+TEST_CASE("after a recovery, a deleted sequence restarts at the same number as a new sequence") {
   Survivor node({{Kind::kTake, "known", {5}, ""}, {Kind::kTake, "removed", {5}, ""}});
   node.commit({{Kind::kRemove, "removed", {0}, ""}});
   node.recover(1'000);

@@ -45,7 +45,7 @@ struct Awaiting : Three {
   }
 };
 
-TEST_CASE("a read with at_least returns on any node as soon as that number is issued") {
+TEST_CASE("on any node, a read that waits for a number returns as soon as the number is issued") {
   Awaiting cluster;
   for (const std::uint64_t id : {cluster.await_leader(), cluster.follower()}) {
     CAPTURE(id);
@@ -79,7 +79,7 @@ TEST_CASE("a read with at_least=0 returns when the first number is issued") {
   CHECK(first->last() == 0);
 }
 
-TEST_CASE("a read with at_least that times out is refused as busy, so that the client retries") {
+TEST_CASE("if a read times out waiting for a number, it is refused as busy so the client retries") {
   Awaiting cluster;
   const std::uint64_t id = cluster.follower();
   const auto wait = cluster.await(id, 5);
@@ -93,7 +93,7 @@ TEST_CASE("a read with at_least that times out is refused as busy, so that the c
   cluster.at(id).replica->check_invariants();
 }
 
-TEST_CASE("a read with at_least also returns if a snapshot shows that the number was issued") {
+TEST_CASE("a read that waits for a number also returns if the number arrives in a snapshot") {
   Awaiting cluster;
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t away = cluster.follower();
@@ -108,7 +108,7 @@ TEST_CASE("a read with at_least also returns if a snapshot shows that the number
   CHECK(wait->last() == 9);
 }
 
-TEST_CASE("without a leader, a read with at_least is refused unless it accepts stale data") {
+TEST_CASE("without a leader, a read that waits for a number is refused unless it may be stale") {
   Awaiting cluster;
   cluster.take(1);
   cluster.settle();
@@ -124,7 +124,7 @@ TEST_CASE("without a leader, a read with at_least is refused unless it accepts s
   CHECK(strict->refused() == NotDone::Why::kNoLeader);
 }
 
-TEST_CASE("a node that shuts down answers pending reads with at_least") {
+TEST_CASE("a node that shuts down answers all reads that are waiting for a number") {
   Awaiting cluster;
   const std::uint64_t id = cluster.follower();
   const auto wait = cluster.await(id, 5, true);

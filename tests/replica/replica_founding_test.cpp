@@ -96,7 +96,7 @@ TEST_CASE("a founder abandons its cluster if an unlisted node from another clust
   CHECK(cluster.at(2).ended == End::kForeignCluster);
 }
 
-TEST_CASE("a join request that sets spare_living cannot replace a live member") {
+TEST_CASE("a join request with the spare_living flag cannot replace a live member") {
   Founders cluster;
   REQUIRE(cluster.join(2));
   net::JoinCall call{raft::NodeId(2), 99, true, {"node2:1", {}}, raft::kNewestLogFormat, true};

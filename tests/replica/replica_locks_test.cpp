@@ -111,7 +111,7 @@ TEST_CASE("a lock expires on time without any further request") {
   CHECK(cluster.world.now() - sent < 510'000);
 }
 
-TEST_CASE("a waiter at a follower gets the lock right after the release") {
+TEST_CASE("a client waiting at a follower gets the lock as soon as it is released") {
   Locking cluster;
   const lock::View first = cluster.hold("ann");
   Asked& waiting = cluster.enqueue(cluster.follower(), "bob");
@@ -179,7 +179,7 @@ TEST_CASE("a waiter that disconnects while its node is cut off leaves the queue 
   CHECK(cluster.show().waiting == 0);
 }
 
-TEST_CASE("a waiter's outcome is unknown if it got and lost the lock while its node was cut off") {
+TEST_CASE("a waiter gets an unknown outcome if its node missed both the grant and the release") {
   Locking cluster;
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t follower = cluster.follower();

@@ -53,7 +53,7 @@ TEST_CASE("a permanent learner reports that it has caught up, and never votes") 
   CHECK(cluster.learner()->stays_learner());
 }
 
-TEST_CASE("a removed learner is not added again by its request to become a voter") {
+TEST_CASE("a removed learner cannot rejoin by asking to become a voter") {
   WithLearner cluster;
   const raft::Member learner = *cluster.learner();
   const net::RemoveCall removal{learner.id.node, learner.id.incarnation};
@@ -102,8 +102,8 @@ TEST_CASE("a removed node stops, and the cluster continues") {
 
 TEST_CASE("removing a member is safe even if the list of configurations is reallocated") {
   // A removal may reallocate the list of configurations while references into it are in use. The
-  // list reallocates when its length passes a power of two, and each round adds three
-  // configurations. Trying three initial lengths ensures that a removal triggers each reallocation.
+  // list grows at each power of two, and each round adds three configurations. So run with three
+  // initial lengths, to make every reallocation coincide with a removal once.
   for (std::uint64_t others = 2; others <= 4; ++others) {
     Cluster cluster;
     cluster.bootstrap(1);
@@ -258,8 +258,8 @@ TEST_CASE("a node reports the members that are missing from its --cluster list")
   CHECK(unlisted({}).empty());
   CHECK(unlisted({"node1:1", "node2:1", "node3:1"}).empty());
   CHECK(unlisted({"node4:1", "node2:1", "node3:1"}) == std::vector<std::uint64_t>{1});
-  // Node 3 is not on its own list, so the list probably uses other names for the same machines. No
-  // member is reported as missing.
+  // No member is reported as missing if node 3 cannot find even itself on its list. Such a list
+  // probably uses other names for the same machines.
   CHECK(unlisted({"a:1", "b:1", "c:1"}).empty());
 }
 
@@ -282,7 +282,7 @@ TEST_CASE("a member that runs on an old copy of its data stops with an explanati
   CHECK(message.find("--replace --id " + std::to_string(victim) + "`") != std::string::npos);
 }
 
-TEST_CASE("a member that moved while it was down finds a leader that joined in the meantime") {
+TEST_CASE("a member that restarts at a new address finds a leader that joined while it was down") {
   Three cluster;
   const std::uint64_t mover = cluster.follower();
   cluster.crash(mover);

@@ -105,7 +105,7 @@ TEST_CASE("a removal is refused if the configuration has changed since the given
   CHECK(std::holds_alternative<net::DoneReply>(cluster.remove(2, "", raft::Index(0))));
 }
 
-TEST_CASE("a removal is refused if the configuration changes while it waits") {
+TEST_CASE("a pending removal is refused if the configuration changes in the meantime") {
   Two cluster;
   REQUIRE(cluster.join(3));
   const raft::Index newest = cluster.newest_configuration();
@@ -204,7 +204,7 @@ TEST_CASE("creating a snapshot fails after the request timeout if the disk hangs
   CHECK(code_of(cluster.make_snapshot(2)) == Code::kBusy);
 }
 
-/// Enough await_voter() calls to make the list of pending calls reallocate.
+/// Number of extra await_voter() calls, large enough to reallocate the list of pending calls.
 constexpr int kMore = 50;
 
 TEST_CASE("a callback of await_voter() may call it again, and no pending call is lost") {

@@ -105,7 +105,7 @@ class Restored {
 
 }  // namespace
 
-TEST_CASE("a restore that advances known sequences by N starts unknown sequences at N") {
+TEST_CASE("after a restore with --forward N, existing sequences skip N and new ones start at N") {
   const auto snapshot =
       snapshot_after({{Kind::kTake, "known", {5}, ""}, {Kind::kTake, "", {7}, ""}});
   Restored node(snapshot, 1'000);
@@ -130,7 +130,7 @@ TEST_CASE("if a floor is given for a sequence, the restored sequence continues a
   CHECK(node.next("newer") == 1'000);
 }
 
-TEST_CASE("a restore ignores a floor below the start value of unknown sequences") {
+TEST_CASE("a restore ignores a floor that is lower than the first number of new sequences") {
   const auto snapshot = snapshot_after({{Kind::kRaiseBeginning, "", {500}, ""}});
   Restored node(snapshot, 1'000, {{"new", 400}, {"further", 600}});
   CHECK(node.next("new") == 1'500);

@@ -44,7 +44,7 @@ TEST_CASE("a smaller --db-size is recommended only if the data fits into it") {
   const std::string full = space_warning(report(1000, 800, 5, true));
   CHECK(contains(full, "Free up disk space"));
   CHECK_FALSE(contains(full, "restart"));
-  // No restart is suggested if the size that fits is below the minimum for --db-size.
+  // The advice omits the restart if even the smallest allowed --db-size would not fit.
   CHECK_FALSE(contains(space_warning(report(1000, 0, 12, true)), "restart"));
 }
 
