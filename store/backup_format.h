@@ -21,7 +21,7 @@ struct BackupPreface {
   /// Number of tickets issued in the busiest minute of the last 24 hours. Covers a shorter period
   /// if counting began less than 24 hours ago.
   std::uint64_t busiest_minute = 0;
-  /// Number of seconds that were observed to find `busiest_minute`. This is a lower bound.
+  /// Minimum length, in seconds, of the period over which `busiest_minute` was measured.
   std::uint64_t counted_s = 0;
   /// Version of the ticketd that wrote the backup.
   std::string program;

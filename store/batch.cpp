@@ -27,8 +27,7 @@ void append_save(raft::Entries& entries, raft::Entries saved) {
   while (!entries.empty() && entries.back().index >= first) {
     entries.pop_back();
   }
-  // The new entries must directly follow the remaining ones. If they replace all earlier entries,
-  // they may begin at any index.
+  // There must be no gap between the remaining old entries and the new ones.
   ENSURE(entries.empty() || entries.back().index + 1 == first);
   std::move(saved.begin(), saved.end(), std::back_inserter(entries));
 }

@@ -36,7 +36,7 @@ std::uint64_t written_by_this_thread() {
     return 0;
   }
   std::string text(256, '\0');
-  (void)file->read(0, text);  // reports an error for the short read, but still fills `text`
+  (void)file->read(0, text);  // the file is shorter than `text`, so ignore the error
   const std::size_t at = text.find("wchar: ");
   std::uint64_t bytes = 0;
   if (at != std::string::npos) {
@@ -132,8 +132,8 @@ CommitResult Checkpointer::store(const Batch& batch) {
   WriteTransaction transaction(environment_);
   MetaRecord record = read_record(transaction, tables_);
   const raft::Index compacted_before = record.compacted.index;
-  // Do not compact the entries whose effects this transaction stores. If the transaction is lost,
-  // they must be applied again.
+  // Compact only up to the applied index of the previous checkpoint. If this transaction is lost,
+  // the later entries must be applied again.
   const raft::Index limit = record.position.index;
   if (batch.hard_state) {
     ENSURE_GE(batch.hard_state->current_term, record.hard_state.current_term);

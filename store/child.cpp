@@ -19,8 +19,8 @@ constexpr std::size_t kReportBytesMax = 4096;
 
 /// Runs in the child process.
 [[noreturn]] void work_and_exit(const std::function<Verdict()>& work, int report_to) {
-  // The child must not outlive the process that holds the directory's lock, and must not share that
-  // lock. Otherwise a new node process could start while the child is still running.
+  // The child must not inherit the directory's lock. It must also die with its parent, or it could
+  // still be running when a new node process takes the lock.
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   const auto kept = static_cast<unsigned>(report_to);
   if (kept > STDERR_FILENO + 1) {
@@ -59,8 +59,8 @@ Result<Ended> run_in_child(const std::function<Verdict()>& work, const std::stri
   if (::pipe2(pipe_ends, O_CLOEXEC) != 0) {
     return system_error("verify", path, errno);
   }
-  // No other thread may be allocating memory during the fork. A sanitizer's allocator, unlike the C
-  // library's, would stay locked in the child.
+  // No other thread may be allocating memory during the fork. In a sanitizer build, the child would
+  // inherit a locked allocator.
   const pid_t child = ::fork();
   if (child < 0) {
     const int error = errno;

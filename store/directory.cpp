@@ -234,8 +234,8 @@ bool holds_data(const std::string& path) {
   if (is_half_restored(path)) {
     return true;
   }
-  // A journal alone also counts as data. Opening the directory then reports that the database is
-  // missing.
+  // A journal without a database also counts as data, so that opening the directory reports the
+  // missing database.
   return !exists(in_directory(path, kDestroyedFile)) &&
          (exists(in_directory(path, kDatabaseFile)) || exists(in_directory(path, kJournalFile)));
 }

@@ -29,7 +29,7 @@ Result<std::unique_ptr<BlockFile>> DirectorySnapshots::open_received() {
 }
 
 void DirectorySnapshots::discard_received() {
-  // if this fails, the next start removes the file
+  // Ignore errors, because the next start removes the file anyway.
   (void)remove_file(in_directory(path_, kInstallingFile));
 }
 

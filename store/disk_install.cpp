@@ -56,8 +56,8 @@ void JournaledDisk::maintain() {
     return;
   }
   if (!other_generation_empty_) {
-    // Do not clear the tables while the switch to a loaded snapshot is being committed, because the
-    // old generation is still in use.
+    // Once a snapshot is loaded, leave the tables alone until the switch to it is committed. The
+    // old generation is in use until then.
     if (!loaded_) {
       clear_step();
     }
@@ -90,8 +90,8 @@ void JournaledDisk::clear_step() {
 
 void JournaledDisk::clear_failed(const Error& why) {
   maintaining_ = false;
-  // Clearing is retried only after the next checkpoint, which may never come if there are no saves.
-  // Fail a pending installation now, so that it does not wait forever.
+  // Fail the pending installation now, or it might wait forever. Clearing the old tables is retried
+  // only after a checkpoint, and there is none unless something is saved.
   end_loading(why);
 }
 

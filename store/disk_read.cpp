@@ -59,8 +59,8 @@ void JournaledDisk::fetch(const raft::FetchEntries& request,
     });
     return;
   }
-  // Read from the database only up to the first entry that is in memory. Beyond that, the database
-  // may still hold entries that have since been overwritten.
+  // Stop before the first entry that is in memory. From that index on, the database may hold
+  // outdated entries.
   const raft::Index to = memory ? std::min(request.to, *memory - 1) : request.to;
   reader_.post([this, request, to, version = log_version_, done = std::move(done)] {
     LogRead read = engine_.read_log(request.from, to, request.max_bytes);

@@ -117,8 +117,8 @@ int File::try_sync() { return ::fdatasync(descriptor_) == 0 ? 0 : errno; }
 
 bool File::has_name() const { return store::has_name(descriptor_); }
 
-// The note is stored in the file's write lifetime hint, which the kernel keeps only in its
-// in-memory inode. The kernel may also act on the hint, but "short" suits a journal anyway.
+// Uses the file's write lifetime hint as a flag, because the kernel keeps that hint only in memory.
+// It does no harm if the kernel acts on the hint, since journal data really is short-lived.
 void File::note_intact(bool intact) const {
   std::uint64_t hint = intact ? RWH_WRITE_LIFE_SHORT : RWH_WRITE_LIFE_NOT_SET;
   ::fcntl(descriptor_, F_SET_RW_HINT, &hint);
@@ -143,8 +143,8 @@ Status sync_directory(const std::string& path) {
   return {};
 }
 
-// Requests only the link count. Since Linux 6.13, reading a file's timestamps forces the next write
-// to update the inode, which would cost about a tenth of the time it takes to issue a ticket.
+// Asks statx() for the link count only. Since Linux 6.13, reading a file's timestamps forces the
+// next write to update the inode, which would make issuing a ticket about 10% slower.
 bool has_name(int descriptor) {
   struct statx links {};
   if (::statx(descriptor, "", AT_EMPTY_PATH, STATX_NLINK, &links) == 0) {

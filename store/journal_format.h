@@ -43,8 +43,8 @@ bool begins_as_journal(std::string_view bytes);
 Result<JournalShape> decode_journal_header(std::string_view block);
 
 struct RecordHeader {
-  /// How many of the preceding records may have been unflushed when this record was written. A
-  /// power cut may lose those records even though this record survives.
+  /// Number of records right before this one that may not have been flushed when it was written. A
+  /// power cut may lose them even if this record survives.
   std::uint32_t unflushed = 0;
   /// Number of times that the directory was opened. Distinguishes old records from new ones.
   std::uint64_t epoch = 0;

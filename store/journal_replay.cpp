@@ -84,8 +84,8 @@ Error damaged(const BlockFile& file, std::uint64_t offset, const std::string& wh
                ": " + what};
 }
 
-/// Returns the expected offset of the missing record before `next`. `previous` is the last valid
-/// record before the missing one.
+/// Returns the offset at which the missing record should be. `previous` and `next` are the valid
+/// records on either side of the gap.
 std::uint64_t expected_offset(const JournalShape& shape, const Found* previous, const Found& next) {
   const std::uint64_t start = shape.half_start(next.half);
   if (next.offset > start && (previous == nullptr || previous->half != next.half)) {
@@ -122,8 +122,8 @@ Status take(const BlockFile& file, const JournalShape& shape, const Found& recor
   return {};
 }
 
-/// Returns the highest sequence number that the surviving records prove was flushed before the
-/// power cut.
+/// Returns the highest sequence number that was certainly flushed before the power cut, according
+/// to the headers of the surviving records.
 std::uint64_t last_flushed(const std::vector<Found>& found) {
   std::uint64_t flushed = 0;
   for (const Found& record : found) {

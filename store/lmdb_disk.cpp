@@ -17,10 +17,9 @@
 namespace ticketd::store {
 namespace {
 
-/// A new snapshot file must leave at least map_bytes / kSpareDivisor free on the disk. That is half
-/// of the reserve below which tickets are refused (see checkpoint.cpp), so a snapshot for a lagging
-/// member may use part of the reserve. A snapshot for a backup must not, so it has to leave
-/// Snapshots::kOrderedSpareFactor times as much space free.
+/// A snapshot for a lagging member must leave at least map_bytes / kSpareDivisor free on the disk.
+/// That is half of the reserve below which tickets are refused (see checkpoint.cpp). A snapshot for
+/// a backup must not touch that reserve, so it leaves Snapshots::kOrderedSpareFactor times as much.
 constexpr std::uint64_t kSpareDivisor = 20;
 
 /// Returns the newest log format in the configurations of the opened directory.
@@ -260,8 +259,8 @@ void Impl::note_clean_end() {
     if (!is_full(error, options_.path)) {
       fatal(error.what());
     }
-    // The database is full, so kUnflushedKey cannot be removed. The key holds the current boot id,
-    // so this only matters if the machine reboots before the next clean shutdown.
+    // The database is too full to remove kUnflushedKey. The leftover key is harmless unless the
+    // machine reboots before the next clean shutdown, because it holds the current boot id.
   }
 }
 

@@ -203,9 +203,9 @@ File journal_of(const DiskOptions& options) {
   return *std::move(file);
 }
 
-/// Determines whether the previous process may have lost unflushed journal writes. That is possible
-/// after a reboot, a remount, or a failed write or flush, including the flush that this function
-/// makes. Otherwise all writes are in the file.
+/// Determines whether unflushed journal writes of the previous process may have been lost. That is
+/// possible after a reboot, a remount, or a failed write or flush. This function flushes the
+/// journal itself, and a failure of that flush counts too.
 Ending last_ending(const DiskOptions& options, const std::optional<std::string>& unflushed,
                    bool noted) {
   if (!unflushed) {
@@ -391,8 +391,8 @@ Result<OpenStore> open_store(const DiskOptions& options) {
     }
     Result<OpenStore> store = open_prepared(options);
     if (store) {
-      // The reserve is large enough for the contents of both halves of the journal, and for the
-      // pages that change when these contents are stored.
+      // Reserve enough space to move a full journal into the database: both halves, plus the
+      // database pages that change as a result.
       keep_reserve(reserve, 3 * half_bytes(options));
     }
     return store;

@@ -17,8 +17,8 @@ Changes::const_iterator first_in(const Changes& changes, const services::Range& 
 
 StoredWalk::StoredWalk(const Transaction& transaction, Table table, const services::Range& range)
     : range_(range), cursor_(transaction, table) {
-  // LMDB cannot seek to an empty or overlong key. So seek to the truncated start key, and let the
-  // loop below skip the keys before the range.
+  // LMDB rejects a seek to an empty or overlong key. So truncate the start key, and let the loop
+  // below skip any records before the range.
   const std::string_view start =
       std::string_view(std::max(range.prefix, range.after)).substr(0, services::kMaxKeyBytes);
   more_ = start.empty() ? cursor_.first() : cursor_.seek(start);

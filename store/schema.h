@@ -68,7 +68,7 @@ Result<std::optional<std::string>> get_value(const Transaction& transaction, Tab
 std::string encode_schema(raft::LogFormat version = kOldestSchema);
 /// Fails if this program cannot read that schema version. The error says what to do.
 Status check_schema(std::string_view value);
-/// Raises the schema version to `version`, but never lowers it. Call this no later than in the
+/// Raises the schema version to `version`, but never lowers it. Call this in or before the
 /// transaction that stores the first configuration with that log format.
 void raise_schema(WriteTransaction& transaction, Table meta, raft::LogFormat version);
 

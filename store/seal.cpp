@@ -15,8 +15,8 @@
 namespace ticketd::store {
 namespace {
 
-/// A node may be killed while it writes the database. At the next startup, a change within this
-/// time after before_write() is assumed to be the node's own write.
+/// Maximum duration of a database write. If the node is killed during a write, the next start
+/// accepts a change time up to this long after before_write() as the node's own.
 constexpr std::chrono::nanoseconds kLongestWrite = std::chrono::seconds(10);
 constexpr std::size_t kTextBytesMax = 512;
 
@@ -96,8 +96,8 @@ Seal::~Seal() {
     (void)remove_file(path_);
     return;
   }
-  // Deliberately do not flush the seal. A disk that lies about flushes may lose database pages in a
-  // power cut. It then probably loses the unflushed seal too, which forces a verification.
+  // Leave the seal unflushed on purpose. If a disk ignores flushes and loses database pages in a
+  // power cut, it probably loses the seal too, and the next start verifies the database.
   noted_ = false;
   write(changed_ns_, "");
 }

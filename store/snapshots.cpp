@@ -168,8 +168,8 @@ void Snapshots::make(raft::Index at_least, Made made) {
   ordered_.push_back({at_least, std::move(made)});
 }
 
-/// Answers the pending make() requests. The finished file may be too old for a request that arrived
-/// after the file was begun, so make() runs again and starts another file if necessary.
+/// Answers the pending make() requests by repeating them. This starts another file if the finished
+/// one is too old for a request that arrived while it was being written.
 void Snapshots::answer_ordered(const Status& done) {
   for (Ordered& order : std::exchange(ordered_, {})) {
     if (done) {
@@ -240,8 +240,8 @@ void Snapshots::step() {
   }
   std::vector<Waiting> waiting = std::exchange(waiting_, {});
   for (Waiting& request : waiting) {
-    // The log may have been compacted past the new file in the meantime. Use the file anyway,
-    // because there is no newer one.
+    // Send the new file even if the log has since been compacted past it, because there is no newer
+    // file.
     Held* held = newest();
     request.answer(done ? read(*held, 0, request.max_bytes) : std::nullopt);
   }

@@ -11,10 +11,9 @@ namespace ticketd::store {
 /// reading.
 inline constexpr std::size_t kSnapshotFilesMax = 2;
 
-/// Returns the file to delete, or end() if there is none. Keeps the newest file and the most
-/// recently read one, however many new ones are made in the meantime. `File` must have the fields
-/// `snapshot_id` and `last_read`. `last_read` is 0 for a file that was never read, and is highest
-/// for the file that was read most recently.
+/// Returns the file to delete, or end() if there is none. Always keeps the newest file and the most
+/// recently read one. `File` must have the fields `snapshot_id` and `last_read`. A higher
+/// `last_read` means a more recent read, and 0 means that the file was never read.
 template <class File>
 typename std::vector<File>::iterator surplus(std::vector<File>& files) {
   if (files.size() <= kSnapshotFilesMax) {

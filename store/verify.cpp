@@ -33,7 +33,7 @@ Verdict look_for_schema(const std::string& path) {
     const Status schema = verify_schema(transaction);
     return schema ? Verdict{} : Verdict{kDamagedExit, schema.error().message};
   } catch (const Refused&) {
-    return {};  // the schema is from another version of ticketd, which still counts
+    return {};  // the database belongs to ticketd, although to another version
   } catch (const std::exception& error) {
     return {kDamagedExit, error.what()};
   }

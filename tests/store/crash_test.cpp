@@ -119,7 +119,7 @@ std::uint64_t crash_everywhere(const DiskOptions& base, const Script& script) {
     const bool died = WEXITSTATUS(status) == kDied;
     REQUIRE((died || WEXITSTATUS(status) == 0));
 
-    // Open the directory twice, because the first start may change the files as well.
+    // Check twice, because opening the directory after the crash also changes its files.
     for (int i = 0; i < 2; ++i) {
       TestReplica replica(options);
       const std::string before =

@@ -123,7 +123,7 @@ TEST_CASE_FIXTURE(Filled, "damage: the error names the missing or changed value"
     });
     expected = "\"record\" is missing";
   }
-  SUBCASE("a value without a hash") {
+  SUBCASE("a metadata value lacks its hash") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       transaction.put(tables.meta, kIdentityKey, "anything");
     });
@@ -135,7 +135,7 @@ TEST_CASE_FIXTURE(Filled, "damage: the error names the missing or changed value"
     });
     expected = "records do not match their digest";
   }
-  SUBCASE("a missing sequence") {
+  SUBCASE("a sequence is missing") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       Cursor cursor(transaction, tables.state(0));
       REQUIRE(cursor.first());
@@ -143,25 +143,25 @@ TEST_CASE_FIXTURE(Filled, "damage: the error names the missing or changed value"
     });
     expected = "1180 sequences instead of 1181";
   }
-  SUBCASE("an invalid record") {
+  SUBCASE("a record is invalid") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       transaction.put(tables.state(0), "x", ticket::encode_last(1));
     });
     expected = "record 1181 of the state, in key order";
   }
-  SUBCASE("an oversized value") {
+  SUBCASE("a record's value is too large") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       transaction.put(tables.state(0), ticket::sequence_key(""), std::string(600, 'x'));
     });
     expected = "record 0 of the state, in key order";
   }
-  SUBCASE("an extra idempotency key") {
+  SUBCASE("there is an extra idempotency key") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       transaction.put(tables.state(0), ticket::idempotency_key("k"), ticket::encode_ordinal(0));
     });
     expected = "1 idempotency keys instead of 0";
   }
-  SUBCASE("an impossible number of idempotency keys") {
+  SUBCASE("the count of idempotency keys is impossibly large") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       MetaRecord record = read_record(transaction, tables);
       record.position.counters[2] = std::uint64_t{1} << 63;
@@ -169,7 +169,7 @@ TEST_CASE_FIXTURE(Filled, "damage: the error names the missing or changed value"
     });
     expected = "0 idempotency keys instead of 9223372036854775808";
   }
-  SUBCASE("a negative number of idempotency keys") {
+  SUBCASE("the count of idempotency keys is negative") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       MetaRecord record = read_record(transaction, tables);
       record.position.counters[1] = 1;
@@ -177,7 +177,7 @@ TEST_CASE_FIXTURE(Filled, "damage: the error names the missing or changed value"
     });
     expected = "counters of idempotency keys are inconsistent";
   }
-  SUBCASE("a missing entry") {
+  SUBCASE("a log entry is missing") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       Cursor cursor(transaction, tables.log(0));
       REQUIRE(cursor.seek(std::string("\0\0\0\0\0\0\0\x07\0\0", 10)));
@@ -193,7 +193,7 @@ TEST_CASE_FIXTURE(Filled, "damage: the error names the missing or changed value"
     });
     expected = "log entry 60 is missing";
   }
-  SUBCASE("a changed entry") {
+  SUBCASE("a log entry was modified") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       Cursor cursor(transaction, tables.log(0));
       const std::string key("\0\0\0\0\0\0\0\x07\0\0", 10);
@@ -221,7 +221,8 @@ TEST_CASE_FIXTURE(Filled, "damage: a truncated or missing file is refused") {
       std::filesystem::resize_file(file(named), page * 4096 + 100);
       const std::string found = error();
       CAPTURE(page);
-      // Expect an error only in the first half. Later pages may be unused, and losing them is safe.
+      // Expect an error only if the cut is in the first half of the file. Later pages may be
+      // unused.
       if (page < pages / 2) {
         CHECK(contains(found, file(named)));
         CHECK(contains(found, kAdvice));

@@ -200,7 +200,7 @@ void make_foreign_database(const std::string& path) {
   std::filesystem::create_directories(path);
   Environment environment({path, 1 << 20});
   WriteTransaction transaction(environment);
-  // The database even has ticketd's key for the schema, but its value has no hash.
+  // Make it resemble a ticketd database: the schema key exists, but its value lacks the hash.
   transaction.put(transaction.open_table("meta"), kSchemaKey, encode_schema());
   transaction.commit();
 }

@@ -105,8 +105,7 @@ TEST_CASE("a restart restores the configurations and terms of the log") {
   }
   TestReplica replica(options);
   CHECK(difference(replica.disk(), log) == "");
-  // The three configurations are the empty one before the log, the applied one in entry 4, and the
-  // one in entry 5.
+  // Expect three configurations: the initial empty one, and those in entries 4 and 5.
   CHECK(replica.opened().restored.configurations.size() == 3);
   CHECK(replica.opened().restored.term_starts.size() == 3);
   CHECK(replica.opened().applied.configuration.index == raft::Index(4));

@@ -153,7 +153,7 @@ TEST_CASE("durability: restarting again does not clear the need to rejoin") {
   const std::string journal = directory.path() + "/journal";
   File::open(journal, File::Mode::kReadWrite)->note_intact(false);
   CHECK(TestReplica(options).opened().must_rejoin);
-  // Make the journal itself look intact to the next process.
+  // The node must still rejoin, even if the journal is marked as intact again.
   File::open(journal, File::Mode::kReadWrite)->note_intact(true);
   CHECK(TestReplica(options).opened().must_rejoin);
 }

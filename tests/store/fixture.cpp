@@ -354,8 +354,7 @@ Result<AppliedState> TestReplica::install(raft::SnapshotId snapshot_id) {
 
 namespace {
 
-/// Keeps the first configuration, the last one whose index is at most `applied`, and all later
-/// ones.
+/// Drops the configurations that were replaced at or before `applied`, except the first one.
 void forget_replaced(std::vector<raft::ConfigurationAt>& configurations, raft::Index applied) {
   while (configurations.size() > 2 && configurations[2].index <= applied) {
     configurations.erase(configurations.begin() + 1);

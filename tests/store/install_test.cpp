@@ -231,7 +231,7 @@ TEST_CASE("a requested snapshot contains everything that was applied before the 
   CHECK(snapshot_files(directory.path()).size() == 2);
 }
 
-TEST_CASE("a snapshot request shares the snapshot in progress, unless that snapshot is too old") {
+TEST_CASE("a snapshot request reuses the snapshot being written, unless that one is too old") {
   TemporaryDirectory directory;
   TestReplica replica(small_options(directory.path()));
   const raft::Entries log = log_of(50, 20'000);
@@ -435,7 +435,7 @@ TEST_CASE("a snapshot that does not fit into the LMDB map is refused and changes
   CHECK(difference(receiver.disk(), log) == "");
 }
 
-TEST_CASE("installing a snapshot also saves a term that is waiting for space in the journal") {
+TEST_CASE("installing a snapshot also stores a new term whose save is blocked by a full journal") {
   raft::Entries log = {configuration_entry(1, 10, 3)};
   const std::vector<raft::SnapshotChunk> chunks = snapshot_of(log);
   TemporaryDirectory directory;

@@ -1,5 +1,5 @@
-// Lets each fdatasync() fail in turn. This program replaces the C library's function, so the store
-// and LMDB both call it.
+// Makes each fdatasync() call fail in turn. This program overrides the C library's fdatasync(),
+// which affects both the store and LMDB.
 #include <doctest/doctest.h>
 #include <fcntl.h>
 #include <sys/syscall.h>
@@ -17,7 +17,7 @@
 
 namespace {
 
-/// 1 makes the next fdatasync() fail, 2 the one after it, and so on. 0 makes none fail.
+/// If this is N > 0, the Nth fdatasync() from now fails.
 std::atomic<int> syncs_until_failure{0};
 
 }  // namespace

@@ -322,7 +322,7 @@ TEST_CASE_FIXTURE(
     third = i == 3 ? placed.offset : third;
     journal->write(placed);
   }
-  SUBCASE("the missing record was never flushed") {
+  SUBCASE("the lost journal record was never flushed") {
     REQUIRE(file.write(third, std::string(kBlockBytes, '\0')).ok());
     CHECK_FALSE(replay(file, 1, 0, Ending::kProcess).ok());
     const Result<Replayed> replayed = replay(file, 1, 0, Ending::kPower);

@@ -72,7 +72,8 @@ class DiskAndModel {
     for (std::uint64_t i = random_.between(1, 4); i > 0; --i) {
       operations.push_back(any_operation());
     }
-    // Time advances by a millisecond per entry, so that keys expire by age as well as by number.
+    // Use small limits, so that idempotency keys expire both by age and by count. Each entry
+    // advances the time by a millisecond.
     return command_entry(index, hard_state_.current_term.value, std::move(operations),
                          {.age_us = 20'000, .keys = 30});
   }

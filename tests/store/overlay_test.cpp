@@ -203,7 +203,7 @@ TEST_CASE_FIXTURE(LoneOverlay,
     overlay->prefetch("s" + std::to_string(i));
   }
   CHECK(overlay->cached_bytes() > Overlay::kCacheBytes);
-  overlay->settle();  // the state machine applies something meanwhile
+  overlay->settle();  // as if an entry were applied in the meantime
   overlay->settle();
   CHECK(overlay->is_cached("s0"));
   overlay->let_go();

@@ -119,7 +119,8 @@ TEST_CASE("the seal stays valid if the process is killed while it writes the dat
   });
   REQUIRE(ended.code == 0);
   CHECK(why_to_check(database, path, "boot") == "");
-  // Shorten the period for which the seal allows changes. A later change then breaks the seal.
+  // Edit the seal so that its time limit for the interrupted write has passed. A further change to
+  // the database then breaks the seal.
   std::istringstream text(read_text(path));
   std::string inode, from, until, rest;
   text >> inode >> from >> until;

@@ -297,7 +297,7 @@ TEST_CASE("opening a full database makes room by compacting more of the log than
     }
     CHECK(replica.compacted() == raft::Index(0));
   }
-  // Save more than the free space into one half of the journal, without a checkpoint.
+  // Prevent checkpoints, so that the journal ends up with more data than the database has room for.
   options.checkpoint_bytes = 64 << 20;
   options.checkpoint_interval_us = 3'600'000'000;
   TestReplica replica(options);
