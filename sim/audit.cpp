@@ -87,8 +87,8 @@ void Audit::match(const SentRequest& asked, const Outcome& outcome) {
     }
   }
   fail("a client received ", text_of(outcome), " for ", text_of(request), ", sent at commit index ",
-       asked.committed, ", but no unmatched entry up to index ", reference_.last(),
-       " has that outcome");
+       asked.committed, ", but no entry up to index ", reference_.last(),
+       " has that outcome, except for entries that belong to other answers");
 }
 
 void Audit::answered(const SentQuery& asked, const ticket::QueryAnswer& answer) const {
@@ -136,9 +136,8 @@ void Audit::check_listing(const ticket::Listing& listing, const ticket::QueryRes
           " sequences, expected ", expected.size(), " (if these are equal, the contents differ)");
 }
 
-// Each effect that no client was told about must come from an earlier request with an unknown
-// outcome. Equal requests are interchangeable, so it is enough to compare the k-th effect with the
-// k-th request.
+// An effect in the log that no client received must come from an earlier request whose outcome is
+// unknown. Identical requests are interchangeable, so pair them with their effects in order.
 void Audit::finish() const {
   for (const auto& [fields, effects] : unmatched_) {
     if (repeated_.contains(fields)) continue;

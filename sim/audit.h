@@ -68,9 +68,9 @@ class Audit {
   /// request has an entry here even if it changed nothing.
   std::map<Fields, std::vector<Effect>> unmatched_;
   std::map<Fields, std::vector<raft::Index>> unknown_;
-  /// Forwarded requests that have an idempotency key and either succeeded or have an unknown
-  /// outcome. The forwarding member retries such a request until the outcome is known, so the log
-  /// may contain more copies of the request than clients sent.
+  /// Requests that may appear in the log more often than clients sent them, because a member
+  /// retries a forwarded request that has an idempotency key. Includes only requests that succeeded
+  /// or have an unknown outcome.
   std::set<Fields> repeated_;
 };
 

@@ -46,8 +46,8 @@ void Clients::sleep(std::uint32_t client, Micros span) {
                            .kind = EventKind::kClient});
 }
 
-/// Either sends the client's next request or gives up on the current one. Only the client's most
-/// recently scheduled event counts. Older events are ignored.
+/// Sends the client's next request, or gives up on the current one. Does nothing if the wakeup has
+/// been rescheduled.
 void Clients::wake(std::uint32_t number) {
   Client& client = clients_[number];
   const Micros now = simulation_.events.now();
@@ -74,9 +74,8 @@ Process* Clients::choose_process(Client& client) {
   return nullptr;
 }
 
-/// Returns the process to read from, which is sometimes a deposed leader that has not stepped down
-/// yet. Such a leader must not answer reads, and it steps down too soon for random reads to test
-/// that.
+/// Returns the process to read from. Sometimes picks a deposed leader, to check that it refuses
+/// reads. Random picks would rarely hit a deposed leader, because it soon steps down.
 Process& Clients::choose_reader(Process& usual) {
   if (!simulation_.plan.faults.has(Fault::kUsurpers)) return usual;
   Process* former = simulation_.former_leader();
@@ -117,8 +116,8 @@ std::uint64_t Clients::begin_attempt(std::uint32_t number, Process& process,
   const Knobs& knobs = simulation_.knobs;
   if (!simulation_.healed() && knobs.give_up_permille > 0 &&
       random_.chance(knobs.give_up_permille, 1'000)) {
-    // The client often gives up very early. It then keeps sending new requests to an isolated
-    // leader, which makes that leader's log grow.
+    // Often give up very early, so that an isolated leader receives many requests and its log
+    // grows.
     client.give_up_at =
         simulation_.events.now() + log_uniform(random_, 1'000, knobs.request_timeout);
     sleep(number, client.give_up_at - simulation_.events.now());
@@ -252,9 +251,8 @@ void Clients::no_reply(std::uint64_t id, std::uint32_t process, std::uint32_t li
   check_answers();
 }
 
-/// Ends a request that will get no answer. If the request never reached a replica, it certainly had
-/// no effect. A forwarded request has reached the replica that forwarded it, even if the frame to
-/// the leader was lost.
+/// Ends a request that will get no answer. Its outcome is unknown if any replica received it, even
+/// one that only forwarded it. Otherwise the request had no effect.
 void Clients::note_lost(std::uint64_t id, const char* why) {
   const Attempt& attempt = attempts_.at(id);
   const NotDone not_done{NotDone::Why::kNoLeader, why};

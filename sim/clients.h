@@ -41,7 +41,7 @@ class Clients {
   /// Total number of successful requests.
   std::uint64_t done() const { return done_; }
   bool enough() const { return done_ >= wanted_; }
-  /// Makes each client stop after another `more` successful requests.
+  /// Makes each client stop after `more` additional successful requests.
   void require_more(std::uint64_t more);
   bool all_finished() const;
   /// From now on, clients send no new requests and only finish those that they have begun.
@@ -120,7 +120,7 @@ class Clients {
   std::uint64_t last_attempt_ = 0;
   /// Completed requests with idempotency keys. Clients sometimes repeat one of them.
   std::vector<ticket::Request> used_keys_;
-  std::uint64_t distinct_ = 0;  // how many unique counts have been used
+  std::uint64_t distinct_ = 0;  // number of requests that used a unique count
   std::vector<std::pair<std::uint64_t, Answer>> answers_;
   std::uint64_t done_ = 0;
   std::uint64_t wanted_ = 0;

@@ -10,8 +10,8 @@ using ticket::Kind;
 
 namespace {
 
-/// The smallest unique count. Some requests take a count that no other request uses, so that their
-/// answers cannot be confused.
+/// Some requests ask for a unique count of numbers, so that the audit can tell their answers apart.
+/// Unique counts start at this value.
 constexpr std::uint64_t kFirstDistinct = 1'000;
 /// Maximum number of equal requests in a pipeline.
 constexpr std::uint64_t kMaxRepeats = 9;

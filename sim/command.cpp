@@ -48,7 +48,7 @@ double processor_seconds() {
   return static_cast<double>(std::clock()) / static_cast<double>(CLOCKS_PER_SEC);
 }
 
-/// Processor time of child processes that have ended.
+/// Returns the total CPU time that finished child processes have used.
 double processor_seconds_of_others() {
   rusage used{};
   getrusage(RUSAGE_CHILDREN, &used);
@@ -97,7 +97,7 @@ void describe_options(CLI::App& app, Given& given) {
   app.add_option("--minutes", given.minutes,
                  "Stop after this many minutes. Without --seeds, run new seeds until then");
   app.add_flag("--processor-time", given.processor_time,
-               "Measure --minutes in processor time of each process");
+               "Count --minutes as CPU time per process instead of wall time");
   app.add_option("--jobs", given.jobs,
                  "Number of seeds to run at a time, each in its own process (default: one per "
                  "processor; 1 with --trace or --shrink)")
@@ -126,7 +126,8 @@ void describe_options(CLI::App& app, Given& given) {
   app.add_option("--time-ms", given.overrides.time_ms,
                  "End the faults after this many milliseconds of virtual time");
   app.add_flag("--calm", given.overrides.calm,
-               "No faults, three nodes, one client, and the server's timeouts: for benchmarks");
+               "For benchmarks: run three nodes and one client, with no faults and the server's "
+               "timeouts");
   app.add_flag("--trace", given.output.trace, "Write a trace of the run to standard error");
   app.add_flag("--quiet", given.output.quiet, "Print nothing for seeds that succeed");
   app.add_option("--scenario", given.scenarios,
@@ -134,8 +135,8 @@ void describe_options(CLI::App& app, Given& given) {
   app.add_flag("--rewrite", given.rewrite, "Write the new output into the scenario files");
   app.add_flag("--scenario-commands", given.commands, "Print the commands for scenario files");
   app.add_flag("--founding", given.founding,
-               "Simulate the founding of a cluster from a --cluster list. The seed then decides "
-               "everything");
+               "Simulate the founding of a cluster from a --cluster list. The seed alone "
+               "determines the nodes and faults");
   app.add_flag("--shrink", given.shrink,
                "Shrink the first failing run, and print the command that repeats it");
   app.add_option("--shrink-seeds", given.shrink_seeds,

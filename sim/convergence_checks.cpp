@@ -77,9 +77,9 @@ void ConvergenceChecks::await_leader() {
   fail("no leader serves requests after the end of the faults:", describe_problems());
 }
 
-/// Returns true if the leader is sending a snapshot to a follower. If the leader needs that
-/// follower for a majority, nothing is committed until the snapshot is installed. This happens when
-/// the other nodes have faults or are about to be removed.
+/// Returns true if the leader is sending a snapshot to a follower. Commits may stall during the
+/// transfer, because the leader needs that follower for a majority if other nodes are faulty or
+/// about to be removed.
 bool ConvergenceChecks::is_sending_snapshot() const {
   const Process* leader = simulation_.leader();
   if (leader == nullptr) return false;
@@ -147,14 +147,13 @@ void ConvergenceChecks::await_stable_leader() {
   simulation_.run_for(kStableTimeouts * simulation_.knobs.raft.election_timeout_max);
   const Process* later = simulation_.leader();
   require(later == leader && leader->replica().node().current_term() == term, "process ",
-          leader->index(), " led in term ", term, " without any trouble, but now ",
+          leader->index(), " was the healthy leader of term ", term, ", but now ",
           later == nullptr ? std::string("there is no leader")
                            : "process " + std::to_string(later->index()) + " leads");
 }
 
-/// Transfers leadership to a node whose messages are lost. The node campaigns and gets a higher
-/// term than the leader, which continues to lead. After the link has healed, the node must follow
-/// the leader again.
+/// Transfers leadership to a node whose outgoing messages are dropped. The node raises its term but
+/// cannot win the election. Checks that it follows a leader again once its links are restored.
 void ConvergenceChecks::check_isolated_successor() {
   Process& leader = *simulation_.leader();
   const raft::Configuration& configuration = leader.replica().node().configuration().configuration;
@@ -205,8 +204,8 @@ std::string ConvergenceChecks::describe_problems() const {
   return text;
 }
 
-/// Returns true if a process runs this member. An old incarnation needs no process if its node has
-/// been removed, has permanent faults, or can never join again.
+/// Returns true if a process runs this member. Also returns true for an old incarnation of a node
+/// that was removed, is permanently faulty, or can never rejoin.
 bool ConvergenceChecks::has_process(raft::MemberId member) const {
   const auto& processes = simulation_.processes();
   return std::any_of(processes.begin(), processes.end(), [&](const auto& process) {

@@ -64,7 +64,8 @@ Micros SimulatedDisk::duration(SimulatedExecutor::Duty duty) {
       return delay;
     }
     case SimulatedExecutor::Duty::kCheckpoints: {
-      // Only one of the checkpoint's writes gets a random delay. Each other write takes write_max.
+      // A checkpoint consists of several writes: one takes a random time, and the rest take
+      // write_max each.
       const Knobs& knobs = simulation_.knobs;
       Micros delay = (knobs.checkpoint_writes - 1) * knobs.write_max + write_delay();
       if (simulation_.oracle.is_replacing_log(process_.index()))
@@ -184,8 +185,8 @@ bool SimulatedDisk::perform_or_fail(const store::Executor::Job& job, SimulatedEx
   }
   const bool failed = writes ? !durable_.journal.will_fail() : !engine_.will_fail();
   require(!failed, durable_.member(), " keeps running after an I/O error");
-  // If the injected failure has not triggered, the job did no I/O that could fail. Cancel the
-  // failure, so that it does not hit a later job.
+  // The job did no I/O that could fail. Cancel the injected failure, so that it does not hit a
+  // later job.
   durable_.journal.fail(SimulatedFile::Failing::kNothing);
   engine_.fail(false);
   return true;
@@ -325,7 +326,7 @@ void SimulatedDisk::install(raft::SnapshotId snapshot_id,
 }
 
 void SimulatedDisk::record_written() {
-  // Check that the job wrote something. With medium or low durability, it may only have flushed.
+  // With medium or low durability, a job may only flush, so check that there was a new write.
   if (outstanding_ && durable_.journal.writes() > outstanding_->writes_before) note_durable();
 }
 
@@ -351,9 +352,8 @@ void SimulatedDisk::note_durable() {
   }
 }
 
-/// Notes whether this database transaction makes the outstanding save durable before the journal
-/// does. A checkpoint can include a save that is still being written to the journal. The switch to
-/// a snapshot can include a save that has not reached the journal yet.
+/// Marks the outstanding save as durable if this database transaction includes it. A save can reach
+/// the database before the journal, through a checkpoint or a switch to a snapshot.
 void SimulatedDisk::before_store(const store::Batch& batch) {
   simulation_.statistics.journal_turns += performing_;
   if (!outstanding_) return;

@@ -47,10 +47,9 @@ class SimulatedDisk : public store::Disk {
   }
   /// Sets whether the disk is low on space. If `full` is set, every transaction fails too.
   void set_space(bool low, bool full) { engine_.set_space(low, full); }
-  /// Simulates a crash of the process. With high durability, this also simulates a power failure,
-  /// because nodes with this setting acknowledge only flushed data. Writes in progress may survive
-  /// or be lost. Checks that a restart would find exactly the acknowledged data, plus possibly the
-  /// save that was in progress.
+  /// Simulates a crash of the process. Writes in progress may survive or be lost. With high
+  /// durability, the power fails too, which is safe because the node acknowledges only flushed
+  /// data. Checks that a restart would find the acknowledged data and at most one unfinished save.
   void crash(Fate fate);
   /// Like crash(), but any unflushed write may be lost. With medium or low durability, this may
   /// lose acknowledged entries, but term, vote and membership must survive. Do not start a node
@@ -155,8 +154,8 @@ class SimulatedDisk : public store::Disk {
   store::JournaledDisk disk_;
 
   std::optional<Outstanding> outstanding_;
-  /// Index of the last entry of the previous save. Set only if the node replaced that entry while
-  /// the save was in progress.
+  /// If the node overwrote the last entry of the previous save while that save was in progress,
+  /// this is the entry's index.
   std::optional<raft::Index> replaced_tail_;
   /// Functions that jobs have posted to the event loop.
   std::vector<std::function<void()>> callbacks_;

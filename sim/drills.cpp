@@ -46,7 +46,7 @@ void Drills::run() {
         &Drills::kill_full_leader);
   drill(can_survive(Fault::kPartitions), &Drills::isolate_everybody);
   drill(plan.faults.has(Fault::kMembership), &Drills::request_impossible_join);
-  // This drill must come last, because nodes that the cluster refused may be left over afterwards.
+  // Run this drill last, because it may leave behind nodes that the cluster refused to admit.
   drill(plan.faults.has(Fault::kMembership), &Drills::request_conflicting_changes);
 }
 

@@ -17,10 +17,10 @@ namespace ticketd::sim {
 class Process;
 class Simulation;
 
-/// Drills allow stricter checks than random faults do. Random faults overlap, so a check must
-/// tolerate all of them, and a cluster can pass by waiting for a fault to end. A drill injects one
-/// fault and keeps it until the check is over. It can therefore require service while the leader
-/// stays faulty, and can check both the earliest and the latest time of an event.
+/// A drill injects one fault and keeps it active until the check is over. This allows stricter
+/// checks than random faults do, which overlap and may end before a bug shows. For example, a drill
+/// can require service while the leader stays faulty, and can check that an event happens neither
+/// too early nor too late.
 ///
 /// A drill starts with the state and settings left by the run, and uses only the kinds of faults
 /// and clients in the run's plan. ConvergenceChecks runs the drills after its other checks.
@@ -29,18 +29,18 @@ class Drills {
   /// `await_convergence` runs the simulation until all nodes agree on state and membership.
   Drills(Simulation& simulation, std::function<void()> await_convergence);
 
-  /// Does nothing if a node is still in trouble, or runs an earlier release. Throws a Violation if
+  /// Runs the drills, unless a node is still faulty or runs an older release. Throws a Violation if
   /// a drill fails.
   void run();
 
  private:
-  /// Time limit for steps that must not wait for any timer. A message or a disk operation takes at
-  /// most 40 us during drills, so 250 of them fit in a row. The limit is shorter than any heartbeat
-  /// interval, so it can catch a node that waits for the next heartbeat.
+  /// Time limit for steps that must not wait for a timer. It allows for 250 messages or disk
+  /// operations of 40 us each. It is shorter than any heartbeat interval, so a node that waits for
+  /// the next heartbeat fails the drill.
   static constexpr Micros kAtOnce = 10'000;
-  /// Time limit for steps without a promised duration. It covers the longest chain of timeouts: a
-  /// hung request and a lost request (6 s each), elections (8 s), and a lost snapshot chunk (20 s).
-  /// A generous limit hides no bug, because each fault lasts until its drill ends.
+  /// Time limit for steps that have no guaranteed duration. It covers the worst case: a hung
+  /// request (6 s), a lost request (6 s), elections (8 s), and a lost snapshot chunk (20 s). A
+  /// generous limit is safe, because the fault stays active until the drill ends.
   static constexpr Micros kPatience = 60'000'000;
 
   /// The shortest and the longest real time in which a node's clock advances by `span`. Clocks

@@ -89,8 +89,8 @@ void Drills::time_session() {
         [&client] { return client.is_lost; });
 }
 
-/// Checks that all unused znodes are deleted, however many pages they fill. The leader looks for
-/// them once a minute, so a znode that expires just after one sweep remains until the next.
+/// Checks that the leader deletes all expired znodes, even if they fill several pages. The leader
+/// sweeps once a minute, so a znode may remain for up to a minute after it expires.
 void Drills::await_sweep() {
   constexpr Micros kSweepInterval = 60'000'000;
   constexpr Micros kTicks = 1'000'000;
@@ -110,8 +110,8 @@ void Drills::isolate_everybody() {
   const Micros end =
       simulation_.events.now() + Faults::longest(simulation_.plan, simulation_.knobs);
   std::optional<IdleClient> client;
-  // Skip the client with tiny limits, because the leader may then refuse the member's requests to
-  // confirm contact.
+  // With Fault::kTinyLimits, test without a client. The leader might refuse the requests that the
+  // member uses to confirm its contact with the leader.
   if (simulation_.plan.tree_clients > 0 && !simulation_.plan.faults.has(Fault::kTinyLimits)) {
     client.emplace(pick());
     await("a session is opened", {0, kAtOnce}, [&client] { return client->is_attached; });

@@ -47,8 +47,8 @@ void Drills::stop_leader() {
   replace_leader(kAtOnce, [](Process& leader) { leader.stop(); });
 }
 
-/// Kills the leader. The voters see its connections close, and campaign in turn, 1/16 of a
-/// heartbeat interval apart. This gap is at least 780 us, which is enough for a whole election.
+/// Kills the leader. The voters notice the closed connections and campaign one at a time, 1/16 of a
+/// heartbeat interval apart. That is at least 780 us, enough for a whole election.
 void Drills::kill_leader() {
   Process& leader = *simulation_.leader();
   const Micros turns = configuration().voter_count() * simulation_.knobs.raft.heartbeat_interval;
@@ -59,10 +59,10 @@ void Drills::kill_leader() {
 
 // --- Leaders that stay faulty --------------------------------------------------------------------
 
-/// Returns the time limit for electing a leader by election timeouts. It allows two timeouts for
-/// the old leader to step down or for nodes to reconnect, and six attempts of one timeout each. An
-/// attempt fails only if two voters campaign within about 100 us. Timeouts are spread over at least
-/// 80 ms, so about 1% of the attempts fail.
+/// Returns the time limit for an election that is triggered by timeouts. The limit is eight
+/// election timeouts: two for the old leader to step down or for nodes to reconnect, and six for
+/// election attempts. About 1% of attempts fail, because a split vote needs two timeouts to expire
+/// within 100 us, and timeouts are spread over at least 80 ms.
 Micros Drills::elections() const {
   return longest((2 + 6) * simulation_.knobs.raft.election_timeout_max);
 }
@@ -85,8 +85,8 @@ void Drills::cut_off_leader() {
   heal(cuts);
 }
 
-/// Hangs the leader's disk. Sometimes sends only reads, so that the leader cannot detect the hang
-/// by timing a save.
+/// Makes the leader's disk hang. Sometimes sends only reads, so that the leader has no slow write
+/// that would reveal the hang.
 void Drills::hang_leader() {
   Process& leader = *simulation_.leader();
   leader.disk().hang_until(simulation_.events.now() + kUntilHealed);
@@ -95,8 +95,8 @@ void Drills::hang_leader() {
   leader.disk().heal();
 }
 
-/// Hangs a new leader's disk while the leader has nothing to write: its first entry is saved, but
-/// cannot be committed until some followers have received a snapshot. Requires five voters.
+/// Makes a new leader's disk hang while the leader has nothing to write. Its first entry is saved,
+/// but cannot be committed until some followers have received a snapshot. Requires five voters.
 void Drills::hang_successor() {
   Process& leader = *simulation_.leader();
   const raft::Term term = leader.replica().node().current_term();
@@ -130,10 +130,10 @@ void Drills::hang_successor() {
   heal(links_of({&leader}));
 }
 
-/// The cluster refuses changes while a voter is low on space, but not after that voter has died.
+/// Kills a leader that is low on disk space, and checks that the cluster accepts changes again.
 void Drills::kill_full_leader() {
-  // A node learns its free space in a checkpoint, at most a second after a change, and reports it
-  // every five heartbeats.
+  // Time until low disk space is reported. A node measures its free space at each checkpoint, at
+  // most a second after a change, and reports it every five heartbeats.
   constexpr Micros kReported = 2'000'000;
   // A report of low space stays in effect for 10 s. Requests during that time would only be
   // refused, so the drill sends none.

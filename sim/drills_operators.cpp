@@ -17,8 +17,8 @@ constexpr raft::NodeId kStranger(1'000'000);
 
 }  // namespace
 
-/// Sends a join request for a node that can never run. If the cluster admitted the node, it would
-/// have a member without a process.
+/// Sends an invalid join request, which the cluster must refuse. If the request were accepted, the
+/// convergence check would find a member without a process.
 void Drills::request_impossible_join() {
   net::JoinCall call;
   call.node = kStranger;
@@ -45,9 +45,9 @@ void Drills::request_impossible_join() {
   await_convergence_();
 }
 
-/// Sends several requests about one node id so quickly that they overlap. Each request removes the
-/// node, transfers leadership to it, or adds a voter or learner with the same id. Most of the new
-/// nodes ask to replace the old one, although it is still running.
+/// Sends overlapping requests for the same node id: remove the node, transfer leadership to it, or
+/// join as a voter or learner with its id. Most join requests ask to replace the existing node,
+/// although it is still running.
 void Drills::request_conflicting_changes() {
   const raft::NodeId node = random_.chance(1, 4) ? kStranger : pick().node_id();
   std::set<raft::NodeId> voters;

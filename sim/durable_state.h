@@ -31,7 +31,7 @@ struct SnapshotFile {
   raft::SnapshotId snapshot_id;
   std::uint64_t file_id = 0;
   std::shared_ptr<const std::string> bytes;
-  /// Highest for the most recently read file, and 0 if the file was never read. See
+  /// Sequence number of this file's most recent read, or 0 if it was never read. See
   /// store::surplus().
   std::uint64_t last_read = 0;
 };
@@ -47,9 +47,8 @@ struct Stored {
   store::JournalMark journal_mark;
 };
 
-/// The contents of one disk, kept in two forms: the log and hard state that the oracle knows to be
-/// durable, and the simulated files and tables. After a restart, the node must recover exactly that
-/// log and hard state from the files and tables.
+/// The contents of one disk. Holds the simulated files and tables, and also the log and hard state
+/// that the oracle expects the node to recover from them after a restart.
 struct DurableState {
   store::Identity identity;
   /// True if the disk was lost. No node reads it again.
@@ -72,8 +71,8 @@ struct DurableState {
   store::AppliedState applied;
   RecordStore records;
   std::uint64_t generation = 0;
-  /// Records of the generation that is not in use: either the previous one, which is yet to be
-  /// deleted, or the next one, which is being loaded.
+  /// The inactive set of records: either old records that await deletion, or a snapshot's records
+  /// that are being loaded.
   RecordStore other_records;
   std::vector<SnapshotFile> files;
 
@@ -112,8 +111,8 @@ struct DurableState {
   void recovered_at_crash(store::Recovered recovered) { recovered_ = std::move(recovered); }
   /// Returns true if the database plus this batch is exactly what the oracle knows to be durable.
   bool matches(const store::Batch& recovered) const;
-  /// The position of a journal byte to damage. The last record is spared unless it is already in
-  /// the database, because damage to it would look like an interrupted write.
+  /// The position of a journal byte to damage. Damage to the last record would look like an
+  /// interrupted write, so that record is chosen only if it is already in the database.
   struct RotPosition {
     std::uint64_t offset = 0;
     /// True if the byte belongs to acknowledged data, so that recovery must detect the damage.

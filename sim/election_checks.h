@@ -49,9 +49,9 @@ class ElectionChecks {
 
   const raft::Micros leader_timeout_;
   std::vector<ProcessState> states_;  // by process
-  /// Maps a process and a candidate to the newest term in which the candidate's vote request
-  /// arrived while the process had no leader. The response may have to wait for the disk, so it may
-  /// be sent after the process has found a leader again.
+  /// For each voter and candidate: the newest term in which the voter may grant its vote, because
+  /// it had no leader when the request arrived. The voter may find a leader while its response
+  /// waits for the disk.
   std::map<std::pair<std::uint32_t, raft::MemberId>, raft::Term> may_grant_;
 };
 

@@ -40,9 +40,9 @@ class SimulatedEngine final : public store::Engine {
   /// Terminates the process if fail() was called, like LMDB's engine after an I/O error.
   void fail_if_due();
   void require_room();
-  /// Deletes applied entries from the log, except for the last `tail`. Returns true if any entry
-  /// was deleted. Deletes only entries that an earlier transaction recorded as applied, because the
-  /// current transaction may be lost, and a restart would then need the newer entries.
+  /// Deletes applied entries from the log, except for the last `tail`, and returns true if it
+  /// deleted any. An entry counts as applied only if an earlier transaction recorded that, because
+  /// the current transaction may be lost in a crash.
   bool compact(raft::Index stored_before, std::uint64_t tail);
   store::CommitResult committed(bool compacted) const;
 

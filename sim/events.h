@@ -17,7 +17,7 @@ enum class EventKind : std::uint8_t {
   kAction,
   /// Triggers the alarm of a process's event loop.
   kAlarm,
-  /// Runs the deferred turns of a process's event loop.
+  /// Runs the work that a process's event loop has deferred.
   kTurn,
   /// Runs the next step of client `slot`.
   kClient,

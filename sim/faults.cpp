@@ -80,7 +80,7 @@ Process* Faults::pick_running() {
 
 void Faults::crash() {
   const std::uint64_t kind = random_.below(8);
-  if (kind <= 1) {  // all processes together, or each with probability 1/2
+  if (kind <= 1) {  // crash all processes, or a random half of them
     for (const auto& process : simulation_.processes()) {
       if (kind == 0 || random_.chance(1, 2)) crash_for_a_while(*process);
     }
@@ -187,9 +187,9 @@ void Faults::depose_leaders() {
   isolate_leader(*leader, random_.between(1, 4));
 }
 
-/// Isolates the leader, which may keep leading for a while after the other nodes have elected a
-/// successor. Then isolates the successor and reconnects the old leader, whose log may now have
-/// entries that no other node has. Isolates up to `leaders` leaders in a row.
+/// Isolates the leader until the other nodes have had time to elect a successor. Then isolates the
+/// successor and reconnects the old leader, whose log may have diverged. Repeats this for up to
+/// `leaders` leaders.
 void Faults::isolate_leader(const Process& leader, std::uint64_t leaders) {
   const raft::Options& raft = simulation_.knobs.raft;
   const bool late = random_.chance(1, 2);
@@ -216,8 +216,8 @@ void Faults::isolate_leader(const Process& leader, std::uint64_t leaders) {
   });
 }
 
-/// Delays the answers to the leader's last messages, and then isolates the leader. The answers
-/// arrive late and out of order, possibly before the leader hears of its successor.
+/// Delays the replies to the leader's last messages, and then isolates the leader. The stale
+/// replies may reach the leader before it learns that it was deposed.
 void Faults::delay_answers_then_cut(const Process& leader, const Cuts& cuts) {
   const raft::Options& raft = simulation_.knobs.raft;
   for (const Cut& each : cuts) {
@@ -266,10 +266,9 @@ void Faults::hang() {
   if (process == simulation_.leader() && random_.chance(1, 2)) hang_next_leader(*process, until);
 }
 
-/// Waits for a new leader, and then hangs the disks of all other nodes, so that they cannot
-/// acknowledge the leader's first entry. Once the leader has written that entry, hangs the leader's
-/// disk too. The leader then has nothing left to save, so it cannot detect the hang by timing a
-/// save.
+/// Makes the next leader's disk hang while the leader has nothing to write, so that no slow write
+/// reveals the hang. First hangs all other disks, so that the leader's first entry stays
+/// uncommitted. Hangs the leader's disk once that entry is written.
 void Faults::hang_next_leader(const Process& former, Micros until) {
   constexpr Micros kAgain = 200;
   if (simulation_.healed() || simulation_.events.now() >= until) return;

@@ -27,8 +27,7 @@ class Faults {
   /// the machine's power too.
   void crash_in_write(Process& process);
   /// Call this when an I/O error has terminated the process. With medium or low durability, the
-  /// file system may have lost unflushed writes, as after a power cut, although the machine kept
-  /// running.
+  /// error may lose unflushed writes, just as a power cut does.
   void disk_failed(Process& process);
   /// Discards the disk of a stopped process. The process later joins again with an empty disk, and
   /// replaces its previous incarnation.

@@ -38,7 +38,7 @@ class SimulatedFile final : public store::BlockFile {
 
   std::uint64_t writes() const { return writes_; }
 
-  /// Until the next call of crash(), no further write becomes durable.
+  /// Prevents writes from becoming durable until crash() is called.
   void lose_power() { powered_ = false; }
   /// The operation that will fail next. A failed operation changes nothing.
   enum class Failing : std::uint8_t { kNothing, kWrite, kSync };

@@ -12,7 +12,7 @@ namespace {
 
 constexpr Micros kMillisecond = 1'000;
 constexpr Micros kSecond = 1'000'000;
-/// If a new cluster has no leader for this long before it opens to clients, its members abandon it.
+/// Members abandon a cluster that is not yet open to clients if it has no leader for this long.
 constexpr Micros kLeaderless = 5 * kSecond;
 constexpr Micros kAskFor = 2 * kSecond;
 constexpr unsigned kMaxHops = 3;
@@ -117,7 +117,7 @@ void Founding::apply(Host& host, const raft::Entries& entries) {
   }
 }
 
-/// Periodically proposes to take a number, like Replica::propose().
+/// Periodically proposes a log entry that issues a number, like Replica::propose().
 void Founding::take_number(Host& host) {
   in_life(host, random_.between(50, 500) * kMillisecond, [this, &host] {
     if (!host.node) return;
@@ -167,8 +167,8 @@ void Founding::arrive(Host& from, Host& to, std::uint64_t cluster, const raft::E
   const bool removed = refused->reason == net::Refused::Reason::kRemoved &&
                        refused->configuration_index.value > envelope.from.incarnation.value;
   if (!removed || !from.node || from.disk.member != envelope.from) return;
-  // A newer member has replaced this node, and the cluster may be open. A real node would delete
-  // its data now, or an operator would run `ticketd drop`.
+  // This node was replaced by a newer member, so discard its data. In production, the node does
+  // that itself, or an operator runs `ticketd drop` if the cluster may be open.
   log(from, "was removed");
   forget(from);
 }

@@ -63,7 +63,7 @@ class Founding {
     std::vector<std::optional<std::uint32_t>> names;
   };
 
-  // founding.cpp: nodes
+  // The behavior of nodes. Defined in founding.cpp.
   void start(Host& host);
   void stop(Host& host);
   void run_member(Host& host);
@@ -81,7 +81,7 @@ class Founding {
   void take_number(Host& host);
   net::Probed probed(const Host& host) const;
 
-  // founding_world.cpp: faults and checks
+  // Faults and checks. Defined in founding_world.cpp.
   Host* reach(const Host& from, const std::string& address);
   void in_life(const Host& host, Micros delay, std::function<void()> action);
   void step();

@@ -175,9 +175,8 @@ bool Founding::holds(const Host& host, std::uint64_t cluster) const {
          (newest.is_open() || newest.is_full());
 }
 
-/// Returns true if the host's disk belongs to a member of this open cluster: an initial voter, or a
-/// node that joined later. A single such disk must be enough to prevent a second cluster from
-/// opening.
+/// Returns true if the host's disk belongs to an initial voter of this open cluster, or to a node
+/// that joined later. While one such disk exists, no second cluster may open.
 bool Founding::is_required_for_safety(const Host& host, std::uint64_t cluster) const {
   const auto initial_members = initial_members_.find(cluster);
   return initial_members != initial_members_.end() && host.disk.cluster == cluster &&

@@ -13,8 +13,8 @@ namespace {
 
 /// Time to reconnect and catch up after the last fault, in election timeouts.
 constexpr Micros kSettleTimeouts = 5;
-/// Time allowed for answering a request once kSettleTimeouts have passed, in election timeouts.
-/// Temporarily refused requests are retried.
+/// Time limit for answering a request, in election timeouts. It starts after kSettleTimeouts, and
+/// includes retries of refused requests.
 constexpr Micros kAnswerTimeouts = 10;
 /// How long the cluster may refuse changes after a member has reported low space. Such a report
 /// stays in effect for 10 s.

@@ -34,7 +34,7 @@ class LivenessChecks {
   void space_is_low_until(Micros moment);
 
  private:
-  /// Identifies the current leader. leads_since_ is the time when this leader was first seen.
+  /// Identifies a leader by its process and term.
   struct Leadership {
     std::uint32_t process = 0;
     raft::Term term;

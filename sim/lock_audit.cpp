@@ -54,7 +54,7 @@ void LockAudit::check_count(const lock::Request& request, const Change& change) 
           " for ", last.locks.at(0).name, ", but its client was told that nothing was done");
   require(
       !std::holds_alternative<lock::Commit>(request) || change.outcomes.size() <= change.possible,
-      "entry ", last.index, " carries out a transaction a second time");
+      "entry ", last.index, " executes a transaction a second time");
 }
 
 void LockAudit::answered(const lock::Request& request, std::uint64_t committed,

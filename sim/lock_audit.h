@@ -17,8 +17,8 @@ class LockAudit {
  public:
   explicit LockAudit(const ReferenceLog& reference) : reference_(reference) {}
 
-  /// Checks each lock request in the reference log's newest entry: a client must have sent it, and
-  /// must not have been told that it had no effect.
+  /// Checks the lock requests in the newest committed entry. Each must match a request that a
+  /// client sent and that was not reported as having no effect.
   void committed();
   /// Call this when a member receives the request.
   void sent(const lock::Request& request);

@@ -67,7 +67,8 @@ void LockCalls::receive(const std::shared_ptr<LockCall>& call) {
   }
 }
 
-/// Only the last attempt of a transaction may have an effect, and only if it returns true.
+/// Runs one attempt of a transaction, and tells the audit that the previous attempt had no effect.
+/// An attempt that returns false must not change any lock.
 bool LockCalls::run_attempt(LockCall& call, lock::Draft& draft) {
   require(!call.answer, "a transaction is attempted again after it was answered");
   simulation_.oracle.locks.not_done(call.request);

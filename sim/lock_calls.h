@@ -20,7 +20,7 @@ class Simulation;
 struct LockCall {
   /// The request to send. For a transaction, this is the Commit of the latest attempt.
   lock::Request request;
-  /// If not 0, `request` is a long poll: it waits up to this long for the lock's number to differ
+  /// If not 0, `request` is a long poll that waits up to this long for the lock's number to change
   /// from `watched_number`.
   std::uint64_t watch_ms = 0;
   std::uint64_t watched_number = 0;

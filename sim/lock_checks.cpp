@@ -17,12 +17,12 @@ namespace ticketd::sim {
 
 namespace {
 
-/// Time to live of a probe's lock. It exceeds the time to live of every client's lock, and the
-/// longest lag of a member after the faults.
+/// Time to live of a probe's lock. It is longer than any client's lock lasts, and longer than any
+/// member lags after the faults.
 constexpr std::uint64_t kProbeTtlMs = 10'000;
 constexpr Micros kRetryDelay = 100'000;
-/// Time limit for serving all probes. A probe may queue behind waiters that stopped clients left
-/// behind, and is refused for up to 10 s after a member has reported low space.
+/// Time limit for serving all probes. A probe may have to wait for queued requests of stopped
+/// clients. It may also be refused for 10 s after a member has reported low disk space.
 constexpr Micros kServedTimeout = 60'000'000;
 /// Time limit for all locks to expire. It covers a probe's time to live and a leader change.
 constexpr Micros kExpiredTimeout = 20'000'000;
@@ -41,8 +41,8 @@ bool is_healthy(Simulation& simulation, const Process& process) {
          process.newest_format() >= lock::StateMachine().first_log_format();
 }
 
-/// Waits for a contended lock at one member, and then releases it. The wait practically never times
-/// out, so it ends only if the member notices that the lock was granted.
+/// Waits for a contended lock at one member, and then releases it. The timeout is practically
+/// infinite, so the probe hangs if the member misses the grant.
 struct Probe : std::enable_shared_from_this<Probe> {
   Probe(Simulation& of, Process& at) : simulation(of), process(at) {}
 
@@ -108,7 +108,7 @@ bool table_equals_records(Process& process) {
     const std::string name = key.substr(lock::kLockPrefix.size());
     expected.update(lock::summary_of(name, lock::decode_lock(value).value()));
   }
-  // Compare the tables by a Sweep in the far future, which lists every lock that is free or has an
+  // Also compare what each table would sweep in the far future: all locks that are free or have an
   // expiry time.
   constexpr std::uint64_t kNever = std::numeric_limits<std::int64_t>::max();
   const lock::Table& table = process.locks().table();
@@ -159,8 +159,9 @@ void check_locks_after_faults(Simulation& simulation) {
 void check_lock_recovery(services::StateStore& state, const LockModel& model) {
   if (model.last_number() == 0) return;
   const services::Position before = state.position();
-  // Test two wall clocks: a correct one, which is ahead of all lock numbers, and one that was never
-  // set. Recovery must handle the unset clock only if the state contains a lock number.
+  // Sometimes recover with a wall clock that was never set. Recovery can handle that only if the
+  // state contains a lock number. Otherwise use a correct clock, which is ahead of all lock
+  // numbers.
   const bool is_clock_wrong = state.find(lock::kNumberKey) && before.index.value % 2 == 0;
   const std::uint64_t wall_clock_ms = is_clock_wrong ? 0 : model.last_number() / 1'000 + 1;
   const services::Resumed resumed{before.time_us, wall_clock_ms, raft::kNewestLogFormat};
@@ -177,7 +178,7 @@ void check_lock_recovery(services::StateStore& state, const LockModel& model) {
     require(renewed.verdict == lock::Verdict::kRefused, "a recovered cluster would renew ",
             text_of(held));
     require(view.waiting == 0 && (has_expired || view.number == held.number),
-            "a recovered cluster would turn ", text_of(held), " into ", text_of(view));
+            "recovery would change lock ", text_of(held), " to ", text_of(view));
   }
   const std::uint64_t next = ask(lock::Take{"recovered", "owner", 1}).locks.at(0).number;
   require(next > model.last_number(), "a cluster recovered from a log that ends at index ",

@@ -15,9 +15,9 @@ class Simulation;
 /// may lack locks, because the member may still be loading it.
 void check_lock_table(const Simulation& simulation, Process& process);
 
-/// Call this when the cluster has converged after the faults, and the clients are silent. Checks
-/// that a waiter at each member is served, that all locks with a time to live expire, and that the
-/// table of each member equals its records.
+/// Checks that each member serves a waiter, that all locks with a time to live expire, and that
+/// each member's lock table matches its records. Call this after the faults, once the cluster has
+/// converged and the clients have stopped.
 void check_locks_after_faults(Simulation& simulation);
 
 /// Simulates `ticketd recover` for the locks in `state`, which may lag behind `model`. Checks that

@@ -20,7 +20,8 @@ constexpr std::uint64_t kTtlMsMin = 20, kTtlMsMax = 4'000;
 constexpr std::uint64_t kWaitMsMax = 4'000;
 /// Number of locks that are rarely taken, so that their records stay unchanged for a long time.
 constexpr std::uint64_t kRareLocks = 16;
-/// Number of locks without expiry, which only transactions use. See lock_options() in process.cpp.
+/// Number of locks that never expire. Only transactions use them. See lock_options() in
+/// process.cpp.
 constexpr std::uint64_t kKeys = 4;
 constexpr Micros kRetryDelayMax = 500'000;
 /// Longest pause of a client that holds a lock. Most locks expire sooner.
@@ -61,7 +62,7 @@ void LockClients::begin() {
   if (clients_.empty()) return;
   is_active_ = true;
   contended_ = random_.between(1, 3);
-  // Keep pace with the clients of the ticket service, whose answers decide when the run ends.
+  // Run at about the pace of the ticket clients, because their progress decides when the run ends.
   think_time_max_ = 2'000 + 4 * simulation_.knobs.think_time_max / simulation_.plan.clients;
   for (Client& client : clients_) sleep(client, random_.below(kRetryDelayMax));
 }
@@ -148,8 +149,8 @@ void LockClients::take(Client& client) {
   ask_to_hold(client, std::move(call), client.ttl_ms);
 }
 
-/// Leaves the lock's queue. If the client has become the holder in the meantime, it takes the lock
-/// again later, because it does not know when the lock expires.
+/// Leaves the lock's queue. If the lock was granted in the meantime, the client requests it again
+/// later to learn when it expires.
 void LockClients::leave(Client& client) {
   send(client, {lock::Leave{client.name, client.owner}}, [&client](const Outcome* outcome) {
     if (outcome != nullptr && outcome->verdict == Verdict::kDone) {
@@ -176,8 +177,7 @@ void LockClients::renew(Client& client) {
   const std::uint64_t ttl_ms = log_uniform(random_, kTtlMsMin, kTtlMsMax);
   LockCall call{lock::Renew{client.name, client.owner, client.number, ttl_ms}};
   if (random_.chance(1, 4)) {
-    // Unlike a Renew, a transaction could shorten the time to live, so read the remaining time
-    // first.
+    // Read the remaining time first, so that the transaction never shortens the time to live.
     call.attempt = [client, ttl_ms](lock::Draft& draft) {
       if (draft.number(client.name) != client.number) return false;
       const std::uint64_t left_ms = draft.remaining_ms(client.name).value_or(0) + 1;
@@ -197,8 +197,8 @@ void LockClients::ask_to_hold(Client& client, LockCall call, std::uint64_t ttl_m
       return *succeeded = attempt(draft);
     };
   }
-  // A client relies on a lock for 90% of its time to live, in case the leader's clock is 5% fast
-  // and its own is 5% slow. On the slow clock, that takes 0.9 / 0.95 of the time to live.
+  // The client relies on the lock for only 90% of its time to live, to allow for clock drift.
+  // Assume that the client's clock is 5% slow, so divide by 0.95 to get real time.
   const Micros until = now() + ttl_ms * 1'000 * 90 / 95;
   const auto answered = [&client, succeeded, is_transaction, until,
                          fence = fences_[client.name]](const Outcome* outcome) {
@@ -256,8 +256,8 @@ void LockClients::read(Client& client) {
   });
 }
 
-/// Uses locks without expiry as keys and their owners as values: moves one key's value to a random
-/// key, or stores a new value if there is none to move.
+/// Uses locks that never expire as a key-value store, with the owner as the value. Moves a value
+/// from one random key to another. If the source key is empty, stores a new value.
 void LockClients::shuffle_keys(Client& client) {
   const std::string from = "key-" + std::to_string(random_.below(kKeys));
   const std::string to = "key-" + std::to_string(random_.below(kKeys));
@@ -287,8 +287,8 @@ void LockClients::write(const Client& client) {
           ", but the client relies on the lock for another ", client.holds_until - now(), " us");
 }
 
-/// Checks that each client that relies on a lock is its holder in the committed log. The next
-/// holder may start using the lock as soon as its entry is committed.
+/// Checks that a client relies on a lock only while the committed log shows it as the holder.
+/// Another client may use the lock as soon as its grant is committed.
 void LockClients::check_holders() {
   const ReferenceLog& reference = simulation_.oracle.reference;
   const bool has_answers = calls.deliver_answers();

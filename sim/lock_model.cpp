@@ -143,8 +143,8 @@ Verdict LockModel::predict(const lock::Take& take) {
   if (take.wait_ms == 0) return Verdict::kRefused;
   auto place = std::ranges::find_if(
       lock.queue, [&take](const Waiter& waiter) { return waiter.owner.name == take.owner; });
-  // An Abandon identifies a Take by its log index, so it must not undo one of two Takes that the
-  // same owner has in one entry.
+  // If an owner has two Takes in one entry, an Abandon must undo neither. It identifies a Take by
+  // log index, so it cannot tell them apart.
   const bool is_second = std::exchange(lock.queued_at[take.owner], index_) == index_;
   const bool is_repeated = is_second || place != lock.queue.end();
   if (place == lock.queue.end()) place = lock.queue.emplace(place);

@@ -18,9 +18,9 @@ class Minority {
  public:
   explicit Minority(Simulation& simulation);
 
-  /// Call this when all faults have ended. In half of the runs, picks some members and gives them
-  /// faults that do not end. Every configuration in use still has a majority without these members.
-  /// Does nothing while a removal is pending.
+  /// In half of the runs, gives some members permanent faults, but leaves a healthy majority in
+  /// every active configuration. Does nothing while a removal is pending. Call this after the
+  /// temporary faults have ended.
   void begin();
   bool includes(const Process& process) const;
   /// Returns true if the process must not be restarted.

@@ -24,7 +24,8 @@ using SessionId = std::uint32_t;
 
 /// A connection from a client or a node to another node, with its control lane and its bulk lane.
 struct Session {
-  /// The process that opened the connection (kNoProcess for a client), and its life at that time.
+  /// The process that opened the connection (kNoProcess for a client), and its Process::life() at
+  /// that time.
   std::uint32_t dialer = 0, dialer_life = 0;
   std::uint32_t listener = 0, listener_life = 0;
   raft::MemberId from, to;
@@ -156,7 +157,7 @@ class Network {
   Simulation& simulation_;
   Random& random_;
   std::vector<std::unique_ptr<Session>> sessions_;
-  std::vector<SessionId> open_;  // includes some that have been closed
+  std::vector<SessionId> open_;  // may still contain closed connections
   std::vector<Flight> flights_;
   std::vector<std::uint32_t> free_;
   std::vector<Path> paths_;

@@ -175,8 +175,8 @@ bool Operators::is_permanently_refused(const Process& joiner) const {
   const raft::Member* holder =
       reference.configuration(reference.last()).configuration.find_node(joiner.node_id());
   const store::Identity& identity = joiner.durable().identity;
-  // Two nodes with the same join token are the same node, unless the token is 0. Token 0 is shared
-  // by all initial members and by nodes that are about to retry.
+  // A join token identifies a node, except for token 0. All initial members have token 0, and so do
+  // nodes that are about to retry their join.
   const bool another =
       holder != nullptr && (identity.join_token == 0 || holder->join_token != identity.join_token);
   return refused_.contains(joiner.index()) && !identity.replace && another;

@@ -3,8 +3,8 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -43,8 +43,8 @@ class Operators {
   /// Upgrades a process whose release cannot read the cluster's log format. Only a process that was
   /// downgraded may get into this state.
   void upgrade_outdated(Process& process);
-  /// Asks the process `asked` to remove `victim`. With `of_any_incarnation`, the request removes
-  /// whichever incarnation of that node is the member when the request is executed.
+  /// Sends `asked` a request to remove `victim`. With `of_any_incarnation`, the request names only
+  /// the node id, so it may remove a later incarnation.
   void request_removal(Process& asked, raft::MemberId victim, bool of_any_incarnation);
   /// Returns true if a removal was requested recently, so that it may still be applied.
   bool is_removing() const;

@@ -124,9 +124,9 @@ void Oracle::changed(std::uint32_t process, ProcessState& state, const View& vie
   }
 }
 
-/// Checks that a node uses the newest configuration in its log, committed or not (thesis 4.1). The
-/// oracle sees only the log on disk, so it skips nodes with unsaved entries. A leader only appends
-/// to its log, so a leader is skipped only if its configuration is unsaved.
+/// Checks that a node uses the newest configuration in its log, committed or not (Raft thesis 4.1).
+/// The oracle sees only what is on disk. It therefore skips a leader whose configuration is
+/// unsaved, and any other node that has unsaved entries.
 void Oracle::check_configuration(std::uint32_t process, const ProcessState& state,
                                  const View& view) {
   const DurableState& durable = *durable_states_[process];
@@ -176,8 +176,8 @@ void Oracle::elected(std::uint32_t process, ProcessState& state, const View& vie
   }
   require(votes >= configuration.quorum_size(), self, " leads in term ", view.term, " with ", votes,
           " durable votes of ", configuration.voter_count(), " voters");
-  // Consider only entries committed in earlier terms, because this leader may lack entries that a
-  // leader of a later term has already committed.
+  // Check only entries committed before this leader's term. A newer leader may already have
+  // committed entries that this leader lacks.
   const Index below = reference.last_before(view.term);
   require(view.last > below, self, " leads in term ", view.term, " with a log up to ", view.last,
           " although entry ", below, " is committed");
@@ -208,9 +208,9 @@ bool Oracle::majority_holds(const raft::Configuration& configuration, Index inde
   return holders >= configuration.quorum_size();
 }
 
-/// Checks that a majority of the newest configuration has the committed entries on disk. While that
-/// configuration is uncommitted, a majority of the previous one is enough: in a single event, the
-/// leader may have committed entries and then appended the new configuration.
+/// Checks that a majority of the voters has the committed entries on disk. If the newest
+/// configuration is uncommitted, a majority of the previous configuration also counts, because the
+/// leader may have committed the entries just before it appended the new configuration.
 void Oracle::check_durable_majority(std::uint32_t process, const ProcessState& state,
                                     const View& view,
                                     const std::optional<raft::ConfigurationAt>& before) const {
@@ -249,10 +249,10 @@ void Oracle::catch_up(Index commit, Term term, std::uint32_t process) {
   fail(member(process), " commits index ", commit, " of term ", term, ", which is not on any disk");
 }
 
-/// Checks the timestamp of the newest committed entry. A leader's timestamps start at the
-/// replicated time that it had applied when it was elected, and advance with its clock. It may not
-/// have applied the whole log by then, so its first timestamps may be lower than the previous
-/// term's. TicketModel checks how the state machine handles such timestamps.
+/// Checks the timestamp of the newest committed entry. A new leader starts from the timestamp of
+/// its last applied entry, and advances it with its own clock. If the leader has not applied its
+/// whole log yet, its first timestamps may be lower than earlier ones in the log. TicketModel
+/// checks how the state machine handles that.
 void Oracle::check_stamp(Term term, std::uint64_t before_us) {
   const std::uint64_t stamp_us = reference.written_stamp_us();
   if (term_time_.term != term) {
@@ -269,8 +269,8 @@ void Oracle::check_stamp(Term term, std::uint64_t before_us) {
   require(stamp_us >= term_time_.last_us, "entry ", reference.last(), " of ", leader.member,
           " has timestamp ", stamp_us, " us, below the previous timestamp of ", term_time_.last_us,
           " us");
-  // A leader whose timestamps are still behind the previous term's may jump ahead to catch up, so
-  // measure the offset from its clock again.
+  // A new leader may jump ahead to catch up with the previous term's timestamps. Until it has
+  // caught up, recompute the offset between its timestamps and its clock.
   if (term_time_.last_us < term_time_.began_us) term_time_.ahead_us.reset();
   term_time_.last_us = stamp_us;
   check_clock_rate(stamp_us);

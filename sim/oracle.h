@@ -105,7 +105,7 @@ class Oracle {
   std::uint64_t truncations = 0;
   /// How often Overlap::kProposedTwice and Overlap::kElectedInChange occurred.
   std::uint64_t proposed_twice = 0, elected_in_change = 0;
-  /// Number of installed snapshots whose last entry conflicted with the log that they replaced.
+  /// Number of installed snapshots that replaced a conflicting log.
   std::uint64_t branches_replaced = 0;
 
  private:
@@ -180,15 +180,15 @@ class Oracle {
   std::vector<const DurableState*> durable_states_;  // by process
   std::vector<const DurableState*> lost_;            // acknowledgements of lost members still count
   std::vector<ProcessState> states_;                 // by process
-  /// The configurations in each process's log on disk, oldest first. Those that are older than the
-  /// last applied configuration may be left out.
+  /// The configurations on each process's disk, oldest first. The list may omit configurations
+  /// before the last applied one.
   std::vector<std::vector<raft::ConfigurationAt>> on_disk_;
   std::map<raft::Term, Leader> leaders_;
   TermTime term_time_;
   /// Durable votes: the candidate that each member voted for in each term.
   std::map<std::pair<raft::MemberId, raft::Term>, raft::MemberId> votes_;
-  /// For each index, newest_ holds the entry with the highest term that any node has ever had
-  /// there. Entries with lower terms are in others_.
+  /// For each index, the entry with the highest term that any node has saved. Entries with lower
+  /// terms are in others_.
   std::vector<KnownEntry> newest_;
   std::map<std::pair<raft::Index, raft::Term>, std::uint64_t> others_;
 };

@@ -39,9 +39,8 @@ void Oracle::saving(std::uint32_t process, const raft::Save& save) {
           ", which is already applied on its disk");
   if (first <= durable.last_index()) {
     ++truncations;
-    // A node may truncate a committed entry only if the new entries are older than the term in
-    // which it was committed. Such a node cannot have been part of the majority that committed the
-    // entry.
+    // A lagging node may overwrite a committed entry with entries from a term before the commit.
+    // That is safe, because the node was not part of the majority that committed the entry.
     const bool committed =
         first <= reference.last() && durable.chain_at(first) == reference.chain(first);
     require(!committed || save.entries.front().term < reference.committed_in(first),

@@ -32,7 +32,7 @@ Cuts cuts_between(const std::vector<std::uint32_t>& left, const std::vector<std:
 
 Cuts ring(const std::vector<std::uint32_t>& nodes) {
   const std::size_t count = nodes.size();
-  const std::size_t half = count / 2;  // a node and this many others form a majority
+  const std::size_t half = count / 2;  // peers that a node needs for a majority
   std::set<std::pair<std::size_t, std::size_t>> linked;
   const auto link = [&](std::size_t a, std::size_t b) {
     linked.emplace(a, b);

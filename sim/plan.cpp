@@ -150,9 +150,9 @@ std::string command_line(const Plan& plan) {
 
 namespace {
 
-/// Number of entries to keep in a long log. Most runs commit fewer. A higher number would slow down
-/// runs with thousands of membership changes, because each start reads all configurations in the
-/// log.
+/// Number of entries to keep in a long log, which is more than most runs commit. A higher limit
+/// would slow down runs with many membership changes, because a starting node reads every
+/// configuration in its log.
 constexpr std::uint64_t kLongTail = 2'000;
 
 /// A leader that has lost its majority keeps leading until the maximum election timeout has passed,

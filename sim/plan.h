@@ -184,10 +184,10 @@ struct Knobs {
   std::optional<Micros> dial_timeout;
   /// If true, nodes that were crashed by a fault are restarted after a while.
   bool restarts_crashed = true;
-  /// See replica::ReplicaOptions. If unset, only operators activate a new log format.
+  /// Delay before the leader activates a new log format. If unset, only operators activate it.
   std::optional<Micros> upgrade_after;
-  /// See tree::Options::records_at_once. If unset, the default applies, which is more records than
-  /// any run has.
+  /// Overrides tree::Options::records_at_once. The default is so large that all records of a run
+  /// fit into one read.
   std::optional<std::size_t> tree_records_at_once;
 };
 

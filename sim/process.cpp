@@ -14,7 +14,7 @@ namespace ticketd::sim {
 namespace {
 
 constexpr Micros kHour = 3'600'000'000;
-/// check_recovery() runs once in this many starts of a process.
+/// check_recovery() runs at every Nth start of a process.
 constexpr std::uint32_t kLivesPerRecoveryCheck = 8;
 
 /// Draws the value of the monotonic clock at a start: small, arbitrary, or shortly before an
@@ -293,8 +293,8 @@ void Process::jump_clock(Micros ahead) {
   simulation_.log(*this, "sees its clock jump ahead by ", ahead, " us");
   clock_.jump(ahead);
   simulation_.lock_clients.clock_jumped(ahead);
-  // Count the jump as a pause, because the process had no chance to act on the timeouts that the
-  // clock skipped.
+  // Treat the clock jump like a pause, because the process could not handle the skipped timeouts in
+  // time.
   resumed_at_ = std::max(resumed_at_, simulation_.events.now());
   if (armed_) arm(clock_.moment_of(wanted_, simulation_.events.now()));
 }

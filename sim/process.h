@@ -42,8 +42,8 @@ class Simulation;
 class Clock {
  public:
   raft::Time at(Micros now) const { return raft::Time(origin_ + scaled(now - base_, rate_ppm_)); }
-  /// Returns the earliest moment, from `now` on, at which this clock shows `time`. Looks ahead by
-  /// at most one hour on this clock, and returns the end of that hour if `time` is later.
+  /// Returns the earliest virtual time, from `now` on, at which this clock shows `time`. The result
+  /// is capped at one hour ahead, as measured by this clock.
   Micros moment_of(raft::Time time, Micros now) const;
   void start(std::uint64_t origin, Micros now, std::int64_t rate_ppm);
   void jump(Micros ahead) { origin_ += ahead; }
@@ -190,13 +190,14 @@ class Process : public replica::Loop {
   std::vector<std::function<void()>> running_;
   std::function<void()> turn_handler_;
   std::function<void()> alarm_handler_;
-  /// When the scheduled alarm event is due. alarm() reschedules an event that fires before wanted_.
+  /// The time of the scheduled alarm event. If it is earlier than wanted_, alarm() schedules
+  /// another event.
   std::optional<Micros> armed_;
   raft::Time wanted_;
 
   std::unique_ptr<DurableState> durable_;
-  /// The disks that this node has lost. Only the oracle reads them, because acknowledgements of
-  /// data on these disks still count.
+  /// The disks that this node has lost. They are kept for the oracle, which still counts the
+  /// entries that the node acknowledged from them.
   std::vector<std::unique_ptr<DurableState>> lost_durable_states_;
   std::unique_ptr<SimulatedDisk> disk_;
   std::unique_ptr<SimulatedTransport> transport_;

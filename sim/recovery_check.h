@@ -6,11 +6,12 @@
 
 namespace ticketd::sim {
 
-/// Computes the new cluster that `ticketd recover` would create from this disk alone. Throws a
-/// Violation unless its sequences reflect every entry on the disk, even beyond the node's own
-/// commit index. Skips the check and returns false if the disk has uncommitted entries or the node
-/// was removed. Also runs check_lock_recovery(). Requires that the journal was replayed into the
-/// database.
+/// Simulates `ticketd recover` on this disk, and throws a Violation unless the recovered sequences
+/// reflect every log entry, including entries past the node's commit index. Also runs
+/// check_lock_recovery().
+///
+/// Skips the check and returns false if the node was removed, or has entries that the cluster has
+/// not committed. The journal must already be replayed into the database.
 bool check_recovery(const DurableState& durable, const ReferenceLog& reference);
 
 }  // namespace ticketd::sim

@@ -16,7 +16,7 @@ Scenario::~Scenario() = default;
 const std::vector<Scenario::Command>& Scenario::table() {
   static const std::vector<Command> kTable = {
       {"cluster voters=N ...",
-       "creates the cluster; `keep=` `chunk=` `append-bytes=` `inflight=` `patience=` "
+       "creates the cluster; options: `keep=` `chunk=` `append-bytes=` `inflight=` `patience=` "
        "`ids=extreme` `clocks=near-wrap`",
        &Scenario::cluster},
       {"run SPAN", "lets time pass, such as `100us`, `500ms` or `2s`", &Scenario::run_for},
@@ -35,12 +35,12 @@ const std::vector<Scenario::Command>& Scenario::table() {
       {"wipe N", "kills N and gives it an empty disk", &Scenario::wipe},
       {"pause N SPAN", "suspends N; its disk keeps working", &Scenario::pause},
       {"clock N SPAN", "moves N's clock ahead", &Scenario::clock},
-      {"hang N SPAN", "N's disk completes nothing for this long", &Scenario::hang},
+      {"hang N SPAN", "makes N's disk hang for this long", &Scenario::hang},
       {"fail-disk N [write|flush]",
-       "the next operation of N's disk fails; in the journal, a flush (default) or a write",
+       "makes N's next disk operation fail; for the journal, choose flush (default) or write",
        &Scenario::fail_disk},
       {"space N low|full|enough", "sets how much space N's disk has", &Scenario::space},
-      {"keep ENTRIES", "checkpoints leave this many entries in the log", &Scenario::keep},
+      {"keep ENTRIES", "sets how many log entries a checkpoint keeps", &Scenario::keep},
       {"join N [replace] [learner] [at=M]",
        "asks M or the leader to admit N, which has an empty disk, and starts it", &Scenario::join},
       {"remove N [nowait] [at=M]", "asks M or the leader to remove N", &Scenario::remove},
@@ -57,8 +57,7 @@ const std::vector<Scenario::Command>& Scenario::table() {
       {"let A->B [KIND,...] [quiet]", "stops holding these messages, and sends those held so far",
        &Scenario::let},
       {"release A->B [KIND,...] [first=N] [last=N] [copy] [reversed] [quiet]",
-       "sends messages that are held back, or copies of them; the hold continues",
-       &Scenario::release},
+       "sends held messages, or copies of them; later messages are still held", &Scenario::release},
       {"drop A->B [KIND,...] [first=N] [last=N]", "discards messages that are held back",
        &Scenario::drop},
       {"inject A->B KIND FIELD=... [as=ID] [for=ID]", "delivers a forged message to B",

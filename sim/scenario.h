@@ -111,7 +111,7 @@ class Scenario : public Observer {
   void narrate(const Process& process, ProcessState& state);
   std::string text_of_members(const raft::Configuration& configuration) const;
 
-  // scenario_nodes.cpp: the cluster, its nodes, disks and clocks, and operators
+  // Commands for nodes, disks, clocks and operators. Defined in scenario_nodes.cpp.
   void cluster(Arguments& arguments);
   void run_for(Arguments& arguments);
   void elect(Arguments& arguments);
@@ -135,7 +135,7 @@ class Scenario : public Observer {
   Process* followed_leader(const Process& process);
   Process& contacted_node(Arguments& arguments);
 
-  // scenario_messages.cpp: links, delayed messages and forged messages
+  // Commands for links and messages. Defined in scenario_messages.cpp.
   void cut(Arguments& arguments);
   void cut_path(std::uint32_t from, std::uint32_t to);
   void heal_path(std::uint32_t from, std::uint32_t to);
@@ -154,7 +154,7 @@ class Scenario : public Observer {
   std::vector<Held> take_held(Arguments& arguments, const Route& route);
   raft::MemberId member(const Arguments& arguments, const std::string& text);
 
-  // scenario_requests.cpp: clients
+  // Commands for clients. Defined in scenario_requests.cpp.
   void take(Arguments& arguments);
   void advance(Arguments& arguments);
   void read(Arguments& arguments);

@@ -103,7 +103,8 @@ void Scenario::elect(Arguments& arguments) {
     return unready ? node.role() == raft::Role::kLeader : node.ready_to_serve();
   };
   const Micros end = simulation().events.now() + kTimeout;
-  // If the node follows a leader, transfer leadership to it. Otherwise let it win an election.
+  // If the node follows a leader, ask that leader to hand over leadership. Otherwise make the node
+  // campaign.
   while (!elected()) {
     require(simulation_->events.now() < end, "node ", name_of(process), " was not elected");
     if (Process* leader = followed_leader(process)) {

@@ -14,8 +14,8 @@ namespace {
 
 /// How much longer than its timeout a request may take.
 constexpr Micros kTolerance = 2'000'000;
-/// Commands that wait for their answer use these labels for their requests. The `begin` command
-/// takes its label from the script.
+/// Request labels for the `take`, `advance` and `read` commands. With `begin`, the script chooses
+/// the label.
 constexpr const char* kTake = "take";
 constexpr const char* kAdvance = "advance";
 constexpr const char* kRead = "read";
@@ -83,8 +83,8 @@ void Scenario::ask(Arguments& arguments, const std::string& kind, const std::str
   send_change(process, label, arguments.takes("direct"), std::move(request));
 }
 
-/// Sends a change to the process. A leader bypasses its front end, which would forward the request
-/// to the next leader if this one were deposed.
+/// Sends a change to the process. If the process is the leader, bypasses its front end, so that the
+/// request is not forwarded after a leader change.
 void Scenario::send_change(Process& process, const std::string& label, bool direct,
                            ticket::Request request) {
   requests_[label] = {process.index(), process.life(),

@@ -22,8 +22,8 @@ constexpr std::uint64_t kScanEvery = 65'536;
 /// The simulation is considered stuck in a loop if virtual time does not advance for this many
 /// events.
 constexpr std::uint64_t kMaxEventsPerMoment = 200'000;
-/// A run gets extra time if it has not reached Statistics::kMinOperations at its time limit. The
-/// extra time is the limit multiplied by this factor.
+/// If a run has fewer than Statistics::kMinOperations successful requests at its time limit, it may
+/// continue for this multiple of the limit.
 constexpr Micros kExtraTimeFactor = 4;
 /// Maximum time for which faults go on after the clients have reached their target.
 constexpr Micros kExtraFaultTime = 5'000'000;
@@ -154,7 +154,7 @@ void Simulation::check_leader(const Process& process) const {
   require(node.leader_heard_at() + (timeout + kSlack) >= process.local_now(), "process ",
           process.index(), " still leads, although it has not heard from a majority for ",
           process.local_now().value - node.leader_heard_at().value, " us");
-  // The extra timeout / 16 allows for the slowest clock.
+  // The check below adds timeout / 16 to allow for a slow clock.
   const Micros written_since = std::max(process.disk().writing_since(), process.resumed_at());
   require(!process.disk().writing() || now - written_since <= timeout + timeout / 16 + kSlack,
           "process ", process.index(), " leads although its disk has been writing for ",
@@ -246,8 +246,8 @@ void Simulation::run() {
   liveness.begin();
   if (!run_until([this] { return clients.enough(); }, plan.time_ms * 1'000)) {
     ++statistics.out_of_time;
-    // The run is out of time, which happens when heavy message loss adds to other faults. Continue
-    // without network faults.
+    // The run has hit its time limit, usually because of heavy message loss on top of other faults.
+    // Continue without network faults.
     const bool limited = plan.time_ms != Plan().time_ms;
     if (!limited) network.calm_down();
     const auto least = std::min(plan.operations, Statistics::kMinOperations);
@@ -256,8 +256,8 @@ void Simulation::run() {
     statistics.too_few_operations += !some();
   }
   statistics.operations_under_faults += clients.done();
-  // A client was just answered, so there is a leader. Continue the faults for a while, so that some
-  // runs have no working leader when the faults end.
+  // At this point there is always a leader, because a client was just answered. Continue the faults
+  // for a random time, so that they sometimes end while there is no leader.
   if (!plan.faults.empty()) run_for(fault_random.below(kExtraFaultTime));
   heal();
   ConvergenceChecks(*this).run();

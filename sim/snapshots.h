@@ -13,9 +13,9 @@ namespace ticketd::sim {
 
 class Simulation;
 
-/// Lives until the process stops or crashes. DurableState keeps the snapshots that the node made
-/// itself, but not the snapshots that it received. Fault::kBadFiles deletes the node's own
-/// snapshots, and damages received ones.
+/// Exists until the process stops or crashes. Snapshots that the node made survive in DurableState,
+/// but received snapshots are lost. Fault::kBadFiles deletes the node's own snapshots, and damages
+/// received ones.
 class SimulatedSnapshots final : public store::SnapshotFiles {
  public:
   SimulatedSnapshots(Simulation& simulation, DurableState& durable)

@@ -10,8 +10,8 @@
 
 namespace ticketd::sim {
 
-/// Combinations of two states that a node is in at the same time. Each state is common, but bugs
-/// hide in the combinations.
+/// Situations in which two activities overlap on one node. Each activity is common, but bugs tend
+/// to hide in their combinations.
 enum class Overlap : unsigned {
   kInstalledBeforeRecords,    // a snapshot is installed while an entry waits for records from disk
   kCutWhileSaved,             // entries are truncated while they are being saved
@@ -26,8 +26,8 @@ enum class Overlap : unsigned {
 
 struct Statistics {
   std::uint64_t seeds = 0;
-  /// The fields below count requests that succeeded during faults, runs that hit their time limit,
-  /// and runs that hit the limit with fewer than kMinOperations successful requests.
+  /// Number of successful requests that a run should reach during its faults. Runs that hit their
+  /// time limit count as out_of_time, and also as too_few_operations if they miss this number.
   static constexpr std::uint64_t kMinOperations = 2'000;
   std::uint64_t operations_under_faults = 0, out_of_time = 0, too_few_operations = 0;
   /// Events: frames delivered, disk operations completed, timers fired, and requests sent.
@@ -38,8 +38,8 @@ struct Statistics {
                 forwarded = 0, redirected = 0, given_up = 0, never_received = 0;
   /// Forwarded changes that were sent to the leader again.
   std::uint64_t repeated = 0;
-  /// Requests that reused an idempotency key, refusals because the parameters differed, and
-  /// refusals because the key table was full.
+  /// Requests that reused an idempotency key, requests refused for reusing a key with different
+  /// parameters, and requests refused because the key table was full.
   std::uint64_t keys_again = 0, keys_reused = 0, keys_full = 0;
   std::uint64_t lost = 0, duplicated = 0, delayed = 0, damaged = 0, damage_found = 0, broken = 0,
                 cut_off = 0, partitions = 0, clogs = 0;
@@ -52,8 +52,8 @@ struct Statistics {
   std::uint64_t flaps = 0;
   std::uint64_t crashes = 0, crashes_in_writes = 0, stops = 0, starts = 0, pauses = 0, jumps = 0,
                 slow_writes = 0, hangs = 0, io_errors = 0, full = 0, wipes = 0;
-  /// Journal counters: switches between its halves; saves that waited for a checkpoint or were too
-  /// large; unsynced writes that a crash kept, lost or tore; and flipped bits.
+  /// Journal statistics: switches between the two halves, delayed and oversized saves, what crashes
+  /// did to unsynced writes, and flipped bits.
   std::uint64_t journal_turns = 0, saves_held_up = 0, saves_too_large = 0, writes_kept = 0,
                 writes_lost = 0, writes_torn = 0, rot = 0, rot_in_promises = 0, rot_found = 0;
   /// Power cuts with medium or low durability, and how many of them lost acknowledged data.
@@ -71,8 +71,8 @@ struct Statistics {
   std::uint64_t locks_granted = 0, locks_served = 0, locks_expired = 0;
   /// Writes by lock holders: those accepted, and those rejected for an outdated lock number.
   std::uint64_t lock_writes = 0, lock_writes_fenced = 0;
-  /// Activations of a new log format, and members that could not read it because they had been
-  /// downgraded.
+  /// Number of log format upgrades, and number of downgraded members that could not read the new
+  /// format.
   std::uint64_t upgrades = 0, outdated_nodes = 0;
   /// Nodes that were given permanent faults (see Minority), and requests sent by Probes.
   std::uint64_t troubled = 0, probes = 0;
@@ -86,9 +86,9 @@ struct Statistics {
   std::uint64_t time_to_leader = 0;
   /// Removed nodes that still run at the end, because they cannot reach any member.
   std::uint64_t unaware_of_removal = 0;
-  /// How often a fault hit a node, by the node's role and by whether it was down, saving entries or
-  /// installing a snapshot. Message and connection faults are attributed to the sender. Damaged
-  /// snapshot files are not counted, nor are permanent conditions such as short logs.
+  /// How often a fault hit a node, broken down by the node's role and activity. Network faults
+  /// count against the sender. Damaged snapshot files and permanent settings, such as short logs,
+  /// are not counted.
   struct FaultHits {
     std::array<std::uint64_t, 4> by_role{};
     std::uint64_t down = 0, saving = 0, installing = 0;

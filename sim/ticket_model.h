@@ -66,11 +66,10 @@ class TicketModel {
   Histories histories_;
   /// The first number of each new named sequence.
   std::uint64_t beginning_ = 0;
-  /// remembered_ holds the current idempotency keys, oldest first. forgotten_ counts the older keys
-  /// that have been dropped.
+  /// The current idempotency keys, oldest first, and the number of keys that have been dropped.
   std::deque<Remembered> remembered_;
   std::uint64_t forgotten_ = 0;
-  KeyMap<std::uint64_t> key_positions_;  // by key: how many keys were used before it
+  KeyMap<std::uint64_t> key_positions_;  // for each key, the number of earlier keys
 };
 
 /// Formats the outcome for error messages.

@@ -38,8 +38,8 @@ class TreeClients::Connection final : public tree::Client {
   void on_lost(std::string_view /*why*/) override { over = true; }
   const tree::Identities& identities() const override { return identities_; }
 
-  /// Tells the client that its session is alive. If the node has no contact with the leader, the
-  /// client is told as soon as contact returns. The real front end does the same.
+  /// Tells the client that its session is alive. Like the real front end, delays this while the
+  /// node has no contact with the leader.
   void report_contact() {
     if (tree()->may_hear(*this)) all_.heard(*this);
   }
@@ -265,7 +265,7 @@ tree::Change TreeClients::draw_change(Client& client) {
     case 8:
       return tree::Delete{child, tree::kAnyVersion};
     case 9: {
-      // Test the size limit for data that is stored in the znode's own record, and one byte more.
+      // Write the largest data that fits into the znode's own record, or one byte more.
       const std::string data(tree::kDataHereMax + random_.below(2), 'x');
       return tree::SetData{child, data, tree::kAnyVersion};
     }
@@ -321,8 +321,8 @@ void TreeClients::read_and_watch(const std::shared_ptr<Connection>& connection) 
   });
 }
 
-/// Lists the children of a znode, and compares the list with one read of all records. The node
-/// itself builds the list page by page, and then keeps it up to date.
+/// Lists the children of a znode, and compares the result with a direct scan of the records. This
+/// tests the node's cached list, which is built page by page and updated incrementally.
 void TreeClients::list(const std::shared_ptr<Connection>& connection) {
   const std::string path = random_.chance(1, 4) ? "/" : draw_path();
   run_on_node(connection, [path](Connection& here, tree::Tree& tree) {
