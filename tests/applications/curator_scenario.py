@@ -23,8 +23,8 @@ def check(ensemble):
                  "-Dzookeeper.client.secure=true",
                  f"-Dzookeeper.ssl.trustStore.location={ensemble.certificate.file}",
                  "Recipes", ",".join(ensemble.addresses)) as recipes:
-        # The first two recipes fail on a lost reply, even with a real ZooKeeper. They run before
-        # the kills, which also gives the JVM time to start.
+        # Run these two recipes before killing any node, because they fail on a lost reply even with
+        # a real ZooKeeper. This also gives the JVM time to start.
         for recipe in "barriers", "transactions":
             recipes.send(recipe)
             yield recipes.expect(f"^{recipe}$")[0]

@@ -25,7 +25,7 @@ class Ensemble:
         if self.certificate:
             self.cluster.options += ["--tls-cert", self.certificate.file,
                                      "--tls-key", self.certificate.key]
-            # Without this, kazoo loads all of the system's CA certificates for each connection.
+            # Set SSL_CERT_FILE so that kazoo does not load all system CAs for each connection.
             os.environ["SSL_CERT_FILE"] = str(self.certificate.file)
         self.cluster.begin(3, zookeeper=True)
 

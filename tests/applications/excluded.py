@@ -1,4 +1,4 @@
-"""The tests that do not run, by package and reason. All others must pass: a skip is a failure.
+"""Excluded tests, grouped by package and reason. All other tests must pass without skipping.
 
 A pattern matches the end of `package.tests.module.Class.test`."""
 

@@ -17,7 +17,7 @@ TESTS_PER_KILL = 13
 
 
 def select(package):
-    """Returns the tests of a package that EXCLUDED does not name. Fails if a pattern is unused."""
+    """Returns the package's tests that are not in EXCLUDED. Fails if a pattern matches nothing."""
     def flatten(suite):
         for each in suite:
             yield from flatten(each) if isinstance(each, unittest.TestSuite) else [each]

@@ -17,12 +17,13 @@ import isolation
 from ensemble import running
 from pace import wait_until
 
-# Patroni's session timeout. A primary that cannot reach ticketd for RETRY_S demotes itself.
+# TTL_S is Patroni's session timeout. A primary demotes itself if it cannot reach ticketd for
+# RETRY_S seconds.
 TTL_S, RETRY_S = 20, 15
 LEADS = r"no action\. I am \(\w+\), the leader with the lock"
 FOLLOWS = r"no action\. I am \(\w+\), a secondary, and following a leader"
-# PostgreSQL refuses to run as root. Changing the user clears the parent-death signal, so set it
-# again.
+# Run as nobody, because PostgreSQL refuses to run as root. Switching users clears the parent-death
+# signal, so --pdeathsig restores it.
 AS_USER = ("setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", "--pdeathsig=KILL",
            "--") if os.getuid() == 0 else ()
 
@@ -111,7 +112,8 @@ def check(ensemble):
         assert first.roles() == {"first": "Leader", "second": "Replica"}
         yield "patronictl lists both members"
 
-        # The next leader of ticketd never hears from this session, and must let it expire.
+        # Kill Patroni and ticketd's leader together. The next leader must expire Patroni's session
+        # without ever having heard from it.
         first.patroni.process.kill()
         first.stop_postgresql()
         killed_at = time.monotonic()

@@ -57,8 +57,8 @@ class Run(multiprocessing.Process):
         for number in signal.SIGALRM, signal.SIGTERM:
             signal.signal(number, interrupt)
         signal.alarm(LIMIT_S)
-        # Use namespaces only if we are root. Otherwise we would need a user namespace, in which we
-        # would look like root, and PostgreSQL refuses to run as root.
+        # Use namespaces only when running as root. Other users would need a user namespace, which
+        # makes them appear as root, and PostgreSQL refuses to run as root.
         if os.getuid() == 0:
             isolation.enter_namespaces(network=True)
         began = time.monotonic()

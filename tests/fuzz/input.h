@@ -23,7 +23,8 @@ inline void put_u64(std::string& bytes, std::size_t offset, std::uint64_t value)
   bytes.replace(offset, out.size(), out.view());
 }
 
-/// Flips bits of `bytes`. The rest of the input has a u16 offset and a u8 mask for each change.
+/// Flips bits in `bytes`, as the rest of the input specifies. Each change is a u16 offset followed
+/// by a u8 mask.
 inline void damage(ByteReader& in, std::string& bytes) {
   while (in.remaining() >= 3 && !bytes.empty()) {
     char& byte = bytes[in.u16() % bytes.size()];

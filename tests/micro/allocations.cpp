@@ -19,7 +19,7 @@ namespace {
 using Count = std::atomic<std::uint64_t>;
 static_assert(sizeof(Count) == 8 && Count::is_always_lock_free);
 
-/// Counts allocations until the file is open, and is ignored afterwards.
+/// Temporary counter that is used until the file is open. Its value is discarded.
 constinit Count before_file{0};
 constinit std::atomic<Count*> count{&before_file};
 

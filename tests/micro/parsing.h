@@ -21,7 +21,8 @@ inline std::string copies_of(std::string_view request, std::int64_t count) {
   return bytes;
 }
 
-/// Parses copies of a request. The parser must return a Whole for each, then NeedMore.
+/// Parses several copies of a request. The parser must return `Whole` for each copy, and then
+/// `NeedMore`.
 template <class Whole, class NeedMore, class Parser>
 void parse(benchmark::State& state, Parser parser, std::string_view request) {
   const std::int64_t count = state.range(0);

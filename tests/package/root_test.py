@@ -38,8 +38,8 @@ def refusal() -> str:
 
 
 def process_tests():
-    """Returns the modules `isolation` and `readme_test`. Importing the latter moves this process to
-    a private network, so the Debian system must be created first."""
+    """Imports and returns `isolation` and `readme_test`. Create the Debian system first, because
+    importing `readme_test` moves this process to a private network."""
     # pylint: disable=import-error,import-outside-toplevel
     import isolation
     import readme_test

@@ -84,19 +84,19 @@ TEST_CASE_FIXTURE(History,
   const SentRequest early = asked(Kind::kTake, "s", 1);
   commit(Kind::kTake, "s", 1);
   const SentRequest late = asked(Kind::kTake, "s", 1);
-  SUBCASE("a request sent before the change explains the change") {
+  SUBCASE("a change is accepted if its request was sent earlier") {
     audit.answered(early, ticket::Unknown{""});
     CHECK_NOTHROW(audit.finish());
   }
-  SUBCASE("a request sent after the change does not explain the change") {
+  SUBCASE("a change that precedes its request is a violation") {
     audit.answered(late, ticket::Unknown{""});
     CHECK_THROWS_AS(audit.finish(), Violation);
   }
-  SUBCASE("a request with a different count does not explain the change") {
+  SUBCASE("a change whose count differs from the request is a violation") {
     audit.answered({{Kind::kTake, "s", 2, ""}, early.committed}, ticket::Unknown{""});
     CHECK_THROWS_AS(audit.finish(), Violation);
   }
-  SUBCASE("one request does not explain two changes") {
+  SUBCASE("two changes for one request are a violation") {
     commit(Kind::kTake, "s", 1);
     audit.answered(early, ticket::Unknown{""});
     CHECK_THROWS_AS(audit.finish(), Violation);
@@ -179,7 +179,7 @@ TEST_CASE_FIXTURE(History, "reusing a key with different parameters fails and ch
 }
 
 TEST_CASE_FIXTURE(History,
-                  "a read must return committed data that is at least as new as the request") {
+                  "a read must return committed data, including everything committed before it") {
   commit(Kind::kTake, "s", 1);
   commit(Kind::kTake, "s", 1);
   const auto result = [](std::uint64_t last, std::uint64_t index) {
@@ -187,7 +187,7 @@ TEST_CASE_FIXTURE(History,
   };
   CHECK_NOTHROW(audit.answered(lookup(raft::Index(2)), result(1, 2)));
   CHECK_NOTHROW(audit.answered(lookup(raft::Index(1)), result(0, 1)));
-  SUBCASE("a result that is older than the request is a violation") {
+  SUBCASE("a result that misses an earlier commit is a violation") {
     CHECK_THROWS_AS(audit.answered(lookup(raft::Index(2)), result(0, 1)), Violation);
   }
   SUBCASE("a stale read may return an older result") {

@@ -98,7 +98,7 @@ TEST_CASE_FIXTURE(Fixture, "index and term identify an entry and the whole log b
   CHECK_NOTHROW(oracle.saving_entry(1, chain, entry(2, 2, "a")));
   CHECK_THROWS_AS(oracle.saving_entry(1, chain, entry(2, 2, "b")), Violation);
   CHECK_NOTHROW(oracle.saving_entry(1, chain, entry(2, 3, "b")));
-  // The same entry is already known, but with different entries before it.
+  // Saving a known entry after a different log prefix is a violation.
   CHECK_THROWS_AS(oracle.saving_entry(2, chain + 1, entry(2, 3, "b")), Violation);
   // The oracle also remembers entries of older terms.
   CHECK_THROWS_AS(oracle.saving_entry(2, chain, entry(2, 2, "c")), Violation);
@@ -146,7 +146,7 @@ TEST_CASE_FIXTURE(Fixture, "a vote or an acknowledgment must not be sent before 
     save(0, vote(2, 0));
     CHECK_NOTHROW(sent(request));
   }
-  SUBCASE("a pre-vote request needs nothing to be durable") {
+  SUBCASE("a pre-vote request may be sent without saving anything") {
     CHECK_NOTHROW(sent(raft::VoteRequest{raft::Term(2), raft::Index(1), raft::Term(1), true, false}));
   }
   SUBCASE("entries are acknowledged only after they are durable") {
@@ -178,7 +178,7 @@ TEST_CASE_FIXTURE(Fixture, "a vote or an acknowledgment must not be sent before 
   }
 }
 
-TEST_CASE_FIXTURE(Fixture, "messages respect the size limit, except for a single larger entry") {
+TEST_CASE_FIXTURE(Fixture, "only a message with a single entry may exceed the size limit") {
   raft::AppendRequest append{raft::Term(1), raft::Index(1), raft::Term(1), raft::Index(1), {}};
   const std::string bytes(raft::Options().max_append_bytes + 1, 'x');
   append.entries.push_back(entry(2, 1, bytes.c_str()));

@@ -48,7 +48,7 @@ TEST_CASE("in a ring partition, each node reaches only a bare majority") {
   }
 }
 
-TEST_CASE("a partition is never empty and cuts each link between two nodes at most once") {
+TEST_CASE("a partition cuts at least one link, and no link twice") {
   Random random(11);
   for (int i = 0; i < 2'000; ++i) {
     const auto count = static_cast<std::uint32_t>(2 + random.below(6));

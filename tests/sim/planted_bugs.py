@@ -37,8 +37,8 @@ def misfits():
 
 
 def plant(name, directory):
-    """Copies all files that some bug edits, and applies only the edits of the named bug. Does not
-    touch copies that are up to date, so that the next bug needs little compilation."""
+    """Copies every file that any bug edits into the directory, and plants the named bug there.
+    Leaves unchanged copies untouched, so that switching bugs recompiles few files."""
     chosen = [bug for bug in ALL_BUGS if bug.name == name]
     if not chosen and name != "none":
         names = ", ".join(bug.name for bug in ALL_BUGS)

@@ -1,7 +1,7 @@
 """Links a program with a planted bug.
 
-Compiles only the files that the bug changes, and links them before the libraries of a build without
-bugs, because the linker uses the first definition that it finds."""
+Compiles only the files that the bug changes, and links them ahead of the unmodified libraries. This
+works because the linker uses the first definition that it finds."""
 
 import json
 import os

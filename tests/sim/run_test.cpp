@@ -180,7 +180,7 @@ TEST_CASE("a member without a running process is a violation") {
   CHECK_THROWS_AS(simulation.run(), Violation);
 }
 
-TEST_CASE("the simulator considers pending removals when it decides which disks may be lost") {
+TEST_CASE("pending removals limit which disks the simulator may destroy") {
   Simulation simulation(calm_plan(5, 1));
   simulation.run_for(3'000'000);
   Process& replaced = simulation.process(4);
@@ -198,7 +198,7 @@ TEST_CASE("the simulator considers pending removals when it decides which disks 
   CHECK(simulation.operators.can_lose(simulation.process(1).durable().member()));
 }
 
-TEST_CASE("it is a violation if `ticketd recover` would read wrong numbers from a disk") {
+TEST_CASE("the recovery check detects wrong sequence numbers on a disk") {
   Simulation simulation(calm_plan(3, 20));
   simulation.run();
   Process& process = simulation.process(1);
@@ -288,8 +288,8 @@ TEST_CASE("broken connections between members never leave a request with an unkn
 
 namespace {
 
-/// A run without faults, in which process 1 crashes, and `damage` changes its disk before it
-/// restarts.
+/// Returns a simulation whose only fault is a crash of process 1. `damage` modifies that process's
+/// disk before the restart.
 std::unique_ptr<Simulation> crashed(const std::function<void(DurableState&)>& damage) {
   Overrides calm;
   calm.calm = true;

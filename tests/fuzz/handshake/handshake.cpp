@@ -19,8 +19,8 @@
 namespace ticketd::net {
 namespace {
 
-/// Corrects the header and the checksum of each frame, up to the first frame with an impossible
-/// length. Unsupported versions become the oldest supported one, in which the corpus was written.
+/// Corrects the header and the checksum of each frame, and stops at a frame with an impossible
+/// length. Replaces unsupported versions with the oldest supported version, which the corpus uses.
 void correct_checksums(std::string& bytes) {
   for (std::size_t at = 0; at + kHeaderBytes <= bytes.size();) {
     if (const auto version = static_cast<std::uint8_t>(bytes[at + kVersionOffset]);

@@ -217,7 +217,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto whole = read_in_pieces(bytes, 0, 0);
   ENSURE(read_in_pieces(bytes, 1, 0) == whole);
   ENSURE(read_in_pieces(bytes, 2 + data[0], 0) == whole);
-  // Consume repeated requests all at once, then in pairs, then in pairs from split input.
+  // The result must be the same if identical requests are consumed together: all at once, in pairs,
+  // or in pairs with the input split into pieces.
   ENSURE(read_in_pieces(bytes, 0, bytes.size()) == whole);
   ENSURE(read_in_pieces(bytes, 0, 2) == whole);
   ENSURE(read_in_pieces(bytes, 2 + data[0], 2) == whole);

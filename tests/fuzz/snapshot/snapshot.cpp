@@ -191,7 +191,7 @@ void stage_pieces(ByteReader in) {
   const std::string& file = empty_snapshot();
   const raft::SnapshotId snapshot_id{raft::Index(3), raft::Term(2)};
   Staging staging({.path = scratch.path(), .spare_bytes = 0, .machines = &machines()});
-  // The number of received bytes, the file that they belong to, and whether they are intact.
+  // The expected state: how many bytes are staged, from which file, and whether they are intact.
   std::uint64_t held = 0;
   std::uint64_t file_id = 0;
   bool intact = true;
