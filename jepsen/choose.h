@@ -13,7 +13,7 @@ using Nodes = std::vector<std::uint32_t>;
 
 /// Returns all nodes in random order.
 Nodes shuffled_nodes(FaultContext& context);
-/// Returns randomly chosen nodes: the largest possible minority, but at least one node.
+/// Returns a random minority of the nodes that is as large as possible, but never empty.
 Nodes minority(FaultContext& context);
 Nodes random_node(FaultContext& context);
 /// Returns randomly chosen nodes: at least one, and possibly all.

@@ -20,7 +20,8 @@ namespace ticketd::jepsen {
 
 class Clients {
  public:
-  /// `enter` moves the calling thread to the clients' network. `cluster` must outlive this object.
+  /// `enter` is a callback that moves its thread into the clients' network namespace. `cluster`
+  /// must outlive this object.
   Clients(const RunOptions& options, const Cluster& cluster, std::function<Status()> enter);
 
   Status start(std::chrono::milliseconds timeout);
@@ -31,7 +32,7 @@ class Clients {
   /// chosen.
   void cut(double share);
 
-  /// Records a fault in all histories. `name` is as in Event::fault.
+  /// Records a fault in all histories. `name` may contain only letters, digits and dashes.
   void fault(const std::string& name, const std::string& what);
   /// Writes buffered events to the files, so that a crash of the harness does not lose them.
   void flush();

@@ -54,8 +54,8 @@ class Cluster {
 
   /// Number of the clients' host. Node n is on host n.
   static constexpr std::size_t kClientHost = 0;
-  /// How a node exits when it was removed from the cluster, when it refuses to start, and when its
-  /// disk has failed.
+  /// Exit statuses of a node that was removed from the cluster, refused to start, or had a disk
+  /// failure.
   static constexpr Ending kRemoved{3, 0}, kRefused{1, 0}, kDiskFailed{74, 0};
   /// How a node ends after kill().
   static constexpr Ending kKilled{0, SIGKILL};

@@ -96,8 +96,8 @@ void Connection::take_answers() {
   if (round == round_) receive();
 }
 
-/// A node may refuse AUTH with a general error such as CLUSTERDOWN. Such an error counts as the
-/// answer to the first request, because that request would get the same error.
+/// Consumes the reply to AUTH if it is OK. An error such as CLUSTERDOWN stays in the buffer and
+/// counts as the answer to the first request, which would get the same error.
 bool Connection::take_auth_reply() {
   if (!auth_pending_) return true;
   const std::string_view begin = stream_->received().substr(0, kAuthAccepted.size());

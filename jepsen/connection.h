@@ -58,7 +58,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void send(std::string text = {});
   void receive();
   void take_answers();
-  /// Handles the reply to the authentication if it is pending. Returns false if the reply is
+  /// Handles the reply to AUTH, if one is expected. Returns false if that reply is still
   /// incomplete.
   bool take_auth_reply();
   /// Handles the next answer if it is complete. Returns true if the received data may contain
@@ -86,7 +86,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::uint64_t round_ = 0;
   /// Number of requests that may have been sent.
   std::size_t sent_ = 0;
-  /// True while the authentication has not been answered.
+  /// True while waiting for the reply to AUTH.
   bool auth_pending_ = false;
   std::optional<Asked> asked_;
   /// Number of answers received.

@@ -44,7 +44,7 @@ void parse_last(Scanner& in, Fields& fields) {
   }
 }
 
-/// Parses the map in a client event's value, which follows the sequence name.
+/// Parses the second half of a client event's value: the map after the sequence name.
 void parse_rest(Scanner& in, Fields& fields, std::string& key_text) {
   in.expect('{');
   while (!in.accept('}')) {

@@ -111,7 +111,7 @@ class Check {
     const Placed* latest = nullptr;
     for (const Placed& here : placed_) {
       if (latest != nullptr && latest->invoked_ns > here.returned_ns) {
-        found("the second request returned before the first was invoked, but has a higher number",
+        found("a request got a lower number than one that had returned before it began",
               {latest->operation, here.operation});
       }
       if (latest == nullptr || here.invoked_ns > latest->invoked_ns) latest = &here;

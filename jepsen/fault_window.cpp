@@ -14,7 +14,7 @@ namespace {
 constexpr int kElectionTimeouts = 2;
 
 std::optional<std::int64_t> recovery_from(const History& history, std::int64_t healed_ns) {
-  // Operations are sorted by invocation.
+  // Binary search works because the operations are sorted by invocation time.
   const auto after =
       std::ranges::lower_bound(history.operations, healed_ns, {}, &Operation::invoked_ns);
   if (after == history.operations.end()) return std::nullopt;

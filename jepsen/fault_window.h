@@ -11,8 +11,8 @@
 
 namespace ticketd::jepsen {
 
-/// The fault `kill` has four events: begin-kill, kill, healed-kill and end-kill. The value of the
-/// event `kill` says what was affected.
+/// Each fault records four events, such as begin-kill, kill, healed-kill and end-kill. The event
+/// without a prefix says what the fault affected.
 inline constexpr std::string_view kBeginFault = "begin-", kHealedFault = "healed-",
                                   kEndFault = "end-";
 
@@ -25,8 +25,8 @@ struct FaultWindow {
   std::int64_t healed_ns = kNever;
   /// When all nodes were voters again. kNever if the history ends earlier.
   std::int64_t end_ns = kNever;
-  /// Time from healed_ns until the first answer to a request sent after healed_ns. kNever if no
-  /// such request was answered, and unset if no such request was sent.
+  /// Time from healing until the first successful answer to a request that was sent after healing.
+  /// kNever if none of these requests succeeded. Unset if no request was sent after healing.
   std::optional<std::int64_t> recovery_ns;
 
   /// Returns the time from the beginning of the fault to its healing, or kNever if it was not

@@ -18,8 +18,8 @@ struct UnknownsOfSize {
   std::size_t used = 0;
 };
 
-/// A step of the search. It places either the answered request known_[index], or the next request
-/// from the group unknowns_[index].
+/// A step of the search, which appends one request to the linearization: either the answered
+/// request known_[index], or the next request of the group unknowns_[index].
 struct Step {
   std::uint32_t index;
   bool unknown;
@@ -80,8 +80,8 @@ class Search {
   }
 
  private:
-  /// One state on the search path. `by` is the step that led to the state. The state's possible
-  /// next steps begin at steps_[first], and steps_[next] is the first one not tried yet.
+  /// One state on the search path. `by` is the step that led to it. `first` and `next` are indices
+  /// in steps_: the state's first possible step, and its first untried step.
   struct Frame {
     Step by;
     std::size_t first, next;

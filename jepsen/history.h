@@ -12,7 +12,7 @@
 
 namespace ticketd::jepsen {
 
-/// An operation whose outcome is unknown ends at this time.
+/// The end time of operations whose outcome is unknown.
 inline constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
 
 enum class Outcome : std::uint8_t {
@@ -51,8 +51,8 @@ struct FaultEvent {
   std::string value;
 };
 
-/// `operations` are in the order of their invocation. Id 0 of `keys` and `errors` is the empty
-/// string.
+/// `operations` is sorted by invocation time. In the tables `keys` and `errors`, id 0 stands for
+/// the empty string.
 struct History {
   History();
 
@@ -68,7 +68,7 @@ std::string describe(const History& history, const Operation& operation);
 /// Combines events into operations.
 class HistoryBuilder {
  public:
-  /// Process numbers must be below this.
+  /// Exclusive upper limit for process numbers.
   static constexpr std::uint32_t kProcessesMax = 1 << 24;
 
   /// Events must be sorted by time. A process has at most one operation at a time. After an

@@ -20,9 +20,9 @@ namespace ticketd::jepsen {
 Status allow_namespaces();
 
 struct HostNamespace {
-  /// The namespace, for setns().
+  /// Descriptor of the network namespace, for setns().
   Descriptor descriptor;
-  /// Each read() and write() transfers one packet. Non-blocking.
+  /// The host's TUN device, in non-blocking mode. Each read() or write() transfers one packet.
   Descriptor tun;
 };
 

@@ -18,7 +18,8 @@ struct LinkFaults {
   std::chrono::nanoseconds delay{0};
   /// If not 0, the link alternates between down and up, and stays in each state for this long.
   std::chrono::nanoseconds flapping{0};
-  /// Maximum additional delay, evenly distributed. Packets stay in order.
+  /// Maximum random delay that is added to each packet, uniformly distributed. Packets stay in
+  /// order.
   std::chrono::nanoseconds jitter{0};
   double loss = 0;
   double duplication = 0;

@@ -40,7 +40,7 @@ std::string stall_log(FaultContext& context) {
   auto pipe = make_full_pipe(pipe_of(cluster, node));
   if (!pipe.ok()) return node_names({node}) + ": " + pipe.error().message;
   // If the start fails, heal() tries again and reports the error.
-  if (!cluster.start(node, {}, pipe_of(cluster, node)).ok()) return "a node that does not start";
+  if (!cluster.start(node, {}, pipe_of(cluster, node)).ok()) return "a node failed to restart";
   context.stalled_logs.emplace(node, std::move(*pipe));
   return node_names({node});
 }

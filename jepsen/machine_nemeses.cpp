@@ -48,7 +48,7 @@ std::string power_cut(FaultContext& context) {
   for (const std::uint32_t node : followers) {
     context.cluster.shim(node)->heal();
     // If the start fails, heal() tries again and reports the error.
-    if (!context.cluster.start(node).ok()) return text + "; a node does not start";
+    if (!context.cluster.start(node).ok()) return text + "; a node failed to restart";
   }
   return text + "; " + node_names(last) + " restarts last";
 }
@@ -86,8 +86,7 @@ std::string remount(FaultContext& context) {
   const std::uint32_t node = random_node(context).front();
   if (!stop_cleanly(context, node)) return node_names(Nodes{node}) + ", which did not exit cleanly";
   // If the start fails, heal() tries again and reports the error.
-  if (!context.cluster.start(node, {"--durability", "low"}).ok())
-    return "a node that does not start";
+  if (!context.cluster.start(node, {"--durability", "low"}).ok()) return "a node failed to restart";
   context.low_durability.insert(node);
   context.cluster.wait_responsive(node);
   std::this_thread::sleep_for(milliseconds(context.random.between(50, 500)));
@@ -128,13 +127,13 @@ bool damage(const fs::path& path, std::uint64_t bits, Random& random) {
 std::string bit_rot(FaultContext& context) {
   Cluster& cluster = context.cluster;
   const std::uint32_t node = random_node(context).front();
-  if (cluster.size() == 1) return "none, because there is no other node";
+  if (cluster.size() == 1) return "skipped: the cluster has only one node";
   if (!stop_cleanly(context, node)) return node_names(Nodes{node}) + ", which did not exit cleanly";
   context.corrupted.insert(node);
   std::vector<fs::path> files;
   for (const auto& entry : fs::directory_iterator(cluster.data(node))) files.push_back(entry);
   std::ranges::sort(files);
-  // Half of the time, choose the database, where nearly every bit matters.
+  // Half of the time, corrupt the database file, because nearly every bit of it matters.
   const auto any = static_cast<std::size_t>(context.random.below(files.size()));
   const fs::path path = context.random.chance(1, 2) ? cluster.data(node) / "data.mdb" : files[any];
   const std::uint64_t bits = context.random.between(1, 100);
@@ -222,8 +221,8 @@ Status recover_failing(FaultContext& context, std::vector<std::string>& failures
     NodeShim& node_shim = *cluster.shim(node);
     const bool low_durability = context.low_durability.erase(node) > 0;
     if (node_shim.failed() == failed_before) {
-      // Restart the node with its usual durability. With low durability, the next fault could make
-      // the node lose more data than is allowed.
+      // Restore the node's usual durability. Otherwise the next fault could make the node lose more
+      // data than is allowed.
       if (low_durability && stop_cleanly(context, node)) {
         if (Status started = cluster.start(node); !started.ok()) return started;
       }

@@ -176,11 +176,11 @@ std::string restarts(FaultContext& context) {
   for (std::uint64_t round = 0; round < rounds; ++round) {
     const Nodes nodes = all ? shuffled_nodes(context) : random_node(context);
     // Stop if a node has exited by itself, because a restart would hide how it exited.
-    if (!all_running(context)) return "nodes, until one exited by itself";
+    if (!all_running(context)) return "stopped early: a node exited by itself";
     for (const std::uint32_t node : nodes) context.cluster.kill(node);
     for (const std::uint32_t node : nodes) {
       // If the start fails, heal() tries again and reports the error.
-      if (!context.cluster.start(node).ok()) return "a node that does not start";
+      if (!context.cluster.start(node).ok()) return "a node failed to restart";
     }
     std::this_thread::sleep_for(
         milliseconds(all ? context.random.between(250, 900) : context.random.between(5, 200)));
@@ -194,7 +194,7 @@ std::string rolling_restart(FaultContext& context) {
   for (const std::uint32_t node : shuffled_nodes(context)) {
     if (!stop_cleanly(context, node)) return node_names({node}) + ", which did not exit cleanly";
     // If the start fails, heal() tries again and reports the error.
-    if (!context.cluster.start(node).ok()) return "a node that does not start";
+    if (!context.cluster.start(node).ok()) return "a node failed to restart";
     context.cluster.wait_responsive(node);
   }
   return "all nodes, one after the other";
@@ -217,12 +217,12 @@ std::string transfer(FaultContext& context) {
   return node_names(from) + " to " + node_names({to.front()});
 }
 
-/// The node loses its disk, and joins again with the same id as a new incarnation.
+/// Wipes a node's data, and lets the node join again under the same id with --replace.
 template <Nodes (*choose)(FaultContext&)>
 std::string replace(FaultContext& context) {
   const std::uint32_t node = choose(context).front();
   const Nodes others = all_except(context, {node});
-  if (others.empty()) return "none, because there is no other node";
+  if (others.empty()) return "skipped: the cluster has only one node";
   context.cluster.wipe(node);
   const Status joined = context.cluster.join(node, others.front(), {"--replace"});
   return node_names({node}) + (joined.ok() ? "" : ": " + joined.error().message);
@@ -231,7 +231,7 @@ std::string replace(FaultContext& context) {
 /// Deletes the files of a running node, which must notice this and exit.
 std::string delete_data(FaultContext& context) {
   const std::uint32_t node = random_node(context).front();
-  if (context.cluster.size() == 1) return "none, because there is no other node";
+  if (context.cluster.size() == 1) return "skipped: the cluster has only one node";
   std::error_code error;
   std::filesystem::remove_all(context.cluster.data(node), error);
   context.deleted.insert(node);
@@ -241,7 +241,7 @@ std::string delete_data(FaultContext& context) {
 /// Like remove(), but with `ticketd leave`, which also deletes the data.
 std::string leave(FaultContext& context) {
   const std::uint32_t node = random_node(context).front();
-  if (context.cluster.size() == 1) return "none, because there is no other node";
+  if (context.cluster.size() == 1) return "skipped: the cluster has only one node";
   const bool left = context.cluster.leave(node);
   return node_names({node}) + (left ? "" : ", not confirmed");
 }
@@ -249,7 +249,7 @@ std::string leave(FaultContext& context) {
 template <Nodes (*choose)(FaultContext&)>
 std::string remove(FaultContext& context) {
   const std::uint32_t node = choose(context).front();
-  if (context.cluster.size() == 1) return "none, because there is no other node";
+  if (context.cluster.size() == 1) return "skipped: the cluster has only one node";
   const bool removed = context.cluster.remove(node);
   return node_names({node}) + (removed ? "" : ", not confirmed");
 }

@@ -27,8 +27,7 @@ struct NodeClient::Attempt {
   int redirects = 0;
   /// Number of requests whose reply was reported.
   std::size_t reported_count = 0;
-  /// Replies that have not been reported yet. Their requests had no effect, because they were
-  /// redirected or invalid.
+  /// Unreported replies to requests that had no effect because they were redirected or invalid.
   std::vector<Reply> unchanged;
   /// Target of the first redirect among the unreported replies. Empty if none is a redirect.
   std::string redirect;

@@ -44,7 +44,7 @@ bool any_frame(const unsigned char* packet, std::size_t bytes, unsigned char typ
 }  // namespace
 
 bool grants_vote(const unsigned char* packet, std::size_t bytes) {
-  // The payload is term, pre_vote and granted. The last two have one byte each.
+  // The payload ends with two one-byte flags: pre_vote and granted.
   return any_frame(packet, bytes, kVoteResponse, [](std::string_view payload, std::size_t length) {
     return length >= 3 && payload.size() >= length && byte(payload, length - 2) == 0 &&
            byte(payload, length - 1) == 1;

@@ -32,8 +32,8 @@ template <class Value>
 struct OldValue {
   std::uint64_t until;
   Value value;
-  /// True if syncing the change that replaced this value failed. Later syncs do not make that
-  /// change durable.
+  /// True if the sync after this value was overwritten failed. Later syncs do not make the new
+  /// value durable.
   bool sync_failed = false;
 };
 
@@ -113,7 +113,7 @@ AtRisk at_risk(const std::vector<Record>& log) {
   return risk;
 }
 
-/// Picks the probability with which each change is lost, in 64ths.
+/// Returns a random n. The power cut then loses each change with probability n / 64.
 std::uint64_t pick_chance(Random& random) {
   constexpr std::array<std::uint64_t, 5> kChances = {64, 32, 8, 1, 0};
   return kChances[static_cast<std::size_t>(random.below(kChances.size()))];

@@ -14,8 +14,7 @@ namespace ticketd::jepsen {
 /// A node's answer to one request.
 struct Answer {
   Reply reply;
-  /// Target of a redirect, as HOST:PORT. If it is set, the request had no effect, and `reply` has
-  /// no meaning.
+  /// Target of a redirect, as HOST:PORT. A redirected request had no effect, so ignore `reply`.
   std::optional<std::string> redirect;
   /// True if the node closes the connection after this answer.
   bool close = false;

@@ -23,7 +23,7 @@ class Recorder {
   /// Timestamps and records the event. Has the same requirements as HistoryBuilder::add().
   void report(Event event);
 
-  /// Records a fault. `name` is as in Event::fault.
+  /// Records a fault. `name` may contain only letters, digits and dashes.
   void fault(const std::string& name, const std::string& what);
 
   /// The times of events are relative to this.

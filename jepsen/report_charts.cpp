@@ -95,7 +95,7 @@ std::string title_of(const FaultWindow& window) {
   return "<title>" + escaped_html(text) + "</title>";
 }
 
-/// A rectangle from the beginning of the fault to its healing.
+/// Returns a chart bar that spans the time from a fault's start to its healing.
 std::string window_bar(const FaultWindow& window, const TimeAxis& axis, double top, double height,
                        const std::string& style) {
   const double x = axis.x(window.begin_ns);
@@ -105,7 +105,7 @@ std::string window_bar(const FaultWindow& window, const TimeAxis& axis, double t
          title_of(window) + "</rect>";
 }
 
-/// Shades the time of each fault, and labels it if there is room.
+/// Shades the periods of faults in a chart, and labels each period if there is room.
 std::string shades(const std::vector<FaultWindow>& windows, const TimeAxis& axis, double top,
                    double bottom) {
   constexpr double kLetter = 6;
@@ -123,7 +123,7 @@ std::string shades(const std::vector<FaultWindow>& windows, const TimeAxis& axis
   return result;
 }
 
-/// Assigns a row to each process of a finding.
+/// Assigns a chart row to each process that has one of the `chosen` operations.
 std::map<std::uint32_t, std::size_t> rows_of(const History& history,
                                              const std::vector<std::uint32_t>& chosen) {
   std::map<std::uint32_t, std::size_t> rows;
@@ -233,7 +233,7 @@ std::string latency_chart(const History& history, const std::vector<FaultWindow>
   }
   result += text_at(kLeft - 8, kUnknown + 4, "end", "no answer");
   const Latencies cells(history);
-  // Rare outcomes are drawn last, on top.
+  // Draw the rare outcomes last, so that the common one does not hide them.
   for (const std::size_t outcome : {0U, 1U, 2U}) {
     for (std::size_t density = 0; density < std::size(kDensities); ++density) {
       std::string path;

@@ -29,8 +29,8 @@ struct Throughput {
   double per_second(std::size_t bucket, Outcome outcome) const;
 };
 
-/// Uses at most `most` buckets. Their length is 1, 2 or 5 times a power of ten, and at least 100
-/// ms.
+/// Counts the operations in at most `most` time buckets. The bucket width is 1, 2 or 5 times a
+/// power of ten, and at least 100 ms.
 Throughput throughput(const History& history, std::size_t most = 240);
 
 /// Counts operations in a grid: columns are time, and rows are latency on a logarithmic scale.

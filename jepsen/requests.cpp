@@ -49,13 +49,13 @@ class Grouping {
 
  private:
   struct Key {
-    /// Index of the first operation with this key, plus one. 0 if there is none yet.
+    /// 1 + the index of the first operation with this idempotency key, or 0 if there is none yet.
     std::uint32_t operation_plus_one = 0;
-    /// Index of the request within its sequence, plus one. 0 if there is none yet.
+    /// 1 + the index of the key's request within its sequence, or 0 if there is none yet.
     std::uint32_t request_plus_one = 0;
   };
 
-  /// Checks that a key was used for one request only.
+  /// Checks that all operations with the same idempotency key make the same request.
   bool same_meaning(std::uint32_t index) {
     const Operation& operation = history_.operations[index];
     if (operation.key == 0) return true;

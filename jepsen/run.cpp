@@ -65,9 +65,8 @@ const Nemesis& next_nemesis(const RunOptions& options, std::size_t injected, Ran
                                           : static_cast<std::size_t>(random.below(count))];
 }
 
-/// Injects one fault after another, and heals each one. The pause after a fault is long enough for
-/// the cluster to serve again. With `in_turn`, faults and pauses are shorter, because the run must
-/// get through all faults.
+/// Injects and heals one fault after another. After each fault, pauses long enough for the cluster
+/// to recover. RunOptions::in_turn shortens faults and pauses, so that every fault gets its turn.
 Status inject_faults(const RunOptions& options, FaultContext& context, Clients& clients,
                      std::vector<std::string>& failures) {
   const Clock::time_point end = Clock::now() + options.time;
@@ -136,7 +135,7 @@ ClusterOptions cluster_options(const RunOptions& options) {
   result.options = {
       "--election-timeout", std::to_string(timeout_ms), "--heartbeat",
       std::to_string(std::max<long>(1, timeout_ms / 10)),
-      // Idempotency keys must not expire, even with fast clocks: clients reuse them at the end.
+      // Clients retry at the end of the run, so keys must not expire even if clocks run fast.
       "--idempotency-age", "30d", "--db-size", std::to_string(database_megabytes(options))};
   if (std::ranges::any_of(options.nemeses, &Nemesis::needs_shim)) result.shim = options.shim;
   return result;

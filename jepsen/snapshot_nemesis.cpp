@@ -20,8 +20,8 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// kInstallTimeout is long because the leader waits 20 s before it resends a snapshot chunk that hit
-// a full disk.
+// kInstallTimeout is long because the leader waits 20 s before resending a snapshot chunk if the
+// receiver's disk was full.
 constexpr std::chrono::seconds kCompactTimeout(120), kInstallTimeout(60);
 constexpr const char *kExited = "exited by itself", *kNoSnapshot = "receives no snapshot";
 
@@ -148,7 +148,7 @@ std::string leave_behind(FaultContext& context) {
   constexpr std::uint64_t kFaultsMax = 4;
   const std::uint32_t node = random_node(context).front();
   const Nodes others = all_except(context, {node});
-  if (others.size() < 2) return "none, because the others are not a majority";
+  if (others.size() < 2) return "skipped: the cluster has fewer than three nodes";
   context.cluster.kill(node);
   const auto last = compact_logs(context, others);
   if (!last) {
@@ -172,8 +172,8 @@ void check_left_behind(FaultContext& context, std::vector<std::string>& failures
     bool installed = false;
     while (!installed && Cluster::Clock::now() < deadline) {
       const auto answer = context.cluster.status(node);
-      // The node's log ended at or before `last`, so a higher compacted index proves that the node
-      // installed a snapshot.
+      // The node's own log ended at or before `last`. If its compacted index is now higher, it must
+      // have installed a snapshot.
       installed = answer && answer->compacted_index > last;
     }
     if (!installed) {

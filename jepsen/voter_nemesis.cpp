@@ -13,7 +13,8 @@ using std::chrono::milliseconds;
 
 struct Halves {
   std::uint32_t voter;
-  /// The two halves of the cluster. `early` campaigns first, because the disks of `late` hang.
+  /// The two halves of the cluster. The `early` nodes campaign first, because the `late` nodes are
+  /// held up by hanging disks.
   Nodes early, late;
 };
 
@@ -67,13 +68,13 @@ bool restart(FaultContext& context, std::uint32_t node) {
   return context.cluster.start(node).ok();
 }
 
-/// Restarts the voter, and lets the `late` half request its vote before the `early` half can
-/// reconnect. Call this after the voter has voted for the `early` half.
+/// Restarts the voter after it has voted for a candidate in the `early` half. Then lets the `late`
+/// half ask for a vote before the `early` half can reconnect.
 void start_late_candidates(FaultContext& context, const Halves& parts) {
   Router& links = context.network->links();
   if (!restart(context, parts.voter)) return;
-  // The `late` half connects to the voter first, because the handshake of the `early` half needs
-  // three trips over its slow links.
+  // The `late` nodes reconnect to the voter first, because slow links delay the handshake of the
+  // `early` nodes.
   links.wait_for_packet(parts.voter, accepts_connection, context.election_timeout);
   std::this_thread::sleep_for(context.election_timeout / 40);
   for (const std::uint32_t node : parts.late) context.cluster.shim(node)->heal();
@@ -100,10 +101,10 @@ bool split_vote(FaultContext& context) {
 }  // namespace
 
 std::string kill_voter(FaultContext& context) {
-  if (context.cluster.size() == 1) return "none, because there is no other node";
+  if (context.cluster.size() == 1) return "skipped: the cluster has only one node";
   // The harness must be able to read the votes, so that it can kill the voter right after a vote.
   const Status readable = context.cluster.set_peer_tls(tls::Mode::kAccept);
-  if (!readable.ok()) return "none, because " + readable.error().message;
+  if (!readable.ok()) return "skipped: " + readable.error().message;
   const std::uint64_t rounds = context.random.between(2, 4);
   std::uint64_t votes = 0;
   for (std::uint64_t round = 0; round < rounds; ++round) {
@@ -116,7 +117,7 @@ std::string kill_voter(FaultContext& context) {
     }
     votes += split_vote(context) ? 1U : 0U;
   }
-  return "after its vote, in " + std::to_string(votes) + " of " + std::to_string(rounds) +
+  return "voter killed after voting in " + std::to_string(votes) + " of " + std::to_string(rounds) +
          " elections";
 }
 

@@ -176,7 +176,7 @@ class Workload::Client {
     all_.recorder_.report(completion);
     all_.count(completion.type);
     if (completion.type == EventType::kInfo) processes_[which] = all_.new_process();
-    // A failed attempt leaves `open` unchanged, because an earlier attempt may have taken effect.
+    // If this attempt failed, an earlier one may still have taken effect, so leave `open` as it is.
     if (completion.type != EventType::kFail) open = completion.type == EventType::kInfo;
     ask_again(asked_[which], open, completion.type);
     return open;
@@ -194,7 +194,7 @@ class Workload::Client {
     if (request.key.empty()) return;
     const bool retries = kind_ == WorkloadKind::kRetries && !all_.ending_;
     if (retries && (open || (outcome == EventType::kOk && all_.random_.chance(1, 10)))) {
-      retry_ = {request, open};  // if the request succeeded, a retry must get the same answer
+      retry_ = {request, open};  // retrying a successful request must give the same answer
     } else if (open) {
       all_.unresolved_.push_back(request);
     }

@@ -30,8 +30,8 @@ enum class WorkloadKind : std::uint8_t {
   kSequences,  ///< single tickets and reads of a few named sequences
   kRanges,     ///< ranges with idempotency keys; unknown outcomes are retried at the end
   kRetries,    ///< single tickets with idempotency keys; unknown outcomes are retried immediately
-  /// Pipelined requests, some of them invalid. Each pipeline uses one sequence. It takes tickets,
-  /// and also reads if the sequence is named.
+  /// Pipelined requests, some of them invalid. Each pipeline takes tickets from one sequence. If
+  /// that sequence has a name, the pipeline also reads it.
   kPipelines,
 };
 

@@ -94,14 +94,15 @@ class LockChecker {
     const Step& here = step(at);
     const bool releases = is_ok(here, Function::kRelease);
     if (!releases && !confirms(here)) return;
-    // A retried release repeats the first release's answer, so use the first one's send time.
+    // A retried release only repeats the original answer, so judge it by when the first attempt was
+    // sent.
     const std::int64_t sent_ns = releases ? holds_.at(here.number).released_ns : here.invoked_ns;
     const auto outdated = outdated_by(here.number);
     if (!outdated || step(*outdated).time_ns >= sent_ns) return;
     const char* const what = releases ? "a release succeeds with an outdated number"
                              : here.function == Function::kRenew
                                  ? "a renewal succeeds with an outdated number"
-                                 : "the numbers of a lock do not grow";
+                                 : "fencing numbers do not increase";
     verdict_.findings.push_back({what, {*outdated, at}});
   }
 
@@ -118,12 +119,12 @@ class LockChecker {
                                        : "a lock is lost before its time to live is over");
     }
     if (hold.rejection) {
-      report_if_trusted(*hold.rejection, "the resource rejects a holder that has not stalled");
+      report_if_trusted(*hold.rejection, "the resource rejects a write from a valid holder");
     }
   }
 
-  /// Returns a request that lets the holder rely on the lock at `time_ns`, if there is one. A
-  /// request does not count if a node's clock was wrong between the request and that time.
+  /// Returns a successful take or renewal that lets the holder rely on the lock at `time_ns`, if
+  /// any. Ignores a request if a clock fault occurred between that request and `time_ns`.
   std::optional<std::uint32_t> trusted_at(const Hold& hold, std::int64_t time_ns) const {
     if (time_ns >= hold.released_ns) return std::nullopt;
     for (const std::uint32_t at : hold.confirmations) {
@@ -159,8 +160,8 @@ class LockChecker {
   const tree::FaultTimes& clock_faults_;
   Verdict& verdict_;
   std::map<std::int64_t, Hold> holds_;
-  /// Maps n to the first step that proves that all fencing numbers below n are outdated. Larger
-  /// keys map to later steps.
+  /// For each n, the first step which shows that all fencing numbers below n are outdated. The
+  /// larger n is, the later the step.
   std::map<std::int64_t, std::uint32_t> outdated_;
 };
 
@@ -191,8 +192,8 @@ Verdict check(const History& history) {
     if (was_not_done(step)) ++verdict.failed;
     if (step.type == EventType::kInfo) ++verdict.unknown;
   }
-  // Skip the checks only if no lock was ever granted. An "unsupported" answer alone proves nothing,
-  // because a joining node may not know the log format yet.
+  // An "unsupported" answer may come from a joining node that does not know the log format yet. So
+  // skip the checks only if, in addition, no lock was ever granted.
   verdict.is_supported =
       std::ranges::any_of(history.steps, confirms) ||
       std::ranges::none_of(history.steps, [](const Step& s) { return s.error == kUnsupported; });
@@ -208,7 +209,8 @@ Verdict check(const History& history) {
 }
 
 std::string describe(const History& history, const Verdict& verdict) {
-  if (!verdict.is_supported) return "the locks: not checked, because this cluster has none\n";
+  if (!verdict.is_supported)
+    return "the locks: not checked, because the cluster lacks lock support\n";
   return std::to_string(verdict.requests) + " lock requests: " + std::to_string(verdict.failed) +
          " failed, " + std::to_string(verdict.unknown) + " unknown; locks changed hands " +
          std::to_string(verdict.handovers) + " times; " + std::to_string(verdict.rejected) +

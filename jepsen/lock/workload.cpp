@@ -11,7 +11,7 @@ namespace ticketd::jepsen::lock {
 struct Usage {
   const char* lock;
   std::uint64_t hold_ms_max;
-  /// On average, a holder stalls once per this many acquisitions of the lock.
+  /// A holder stalls with probability 1 / turns_per_stall each time it takes the lock.
   std::uint64_t turns_per_stall;
 };
 
@@ -88,7 +88,7 @@ class Workload::Client {
   }
 
   /// Sends a renewal or release with the client's previous fencing number, as if the network had
-  /// delayed it. The owner still matches, so the server must reject it because of the number.
+  /// delayed the request. The server must reject the old number even though the owner matches.
   void send_delayed(std::int64_t number) {
     ask(random_.chance(1, 2) ? Function::kRenew : Function::kRelease, number);
   }

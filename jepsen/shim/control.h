@@ -27,8 +27,8 @@ inline constexpr Operations kName = 16;
 /// Faults of the simulated disk. Only one kind of failure can be active at a time. To change the
 /// failure, the harness clears `failing`, writes the other fields, and then sets `failing`.
 struct DiskControl {
-  /// The operations that fail. The next `passes` such calls still succeed, and then `failures`
-  /// calls fail. If `failures` is negative, all later calls fail.
+  /// The kinds of calls that fail. The next `passes` such calls still succeed, and the `failures`
+  /// calls after them fail. A negative `failures` means no limit.
   std::atomic<Operations> failing;
   std::atomic<std::int32_t> error;
   std::atomic<std::int64_t> passes;
@@ -63,7 +63,7 @@ struct ClockControl {
   /// in the meantime.
   std::atomic<std::uint32_t> version;
   ClockSetting real;
-  /// Within one process, the shim never lets this clock run backward, regardless of the settings.
+  /// The monotonic clock. Whatever these settings say, a process never sees it run backward.
   ClockSetting monotonic;
 };
 

@@ -31,8 +31,8 @@ struct File {
   UndoLog log;
 };
 
-/// State of a descriptor: 0 if it is not watched, kDirectory, or 1 + the index of its file.
-/// kDurableWrites is added if the file was opened with O_DSYNC or O_SYNC.
+/// The state of a descriptor is one byte: 0 if unwatched, kDirectory for the data directory, and
+/// otherwise 1 + the index of its file. The bit kDurableWrites marks O_DSYNC or O_SYNC.
 constexpr std::uint8_t kDirectory = 255;
 constexpr std::uint8_t kSlot = 127, kDurableWrites = 128;
 
@@ -200,7 +200,7 @@ void note_name(UndoKind kind, ino_t inode, const char* name, const char* other) 
   state().names.add(kind, inode, kept ? 1 : 0, 0, static_cast<std::uint32_t>(size + other_size));
 }
 
-/// Deletes the removed files that note_name() preserved for the records [from, to).
+/// Deletes the backup links that note_name() created for the undo records [from, to).
 void drop_kept(std::uint64_t from, std::uint64_t to) {
   for (std::uint64_t sequence = from; sequence < to; ++sequence) {
     char path[kPathBytes + kNameBytes];

@@ -21,7 +21,8 @@ inline constexpr const char* kRemovedPrefix = "removed.";
 struct UndoHeader {
   std::atomic<std::uint64_t> used;
   std::atomic<std::uint64_t> next_sequence;
-  /// Not 0 if the log contains a kSyncFailed record. A sync must not clear such a log.
+  /// Nonzero if the log contains a kSyncFailed record. The log must then be kept even after a
+  /// successful sync.
   std::atomic<std::uint64_t> sync_failed;
   /// The errno of a failed writeback, or 0. As in Linux, only the next sync of the file reports it,
   /// even if that happens in a later process. Set by the harness (tests/process/shim.py).
@@ -29,8 +30,8 @@ struct UndoHeader {
 };
 
 enum class UndoKind : std::uint32_t {
-  /// The earlier contents of the sectors [offset, offset + length), and the earlier file size
-  /// `old_size`. Zeros at the end are omitted.
+  /// Records a write. Stores the previous contents of [offset, offset + length) without trailing
+  /// zeros, and the previous file size in `old_size`.
   kWritten = 1,
   /// The present contents of [offset, offset + length) are durable, and so is the file size.
   kMadeDurable = 2,
@@ -39,10 +40,9 @@ enum class UndoKind : std::uint32_t {
   /// A sync failed. The kernel now wrongly treats all changes before the sequence number `offset`
   /// as synced, so later syncs do not make them durable. The data must be written again.
   kSyncFailed = 7,
-  /// The creation, removal or renaming of a file. The payload consists of two strings, each
-  /// followed by a zero byte: the name, and the new name if the file was renamed. `offset` is the
-  /// file's inode. `length` is 1 if the change removed or replaced a file, which was kept as
-  /// removed.<sequence>.
+  /// A file was created, removed or renamed. The payload is two zero-terminated strings: the name
+  /// and, for a rename, the new name. `offset` is the inode. `length` is 1 if the shim saved a
+  /// removed or replaced file as removed.<sequence>.
   kCreated = 4,
   kRemoved = 5,
   kRenamed = 6,

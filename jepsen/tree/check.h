@@ -41,7 +41,7 @@ void check_data(const History& history, std::vector<Finding>& findings);
 void check_presence(const History& history, std::vector<Finding>& findings);
 
 /// Checks that sessions survive reconnects and do not expire while their client is active. Also
-/// checks that a silent client's session expires in time, and that its ephemeral nodes disappear.
+/// checks that a silent client's session expires in time, and that its ephemeral znodes disappear.
 void check_sessions(const History& history, std::vector<Finding>& findings);
 
 /// Checks that clients are notified of a watched change before they can see it, and that clients

@@ -19,7 +19,7 @@ asio::awaitable<bool> ensure_exists(ClientContext& context, Session& session, st
   while (co_await session.ready()) {
     const Step create = request(context, Function::kCreate, path);
     const Step made = co_await session.ask(create);
-    // A refusal is fine as well, because it means that the node already exists.
+    // A refused create also counts as success, because the znode already exists.
     if (made.type != EventType::kInfo && session.connected()) co_return true;
   }
   co_return false;

@@ -11,7 +11,7 @@
 
 namespace ticketd::jepsen::tree {
 
-/// Parent nodes of the workloads. They must exist before the clients start.
+/// Parent znodes of the workloads. They must exist before the clients start.
 inline constexpr const char* kOrderFolder = "/order";
 inline constexpr const char* kLocksFolder = "/locks";
 inline constexpr const char* kCopiedFolder = "/copied";
@@ -20,14 +20,14 @@ inline constexpr const char* kSessionsFolder = "/sessions";
 /// Creates a request. Each write request gets unique data.
 Step request(ClientContext& context, Function function, std::string path);
 
-/// Creates the node if it does not exist. Returns false if the session is over.
+/// Creates the znode if it does not exist. Returns false if the session is over.
 asio::awaitable<bool> ensure_exists(ClientContext& context, Session& session, std::string path);
 
 // --- Order: nodes that all clients write, and one for each client --------------------------------
 inline constexpr std::uint32_t kOrderClients = 6;
-/// Returns the path of the node that belongs to one client. Clients are numbered from 0.
+/// Returns the path of the znode that belongs to one client. Clients are numbered from 0.
 std::string own_register(std::uint32_t number);
-/// Returns the path of a node that all clients write. `number` must be below kSharedRegisters.
+/// Returns the path of a znode that all clients write. `number` must be below kSharedRegisters.
 std::string shared_register(std::uint64_t number);
 inline constexpr std::uint64_t kSharedRegisters = 4;
 asio::awaitable<void> run_order_client(ClientContext& context, std::uint32_t number);

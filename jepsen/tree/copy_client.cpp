@@ -1,4 +1,4 @@
-// One client changes a subtree. Others keep copies of the subtree, and read only the nodes that
+// One client changes a subtree. Others keep copies of the subtree, and read only the znodes that
 // watches report as changed.
 #include <algorithm>
 #include <set>
@@ -140,7 +140,7 @@ Step any_change(ClientContext& context) {
                  path);
 }
 
-/// Reads all nodes. Returns an empty map if the connection was lost in the meantime.
+/// Reads all znodes. Returns an empty map if the connection was lost in the meantime.
 asio::awaitable<std::map<std::string, std::int64_t>> find_all(ClientContext& context,
                                                               Session& session) {
   std::map<std::string, std::int64_t> found;

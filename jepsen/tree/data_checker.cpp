@@ -11,16 +11,16 @@ namespace ticketd::jepsen::tree {
 
 namespace {
 
-/// One version of a node's data.
+/// One version of a znode's data.
 struct NodeVersion {
   std::int64_t zxid = 0;
   std::int64_t created = 0;
   std::int64_t version = 0;
-  /// Index of a step that shows this version.
+  /// Index of a step in which a client observed this version.
   std::uint32_t step = 0;
 };
 
-/// All known versions of all nodes.
+/// All known versions of all znodes.
 class Contents {
  public:
   Contents(const History& history, std::vector<Finding>& findings)
@@ -48,9 +48,8 @@ class Contents {
     }
   }
 
-  /// Checks the gaps in each znode's observed versions. Each missing version must be explained by a
-  /// different unanswered write that could still have taken effect at that point. Writes with the
-  /// earliest deadline are matched first.
+  /// Checks for znode versions that no client observed. Each one needs its own unanswered write
+  /// that could have produced it. Writes with the earliest deadline are matched first.
   void check_versions() {
     for (const auto& [path, all] : versions_) {
       const std::vector<std::uint32_t> lost = unseen_writes(path);
@@ -60,7 +59,7 @@ class Contents {
         const bool same = at > 0 && all[at - 1].created == all[at].created;
         const std::int64_t before = same ? all[at - 1].version : 0;
         if (same && all[at].version <= before) {
-          find("versions do not grow", {all[at - 1].step, all[at].step});
+          find("a znode's version did not increase", {all[at - 1].step, all[at].step});
         }
         std::int64_t missing = all[at].version - before - 1;
         if (missing <= 0) continue;
@@ -71,7 +70,7 @@ class Contents {
         const std::int64_t after = same ? all[at - 1].zxid : all[at].created;
         latest.erase(latest.begin(), latest.upper_bound(after));
         for (; missing > 0 && !latest.empty(); --missing) latest.erase(latest.begin());
-        if (missing > 0) find("a version that no write explains", {all[at].step});
+        if (missing > 0) find("no write explains a znode's version", {all[at].step});
       }
     }
   }
@@ -82,7 +81,7 @@ class Contents {
       const Step& step = steps_[at];
       if (step.function == Function::kSet && step.type == EventType::kOk &&
           step.expected != kNone && step.version != step.expected + 1) {
-        find("a write replaced a different version than it required", {at});
+        find("a conditional write succeeded on the wrong version", {at});
       }
       const bool reads = step.function == Function::kGet || step.function == Function::kExists;
       if (reads && step.type == EventType::kOk) {
@@ -132,7 +131,7 @@ class Contents {
   void happened(std::uint32_t lost, std::int64_t zxid, std::uint32_t seen_by) {
     const auto latest = latest_.find(lost);
     if (latest == latest_.end() || zxid <= steps_[latest->second].zxid) return;
-    find("a write took effect after its client was connected again",
+    find("an unanswered write took effect after its client had reconnected",
          {lost, latest->second, seen_by});
     latest_.erase(latest);
   }
@@ -152,8 +151,8 @@ class Contents {
     note(step.path, {step.modified, step.created, step.version, at});
   }
 
-  /// If the step shows a sequential znode whose create request got no answer, checks that the
-  /// request took effect before its client reconnected.
+  /// Checks that an unanswered create of a sequential znode took effect before its client
+  /// reconnected. Does nothing unless step `at` observed such a znode.
   void check_sequential(std::uint32_t at) {
     constexpr std::size_t kDigits = 10;
     const Step& step = steps_[at];
@@ -180,7 +179,7 @@ class Contents {
     return latest == latest_.end() ? kNever : steps_[latest->second].zxid;
   }
 
-  /// Returns the node's version at this zxid, and the version after it. Each is null if unknown.
+  /// Returns the znode's version at this zxid, and the version after it. Each is null if unknown.
   std::pair<const NodeVersion*, const NodeVersion*> around(const std::string& path,
                                                            std::int64_t zxid) const {
     const auto found = versions_.find(path);
@@ -197,8 +196,8 @@ class Contents {
   std::unordered_map<std::string, std::vector<NodeVersion>> versions_;
   /// Writes without an answer, by path.
   std::unordered_map<std::string, std::vector<std::uint32_t>> lost_;
-  /// Maps each unanswered write to its deadline, which is the index of a later step. The write
-  /// cannot take effect after that step was answered.
+  /// For each unanswered write, the index of the step that is its deadline. Once that step was
+  /// answered, the write can no longer take effect.
   std::unordered_map<std::uint32_t, std::uint32_t> latest_;
   /// Maps each write to the zxid at which a client first saw the written data.
   std::unordered_map<std::uint32_t, std::int64_t> changes_;

@@ -26,8 +26,8 @@ class FaultTimes {
     kClocks,
   };
 
-  /// Collects one interval per fault. Each interval extends `after_ns` past the time when all nodes
-  /// were voters again.
+  /// Collects one interval per fault. Each interval ends `after_ns` after the cluster has fully
+  /// recovered, that is, after all nodes are voters again.
   FaultTimes(const History& history, Which which, std::int64_t after_ns);
 
   bool overlaps(std::int64_t from_ns, std::int64_t to_ns) const;

@@ -28,7 +28,7 @@ void check_numbers(std::vector<Hold>& holds, std::vector<Finding>& findings) {
   for (std::size_t at = 1; at < holds.size(); ++at) {
     const Hold &before = holds[at - 1], &here = holds[at];
     if (before.number < here.number && before.zxid < here.zxid) continue;
-    findings.push_back({"the numbers of a lock do not grow", {before.step, here.step}});
+    findings.push_back({"fencing numbers do not increase", {before.step, here.step}});
   }
 }
 

@@ -40,7 +40,7 @@ class LockClient {
   }
 
  private:
-  /// Creates the client's node. Returns false if the client has no node afterwards.
+  /// Creates the client's znode. Returns false if the client has no znode afterwards.
   asio::awaitable<bool> enqueue() {
     session_id_ = session_->id();
     token_ = std::to_string(session_->process()) + "-" + std::to_string(++turns_) + "-";
@@ -69,7 +69,7 @@ class LockClient {
     co_return false;
   }
 
-  /// Waits until the client's node is the first one. Returns false if the node is gone or the run
+  /// Waits until the client's znode is the first one. Returns false if the znode is gone or the run
   /// ends.
   asio::awaitable<bool> wait_turn() {
     while (!context_.ending && co_await has_session()) {
@@ -117,7 +117,7 @@ class LockClient {
     report(Function::kReleased, std::min(now, until));
   }
 
-  /// Deletes the client's node.
+  /// Deletes the client's znode.
   asio::awaitable<void> release() {
     while (co_await has_session()) {
       const Step gone = co_await session_->ask(request(context_, Function::kDelete, node_));
@@ -125,7 +125,7 @@ class LockClient {
     }
   }
 
-  /// Waits until the client is connected. Returns false if the session that owns the node is over.
+  /// Waits until the client is connected. Returns false if the session that owns the znode is over.
   asio::awaitable<bool> has_session() {
     const bool ready = co_await session_->ready();
     co_return ready && session_->id() == session_id_;

@@ -15,7 +15,7 @@ namespace ticketd::jepsen::tree {
 /// The paths that a client watches, by kind of watch.
 struct Watched {
   std::set<std::string> data;
-  /// Nodes that did not exist when the watch was set.
+  /// Znodes that did not exist when the watch was set.
   std::set<std::string> missing;
   std::set<std::string> children;
 

@@ -27,7 +27,7 @@ class Seen {
     }
   }
 
-  /// Returns the highest zxid that any client had seen before this time, or null if there is none.
+  /// Returns the highest zxid that any client saw before `time_ns`, or null if there is none.
   const At* before(std::int64_t time_ns) const {
     const auto after = std::ranges::lower_bound(seen_, time_ns, {}, &At::time_ns);
     return after == seen_.begin() ? nullptr : &*std::prev(after);

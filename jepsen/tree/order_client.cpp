@@ -68,7 +68,7 @@ class OrderClient {
     }
   }
 
-  /// Reads the nodes whose last write got no answer. Once the client is connected again, the write
+  /// Reads the znodes whose last write got no answer. Once the client is connected again, the write
   /// has either taken effect or never will.
   asio::awaitable<void> read_unresolved() {
     while (!unresolved_.empty() && session_->connected()) {

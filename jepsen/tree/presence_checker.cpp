@@ -34,7 +34,7 @@ class Presences {
     for (const auto& [session, answers] : answers_) extend(session, answers);
   }
 
-  /// Returns the periods, grouped by parent node.
+  /// Returns the periods, grouped by parent znode.
   std::map<std::string, std::vector<Presence>> take() {
     std::map<std::string, std::vector<Presence>> result;
     for (auto& [key, presence] : by_node_) {
@@ -89,7 +89,7 @@ class Presences {
   std::map<std::int64_t, std::vector<std::pair<std::string, std::int64_t>>> nodes_of_;
 };
 
-/// An answer that shows which nodes exist: a list of children, or a NoNode error.
+/// An answer that shows which znodes exist: a list of children, or a NoNode error.
 struct Observation {
   std::int64_t zxid = 0;
   std::uint32_t step = 0;

@@ -25,7 +25,7 @@ class Recorder {
 
   /// Timestamps and records the step.
   void report(Step step);
-  /// Records a fault. `name` is as in jepsen::Event::fault.
+  /// Records a fault. `name` may contain only letters, digits and dashes.
   void fault(const std::string& name, const std::string& what);
   void flush();
 

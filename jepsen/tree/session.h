@@ -80,7 +80,7 @@ class Session : public std::enable_shared_from_this<Session> {
   /// Sends a request. Calls `on_answer` with the answer before
   /// handling any later message.
   void send(Step request, OnAnswer on_answer = {});
-  /// Waits until a message has arrived, or the connection has changed.
+  /// Waits until a message arrives or the state of the connection changes.
   asio::awaitable<void> wait_for_change() { return wait(); }
 
   const Watched& watched() const { return watched_; }
@@ -145,7 +145,7 @@ class Session : public std::enable_shared_from_this<Session> {
   /// Never expires. Cancelling it wakes the waiting coroutines.
   asio::steady_timer changed_;
   asio::steady_timer clock_;
-  /// Number of the current connection. Handlers of earlier ones do nothing.
+  /// Counts connections, so that handlers left over from an earlier connection can be ignored.
   std::uint64_t round_ = 0;
   std::string why_lost_;
 

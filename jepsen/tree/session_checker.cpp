@@ -11,10 +11,9 @@ namespace ticketd::jepsen::tree {
 namespace {
 
 constexpr std::int64_t kTimeoutNs = std::chrono::nanoseconds(kTimeout).count();
-/// A session must not expire within this time after its client received an answer. An answer
-/// implies that the leader has recently heard from the client. Clients ping four times per session
-/// timeout, and a node answers only if it reached the leader within the last quarter of that
-/// timeout.
+/// Minimum time that a session must stay alive after its client receives an answer. The leader has
+/// heard from the client shortly before: clients ping every quarter of the session timeout, and a
+/// server answers only if it reached the leader within the last quarter.
 constexpr std::int64_t kAliveNs = kTimeoutNs / 3;
 constexpr std::int64_t kExpiryNs = kTimeoutNs * 3 / 2;
 /// Electing a new leader after a fault takes a while. The new leader then gives each session its
@@ -31,7 +30,7 @@ struct Client {
   std::int64_t synced_ns = kNone;
 };
 
-/// Sessions that have ended, and their nodes.
+/// Sessions that have ended, and their znodes.
 class EndedSessions {
  public:
   void add_node(const std::string& path, std::int64_t session) { owner_[path] = session; }

@@ -55,19 +55,19 @@ enum class Function : std::uint8_t {
   kNodeDeleted,
   kDataChanged,
   kChildrenChanged,
-  // The steps of a lock holder. `path` is the lock's parent node. `created` is the fencing token:
-  // the zxid that created the holder's node.
-  kHolds,     ///< the client's node is the first one
+  // Steps of a lock holder. `path` is the lock's parent znode. `created` is the fencing token: the
+  // zxid that created the holder's znode.
+  kHolds,     ///< the client's znode is the first one
   kUses,      ///< the client uses a resource that rejects outdated fencing tokens
   kReleased,  ///< the client stopped using the lock, or relying on it, at `until`
-  // The nodes that a client knows at the end of the run.
+  // The znodes that a client knows at the end of the run.
   kCopied,  ///< from watches alone
-  kFound,   ///< from reading all nodes after a sync
+  kFound,   ///< from reading all znodes after a sync
 };
 
 constexpr bool is_request(Function function) { return function <= Function::kRelease; }
 
-/// Stands for a missing value. All other values are at least 0.
+/// Marks a missing value. Valid values are never negative.
 inline constexpr std::int64_t kNone = -1;
 
 /// Errors that the checkers use.
@@ -90,7 +90,7 @@ struct Step {
 
   /// Number of the last change that the server had applied when it answered.
   std::int64_t zxid = kNone;
-  /// The zxid that created the node, the zxid that last wrote its data, and the version of the
+  /// The zxid that created the znode, the zxid that last wrote its data, and the version of the
   /// data.
   std::int64_t created = kNone, modified = kNone, version = kNone;
   std::vector<std::string> names;

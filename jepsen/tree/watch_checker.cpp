@@ -64,8 +64,8 @@ class Watcher {
     }
   }
 
-  /// Drops the watches on znodes that do not exist. The client may legitimately miss such a znode
-  /// if it is created and deleted while the client is disconnected.
+  /// Drops the watches on znodes that do not exist yet. If such a znode is created and deleted
+  /// while the client is disconnected, the client gets no event, and that is correct.
   void disconnect() {
     std::vector<std::string> missing;
     for (const auto& [key, watch] : watches_) {
@@ -93,7 +93,7 @@ class Watcher {
   struct Watch {
     std::int64_t due = 0;
     std::uint32_t step = 0;
-    /// True if the node did not exist when the watch was set.
+    /// True if the znode did not exist when the watch was set.
     bool missing = false;
   };
 
@@ -102,7 +102,7 @@ class Watcher {
     if (!found.empty()) due_.erase({found.mapped().due, children, path});
   }
 
-  /// The key is (true for a watch on the children, path).
+  /// Keyed by (children, path), where `children` is true for a watch on the znode's children.
   std::map<std::pair<bool, std::string>, Watch> watches_;
   std::set<std::tuple<std::int64_t, bool, std::string>> due_;
 };

@@ -17,7 +17,7 @@ constexpr std::pair<std::string_view, Kind> kNamed[] = {
     {"tree-sessions", Kind::kSessions},
 };
 
-/// Returns the nodes that must exist before the clients start, parents first.
+/// Returns the znodes that must exist before the clients start, parents first.
 std::vector<std::string> first_nodes() {
   std::vector<std::string> paths = {kOrderFolder, kLocksFolder, kCopiedFolder, kSessionsFolder};
   for (std::uint32_t client = 0; client < kOrderClients; ++client) {

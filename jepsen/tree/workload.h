@@ -35,7 +35,7 @@ class Workload {
            std::uint64_t seed, std::function<Status()> prepare, Recorder& recorder);
   ~Workload();
 
-  /// Creates the parent nodes, and starts the clients.
+  /// Creates the parent znodes, and starts the clients.
   Status start(std::chrono::milliseconds timeout);
 
   /// Lets all clients finish. Returns a message for each problem: clients that did not finish in

@@ -156,7 +156,7 @@ TEST_CASE("the checker catches a failed request that took effect") {
   CHECK_VIOLATED(one_by_one().failed(80, 85, 2).took(90, 95, 12), "numbers 10-11 skipped");
 }
 
-TEST_CASE("the checker catches a gap if the only request that might fill it began too late") {
+TEST_CASE("the checker catches a gap that an unanswered request began too late to fill") {
   CHECK_VIOLATED(Histories().took(0, 1, 0).took(2, 3, 2).unknown(4),
                  "invoked after a higher number");
   CHECK_VALID(Histories().took(0, 1, 0).took(2, 3, 2).unknown(3));
@@ -166,7 +166,7 @@ TEST_CASE("the checker catches a gap of 3 numbers that requests for 2 numbers ca
   CHECK_VIOLATED(Histories().unknown(0, 2).unknown(0, 2).took(2, 3, 3), "not a multiple of 2");
 }
 
-TEST_CASE("the checker catches gaps that outnumber the requests of unknown outcome") {
+TEST_CASE("the checker catches a history with more gaps than unanswered requests") {
   CHECK_VIOLATED(Histories().unknown(0).took(2, 3, 1).took(4, 5, 3), "has only 1");
 }
 
@@ -189,11 +189,10 @@ TEST_CASE("the checker catches answers that are out of order within a pipeline")
   CHECK_VALID(pipeline());
   const char* const words = "out of order";
   CHECK_VIOLATED(Histories().pipeline(7).took(0, 90, 1).took(1, 91, 0), words);
-  // In the first history, the read misses an earlier ticket. In the second, it sees a later one.
+  // Two violations: a read misses the take before it, and a read sees the take after it.
   CHECK_VIOLATED(Histories().pipeline(7).took(0, 90, 0).read(1, 91, -1), words);
   CHECK_VIOLATED(Histories().pipeline(7).read(0, 90, 0).took(1, 91, 0), words);
-  // Other requests in between do not hide the violation, whether they failed, are unknown, or
-  // belong to another sequence.
+  // The violation is still found if failed, unanswered or unrelated requests come in between.
   auto history = Histories().pipeline(7).took(0, 90, 2).failed(1, 91).unknown(2);
   history.on("t").took(3, 91, 0).on("s").took(4, 92, 0).pipeline(0).took(0, 90, 1);
   CHECK_VIOLATED(history, words);
@@ -257,7 +256,7 @@ TEST_CASE("a failed request does not change the verdict of the checker") {
   CHECK_VALID(one_by_one().failed(0, 100, 3).failed(32, 38));
 }
 
-TEST_CASE("several requests of unknown outcome and of different sizes can fill a gap together") {
+TEST_CASE("unanswered requests of different sizes can fill one gap together") {
   CHECK_VALID(Histories().unknown(0, 2).unknown(0, 3).unknown(0, 4).took(2, 3, 6));
   CHECK_VALID(Histories().unknown(0, 2).unknown(4, 3).took(2, 3, 2).took(5, 6, 6));
   CHECK_VIOLATED(Histories().unknown(0, 3).unknown(4, 2).took(2, 3, 2).took(5, 6, 6),

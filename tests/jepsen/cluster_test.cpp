@@ -161,7 +161,7 @@ TEST_CASE("a test can recognize a vote in the traffic between real nodes") {
   const auto deadline = Cluster::Clock::now() + kTimeout;
   bool heard = false;
   while (!heard && Cluster::Clock::now() < deadline) {
-    // Transfer the leadership, so that the old leader votes for the next one.
+    // Provoke a vote by transferring leadership: the old leader votes for its successor.
     const std::uint32_t leader = wait_leader(cluster), next = leader % cluster.size() + 1;
     auto vote = std::async(std::launch::async, [&] {
       return network->links().wait_for_packet(leader, grants_vote, seconds(2));

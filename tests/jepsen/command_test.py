@@ -86,7 +86,7 @@ class Command(unittest.TestCase):
         self.assertIn("2 lock requests: 0 failed, 0 unknown", out)
         code, out, _ = self.check(title, *takes)
         self.assertEqual(1, code)
-        self.assertIn("the locks: VIOLATED\n- the numbers of a lock do not grow", out)
+        self.assertIn("the locks: VIOLATED\n- fencing numbers do not increase", out)
         self.assertIn("(line 7)", out)
 
     def test_a_report_can_be_written_from_a_recorded_history(self):

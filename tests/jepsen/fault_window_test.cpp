@@ -27,7 +27,7 @@ History with_fault(History history, const std::string& name, std::int64_t begin_
   return history;
 }
 
-TEST_CASE("recovery time runs until the first answer to a request sent after the fault healed") {
+TEST_CASE("recovery ends when a request that was sent after healing succeeds") {
   Histories histories;
   histories.took(0, 1'000'000, 0).took(9'000'000, 12'000'000, 1);  // sent before healing
   histories.failed(10'500'000, 10'600'000);
@@ -66,7 +66,7 @@ TEST_CASE("quantiles use the nearest-rank method") {
   CHECK(quantile(hundred, 0.991) == 100);
   CHECK(quantile(hundred, 1) == 100);
   CHECK(quantile({7}, 0.5) == 7);
-  CHECK(quantile({1, 9}, 0.99) == 9);  // the maximum, if there are few values
+  CHECK(quantile({1, 9}, 0.99) == 9);  // with few values, p99 is the maximum
 }
 
 TEST_CASE("a recovery that takes longer than two election timeouts is reported") {

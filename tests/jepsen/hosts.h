@@ -27,7 +27,7 @@ inline std::unique_ptr<Network> network_or_skip(std::size_t hosts) {
   return nullptr;
 }
 
-/// Long enough that a call times out only if a packet was lost.
+/// Socket timeout. It is so long that only a lost packet can trigger it.
 inline constexpr int kTimeoutSeconds = 20;
 
 inline sockaddr_in endpoint(const std::string& address, std::uint16_t port) {

@@ -71,10 +71,10 @@ void fail(Step& step, std::string_view error) {
 TEST_CASE("the lock checker accepts holders that take turns, and counts their requests") {
   LockHistory history;
   history.take(kAlice, 5, 0);
-  history.take(kAlice, 5, 20);  // a repeated request
+  history.take(kAlice, 5, 20);  // a retry gets the same number
   fail(history.take(kBob, tree::kNone, 40), kRefused);
   fail(history.take(kBob, tree::kNone, 60), "503 no leader");
-  history.take(kBob, 7, 80).time_ns = 305 * kMs;  // Bob's answer overtakes Alice's release answer
+  history.take(kBob, 7, 80).time_ns = 305 * kMs;  // arrives before Alice's release is answered
   history.renew(kAlice, 5, 100).type = EventType::kInfo;
   history.release(kAlice, 5, 300);
   fail(history.renew(kAlice, 5, 400), kRefused);
@@ -91,7 +91,7 @@ TEST_CASE("the lock checker catches a decreasing fencing number, even if clocks 
   history.fault("clock-jump", 0, 5000);
   history.take(kAlice, 7, 0);
   history.take(kBob, 5, 5000);
-  CHECK(history.findings() == "the numbers of a lock do not grow");
+  CHECK(history.findings() == "fencing numbers do not increase");
 }
 
 TEST_CASE("the lock checker finds a number that is granted again after its release") {
@@ -100,7 +100,7 @@ TEST_CASE("the lock checker finds a number that is granted again after its relea
   history.take(kAlice, 5, 3000);
   history.release(kAlice, 5, 3100);
   history.take(kAlice, 5, 3200);
-  CHECK(history.findings() == "the numbers of a lock do not grow");
+  CHECK(history.findings() == "fencing numbers do not increase");
 }
 
 TEST_CASE("the lock checker accepts two grants whose answers arrive in reverse order") {
@@ -137,11 +137,11 @@ TEST_CASE("the lock checker accepts a release with an outdated number only if it
   history.take(kBob, 7, 3000);
   history.release(kAlice, 5, 4000);
   std::string expected = "a release succeeds with an outdated number";
-  SUBCASE("a first release with an outdated number is a violation") {}
-  SUBCASE("a retry of a release that certainly failed is a violation") {
+  SUBCASE("the first attempt to release with an outdated number must not succeed") {}
+  SUBCASE("an outdated release must not succeed if its first attempt certainly failed") {
     fail(history.release(kAlice, 5, 100), "503");
   }
-  SUBCASE("a retry of a release with an unknown outcome is accepted") {
+  SUBCASE("an outdated release may succeed if its first attempt got no answer") {
     history.release(kAlice, 5, 100).type = EventType::kInfo;
     expected = "";
   }
@@ -150,16 +150,16 @@ TEST_CASE("the lock checker accepts a release with an outdated number only if it
 
 // --- Exclusion -----------------------------------------------------------------------------------
 
-TEST_CASE("the lock checker measures a holder's time to live from when the renewal was sent") {
+TEST_CASE("the lock checker counts the time to live from a renewal's send time") {
   LockHistory history;
   history.take(kAlice, 5, 0);
   history.renew(kAlice, 5, 1000).time_ns = 2500 * kMs;
   const std::int64_t trusted_ms = 1000 + kTrustTime.count();
-  SUBCASE("a new holder is a violation while the old one may still rely on the lock") {
+  SUBCASE("a grant to Bob is a violation while Alice may still rely on the lock") {
     history.take(kBob, 7, trusted_ms - 11);
     CHECK(history.findings() == "two clients hold a lock at the same time");
   }
-  SUBCASE("a new holder is accepted once the old one may no longer rely on the lock") {
+  SUBCASE("a grant to Bob is valid once Alice may no longer rely on the lock") {
     history.take(kBob, 7, trusted_ms - 10);
     CHECK(history.findings() == "");
   }
@@ -190,7 +190,7 @@ TEST_CASE("the lock checker finds a renewal that is refused within the time to l
   CHECK(history.findings() == "a lock is lost before its time to live is over");
 }
 
-TEST_CASE("the lock checker accepts a rejected write only from a holder that has stalled") {
+TEST_CASE("the lock checker reports a fenced-off write unless the holder had stalled") {
   LockHistory history;
   history.take(kAlice, 5, 0);
   history.take(kBob, 7, 3000);
@@ -198,7 +198,7 @@ TEST_CASE("the lock checker accepts a rejected write only from a holder that has
   CHECK(history.findings() == "");
   CHECK(history.verdict().rejected == 1);
   fail(history.add(kBob, Function::kUses, 7, 3200), "");
-  CHECK(history.findings() == "the resource rejects a holder that has not stalled");
+  CHECK(history.findings() == "the resource rejects a write from a valid holder");
 }
 
 // --- Service -------------------------------------------------------------------------------------
@@ -229,7 +229,7 @@ TEST_CASE("the lock checker skips a run only if the cluster never supported lock
   CHECK_FALSE(history.verdict().is_supported);
   history.take(kAlice, 7, 1000);
   history.take(kBob, 5, 5000);
-  CHECK(history.findings() == "the numbers of a lock do not grow");
+  CHECK(history.findings() == "fencing numbers do not increase");
 }
 
 // --- Answers -------------------------------------------------------------------------------------

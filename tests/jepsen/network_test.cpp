@@ -127,7 +127,7 @@ TEST_CASE("a test can wait for a packet from a given host") {
   sender.join();
 }
 
-TEST_CASE("a TCP connection survives a cut") {
+TEST_CASE("a TCP connection survives a temporarily cut link") {
   const auto network = network_or_skip(2);
   if (!network) return;
   const Connected ends = connect_hosts(*network, 0, 1);

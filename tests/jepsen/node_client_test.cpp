@@ -26,8 +26,8 @@ std::string answer(const std::string& status, const std::string& body,
          "\r\n\r\n" + body;
 }
 
-/// A server that answers each request with the next text of a script, whatever the protocol. A
-/// request ends with `until`. An empty text closes the connection instead, and "..." sends nothing.
+/// A scripted server for any protocol. It reads each request up to the delimiter `until`, and sends
+/// the next scripted answer. The answer "" closes the connection, and "..." sends nothing.
 class Server {
  public:
   Server() : acceptor_(loop_, tcp::endpoint(asio::ip::address_v4::loopback(), 0)) {}
@@ -219,7 +219,7 @@ TEST_CASE("an unencrypted answer is malformed if the client uses TLS") {
   CHECK(reply.error == "it does not speak TLS");
 }
 
-TEST_CASE("the token is sent with each HTTP request, but only once on a Redis connection") {
+TEST_CASE("a client sends its token with each HTTP request, but once per Redis connection") {
   asio::io_context loop;
   Server http, redis;
   http.serve({answer("200 OK", "1"), answer("200 OK", "2")});
@@ -270,7 +270,7 @@ TEST_CASE("cutting a client's connections ends its pending request") {
 
 // --- Pipelines -----------------------------------------------------------------------------------
 
-/// The end of the last command in the pipeline that three() returns.
+/// The final bytes of the pipeline that three() builds.
 constexpr const char* kLast = "$4\r\nlast\r\n";
 
 TicketClient::Requests three() {
@@ -362,7 +362,7 @@ TEST_CASE("a pipeline can pause between requests, and a premature answer is malf
   CHECK(replies[1].error == "an answer before its request");
 }
 
-TEST_CASE("answers that arrive before the connection of a pipeline breaks are valid") {
+TEST_CASE("a pipeline keeps the answers that arrived before its connection broke") {
   asio::io_context loop;
   for (const std::string rest : {"", ":5", "what\r\n"}) {
     Server first;

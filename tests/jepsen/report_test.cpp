@@ -114,7 +114,7 @@ TEST_CASE("a fault summary counts the requests sent while faults of that kind we
   CHECK(faults[1].recoveries_ms == std::vector<double>{4e-6});
 }
 
-TEST_CASE("a finding is drawn together with the nearest operations of the same sequence") {
+TEST_CASE("the chart of a finding includes nearby operations on the same sequence") {
   Histories histories = many(100);
   histories.on("other").took(50 * kMillisecond, 51 * kMillisecond, 0);
   const Finding finding{"wrong", {50, 60}};

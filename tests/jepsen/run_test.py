@@ -21,7 +21,7 @@ class RunTest(unittest.TestCase):
         self.addCleanup(self.results.cleanup)
 
     def run_program(self, *arguments):
-        # With a slow build on few cores, the load alone would depose leaders.
+        # Use a long election timeout. Otherwise load alone would cause elections in slow builds.
         done = subprocess.run([PROGRAM, "run", "--results", self.results.name,
                                "--election-timeout", "1000",
                                *map(str, arguments)],
@@ -116,7 +116,7 @@ class Run(RunTest):
 class InTurn(RunTest):
     """A separate class, so that this long test can run in parallel with all the others."""
 
-    def test_in_turn_mode_injects_every_fault_even_if_time_runs_out(self):
+    def test_the_in_turn_flag_injects_every_fault_even_after_the_time_limit(self):
         faults = ["cut-clients", "delete-data", "leave", "rolling-restart", "stalled-log",
                   "transfer"]
         code, out, err = self.run_program("--time", 1, "--in-turn", "--nemesis", ",".join(faults),

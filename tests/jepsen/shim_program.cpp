@@ -28,7 +28,7 @@ void must(bool done, const char* what) {
   std::exit(errno);
 }
 
-/// Larger than a sector, and not a multiple of one.
+/// A record spans several disk sectors and ends in the middle of one, so writes can be torn.
 struct Record {
   std::array<std::uint64_t, 125> words;
 };

@@ -146,8 +146,8 @@ std::optional<std::string> first_loss(const std::string& kind, std::uint64_t cut
     if (failing_syncs > 0) fixture.shim().fail(shim::kSync, EIO, 5, failing_syncs);
     fixture.start();
     REQUIRE(fixture.wait_number(random.between(1, 20)));
-    // Half of the power cuts happen during a sync, when there is certainly unsynced data. Otherwise
-    // they would rarely catch the `in_place` program, which syncs right after each write.
+    // Time half of the power cuts to hit during a sync. The `in_place` program syncs right after
+    // each write, so a cut at a random moment would rarely find unsynced data.
     if (ever_syncs(kind) && random.chance(1, 2)) fixture.wait_in_sync();
     const std::uint64_t reported = fixture.kill();
     const auto lost = fixture.shim().cut_power(random);
@@ -203,8 +203,8 @@ TEST_CASE("a test can make the n-th disk operation fail with a given error") {
   for (const Case& each :
        {Case{shim::kSync, EIO}, Case{shim::kWrite, EIO}, Case{shim::kGrow, ENOSPC}}) {
     Fixture fixture("synced");
-    // Let one extra call succeed for kSync and kGrow, because the program also syncs the directory
-    // (kSync) and creates the file (kGrow).
+    // At startup, the program makes one extra kSync call (for the directory) and one extra kGrow
+    // call (to create the file). Let these succeed too.
     const std::uint64_t passes = each.operations == shim::kWrite ? 7 : 8;
     fixture.shim().fail(each.operations, each.error, passes);
     fixture.start();

@@ -37,7 +37,7 @@ class TreeHistory {
     return step;
   }
 
-  /// Writes to the node /a, which was created at zxid 1. The data is the zxid of the write.
+  /// Writes to the znode /a, which was created at zxid 1. The data is the zxid of the write.
   Step& set(std::uint32_t process, std::int64_t from_ms, std::int64_t to_ms, std::int64_t zxid,
             std::int64_t version) {
     Step& step = answer(process, Function::kSet, "/a", from_ms, to_ms, zxid);
@@ -125,7 +125,7 @@ TEST_CASE("the tree checker accepts writes and reads in the order of their zxids
   TreeHistory history;
   history.create(0, "/a", 0, 1, 1);
   history.set(0, 2, 5, 2, 1);
-  history.set(1, 2, 4, 3, 2);  // concurrent, and answered first
+  history.set(1, 2, 4, 3, 2);  // overlaps the previous write, but is answered first
   history.get(1, 6, 7, 3, 3, 2);
   history.get(2, 6, 7, 2, 2, 1);  // another client may lag behind
   CHECK(history.findings().empty());
@@ -140,7 +140,7 @@ TEST_CASE("the tree checker catches a client that sees an older state than befor
   CHECK(history.findings() == "a client sees an older state than before; ");
 }
 
-TEST_CASE("the tree checker catches a write with a lower zxid than an earlier, answered write") {
+TEST_CASE("the tree checker catches consecutive writes whose zxids decrease") {
   TreeHistory history;
   history.create(0, "/a", 0, 1, 1);
   history.set(0, 2, 3, 5, 2);
@@ -167,7 +167,7 @@ TEST_CASE("the tree checker catches two changes with the same zxid") {
 
 // --- Data ----------------------------------------------------------------------------------------
 
-TEST_CASE("the tree checker catches a read whose data is older than its zxid") {
+TEST_CASE("the tree checker catches a read that returns overwritten data") {
   TreeHistory history;
   history.create(0, "/a", 0, 1, 1);
   history.set(0, 2, 3, 2, 1);
@@ -198,7 +198,7 @@ TEST_CASE("the tree checker catches a write that takes effect twice") {
     counted.create(0, "/a", 0, 1, 1);
     if (lost) counted.lost(1, Function::kSet, "/a", 2, 3, 99);
     counted.set(0, 4, 5, 3, 2);
-    CHECK(counted.findings() == (lost ? "" : "a version that no write explains; "));
+    CHECK(counted.findings() == (lost ? "" : "no write explains a znode's version; "));
   }
 }
 
@@ -207,7 +207,7 @@ TEST_CASE("the tree checker catches conditional writes that ignore the version")
   over.create(0, "/a", 0, 1, 1);
   over.set(0, 2, 3, 2, 1);
   over.set(1, 4, 5, 3, 2).expected = 0;
-  CHECK(has(over.findings(), "a write replaced a different version than it required"));
+  CHECK(has(over.findings(), "a conditional write succeeded on the wrong version"));
   TreeHistory refused;
   refused.create(0, "/a", 0, 1, 1);
   refused.set(0, 2, 3, 2, 1);
@@ -219,7 +219,7 @@ TEST_CASE("the tree checker catches conditional writes that ignore the version")
   CHECK(has(refused.findings(), "a write was refused although its version was correct"));
 }
 
-TEST_CASE("the tree checker allows an unanswered write to apply only until its client reconnects") {
+TEST_CASE("the tree checker catches an unanswered write that applies after a reconnect") {
   for (const bool late : {false, true}) {
     TreeHistory history;
     history.create(0, "/a", 0, 1, 1);
@@ -228,9 +228,9 @@ TEST_CASE("the tree checker allows an unanswered write to apply only until its c
     history.connect(1, 7, 4);
     history.get(1, 5, 6, late ? 1 : 2, late ? 1 : 2, late ? 0 : 1).data = late ? 1 : 50;
     history.get(1, 7, 8, 2, 2, 1).data = 50;
-    CHECK(has(history.findings(), "took effect after its client was connected again") == late);
+    CHECK(has(history.findings(), "took effect after its client had reconnected") == late);
   }
-  // No client has read the data of this write, but the write has increased the version.
+  // No client reads the unanswered write's data. Only the znode's version reveals that write.
   for (const bool late : {false, true}) {
     TreeHistory history;
     history.create(0, "/a", 0, 1, 1);
@@ -240,7 +240,7 @@ TEST_CASE("the tree checker allows an unanswered write to apply only until its c
     history.answer(1, Function::kSync, "/", 5, 6, 1);
     if (late) history.set(0, 7, 8, 2, 1);
     history.set(0, 9, 10, 4, late ? 3 : 1);
-    CHECK(history.findings() == (late ? "a version that no write explains; " : ""));
+    CHECK(history.findings() == (late ? "no write explains a znode's version; " : ""));
   }
   // An unanswered create of a sequential znode must also take effect before the reconnect.
   TreeHistory history;
@@ -251,12 +251,12 @@ TEST_CASE("the tree checker allows an unanswered write to apply only until its c
   Step& found = history.answer(2, Function::kExists, "/l/x-0000000001", 7, 8, 2);
   found.created = found.modified = 2;
   found.version = 0;
-  CHECK(has(history.findings(), "took effect after its client was connected again"));
+  CHECK(has(history.findings(), "took effect after its client had reconnected"));
 }
 
 // --- Presence and sessions -----------------------------------------------------------------------
 
-/// Process 0 creates an ephemeral node at zxid 1, and later gets an answer at zxid 5.
+/// Process 0 creates an ephemeral znode at zxid 1, and later gets an answer at zxid 5.
 TreeHistory with_ephemeral() {
   TreeHistory history;
   history.connect(0, 7, 0);
@@ -270,7 +270,7 @@ TreeHistory with_ephemeral() {
 TEST_CASE("the tree checker catches an ephemeral node that is missing during its session") {
   TreeHistory sound = with_ephemeral();
   sound.list(1, "/s", 20, 21, 3, {"n"});
-  sound.list(2, "/s", 20, 21, 6, {});  // the node may have been deleted by then
+  sound.list(2, "/s", 20, 21, 6, {});  // the znode may be gone by zxid 6
   CHECK(sound.findings().empty());
   TreeHistory listed = with_ephemeral();
   listed.list(1, "/s", 20, 21, 3, {"m"});
@@ -421,15 +421,15 @@ TEST_CASE("the tree checker catches two holders of one lock, except under clock 
   CHECK(sound.findings().empty());
 }
 
-TEST_CASE("the tree checker catches lock numbers that do not grow, even if clocks are wrong") {
+TEST_CASE("the tree checker catches decreasing fencing tokens, even if clocks are wrong") {
   TreeHistory history;
   history.hold(0, 11, 12, 100, 200);
   history.hold(1, 10, 15, 300, 400);
   history.fault("clock-drift", 0, 1);
-  CHECK(history.findings() == "the numbers of a lock do not grow; ");
+  CHECK(history.findings() == "fencing numbers do not increase; ");
 }
 
-TEST_CASE("the tree checker catches a lock holder whose number is too low") {
+TEST_CASE("the tree checker catches a lock holder whose fencing token is rejected") {
   TreeHistory history;
   history.hold(0, 11, 12, 100, 200);
   history.add(0, Function::kUses, "/lock", 150, 150).type = EventType::kFail;
