@@ -242,7 +242,7 @@ class Files(ProcessTest):
             users.replace(content)
 
             def refused(fault=fault):
-                # the first reload may read a file that is still changing
+                # Signal on every attempt, because a reload may catch the file half written.
                 node.process.send_signal(signal.SIGHUP)
                 return node.logged(rf"rejected the changes to the access files: \S+:{fault}")
             wait_until(refused, fault)

@@ -132,8 +132,8 @@ class Unreachable(ProcessTest):
 
 
 class CopiedDirectory(ProcessTest):
-    """A member exits if its data directory is an old copy or is also used by another process,
-    because the data may lack votes and entries that the member has acknowledged."""
+    """A member must exit if its data directory is an old copy or is used by another process too.
+    Such data may lack votes and log entries that the member has acknowledged."""
 
     def setUp(self):
         self.cluster = self.new_cluster(3)
@@ -142,7 +142,7 @@ class CopiedDirectory(ProcessTest):
         self.copy = self.cluster.directory / "copy"
         shutil.copytree(self.node.directory, self.copy)
 
-    def test_a_member_with_an_old_copy_of_its_data_logs_how_to_rejoin(self):
+    def test_a_member_with_outdated_data_logs_instructions_for_rejoining(self):
         self.node.rejoin()
         for _ in range(20):
             ticket(self.cluster.leader())

@@ -32,8 +32,8 @@ def numbers(text):
 class Backups(ProcessTest):
     def restore(self, cluster, backup, *options):
         """Restores the backup into a new node, which is not started yet."""
-        # A restored node delays its first requests by 4 s, so raise the request timeout. Otherwise
-        # a request could time out during its commit, and the client's retry would skip a number.
+        # Raise the request timeout, because a restored node delays its first requests by 4 s. A
+        # request that timed out while committing would be retried, which skips a number.
         node = cluster.add(len(cluster.nodes) + 1, "--request_timeout", 15000, zookeeper=True)
         answer = ticketd(*node.command_line("restore", backup, "--id", node.id, "--yes", *options))
         return node, answer
@@ -181,7 +181,7 @@ class Backups(ProcessTest):
         self.assert_exit(0, cluster[1].ticketd("backup", cluster.directory / "backup"))
 
     @unittest.skipIf(NO_NAMESPACES, NO_NAMESPACES)
-    def test_a_restore_accepts_the_first_backup_format_and_raises_sequences_to_their_floors(self):
+    def test_a_format_1_backup_can_be_restored_with_the_floor_option(self):
         cluster = self.new_cluster()
         path = cluster.directory / "list"
         path.write_text("orders\t500\n", encoding="ascii")

@@ -43,10 +43,10 @@ class Loads(ProcessTest):
         self.assertEqual(count, found["operations"])
         self.assertEqual([0], list(set(found["failures"].values())))
         self.assertEqual(count, sum(times for _, times in found["histogram_us"]))
-        # One additional request located the leader.
+        # The + 1 is the ticket that bench took to find the leader.
         self.assertEqual(before + count + 1, self.last_given())
 
-    def test_bench_takes_no_number_from_a_named_sequence_to_find_the_leader(self):
+    def test_bench_finds_the_leader_without_using_up_a_number_of_the_named_sequence(self):
         count = scaled(1000)
         for node in self.cluster.nodes.values():
             key = f"of/{node.id}"
@@ -122,7 +122,7 @@ class Failures(ProcessTest):
         self.assertGreaterEqual(found["failures"]["broken"], 1)
         self.assertEqual(0, found["failures"]["unexpected"])
         self.assertGreaterEqual(found["connects"], 16)
-        # Clients that lose their node try another one 10 ms later.
+        # After a disconnect, bench waits 10 ms before it tries another node.
         self.assertGreaterEqual(found["longest_silence_us"], 10_000)
 
     def test_bench_reports_why_a_connection_failed(self):
@@ -162,7 +162,7 @@ class FaultyLocks(ProcessTest):
         server = self.serve(itertools.count(9, -1), itertools.repeat(200))
         self.assert_exit(1, bench("--http", server, "--locks", 1), "8 came after 9")
 
-    def test_bench_counts_a_cycle_as_failed_if_the_lock_was_lost(self):
+    def test_bench_counts_a_lost_lock_as_a_failure(self):
         server = self.serve(itertools.count(1), itertools.cycle([200, 409]))
         answer = self.assert_exit(0, bench("--http", server, "--locks", 1, "--requests", 10))
         found = json.loads(answer.out)
@@ -186,7 +186,7 @@ class RedisServer(ProcessTest):
                     lambda: (answer := bench(*asked, "--requests", 10000)).code == 0 and answer,
                     "redis-server to answer")
                 self.assertEqual(10000, json.loads(found.out)["operations"])
-                # One additional INCR checked that the server answers.
+                # Expect 10001, because bench sent one extra INCR to check that the server answers.
                 self.assert_exit(0, bench("--redis", name, "--command", "GET k", "--expect",
                                           "10001", "--requests", 1))
             finally:

@@ -35,7 +35,7 @@ class Browser:
              f"--user-data-dir={directory}", "about:blank"],
             # The browser reads commands from descriptor 3 and answers on 4.
             under=("bash", "-c", f'exec "$@" 3<&{commands} 4>&{answers}', "bash"), program=PROGRAM,
-            # A killed browser leaves its temporary files behind.
+            # Use the test's directory, because a killed browser leaves temporary files behind.
             env={"TMPDIR": str(directory.parent)},
             pass_fds=(commands, answers), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         test.addCleanup(self._process.wait)

@@ -87,8 +87,8 @@ class Bystander(contextlib.ExitStack):  # pylint: disable=too-many-instance-attr
             self.rests.append((connection, data[cut:]))
 
     def check(self, number):
-        """Completes the work from begin(), and checks the results. Call this after CHILD was
-        created and deleted, and after the holder with fencing number `number` has released LOCK."""
+        """Completes the requests that begin() started, and checks the results. Before calling this,
+        create and delete CHILD, and release LOCK. `number` is the released fencing number."""
         children = [("ChildrenChanged", PARENT)]
         expect(children + [("Created", CHILD)], self.once.heard(), "events of one-time watches")
         expect(children * 2, self.persistent.heard(), "events of a persistent watch")

@@ -12,7 +12,7 @@ from peer_client import Pump
 from slow_link import SlowLink
 
 MAP_MB = 64
-# Limit for disk use beyond the LMDB map: the journal, snapshots, and pages held by a checkpoint.
+# Disk space allowed on top of the LMDB map, for the journal, snapshots and checkpoint pages.
 BESIDES_MAP_MB = 40
 
 

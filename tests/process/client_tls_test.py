@@ -156,15 +156,15 @@ class Clients(ProcessTest):
         def take(count):
             numbers.extend(int(connection.response().body) for _ in range(count))
 
-        # Each round leaves ten responses unread, so more and more are pending. Sending and
-        # receiving stay in one thread, because Python's TLS sockets do not support two.
+        # Each round leaves ten more responses unread. Send and receive in the same thread, because
+        # Python's TLS sockets are not thread-safe.
         for _ in range(rounds):
             connection.send(request_bytes("POST", "/seq/pipeline") * 100)
             take(90)
         take(10 * rounds)
         self.assertEqual(list(range(100 * rounds)), numbers)
 
-    def test_a_client_that_reads_late_receives_large_responses_intact(self):
+    def test_a_slow_reader_receives_large_responses_intact(self):
         node = self.cluster.leader()
         connection = self.connect(node)
         one = connection.request("GET", "/openapi.json").body

@@ -78,7 +78,7 @@ class OneCommand(ProcessTest):
         self.run_nodes(cluster)
         self.wait_open(cluster)
         self.assertEqual(1, ticket(cluster[1]))
-        # Test node 1 too, because the first node on the list is the one that may bootstrap.
+        # Include node 1: it is first on the list, so it could wrongly bootstrap a new cluster.
         for number, node_id in enumerate((1, 3), start=2):
             before = cluster.members()[node_id]["incarnation"]
             self.lose_disk(cluster[node_id])
@@ -89,7 +89,7 @@ class OneCommand(ProcessTest):
             self.assertEqual(number, ticket(cluster[node_id]))
         self.assertFalse(cluster[1].logged(FOUNDS))
 
-    def test_an_incomplete_cluster_is_abandoned_if_its_first_node_is_lost(self):
+    def test_bootstrapping_starts_over_if_the_first_node_loses_its_disk_midway(self):
         cluster = self.new_list()
         self.run_nodes(cluster)
         cluster[1].wait_line(FOUNDS)
@@ -163,7 +163,7 @@ class OneCommand(ProcessTest):
         self.assertEqual(2, ticket(cluster[1]))
         wait_until(lambda: cluster.members()[2]["peer"] == cluster[1].peer, "the new addresses")
 
-    def test_if_a_majority_is_lost_one_node_is_recovered_and_the_others_join_it(self):
+    def test_wiped_nodes_join_the_last_survivor_after_it_is_recovered(self):
         cluster = self.new_list()
         self.run_nodes(cluster)
         self.wait_open(cluster)
@@ -254,7 +254,7 @@ class OneCommand(ProcessTest):
         peers = ",".join(f"n{node.id}:{node.raft_port}" for node in cluster.nodes.values())
         for node in cluster.nodes.values():
             node.rejoin("--cluster", peers, wait=False)
-        # Names may become resolvable after the start.
+        # The node keeps waiting for host names that do not resolve yet.
         cluster[2].wait_line("waiting for n1:.*name")
         hosts.write_text("127.0.0.1 n1\n127.0.0.2 n2\n127.0.0.3 n3\n", "ascii")
         self.wait_open(cluster)
@@ -319,7 +319,7 @@ class HealthCheckOfTheImage(ProcessTest):
         node, nothing = cluster[1], cluster.directory / "nothing"
         environment = {"TICKETD_PATH": str(nothing), "TICKETD_RAFT_PORT": str(node.raft_port)}
         self.assert_exit(0, ticketd(*self.check, env=environment))
-        # With an explicit --path, only the node in that directory counts.
+        # With an explicit --path, the check does not look for the node by its port.
         self.assert_exit(1, ticketd(*self.check, "--path", nothing, env=environment),
                          f"no node is running in .*{nothing}")
         node.stop()

@@ -162,7 +162,7 @@ class CopyTree(ProcessTest):
         self.target.delete(f"{self.top}/n3")
         self.assertEqual(self.contents(self.source), self.contents(self.target))
 
-    def test_sequential_node_names_continue_after_the_last_one_of_the_source(self):
+    def test_sequential_znodes_on_the_target_continue_the_numbering_of_the_source(self):
         for _ in range(12):
             last = self.source.create(f"{self.top}/job-", sequence=True)
             self.source.create(f"{self.top}/lock-", sequence=True, ephemeral=True)
@@ -175,7 +175,7 @@ class CopyTree(ProcessTest):
         self.assertEqual(f"{self.top}/emptied/job-0000000001",
                          self.target.create(f"{self.top}/emptied/job-", sequence=True))
 
-    def test_copy_tree_can_limit_deletions_to_the_nodes_that_it_copied(self):
+    def test_the_copy_tree_command_can_limit_deletions_to_the_znodes_that_it_copied(self):
         record = self.directory / "record"
         self.source.create(f"{self.top}/gone/below", makepath=True)
         self.source.create(f"{self.top}/stays")
@@ -194,7 +194,7 @@ class CopyTree(ProcessTest):
         self.copy("--delete", "all", code=1)
         self.assertIsNotNone(self.target.exists(f"{self.top}/stays"))
 
-    def test_a_killed_copy_still_leaves_a_record_of_its_deletions(self):
+    def test_copy_tree_records_its_deletions_even_if_it_is_killed_later(self):
         record = self.directory / "record"
         self.source.create(f"{self.top}/a")
         self.source.create(f"{self.top}/stays")
@@ -209,7 +209,7 @@ class CopyTree(ProcessTest):
         self.target.create(f"{self.top}/a", b"own")
         self.assertEqual(0, self.copy("--record", record, "--delete", "copied")["deleted"])
 
-    def test_protected_nodes_are_copied_with_credentials(self):
+    def test_credentials_allow_copying_znodes_that_acls_protect(self):
         acl = [make_digest_acl("ann", "secret", all=True)]
         ann = self.client("from", auth_data=[("digest", "ann:secret")])
         ann.create(f"{self.top}/hers/below", b"data", acl=acl, makepath=True)
@@ -228,8 +228,8 @@ class CopyTree(ProcessTest):
         self.source.create(f"{self.top}/leases/short", makepath=True)
         options = ["--container", f"{self.top}/locks", "--ttl", f"{self.top}/leases/*=1h"]
         self.assertEqual(5, self.copy(*options)["created"])
-        # Clients cannot see that a node has a TTL. Check instead that each copy rewrites the node,
-        # which restarts the TTL.
+        # Clients cannot read a znode's TTL. So check instead that every copy-tree run rewrites the
+        # znode, which restarts its TTL.
         renewed, kept = f"{self.top}/leases/short", f"{self.top}/leases"
         before = [self.target.exists(path).mzxid for path in (renewed, kept)]
         self.assertEqual(5, self.copy(*options)["unchanged"])

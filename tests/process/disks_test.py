@@ -89,9 +89,8 @@ class Disks(ProcessTest):
                 node.terminate()
                 while b"STOPPING=1" not in manager.recv(4096):
                     pass
-                # The event loop exits within a second, too soon to send four messages. So these
-                # messages prove that the node keeps asking systemd for more time while it closes
-                # its storage.
+                # The node must keep asking systemd for more time while it closes its storage. Wait
+                # for four requests, which is more than the event loop can send before it exits.
                 for _ in range(4):
                     self.assertIn(b"EXTEND_TIMEOUT_USEC=", manager.recv(4096))
                 self.assertTrue(node.running)

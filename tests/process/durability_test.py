@@ -10,7 +10,7 @@ from harness import TIMING, ProcessTest, main, wait_until
 from http_client import Connection, NoAnswer, NotConnected, curl, request_bytes, ticket
 from node import LEARNER, VOTER, ticketd
 
-# Mounts the file $0 over the kernel's boot id. Only the command and its children see it.
+# Bind-mounts the file $0 over the kernel's boot id, then runs the command.
 AS_IF_BOOTED = 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"'
 
 
@@ -91,7 +91,7 @@ class Levels(DurabilityTest):
         cluster = self.begin(3, "--durability", "medium")
         cut = cluster.followers()[0]
         self.cut_power(cluster, cut)
-        # nothing listens at this address, so the node is admitted but receives no log
+        # Advertise a dead address, so that the node is admitted but receives no log entries.
         cut.advertise = "127.0.0.77"
         cut.rejoin(wait=False)
         cut.wait_line("waiting for the leader to connect")
@@ -205,7 +205,7 @@ class Levels(DurabilityTest):
         node.stop()
         self.assert_exit(0, self.recover(node, "--forward", 1000, "--yes"))
         node.rejoin()
-        # The sequence "lost" is not in the log, but may have issued any number below 1000.
+        # The log has no record of "lost", so any number below 1000 may already have been issued.
         self.assertEqual([1000, 1001, 1001], [take("lost"), take("lost"), take("known")])
         new = node.url + "seq/new"
         self.assertEqual("-1", curl(new).text)
@@ -217,7 +217,7 @@ class Levels(DurabilityTest):
         node.rejoin()
         wait_until(lambda: node.status()["beginning"] == 2000, "the second recovery to be applied")
         self.assertEqual([2000, 2002, 2001], [take("newer"), take("lost"), take("new")])
-        # New members get the start value from the log.
+        # A new member learns from the log at which number new sequences start.
         cluster.add(2).join(node)
         cluster.wait_voters(1, 2)
         cluster.lead(cluster[2])
@@ -353,8 +353,8 @@ class LostNumbers(DurabilityTest):
         return (int(term), int(index)), last
 
     def test_numbers_are_not_issued_again_even_if_every_disk_has_lost_them(self):
-        # Avoid elections, because a vote is flushed immediately. Builds without TIMING already have
-        # long election timeouts. The journals are small, so that they are quick to copy.
+        # Avoid elections, because voting flushes the disk. Slow builds already have long election
+        # timeouts. A small --db-size keeps the journals quick to copy.
         patient = ("--election-timeout", 3000) if TIMING else ()
         cluster = self.begin(3, "--durability", "low", "--allow-delete", "--redirect", "proxy",
                              "--db-size", 16, *patient)

@@ -61,9 +61,9 @@ class Failover(ProcessTest):
         self.assertEqual(2, ticket(cluster.running[0]))
         self.assertLess(time.monotonic() - killed, timeout_s / 2)
 
-    def test_a_node_that_lost_its_leader_long_ago_refuses_requests_immediately(self):
+    def test_requests_fail_fast_once_a_node_has_long_been_without_a_leader(self):
         timeout_s = 5
-        # Requests wait for a leader for up to half of their timeout.
+        # A request waits for a leader for at most half of --request-timeout.
         cluster = self.new_cluster(3, "--election-timeout", timeout_s * 1000,
                                    "--request-timeout", 3 * timeout_s * 1000, redis=True)
         node = cluster[3]
@@ -119,7 +119,7 @@ class Failover(ProcessTest):
             load.wait_done(20)
         self.assert_sound(load)
 
-    def test_a_deposed_leader_that_was_paused_issues_no_ticket_twice(self):
+    def test_a_paused_leader_issues_no_duplicate_tickets_when_it_resumes(self):
         cluster = self.new_cluster(3)
         with Load(cluster.nodes.values()) as load:
             load.wait_done(scaled(400, at_least=50))

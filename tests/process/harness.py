@@ -186,8 +186,8 @@ class ProcessTest(unittest.TestCase):
 
 
 def absent(packages):
-    """Returns the reason to skip tests that need these Debian packages. With
-    TICKETD_TEST_PACKAGES=1 it exits instead, so that missing packages do not go unnoticed."""
+    """Returns a skip message for tests that need these Debian packages. Exits instead if
+    TICKETD_TEST_PACKAGES=1, so that missing packages do not go unnoticed."""
     if os.environ.get("TICKETD_TEST_PACKAGES") == "1":
         sys.exit(f"these tests need {packages}: install them")
     return f"needs {packages}"

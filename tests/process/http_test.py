@@ -106,7 +106,7 @@ class ThreeNodes(ProcessTest):
     def test_a_follower_redirects_with_307_if_configured(self):
         leader, follower = self.leader_and_follower(2)
         self.assert_redirect(307, curl("-X", "POST", follower.url), leader.url)
-        # curl repeats the POST by itself.
+        # After a 307, curl repeats the POST without needing an extra option.
         self.assertEqual(200, curl("-L", "-d", "", follower.url).status)
 
     def test_a_follower_redirects_with_308_if_configured(self):
@@ -319,7 +319,7 @@ class WithoutLeader(ProcessTest):
             wait_until(lambda: at_one.post().status == 503, "the node to miss its leader")
             for _ in range(2):
                 self.assert_unavailable(at_one.post())
-            # Method and path are still checked.
+            # Even without a leader, a wrong method or path gets its usual error.
             self.assertEqual(405, at_one.request("GET").status)
             self.assertEqual(404, at_one.post("/elsewhere").status)
         leader.rejoin()

@@ -72,7 +72,8 @@ def free_port():
 
 # --- Daemons --------------------------------------------------------------------------------------
 
-# Pids of the children that are not daemons. The caller of Popen must wait for such a child.
+# Pids of the children that were started directly, as opposed to adopted daemons. The code that
+# starts such a child must also wait for it.
 started = set()
 
 

@@ -22,7 +22,7 @@ from node import LEADING, ROOT, Log, spawn, ticketd
 from users import Users
 
 NOT_TAKEN, LOST, ERROR = 75, 76, 125
-# For tests that wait until a lock expires. Slow builds get more time to renew it.
+# A short time to live, for tests that wait for a lock to expire. Longer in slow builds.
 SHORT_TTL = ("--time-to-live", 3 if SLOWDOWN == 1 else 5)
 
 # A command that runs until its standard input is closed.
@@ -163,7 +163,7 @@ class OneNode(ProcessTest):
             self.assert_exit(code, self.run_locked("--", *command), message)
             self.assertFalse(self.shown()["held"])
 
-    def test_the_command_gets_an_increasing_fencing_number_and_no_blocked_signals(self):
+    def test_the_command_starts_with_a_new_fencing_number_and_an_empty_signal_mask(self):
         first, second = (self.run_locked("--", "printenv", "TICKETD_LOCK_NUMBER",
                                          "TICKETD_LOCK_NAME", env={"TICKETD_LOCK_NUMBER": "1"})
                          .out.split() for _ in range(2))
@@ -201,7 +201,7 @@ class OneNode(ProcessTest):
                          [(answer.code, answer.out, answer.err) for answer in answers])
         self.assertGreater(self.shown()["expires_in_ms"], 300_000)
 
-    def test_a_signaled_holder_keeps_the_lock_until_its_whole_process_group_has_exited(self):
+    def test_after_sigterm_the_lock_is_held_until_the_whole_process_group_has_exited(self):
         holder = self.contend(command=STUBBORN).started()
         holder.process.terminate()
         holder.expect("terminated")
@@ -222,7 +222,7 @@ class OneNode(ProcessTest):
         holder.process.kill()
         wait_until(lambda: not state_of(holder.command), "the watchdog to kill the child", 10)
 
-    def test_a_refused_renewal_ends_the_command(self):
+    def test_the_command_is_terminated_if_a_lock_renewal_is_refused(self):
         holder = self.contend(*SHORT_TTL, command=STUBBORN).started()
         curl("-X", "DELETE", "-d", f"owner={self.shown()['owner']}", "-d",
              f"number={holder.number}", f"{self.node.url}lock/{self.name}")
@@ -230,7 +230,7 @@ class OneNode(ProcessTest):
         self.assertEqual(LOST, holder.wait())
         holder.expect("lost the lock .* refused to renew")
 
-    def test_the_command_of_a_stopped_holder_is_killed_before_the_lock_expires(self):
+    def test_if_ticketd_lock_is_suspended_its_command_is_killed_before_the_lock_expires(self):
         holder = self.contend(*SHORT_TTL, command=STUBBORN).started()
         (child,) = children_of(holder.command)
         os.killpg(holder.process.pid, signal.SIGSTOP)
@@ -312,7 +312,7 @@ class ThreeNodes(ProcessTest):
         holder = Contender(self, "nightly", "--peer", old.peer, "--time-to-live", 4 * SLOWDOWN,
                            "--request-timeout", 1000 * SLOWDOWN, "--", *WAITS).started()
         old.pause()
-        # cluster.leader() would wait for the paused node.
+        # Find the leader in the logs, because cluster.leader() would block on the paused node.
         leader = wait_until(lambda: next((node for node in cluster.running if node.logged(LEADING)),
                                          None), "a new leader")
         self.wait_renewal(leader, holder)

@@ -104,7 +104,7 @@ class SharedCluster(LockTest):
                                                          number=number))
             owner, number = next_owner, int(connection.response().text)
 
-    def test_a_reader_waits_for_the_next_holder(self):
+    def test_a_get_request_can_wait_until_the_lock_has_a_new_holder(self):
         reader = self.send(self.nodes[1], "GET", number=0, wait_ms=LONG_MS)
         self.assert_answer(404, "is free", self.ask("GET", self.nodes[1], number=0, wait_ms=20))
         self.take(self.nodes[0], "ann", text="10.0.0.7:80")
@@ -136,7 +136,7 @@ class SharedCluster(LockTest):
 
 
 class OwnCluster(LockTest):
-    def test_holder_and_queue_survive_a_killed_leader_and_a_restart_of_all_nodes(self):
+    def test_a_lock_keeps_its_holder_and_waiters_across_failover_and_restart(self):
         cluster = self.new_cluster(3)
         leader, follower = cluster.leader(), cluster.followers()[0]
         number = self.take(leader, "ann")

@@ -98,7 +98,7 @@ class Readers(ProcessTest):
         self.assertEqual(0, self.node.stop())
         self.assertEqual([], list(self.cluster.directory.glob("pid*")))
 
-    def test_an_error_at_the_start_reaches_the_log_reader(self):
+    def test_a_startup_error_reaches_the_log_reader(self):
         with socket.create_server(self.node.http_endpoint):
             run_logging_to(self.node, self.writing)
             os.close(self.writing)

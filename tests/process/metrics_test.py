@@ -192,8 +192,7 @@ class Metrics(ProcessTest):
         self.assertEqual(0, tested.returncode, tested.stdout)
 
     def assert_known(self, expressions):
-        """Checks that a node exports all metrics in these expressions, with the labels that they
-        select."""
+        """Checks that the leader exports every metric and label that these expressions use."""
         known = series(self.leader)
         used = re.findall(r"\b((?:ticketd|process)_\w+)(?:{(.*?)})?", expressions)
         for name, labels in set(used):

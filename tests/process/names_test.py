@@ -51,8 +51,8 @@ class Names(ProcessTest):
         node.rejoin(wait=False)
 
     def assert_found(self, node):
-        """Updates the names, and makes the node leader, which requires connections in both
-        directions."""
+        """Points the node's host name to its new address. Then makes the node leader, to prove that
+        connections work in both directions."""
         self.name_hosts(*self.old_names)
         self.cluster.lead(node)
         self.last_ticket += 1
@@ -88,7 +88,7 @@ class Names(ProcessTest):
         # The name n3 now resolves to both the old and the new address.
         self.old_names = [f"{outsider.host} n3"]
         self.assert_found(third)
-        # A client that is redirected to the leader's name also finds it.
+        # Clients can follow a redirect to the leader's host name.
         self.assertEqual(f"{self.last_ticket + 1}\n", self.cluster[2].ticketd("next").out)
         self.assertEqual(1, ticket(outsider))
 

@@ -11,7 +11,7 @@ from harness import Cluster, ProcessTest, close_cleanly, main
 from http_client import curl
 
 METHODS = ("get", "head", "post", "put", "delete", "patch", "options")
-# Test values for parameters whose schema does not suggest any. "-" omits the parameter.
+# Test values for parameters that are not enums or integer ranges. "-" omits the parameter.
 VALUES = {"key": ["a", "b%20c", "%C3%A4%2F", "n" * 255], "prefix": ["-", "", "b"],
           "after": ["-", "", "a"], "Idempotency-Key": ["-", "k", '"k"', "~" * 64],
           "verbose": ["-", "", "1"], "owner": ["ann", "o" * 255], "text": ["-", "", "t" * 255]}
@@ -166,7 +166,7 @@ class OpenApi(ProcessTest):
                         self.assert_described(operation, method, url, response)
                         statuses.setdefault((method, path), set()).add(response.status)
         for (method, path), seen in statuses.items():
-            # A renewal needs the lock's current number, so lock_test.py tests renewals.
+            # Skip lock renewals, which need the current fencing number. See lock_test.py.
             if method != "delete" and (method, path) != ("put", "/lock/{key}"):
                 self.assertIn(200, seen, (method, path))
 

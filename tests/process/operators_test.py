@@ -29,7 +29,7 @@ class Credential(NamedTuple):
 
 
 def reads(conversation, credential, is_new):
-    """Returns True if the node answers a read request that involves the leader."""
+    """Returns True if the node answers a read that needs the leader."""
     _, user, token = credential
     if isinstance(conversation, Http):
         headers = [f"Authorization: Bearer {token}"] if token else []
@@ -47,8 +47,8 @@ def reads(conversation, credential, is_new):
 
 class Site:  # pylint: disable=too-many-instance-attributes
     """A cluster with all security features enabled. Each step_ method is a generator that makes one
-    administrative change. It yields whenever this object's fields describe the cluster's
-    settings."""
+    administrative change. It yields at each point where the cluster can be checked against this
+    object's fields."""
 
     def __init__(self, cluster, random):
         self.cluster, self.random, self.directory = cluster, random, cluster.directory

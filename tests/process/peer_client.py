@@ -86,8 +86,8 @@ def take_request(request_id, name, count=1, timeout_us=5_000_000):
 
 
 class Pump:
-    """Takes numbers from the sequences `names` in turn, with up to `window` pipelined requests at
-    the leader."""
+    """Takes numbers from the sequences in `names`, round-robin. Keeps up to `window` requests in
+    flight to the leader."""
 
     # Keeps every request id in one byte.
     WINDOW_MAX = 127

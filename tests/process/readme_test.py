@@ -62,7 +62,7 @@ def shape(command, line):
     line = re.sub(r"(?<![\d.])\d+\.\d+\.\d+([-+][\w.]+)?(?![\w.])", "<version>", line)
     if command.startswith("ticketd status"):
         line = re.sub(r"\b[0-9a-f]{16}\b", "<hash>", line)
-        # A dash means that the value is not known yet.
+        # Also replace a lone dash, which the output shows for a number that is not known yet.
         line = re.sub(r"\b\d+(\.\d+)?( s| ms)?\b|(?<= )-(?= |$)", "<number>", line)
         line = re.sub(r"\b(leader|follower)\b", "<role>", line)
         line = re.sub(r"\s+", " ", line)

@@ -93,7 +93,7 @@ class RedisLocks(ProcessTest):
         self.assertEqual(("bob", None), (shown["owner"], shown["expires_in_ms"]))
         self.assertGreater(int(shown["number"]), number)
 
-    def test_a_follower_keeps_the_order_of_a_pipeline_and_failed_scripts_change_nothing(self):
+    def test_pipelined_lock_scripts_at_a_follower_run_atomically_and_in_order(self):
         node = self.follower()
         steps = [(("SET", "b", "ann", "NX"), "OK"),
                  (("EVAL", TAKE_ALL, 2, "a", "b", "bob"), "HELD b"),
@@ -117,7 +117,7 @@ class RedisLocks(ProcessTest):
             lock.extend(1)
             self.cluster.lead(new)
             lock.extend(1)
-            # Only a redirect makes the client move to the new leader.
+            # Provoke a redirect, because the client learns of the new leader in no other way.
             client.execute_command("TICKET", "kept")
             self.assertEqual(new.redis_port, client.get_node_from_key("kept").port)
             lock.extend(1)

@@ -192,7 +192,7 @@ class ThreeNodes(ProcessTest):
         self.assertEqual(str(first + 1), redis_cli(leader, "TICKET"))
 
     @unittest.skipIf(NO_REDIS_PY, NO_REDIS_PY)
-    def test_a_redis_py_pipeline_is_a_transaction(self):
+    def test_redis_py_runs_its_pipelines_as_transactions(self):
         leader, follower = self.leader_and_follower()
         first = int(redis_cli(leader, "TICKET"))
         with Redis(leader.host, leader.redis_port) as client:
@@ -417,7 +417,7 @@ class Departures(ProcessTest):
 
 
 class WithoutMajority(ProcessTest):
-    def test_without_a_majority_the_outcome_is_unknown_and_later_requests_are_refused(self):
+    def test_a_leader_that_loses_its_majority_answers_unknown_and_then_clusterdown(self):
         cluster = self.new_cluster(3, redis=True)
         leader, followers = cluster.leader(), cluster.followers()
         self.assertEqual("1", redis_cli(leader, "TICKET"))

@@ -64,7 +64,7 @@ def write(node):
 
 
 def read(node):
-    """Reads everything back. Takes one number from the unnamed sequence."""
+    """Returns the node's contents. As a side effect, takes a number from the unnamed sequence."""
     with Connection(node.http_endpoint) as connection:
         return {"next": int(connection.post().text),
                 "sequences": {sequence: connection.request("GET", _path(sequence)).text

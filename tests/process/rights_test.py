@@ -157,7 +157,7 @@ class EveryRequest(ProcessTest):
                     proof = f"{user}:{self.users.secrets[user]}"
                     client.ask(numbers["Auth"], i32(0) + buf("digest") + buf(proof))
                     self.assertEqual("ok", ERRORS[client.reply()[2]])
-                # The request has no body, so it always fails. NoAuth means that access was denied.
+                # A request without a body always fails, but only a denied one fails with NoAuth.
                 client.ask(numbers[name])
                 return ERRORS[client.reply()[2]] != "NoAuth"
 

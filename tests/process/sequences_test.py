@@ -126,7 +126,7 @@ class Sequences(ProcessTest):
         self.assert_answer(200, f"{before + 1}-{before + 1000000}",
                            curl("-X", "POST", self.leader.url + "?count=1000000"))
 
-    def test_a_count_out_of_range_is_refused(self):
+    def test_a_request_with_an_invalid_count_is_refused(self):
         for node in self.both:
             for count in ("0", "1000001", "-1", "x", "", "1.5", "99999999999999999999"):
                 self.assert_refused(400, "count", self.post(node, f"?count={count}"))
@@ -203,7 +203,7 @@ class Sequences(ProcessTest):
 
     # --- Reads ------------------------------------------------------------------------------------
 
-    def test_a_stale_read_returns_its_log_index(self):
+    def test_a_stale_read_reports_the_log_index_that_it_reflects(self):
         self.post(self.leader)
         self.cluster.wait_equal()
         for node in self.both:

@@ -53,7 +53,7 @@ class Service(ProcessTest):
         return node
 
     def command(self, *arguments: object, **options) -> Answer:
-        """Runs a command as root. Adds --config only to commands that have --yes."""
+        """Runs a command as root. Destructive commands (those with --yes) also get --config."""
         if "--yes" in arguments:
             arguments += ("--config", self.configuration)
         return ticketd(*arguments, program=self.program, cwd="/", **options)
@@ -92,7 +92,7 @@ class Service(ProcessTest):
         restored.rejoin()
         self.assertEqual("1002\n", self.assert_exit(0, self.command("next")).out)
 
-    def test_the_recover_command_returns_root_owned_data_files_to_the_service_user(self) -> None:
+    def test_the_recover_command_makes_the_service_user_the_owner_of_the_data_files(self) -> None:
         self.node.start()
         self.node.stop()
         foreign = self.directory / "notes"

@@ -17,7 +17,7 @@ AS_PROCESS_1 = ["unshare", "--pid", "--fork", "--kill-child",
 
 
 class Start(ProcessTest):
-    def test_a_node_can_be_stopped_at_any_point_of_its_start(self):
+    def test_a_node_can_be_stopped_at_any_point_during_startup(self):
         """Stops the node after its first log line, then after the second, and so on until it
         serves."""
         cluster = self.new_cluster()

@@ -30,7 +30,7 @@ from peer_client import Pump
 CLIENTS = 16
 RECOVERY_S = 1.0
 PAGE_BYTES = 4096
-# Limit for the files besides the map: the journal and two snapshots.
+# Disk space allowed on top of the LMDB map, for the journal and two snapshots.
 BESIDES_MAP_BYTES = 40 << 20
 
 
@@ -72,7 +72,7 @@ def run_through_the_log(cluster, arguments, bounds):
     the pages per checkpoint at the beginning and at the end."""
     name_bytes = 250
     names = [f"{number:08}".encode().ljust(name_bytes, b"x") for number in range(1000)]
-    # Choose the names per entry so that the entry goal and the byte goal are reached together.
+    # Size the log entries so that --entries and --bytes are reached at about the same time.
     window = max(2, min(Pump.WINDOW_MAX, round(arguments.bytes / arguments.entries / name_bytes)))
     leader = cluster.leader()
     away = cluster.followers()[0]

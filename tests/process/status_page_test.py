@@ -152,7 +152,7 @@ class InABrowser(ProcessTest):
                 if SCREENSHOTS:
                     self.browser.screenshot(Path(SCREENSHOTS) / f"{scheme}-{width}.png")
 
-    def test_the_page_keeps_updating_after_the_leader_dies_and_says_when_its_own_node_is_down(self):
+    def test_an_open_status_page_reports_a_dead_leader_and_a_lost_connection(self):
         self.browser.open(self.follower.url)
         self.shows("health", "All is well")
         self.browser.run("document.getElementById('prefix').focus()")

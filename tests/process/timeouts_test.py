@@ -31,7 +31,7 @@ class TimeoutTest(ProcessTest):
 
 class Streams(TimeoutTest):
     def test_no_timeout_closes_a_connection_that_keeps_transferring_data(self):
-        # The shortest timeout is 10 s, and the longest is the 60 s for ZooKeeper connections.
+        # A step is shorter than any timeout (10 s or more). The total exceeds them all (60 s).
         step_s, total_s = 6, 180
         random = seeded_random()
         clock, context = self.start("--http-idle-timeout", 20, "--redis-idle-timeout", 20)
@@ -84,16 +84,15 @@ class Holder(Silence):  # pylint: disable=too-few-public-methods
 
 
 class Spells(TimeoutTest):
-    """A spell is a period in which a client or peer is stalled. One spell longer than the timeout
-    must trigger it. Two short spells with progress in between must not, even if their sum is
-    longer."""
+    """A spell is a period in which a client or peer stalls. One long spell must trigger the
+    timeout. Two short spells with progress in between must not, even if they add up to more."""
 
     def setUp(self):
         self.random = seeded_random()
 
     def check_spells(self, clock, troubles):
-        """Each item of `troubles` is (name, seconds after which the timeout must have fired,
-        function that creates a stalled client). All timeouts are 10 s."""
+        """`troubles` is a list of (name, seconds, begin). begin() creates a stalled client, which
+        must time out within `seconds`. All timeouts are configured as 10 s."""
         def wait(seconds):
             for _ in range(seconds):  # sessions do not count longer steps in full
                 clock.advance(1)
@@ -124,8 +123,8 @@ class Spells(TimeoutTest):
         self.check_spells(clock, [
             *((f"an unfinished {each.__name__} request", 13, self.beginning(clock, Upload, each))
               for each in (Http, Redis, ZooKeeper)),
-            # Wait longer here. At first the kernel may accept a few more bytes, which the node
-            # counts as progress.
+            # Allow 45 s, because the kernel may accept a few more bytes at first, and the node
+            # counts that as progress.
             *((f"unread {each.__name__} replies", 45, self.beginning(clock, Download, each))
               for each in (Http, Redis)),
             # A session expires after 1.25 times its timeout, so 8 s gives a limit of 10 s.
@@ -138,7 +137,7 @@ class Spells(TimeoutTest):
             (f"an idle {each.__name__} connection", 13, self.beginning(clock, Silence, each))
             for each in (Http, Redis)])
 
-    def test_a_node_exits_only_if_its_cluster_list_keeps_naming_one_node_twice(self):
+    def test_a_duplicate_node_on_the_cluster_list_is_fatal_only_if_it_persists(self):
         cluster = self.new_cluster()
         node, other = cluster.add(1), ("127.0.0.1", isolation.free_port())
         clock, wrong = Clock(node), "waiting for a list of distinct nodes"

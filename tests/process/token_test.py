@@ -96,7 +96,7 @@ class Commands(ProcessTest):
         peer = self.cluster[3].peer
         self.assert_exit(0, ticketd("next", "--peer", peer, env=environment))
         self.assert_exit(1, ticketd("status", "--peer", peer, env=environment), "may not observe")
-        # With the cluster key, the token does not matter.
+        # With the cluster key, the token's permissions do not limit the command.
         self.assert_exit(0, self.cluster[3].ticketd("status", env=environment))
 
     def test_the_recover_command_stops_if_a_live_member_denies_access(self):

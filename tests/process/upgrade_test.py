@@ -93,7 +93,7 @@ class Cluster(ProcessTest):
             self.assertEqual(0, node.stop())
             node.program = TICKETD
             node.rejoin()
-        # The old binary cannot activate a newer format, so node 1 must lead.
+        # Make the upgraded node 1 the leader, because the old binary cannot activate a new format.
         wait_until(lambda: cluster[1].ticketd("transfer", 1).code == 0, "node 1 leads", 20)
         # A new leader may not know the formats of all members yet.
         self.wait_refused(cluster[1], "which only reads log formats up to 4, not 5")
@@ -117,8 +117,8 @@ class Cluster(ProcessTest):
         wait_until(lambda: reason in self.assert_exit(1, node.ticketd("upgrade")).err, reason, 20)
 
     def wait_formats(self, node, active, newest):
-        """Waits until the node reports this active format, and `newest` as the newest format of
-        each member."""
+        """Waits until the node reports the log format `active`. `newest` lists the newest format
+        that each member is expected to support."""
         def reported():
             status = node.status()
             return (status["log_format"] == active and

@@ -36,8 +36,8 @@ class WebPage(ProcessTest):
         return server.server_port
 
     def post(self, url, body=""):
-        """Sends a POST from the page. Returns the status, 0 if the page may not read it, or None on
-        error."""
+        """Sends a POST from the page, and returns the HTTP status. Returns 0 if the browser hides
+        the response from the page, and None on error."""
         return self.browser.run(f"""fetch({json.dumps(url)}, {{
             method: "POST", mode: new URL({json.dumps(url)}).origin == origin ? "cors" : "no-cors",
             body: {json.dumps(body)}}}).then(answer => answer.status, () => null)""")
@@ -65,8 +65,8 @@ class WebPage(ProcessTest):
         self.assertEqual(1, ticket(self.node))
 
     def test_a_site_cannot_take_numbers_by_dns_rebinding(self):
-        """The name of the site resolves to the node, so the browser allows its pages to access the
-        node."""
+        """The site's host name resolves to the node's address, so the browser treats the node as
+        the same origin."""
         address = f"http://shop.example:{self.node.http_port}/"
         self.browser.open(address + "status")
         self.assertEqual(403, self.post(address))

@@ -48,7 +48,7 @@ class OneNode(ProcessTest):
         for xid in asked:
             answered, _, code, rest = client.reply()
             self.assertEqual((xid, 0, data), (answered, code, rest.buf()))
-        # The replies must not wait for the client's next ping, due after a third of the timeout.
+        # The replies must arrive before the client's next ping is due (a third of the timeout).
         if TIMING:
             self.assertLess(time.monotonic() - began, client.timeout / 1000 / 3)
 
@@ -68,7 +68,7 @@ class OneNode(ProcessTest):
             self.assertEqual(expected, self.ask(client, SET_ACL, buf("/guarded") + acl +
                 i32(-1))[0])
 
-    def test_a_sequential_name_that_would_be_too_long_to_delete_is_refused(self):
+    def test_a_sequential_znode_is_refused_if_its_path_would_be_too_long_to_delete(self):
         client = self.client()
         longest = "/" + "n" * (32 * 1024 - 1 - 20)
         sequential = 2

@@ -178,8 +178,8 @@ class ThreeNodes(ProcessTest):
             self.assertLess(time.monotonic() - begin, 5 * heartbeat_s)
 
     def test_a_follower_disconnects_clients_whose_sessions_may_have_expired_during_a_pause(self):
-        """The follower must not reply, because a reply tells the client that its session is
-        alive."""
+        """After the pause, the follower must disconnect instead of replying. A reply would tell the
+        client that its session is still alive."""
         get_data, timeout_s = 4, 4
         node = self.cluster.followers()[0]
 
