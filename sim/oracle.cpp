@@ -362,7 +362,8 @@ void Oracle::sent(std::uint32_t process, const raft::Envelope& envelope) const {
   } else if (std::holds_alternative<raft::AppendRequest>(message) ||
              std::holds_alternative<raft::HeartbeatRequest>(message)) {
     const auto leader = leaders_.find(term);
-    require(leader == leaders_.end() || leader->second.member == durable.member(), durable.member(),
+    if (leader == leaders_.end()) return;
+    require(leader->second.member == durable.member(), durable.member(),
             " acts as the leader of term ", term, ", but that term's leader is ",
             leader->second.member);
   }

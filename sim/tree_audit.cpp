@@ -16,7 +16,7 @@ void TreeAudit::committed(const tree::BatchCommand& entry) {
         std::visit([&](const auto& each) { return fate_of(each, outcome); }, operations[i]);
     require(outcome.fate == expected, "an operation of session ", outcome.session, " has fate ",
             static_cast<int>(outcome.fate), ", expected ", static_cast<int>(expected));
-    require(outcome.zxid >= zxid_, "the zxid decreased from ", zxid_, " to ", zxid_);
+    require(outcome.zxid >= zxid_, "the zxid decreased from ", zxid_, " to ", outcome.zxid);
     for (const tree::Verdict& verdict : outcome.results) {
       if (verdict.path.empty() || !verdict.stat) continue;
       require(verdict.stat->created > zxid_, "a new znode has zxid ", verdict.stat->created,
