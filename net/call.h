@@ -102,7 +102,7 @@ struct UpgradeCall {
 /// Sends a request to a service at the leader (see services::Service::serve()). The service defines
 /// the format of the request. The ticket service uses this call only for imports.
 struct ServiceCall {
-  /// See services::StateMachine::number().
+  /// Identifies the service (see services::StateMachine::number()).
   std::uint8_t service = 0;
   std::string request;
   /// How long the caller waits for the reply, in microseconds.
@@ -163,7 +163,7 @@ using Call =
 
 // --- Replies -------------------------------------------------------------------------------------
 
-/// See ticket::Done.
+/// The result of a successful ChangeCall. The fields are described in ticket::Done.
 struct ChangeReply {
   std::uint64_t first = 0;
   std::uint64_t count = 0;
@@ -173,7 +173,7 @@ struct ChangeReply {
   bool operator==(const ChangeReply&) const = default;
 };
 
-/// See ticket::QueryResult.
+/// The result of a QueryCall. The fields are described in ticket::QueryResult.
 struct QueryReply {
   raft::Index applied_index;
   std::vector<ticket::Found> found;
@@ -248,7 +248,7 @@ struct BackupReply {
   /// A chunk of at most kBackupPieceBytesMax. If total_bytes is 0, the snapshot file is still being
   /// created; retry later.
   raft::SnapshotChunk piece;
-  /// See MemberStatus::peak_rate.
+  /// Number of tickets in the busiest recent minute (see MemberStatus::peak_rate).
   std::uint64_t busiest_minute = 0;
 
   bool operator==(const BackupReply&) const = default;
@@ -256,7 +256,7 @@ struct BackupReply {
 
 struct OverviewReply {
   StatusReply status;
-  /// See metrics::TrafficBook::steps.
+  /// Recent traffic of the cluster, by time interval (see metrics::TrafficBook::steps()).
   std::vector<metrics::Traffic> steps;
 
   bool operator==(const OverviewReply&) const = default;

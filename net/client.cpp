@@ -143,8 +143,9 @@ class Search {
   std::size_t next_ = 0;
   std::optional<std::string> hint_;
   std::string last_;
-  /// Errors seen in this pass over the members. leaderless_: the cluster has had no leader for
-  /// longer than an election takes. hopeful_: any other retryable error.
+  /// Both flags describe the current pass over the members. leaderless_ is true if a member
+  /// reported that the cluster has had no leader for longer than an election takes. hopeful_ is
+  /// true if a member returned any other retryable error.
   bool leaderless_ = false, hopeful_ = false;
   bool gives_up_ = false;
   /// Number of members in this pass whose cluster key differs from the client's.

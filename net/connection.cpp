@@ -84,7 +84,7 @@ void Connection::read() {
         }
         if (error) {
           const char* closed = self->speech_ == Speech::kHandshake
-                                   ? "it closed the connection instead of speaking TLS"
+                                   ? "the peer closed the connection instead of speaking TLS"
                                    : "the other side closed it";
           return self->fail(error == asio::error::eof ? closed : error.message());
         }
@@ -206,7 +206,7 @@ void Connection::sweep(Clock::time_point now) {
     return;
   }
   if (finishing_ && now >= finish_by_) {
-    return fail("it did not close in time");
+    return fail("the peer did not close the connection in time");
   }
   // A long gap between sweeps means that this process was paused. Do not blame the peer for it.
   const bool stood_still = now - swept_at_ > stall_limit_ / 2;

@@ -31,7 +31,7 @@ void Connection::hear_first(char byte) {
     return;
   }
   if (!members_ && !callers_) {
-    return refused_("it speaks TLS, but this port does not: set --cluster-key");
+    return refused_("the peer speaks TLS, but this port does not: set --cluster-key");
   }
   speech_ = Speech::kHandshake;
   channel_ = tls::Channel::accept(std::move(members_), std::move(callers_));

@@ -140,7 +140,7 @@ class Exchange {
   /// Returns true if the peer is on this machine.
   bool stays_here() const { return stays_here_; }
   bool connected() const { return connected_; }
-  /// See Outcome::barred.
+  /// Returns true if a node answered, but does not use the caller's cluster key.
   bool barred() const { return barred_; }
   /// Cluster id of the node that answered the handshake.
   std::optional<std::uint64_t> cluster_id() const { return cluster_id_; }
@@ -149,7 +149,8 @@ class Exchange {
     if (!check(call, version_)) {
       return Reply(ErrorReply{
           ErrorReply::Code::kRefused,
-          "the node at " + name_ + " runs an older ticketd, which cannot do that: upgrade it first",
+          "the node at " + name_ +
+              " runs an older ticketd that does not support this request: upgrade it first",
           "", false});
     }
     std::string bytes;
@@ -278,9 +279,9 @@ class Exchange {
 const char* advice(const Security& security) {
   return security.token.empty()
              ? "; check that it runs with --cluster-key or --peer-cert, and without --peer-tls off"
-             : "; tokens are sent to other machines only over TLS, and --tls-ca requires TLS even "
-               "locally: start the node with --tls-cert and --access. If the system does not trust "
-               "the issuer of the node's certificate, add --tls-ca to this command";
+             : "; the token must be sent over TLS, so start the node with --tls-cert and --access. "
+               "If the system does not trust the issuer of the node's certificate, add --tls-ca to "
+               "this command";
 }
 
 /// Connects and completes the handshake, in the newest protocol version that both sides support. A
@@ -381,7 +382,7 @@ Result<std::vector<ProbedAt>> probe(const std::string& address, Clock::time_poin
     return endpoints.error();
   }
   if (endpoints->empty()) {
-    return Error{"its name does not resolve to an address"};
+    return Error{"the host name does not resolve to an address"};
   }
   std::vector<ProbedAt> answers;
   std::vector<std::thread> threads;

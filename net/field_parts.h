@@ -86,7 +86,7 @@ void fields(A& wire, M& m) {
   wire.text("peer", m.peer, raft::Addresses::kMaxAddressBytes);
   if (wire.since(3)) {
     wire.list("front_ends", m.front_ends, raft::Addresses::kMaxFrontEnds);
-    wire.require(m.is_valid(), "the front ends are not sorted, or one lacks a name or an address");
+    wire.require(m.is_valid(), "the list of client addresses is unsorted or has an empty field");
     return;
   }
   for (const char* name : {"http", "redis"}) {

@@ -71,7 +71,7 @@ void fields(A& wire, M& m) {
 
 template <class A, Like<Probe> M>
 void fields(A& wire, M&) {
-  wire.require(wire.since(3), "the other side runs an older ticketd, which does not support this");
+  wire.require(wire.since(3), "the peer runs an older ticketd that lacks this message type");
 }
 
 template <class A, Like<Probed> M>
@@ -168,7 +168,8 @@ void change_fields(A& wire, M& m) {
   wire("value", m.value);
   wire.text("key", m.key, ticket::kMaxKeyBytes);
   wire.require(m.key.empty() || ticket::is_key(m.key), "key is not visible ASCII");
-  wire.require(m.kind != ticket::Kind::kRaiseBeginning, "only a recovery may make this change");
+  wire.require(m.kind != ticket::Kind::kRaiseBeginning,
+               "only a recovery may raise the start value");
   if (m.kind == ticket::Kind::kTake) {
     wire.require(m.value >= 1 && m.value <= ticket::kMaxCount, "value is not in [1, 1000000]");
   } else if (m.kind == ticket::Kind::kRemove) {
@@ -189,12 +190,12 @@ void fields(A& wire, M& m) {
   wire.varint("times", m.times, ticket::kMaxTimes);
   wire.require(m.times > 0, "times is 0");
   wire.require(m.times == 1 || (m.kind == ticket::Kind::kTake && m.key.empty()),
-               "times must be 1, except for a take without a key");
+               "`times` may exceed 1 only in a ticket request without an idempotency key");
 }
 
 template <class A, Like<ForwardCall> M>
 void fields(A& wire, M& m) {
-  wire.require(wire.since(4), "the other side runs an older ticketd, which does not support this");
+  wire.require(wire.since(4), "the peer runs an older ticketd that lacks this message type");
   wire.list("requests", m.requests, ticket::kMaxGroup);
   wire("timeout_us", m.timeout_us);
   wire("call_id", m.id);
@@ -217,7 +218,7 @@ void fields(A& wire, M& m) {
     wire.text("sequence", m.sequences[i], ticket::kMaxNameBytes);
     bytes += m.sequences[i].size();
     wire.require(bytes <= ticket::kMaxLookupBytes,
-                 "the names are longer than 65536 bytes together");
+                 "the total length of the names exceeds 65536 bytes");
   }
 }
 
@@ -242,12 +243,12 @@ void fields(A&, M&) {}
 
 template <class A, Like<UpgradeCall> M>
 void fields(A& wire, M&) {
-  wire.require(wire.since(3), "the other side runs an older ticketd, which does not support this");
+  wire.require(wire.since(3), "the peer runs an older ticketd that lacks this message type");
 }
 
 template <class A, Like<ServiceCall> M>
 void fields(A& wire, M& m) {
-  wire.require(wire.since(3), "the other side runs an older ticketd, which does not support this");
+  wire.require(wire.since(3), "the peer runs an older ticketd that lacks this message type");
   wire("service", m.service);
   wire.text("request", m.request, services::kMaxCallBytes);
   wire("timeout_us", m.timeout_us);
@@ -255,7 +256,7 @@ void fields(A& wire, M& m) {
 
 template <class A, Like<OverviewCall> M>
 void fields(A& wire, M&) {
-  wire.require(wire.since(3), "the other side runs an older ticketd, which does not support this");
+  wire.require(wire.since(3), "the peer runs an older ticketd that lacks this message type");
 }
 
 template <class A, Like<JoinCall> M>
@@ -288,7 +289,7 @@ void fields(A& wire, M& m) {
 
 template <class A, Like<BackupCall> M>
 void fields(A& wire, M& m) {
-  wire.require(wire.since(3), "the other side runs an older ticketd, which does not support this");
+  wire.require(wire.since(3), "the peer runs an older ticketd that lacks this message type");
   wire("at_least", m.at_least);
   wire("mark", m.snapshot_id);
   wire.fixed("file_id", m.file_id);
@@ -324,7 +325,7 @@ void fields(A& wire, M& m) {
   for (const ticket::Found& each : m.found) {
     bytes += each.sequence.size();
   }
-  wire.require(bytes <= kFoundBytesMax, "the names are longer than 255000 bytes together");
+  wire.require(bytes <= kFoundBytesMax, "the total length of the names exceeds 255000 bytes");
 }
 
 template <class A, Like<MemberView> M>
@@ -425,13 +426,13 @@ void fields(A& wire, M& m) {
 
 template <class A, Like<ServiceReply> M>
 void fields(A& wire, M& m) {
-  wire.require(wire.since(3), "the other side runs an older ticketd, which does not support this");
+  wire.require(wire.since(3), "the peer runs an older ticketd that lacks this message type");
   wire.text("reply", m.reply, services::kMaxCallBytes);
 }
 
 template <class A, Like<BackupReply> M>
 void fields(A& wire, M& m) {
-  wire.require(wire.since(3), "the other side runs an older ticketd, which does not support this");
+  wire.require(wire.since(3), "the peer runs an older ticketd that lacks this message type");
   wire("mark", m.piece.snapshot_id);
   wire.fixed("file_id", m.piece.file_id);
   wire("total_bytes", m.piece.total_bytes);
@@ -447,7 +448,7 @@ void fields(A& wire, M& m) {
 
 template <class A, Like<OverviewReply> M>
 void fields(A& wire, M& m) {
-  wire.require(wire.since(3), "the other side runs an older ticketd, which does not support this");
+  wire.require(wire.since(3), "the peer runs an older ticketd that lacks this message type");
   wire("status", m.status);
   wire.list("steps", m.steps, metrics::TrafficBook::kSteps);
 }
@@ -464,7 +465,7 @@ void fields(A& wire, M& m) {
 
 template <class A, Like<ForwardReply> M>
 void fields(A& wire, M& m) {
-  wire.require(wire.since(4), "the other side runs an older ticketd, which does not support this");
+  wire.require(wire.since(4), "the peer runs an older ticketd that lacks this message type");
   wire.list("answers", m.answers, ticket::kMaxGroup);
 }
 

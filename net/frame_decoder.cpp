@@ -107,7 +107,7 @@ Status FrameDecoder::check_header(std::string_view bytes) const {
     const std::uint8_t version = byte_at(bytes, kVersionOffset);
     if (version < kOldestProtocolVersion || version > kProtocolVersion) {
       return Error{"the other side speaks version " + std::to_string(version) +
-                   " of the peer protocol, and this ticketd speaks versions " +
+                   " of the peer protocol, but this ticketd speaks versions " +
                    std::to_string(kOldestProtocolVersion) + " to " +
                    std::to_string(kProtocolVersion) + "; upgrade the older of the two"};
     }

@@ -90,8 +90,7 @@ struct Probed {
     kEmpty = 0,
     /// The node's cluster has not opened yet (has never issued numbers), according to its disk.
     kClosed = 1,
-    /// The node belongs to a cluster, but cannot tell whether that cluster has begun to issue
-    /// numbers.
+    /// The node belongs to a cluster, but does not know whether it is open (issues numbers).
     kFull = 2,
     kOpen = 3,
   };

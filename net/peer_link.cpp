@@ -218,7 +218,7 @@ void PeerLink::refused(const Refused& refused) {
   const bool another = refused.reason == Refused::Reason::kWrongCluster ||
                        refused.reason == Refused::Reason::kWrongMember;
   if (another && next_ < endpoints_.size()) {
-    return attempt_failed(refused.message);  // try the other addresses of the name
+    return attempt_failed(refused.message);  // try the host's other addresses
   }
   connection_->close();
   let_go();
@@ -244,9 +244,9 @@ void PeerLink::attempt_failed(const std::string& reason) {
   const bool lost = !backlog_.empty();
   backlog_.clear();
   wait();
-  // Report messages that were dropped on the bulk lane, so that a snapshot chunk is resent without
-  // a long timeout. Messages on the control lane are resent soon anyway, and that lane has already
-  // reported its disconnection.
+  // If messages on the bulk lane were dropped, report the peer as unreachable. A lost snapshot
+  // chunk is then resent without a long timeout. The control lane needs no report here: it has
+  // already reported its disconnection, and its messages are resent soon anyway.
   if (lost && lane_ == Lane::kBulk) {
     core_->later([self = shared_from_this()] {
       if (self->state_ != State::kClosed && self->core_->events() != nullptr) {
@@ -264,8 +264,8 @@ void PeerLink::tell(const std::string& reason, const std::string& text) {
 }
 
 /// Waits for a random time between 50% and 100% of the backoff, so that peers do not all reconnect
-/// at once. Waits at most half an election timeout, so that a restarted peer does not miss an
-/// election.
+/// at once. The wait is at most half an election timeout, so that a restarted peer is reconnected
+/// in time for the next election.
 void PeerLink::wait() {
   const Clock::duration longest = core_->election_timeout() / 2 - core_->sweep_interval();
   const Clock::duration full = std::min<Clock::duration>(backoff_, longest);
@@ -290,7 +290,7 @@ void PeerLink::on_frame(Frame frame) {
     return welcomed(*welcome);
   }
   const auto* refusal = std::get_if<Refused>(&frame);
-  ENSURE_MSG(refusal != nullptr, "a frame that the decoder should have rejected");
+  ENSURE_MSG(refusal != nullptr, "the decoder accepted an unexpected frame");
   refused(*refusal);
 }
 
@@ -300,7 +300,8 @@ void PeerLink::on_broken(const std::string& reason) {
   if (state_ == State::kHandshake &&
       version_ > (by_tls ? kOldestVersionOverTls : kOldestProtocolVersion)) {
     // An older release silently closes the connection if it does not support our protocol version,
-    // so retry with an older version. If speaks_newest_ is set, first retry with the same version.
+    // so retry with an older version. But if the previous connection used the newest version, give
+    // that version one more try first.
     if (!std::exchange(speaks_newest_, false)) --version_;
     return connect();
   }
@@ -342,7 +343,7 @@ void PeerLink::call(Call call, Clock::time_point deadline, PendingCalls::Done do
 
 void PeerLink::answered(Response response) {
   if (!pending_.knows(response.id)) {
-    return break_off("it replied to a request that was never sent");
+    return break_off("the peer replied to a request that was never sent");
   }
   // There is no callback if the call has timed out.
   if (const PendingCalls::Done done = pending_.take(response.id)) {
@@ -357,7 +358,7 @@ void PeerLink::sweep(Clock::time_point now) {
     case State::kClosed:
       return;
     case State::kResolving:
-      return now >= deadline_ ? resolved(Error{"its name is still being resolved"}) : void();
+      return now >= deadline_ ? resolved(Error{"the host name is still being resolved"}) : void();
     case State::kConnecting:
       return now >= deadline_ ? attempt_failed("the connection timed out") : void();
     case State::kHandshake:

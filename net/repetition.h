@@ -9,8 +9,8 @@ namespace ticketd::net {
 /// an idempotency key.
 bool may_be_repeated(const Call& call);
 
-/// Returns true if the reply comes from the state machine. For a call with an idempotency key or a
-/// CallId, such a reply also settles the outcome of earlier attempts. No other reply does.
+/// Returns true if the reply comes from the state machine. If a call with an idempotency key or a
+/// CallId was retried, only such a reply reveals whether an earlier attempt succeeded.
 bool is_verdict(const Reply& reply);
 
 }  // namespace ticketd::net

@@ -95,8 +95,8 @@ std::string Security::takes_in_words() const {
     return "this port requires TLS with certificates: set --peer-cert, --peer-key and --peer-ca";
   }
   return "this port requires TLS with the cluster key " + context->keys()->identities() +
-         ": set --cluster-key to its file" +
-         (callers == nullptr ? "" : ", or --token-file to a token");
+         ": pass the key file with --cluster-key" +
+         (callers == nullptr ? "" : ", or a token with --token-file");
 }
 
 TlsReport Security::report() const {

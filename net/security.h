@@ -24,9 +24,8 @@ struct Security {
   /// The host names that members' certificates may contain. In "*.tickets.example", the * matches
   /// exactly one label. If the list is empty, all names are allowed.
   std::vector<std::string> names{};
-  /// TLS context for incoming callers that authenticate only with a token (see
-  /// Context::for_clients()). Null if the node refuses such callers. Commands do not use this
-  /// field.
+  /// TLS context for incoming connections that authenticate only with a token (see
+  /// Context::for_clients()). Null if the node refuses such connections. Only nodes use this field.
   std::shared_ptr<const tls::Context> callers{};
   /// The token of a caller that has no key or certificate. Empty for all other callers.
   std::string token{};
@@ -59,9 +58,9 @@ std::string protection_of(const tls::Channel* channel);
 /// if there is no explanation. The text is not authenticated, so use it only for display.
 std::string words_behind_alert(std::string_view received);
 
-/// Returns an error message for a failed TLS channel. Appends the remote node's explanation if
-/// `received` contains one. If the node refused our certificate, the explanation is omitted because
-/// it would add nothing useful.
+/// Returns an error message for a failed TLS channel. Appends the remote node's explanation from
+/// `received`, if any, unless the failure is that the node refused our certificate. In that case
+/// the explanation would add nothing useful.
 std::string failure_in_words(const Error& error, const tls::Channel& channel,
                              std::string_view received);
 

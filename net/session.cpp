@@ -58,8 +58,9 @@ void Session::on_broken(const std::string& reason) {
 }
 
 void Session::make_room() {
-  end(stage_ == Stage::kSilent ? "it sent no handshake, and another connection needed its slot"
-                               : "it did not close after it was rejected");
+  end(stage_ == Stage::kSilent
+          ? "the peer sent no handshake, and another connection needed its slot"
+          : "the peer did not disconnect after it was rejected");
 }
 
 void Session::end(const std::string& reason) {
@@ -94,13 +95,13 @@ void Session::sweep(Clock::time_point now) {
     return core_->ended(shared_from_this());
   }
   if (stage_ == Stage::kSilent && now - accepted_at_ >= core_->election_timeout()) {
-    return end("it sent no handshake in time");
+    return end("the peer sent no handshake in time");
   }
   // The idle timeout never affects live members, because they send a heartbeat or their status
   // several times a second.
   if (requests_ == 0 &&
       now - connection_->last_heard() >= to_duration(core_->options().idle_timeout)) {
-    return end("it was idle for too long");
+    return end("the peer was idle for too long");
   }
   connection_->sweep(now);
 }
@@ -147,9 +148,9 @@ void Session::take(const ClientHello& hello) {
   welcome(Expected::kRequests, kClientReadBytes);
 }
 
-/// Determines the caller's permissions. A caller with the cluster key has all permissions. So does
-/// a plain-text caller without a token, because on a port that accepts plain text anyone can pose
-/// as a member.
+/// Determines the caller's permissions. A caller with the cluster key has all permissions. A
+/// plain-text caller without a token also has all permissions: if the port accepts plain text, that
+/// caller could pose as a member anyway.
 Status Session::learn_rights(const ClientHello& hello) {
   const tls::Channel* const channel = connection_->channel();
   const bool is_stranger = channel == nullptr ? !hello.token.empty() : channel->is_caller();
@@ -253,7 +254,7 @@ void Session::take(Request request) {
                               });
 }
 
-void Session::refused_by_decoder() { UNREACHABLE("a frame that the decoder should have rejected"); }
+void Session::refused_by_decoder() { UNREACHABLE("the decoder accepted an unexpected frame"); }
 
 void Session::respond(std::uint64_t id, Reply reply) {
   if (!connection_->is_open()) {
@@ -271,7 +272,7 @@ void Session::respond(std::uint64_t id, Reply reply) {
     const auto code = may_have_changed ? ErrorReply::Code::kUnknown : ErrorReply::Code::kBusy;
     return respond(id, ErrorReply{code, "too many unread responses", ""});
   }
-  end("it does not read its responses");
+  end("the peer does not read its responses");
 }
 
 }  // namespace ticketd::net

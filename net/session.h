@@ -51,11 +51,11 @@ class Session : public ConnectionHandler, public std::enable_shared_from_this<Se
     /// second process that runs on a copy of the member's data directory.
     std::string origin;
   };
-  /// Unset for a client, and after make_way().
+  /// The member at the other end. Unset for a client, or if a newer connection replaced this one.
   const std::optional<Member>& member() const { return member_; }
-  /// Call this when the member has opened a newer connection on this lane. Normally closes the old
-  /// connection and returns false. If both are control connections with the same origin, returns
-  /// true instead: the old one stays open to answer pending requests, but ignores Raft messages.
+  /// Call this when the member has opened a newer connection on this lane. Returns true if this
+  /// connection stays open, or false if it was closed. It stays open only if both are control
+  /// connections with the same origin. It then answers pending requests, but ignores Raft messages.
   bool make_way(const Member& newer);
   /// Makes this the member's active connection again, after the newer one was closed.
   void come_back() {

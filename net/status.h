@@ -49,9 +49,8 @@ struct MemberStatus {
   std::optional<bool> disk_short{};
   /// Version of ticketd that the sender runs. Empty if the sender's release does not report it.
   std::string version{};
-  // last_backup_s and peak_rate are not stored on disk. A restarted member learns them from the
-  // other members.
-  /// Unix time of the last backup through any member, or 0 if it is not known.
+  /// Unix time of the last backup through any member, or 0 if it is not known. This field and
+  /// peak_rate are not stored on disk, so a restarted member learns them from the other members.
   std::uint64_t last_backup_s = 0;
   /// The number of tickets in the busiest minute of the current day, and of the day before.
   ticket::PeakRate peak_rate{};

@@ -88,17 +88,18 @@ inline constexpr std::uint64_t kReadNumberEnd = std::uint64_t{1} << 62;
 
 static_assert(kHandshakeBytesMax < kClientBytesMax && kClientBytesMax < kResponseBytesMax &&
               kResponseBytesMax < kMemberBytesMax);
-static_assert(kProseBytesMax + 64 < kHandshakeBytesMax, "Refused must fit in a handshake frame");
+static_assert(kProseBytesMax + 64 < kHandshakeBytesMax,
+              "a Refused message must fit in a handshake frame");
 static_assert(kProseBytesMax + 64 +
                       raft::Configuration::kMaxFounders * (raft::Addresses::kMaxAddressBytes + 2) <
                   kHandshakeBytesMax,
-              "Probed must fit in a handshake frame");
+              "a Probed message must fit in a handshake frame");
 static_assert(services::kMaxCallBytes + 64 <= kResponseBytesMax,
               "a service's reply must fit in a response frame");
 // Each name is preceded by its length, in 2 bytes. In replies, an optional number follows each
 // name.
 static_assert(ticket::kMaxLookupBytes + ticket::kMaxLookupNames * 2 + 64 <= kClientBytesMax,
-              "the longest lookup must fit in a client's request");
+              "the longest lookup query must fit in a request frame");
 static_assert(ticket::kMaxLookupBytes <= kFoundBytesMax &&
                   ticket::kMaxListed <= ticket::kMaxLookupNames &&
                   kFoundBytesMax + ticket::kMaxLookupNames * (2 + 1 + 10) + 64 <= kResponseBytesMax,

@@ -44,7 +44,7 @@ class FrontEnds {
   /// Calls `closed` when all servers are closed.
   void close(const std::function<void()>& closed);
 
-  /// See NodeOptions::slow_request.
+  /// Requests that take at least `limit` are logged. 0 disables this log.
   void set_slow_request(std::chrono::milliseconds limit) { slow_requests_.set_limit(limit); }
 
   /// Unset if there is no port for ZooKeeper's clients.

@@ -134,7 +134,7 @@ class NodeProcess {
         });
       }};
   FrontEnds front_ends_{context_, options_, monitor_, permissions_.guard()};
-  /// See net::Probed::process.
+  /// Random id of this process, which it reports to probes (see net::Probed::process).
   const std::uint64_t process_ =
       std::uint64_t{std::random_device{}()} << 32 | std::random_device{}();
   std::string waits_for_;
@@ -176,8 +176,8 @@ Status NodeProcess::open() {
   if (auto read = permissions_.install(options_.security, reloads_); !read) return read;
   const auto listening = listen();
   if (!listening) return listening.error();
-  // --force destroys the data only now, after the startup checks, so that a wrong option cannot
-  // cause data loss.
+  // With --force, destroy the data only after the startup checks have passed, so that a wrong
+  // option cannot cause data loss.
   if (begin_.force) {
     lock = start_over(std::move(*lock));
     if (!lock) return lock.error();
@@ -319,7 +319,7 @@ int NodeProcess::run() {
   if (is_exposed(options_)) {
     spdlog::warn(
         "anyone who can reach the peer port, {}, has full access: protect it with --cluster-key "
-        "(`ticketd key` creates one) and --peer-tls require, or confirm with --open-access",
+        "(`ticketd key` creates one) and --peer-tls require, or accept the risk with --open-access",
         disk_.addresses().peer);
   }
   replica::Replica& replica = member_->replica();
@@ -385,8 +385,8 @@ void NodeProcess::log_serving() const {
                zookeeper_port ? " zookeeper port " + std::to_string(*zookeeper_port) : "");
 }
 
-/// After a recovery or restore, searches for members of the old cluster that are still running. Old
-/// members connect on their own only if they know this node's address.
+/// After a recovery or restore, searches for members of the old cluster that are still running.
+/// Waiting for them to connect is not enough, because they may not know this node's address.
 void NodeProcess::look_for_old_members() {
   replica::Peers& peers = member_->replica().peers();
   if (member_->replica().options().old_addresses.empty()) return;

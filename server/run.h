@@ -44,7 +44,7 @@ struct NodeOptions {
   std::string http_socket;
   std::string redis_socket;
   std::string zookeeper_socket;
-  /// See serve::UnixEndpoint.
+  /// Owner and permissions of the Unix socket files (see serve::UnixEndpoint).
   std::string socket_owner;
   std::uint16_t socket_mode = 0660;
   /// The ZooKeeper super user, who has all permissions: "user:digest", as in an ACL. Empty if there
@@ -59,7 +59,7 @@ struct NodeOptions {
   /// True if all Redis clients may change the cluster, not only those on this machine.
   bool redis_admin = false;
   bool redis_forward = false;
-  /// See http::Options.
+  /// Origins whose web pages may send requests other than GET and HEAD (--web-pages).
   std::vector<std::string> web_pages;
   /// Connections that send no request for this long are closed. 0 disables this limit.
   std::chrono::milliseconds http_idle_time = http::kIdleTime;

@@ -37,9 +37,9 @@ class ServiceManager {
   /// Asks for more time to shut down (see TimeoutStopSec). Call this every kManagerInterval until
   /// the node has stopped.
   void ask_for_time();
-  /// Calls ask_for_time() periodically on a new thread, until the returned object is destroyed, but
-  /// for at most `limit`. Use this while the event loop is blocked. Do not call other functions of
-  /// this object meanwhile.
+  /// Calls ask_for_time() periodically on a new thread. Stops when the returned object is destroyed
+  /// or `limit` has passed. Use this while the event loop is blocked. Do not call other functions
+  /// of this object meanwhile.
   [[nodiscard]] std::jthread keep_asking_for_time(std::chrono::microseconds limit = kClosingLimit);
 
  private:

@@ -22,7 +22,7 @@ void hold_signals();
 /// log and reloads the configuration. SIGUSR1 and SIGUSR2 do nothing.
 class Signals {
  public:
-  /// Functions that are called on the thread of this object.
+  /// Functions that are called on the signal thread.
   struct Handlers {
     /// Called if a stop signal arrives before on_stop() was called. Afterwards, the process exits
     /// with kExitOk.
@@ -42,11 +42,11 @@ class Signals {
   /// Until a function is set, a stop signal ends the process at once. This is safe, because all of
   /// the node's state is still on the disk at that point.
   void on_stop(std::function<void()> stop);
-  /// Sets the function that receives new options after SIGHUP. The function runs on this object's
+  /// Sets the function that receives new options after SIGHUP. The function runs on the signal
   /// thread. If new options have already arrived, the function is called immediately.
   void on_new_options(std::function<void(const NodeOptions&)> install);
   /// Sets the function to call on each SIGHUP, after any new options were applied. It runs on the
-  /// thread of this object.
+  /// signal thread.
   void on_hang_up(std::function<void()> reload);
 
  private:

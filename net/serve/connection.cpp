@@ -266,7 +266,7 @@ void Connection::time_request(bool running) {
   }
 }
 
-/// Enforces separate timeouts for reading responses and for completing a request.
+/// The client has one time limit for reading responses, and another for sending a full request.
 void Connection::check_time(Clock::time_point now) {
   if (!idle_since_) {
     idle_since_ = now;
@@ -283,7 +283,7 @@ void Connection::check_time(Clock::time_point now) {
     if (full_since && now - *full_since >= limits_.stalled_time) {
       close();
     } else if (socket_.handshake_time(now) >= limits_.request_time) {
-      owner_->turned_away(*this, "it did not finish the TLS handshake within " +
+      owner_->turned_away(*this, "the client did not finish the TLS handshake within " +
                                      std::to_string(limits_.request_time.count()) + " ms");
       close();
     } else if (request_began_) {
@@ -412,12 +412,13 @@ void Connection::on_first_bytes(std::string_view bytes) {
       socket_.begin_tls(*owner_->encryption(), bytes);
       return wait_readable();
     }
-    owner_->turned_away(*this, "it speaks TLS, but this port does not: set --tls-cert");
+    owner_->turned_away(*this, "the client speaks TLS, but this port does not: set --tls-cert");
     return end(Reason::kTlsUnknown);
   }
   // Traffic on a Unix socket never leaves the machine, so it needs no encryption.
   if (may_speak_tls() && owner_->encryption()->required() && !is_unix()) {
-    owner_->turned_away(*this, "it speaks plain text, but --client-tls requires TLS on this port");
+    owner_->turned_away(*this,
+                        "the client speaks plain text, but --client-tls requires TLS on this port");
     refusal_ = Reason::kTlsRequired;
   }
   on_bytes(bytes);

@@ -46,7 +46,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
     /// Returns the TLS settings and state, or null if the server does not use TLS.
     virtual Encryption* encryption() = 0;
     /// Called when a client is rejected because of a TLS problem: unexpected TLS, missing TLS, or a
-    /// failed handshake. `why` is text for the log, such as "it did not finish the TLS handshake".
+    /// failed handshake. `why` is the reason, as text for the log.
     virtual void turned_away(const Connection& connection, const std::string& why) = 0;
     /// Calls resume() soon, but not from within this call.
     virtual void resume_later(std::shared_ptr<Connection> connection) = 0;
@@ -71,8 +71,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   void resume();
   /// Enforces the timeouts. Call this periodically.
   void check_time(Clock::time_point now);
-  /// Closes the connection and returns true if its client is still silent or unauthenticated after
-  /// a grace period. The server calls this to make room for a new client.
+  /// Closes the connection if its client is still silent or unauthenticated after a grace period.
+  /// Returns true if it was closed. The server calls this to make room for a new client.
   bool give_way(Clock::time_point now);
   /// Makes the next response the last one, if the protocol can announce that (HTTP: `Connection:
   /// close`).
@@ -105,7 +105,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   /// the clock. Requires serving().
   Clock::time_point batch_time() const { return owner_->ready_set().time(); }
   Transport transport() const { return socket_.transport(); }
-  /// See Socket::client().
+  /// The client's address and port (see Socket::client()).
   asio::ip::tcp::endpoint client() const { return socket_.client(); }
   /// Returns true if the client came through a Unix socket. Such a client cannot follow a redirect.
   bool is_unix() const { return socket_.is_unix(); }
@@ -133,9 +133,9 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   /// The stages of closing, in order. Stages may be skipped.
   enum class Closing {
     kNo,
-    /// See part().
+    /// The next response will be the last one (see part()).
     kParting,
-    /// See drain().
+    /// No new requests are accepted (see drain()).
     kDraining,
     /// The last response was sent. Further input is dropped.
     kLingering,

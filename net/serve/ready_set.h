@@ -31,7 +31,7 @@ class ReadySet : public std::enable_shared_from_this<ReadySet> {
    protected:
     ~Member() = default;
   };
-  /// Identifies a member until it is removed.
+  /// Identifies a socket in this set, from add() until remove().
   using Ticket = std::uint64_t;
 
   static Result<std::shared_ptr<ReadySet>> open(asio::io_context& loop);

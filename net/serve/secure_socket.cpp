@@ -144,7 +144,7 @@ bool SecureSocket::flush() {
 }
 
 void SecureSocket::on_ready(bool room_again) {
-  if (tls_ && room_again) flush();  // the next read reports a broken connection
+  if (tls_ && room_again) flush();  // if this fails, the next read reports the error
   user_.on_ready(room_again && !socket_.full_since());
 }
 

@@ -29,7 +29,7 @@ class SecureSocket final : private Socket::User {
    public:
     /// Called when a step of the TLS handshake is complete, so that read() may return data.
     virtual void on_handshake() = 0;
-    /// See Protocol::message_bytes().
+    /// Returns the length of the first message in `bytes` (see Protocol::message_bytes()).
     virtual std::size_t message_bytes(std::string_view bytes) const = 0;
 
    protected:

@@ -93,7 +93,7 @@ class Server::Inside final : public Connection::Owner, public std::enable_shared
   bool serving_ = false;
   std::array<char, kReadBytes> read_buffer_;
 
-  /// connections_[i]->index == i.
+  /// Each connection stores its position in this vector, in Connection::index.
   std::vector<std::shared_ptr<Connection>> connections_;
   /// Index of the last connection that make_room() has examined.
   std::size_t next_candidate_ = 0;

@@ -11,9 +11,9 @@
 
 namespace ticketd::serve {
 
-/// Limits how many clients can do something at the same time. An address gets another slot only if
-/// it holds fewer slots than are free. So no address holds more than half of all slots. Clients
-/// without a slot wait for one.
+/// Limits how many clients can do something at the same time. A client gets a slot only if the
+/// number of free slots exceeds the number that its address already holds. So no address holds more
+/// than half of all slots. Clients without a slot wait for one.
 ///
 /// Not thread-safe.
 class Slots {
@@ -34,7 +34,7 @@ class Slots {
     Slots& slots_;
     const asio::ip::address address_;
   };
-  /// Called when a client gets its slot, and can begin.
+  /// Called when a client gets its slot.
   using Begin = std::function<void(std::unique_ptr<Slot> slot)>;
 
   /// Calls `begin` with a slot, either immediately or when a slot for that address becomes free.

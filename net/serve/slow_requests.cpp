@@ -77,7 +77,7 @@ void SlowRequests::end_second() {
   const std::uint64_t told = std::exchange(in_second_, 0);
   if (told <= kLinesMax) return;
   const LogEvent event("slow_requests", {{"count", told - kLinesMax}});
-  spdlog::warn("{} more slow requests in this second", told - kLinesMax);
+  spdlog::warn("{} more slow requests in the last second were not logged", told - kLinesMax);
 }
 
 }  // namespace ticketd::serve

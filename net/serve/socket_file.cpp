@@ -47,7 +47,7 @@ Status remove_stale(const sockaddr_un& address) {
     return Error{"the file exists and is not a socket. Remove it, or choose another path"};
   }
   const int fault = try_connecting(address);
-  if (fault == 0 || fault == EAGAIN) {  // EAGAIN: its backlog is full
+  if (fault == 0 || fault == EAGAIN) {  // EAGAIN means that the listener's backlog is full
     return Error{
         "the socket is in use. Stop the process that listens on it, or choose another path"};
   }
@@ -74,7 +74,7 @@ Status set_permissions(const UnixEndpoint& endpoint) {
   if (::lchown(path, owner->user, owner->group) != 0) {
     const std::string why = std::strerror(errno);
     return Error{"cannot change its owner to " + endpoint.owner + ": " + why +
-                 ". Unless ticketd runs as root, choose its own user and one of its groups"};
+                 ". Run ticketd as root, or specify the user and a group that it runs as"};
   }
   return {};
 }

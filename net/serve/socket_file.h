@@ -40,7 +40,7 @@ class SocketFile {
   /// Called only by listen(), which creates the file.
   SocketFile(std::string path, dev_t device, ino_t inode)
       : path_(std::move(path)), device_(device), inode_(inode) {}
-  /// Keeps the file if another process has replaced it.
+  /// Removes the file, unless another process has replaced it.
   ~SocketFile();
   SocketFile(const SocketFile&) = delete;
   SocketFile& operator=(const SocketFile&) = delete;

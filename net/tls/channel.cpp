@@ -50,19 +50,19 @@ SSL_SESSION* session_of(SSL* ssl, const ClusterKey& key) {
 const char* complaint_of(int reason) {
   switch (reason) {
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
-      return "it does not trust the issuer of our certificate";
+      return "the peer does not trust the issuer of our certificate";
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
-      return "it considers our certificate expired; check its clock";
+      return "the peer considers our certificate expired; check its clock";
     case SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED:
-      return "it considers our certificate revoked";
+      return "the peer considers our certificate revoked";
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
-      return "it does not accept our certificate for this purpose";
+      return "the peer does not accept our certificate for this purpose";
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
-      return "it rejects our certificate";
+      return "the peer rejects our certificate";
     case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
     case SSL_R_SSLV3_ALERT_NO_CERTIFICATE:
-      return "it requires a certificate from us";
+      return "the peer requires a certificate from us";
     default:
       return nullptr;
   }
@@ -216,7 +216,7 @@ int Channel::check_client_hello(SSL* ssl, int* alert, void*) {
     SSL_set_SSL_CTX(ssl, channel.callers_->get());
     SSL_set_verify(ssl, SSL_VERIFY_NONE, nullptr);
   } else if (channel.only_callers_) {
-    channel.objection_ = "it speaks TLS, but this port does not: set --cluster-key";
+    channel.objection_ = "the peer speaks TLS, but this port does not: set --cluster-key";
     *alert = SSL_AD_HANDSHAKE_FAILURE;
     return SSL_CLIENT_HELLO_ERROR;
   }
@@ -245,7 +245,7 @@ std::unique_ptr<Channel> Channel::dial(std::shared_ptr<const Context> context,
 }
 
 Status Channel::open(std::string_view received, std::string& plain, std::string& to_send) {
-  if (failed_) return Error{"its connection has already failed"};
+  if (failed_) return Error{"the connection has already failed"};
   clear_old_errors();
   wire_ = {received, &to_send};
   Status status = open_ ? Status() : shake_hands();
@@ -263,14 +263,15 @@ Status Channel::shake_hands() {
     if (error == SSL_ERROR_WANT_CLIENT_HELLO_CB) {
       // A correct client waits for the server's answer now. Reject any extra data, because OpenSSL
       // would lose it while the handshake is paused.
-      if (!wire_.received.empty()) return Error{"it sent data before the handshake was answered"};
+      if (!wire_.received.empty())
+        return Error{"the peer sent data before the handshake was answered"};
       paused_ = true;
       return {};
     }
     return error == SSL_ERROR_WANT_READ ? Status() : Error{why()};
   }
   if (context_->keys() && !is_caller_ && SSL_session_reused(ssl_) != 1) {
-    return Error{"it has no cluster key"};
+    return Error{"the peer has no cluster key"};
   }
   open_ = true;
   return {};
@@ -288,7 +289,7 @@ Status Channel::read(std::string& plain) {
       if (error != SSL_ERROR_WANT_READ) return Error{why()};
       // Reject a partial handshake message, because seal() would fail until the rest arrives. Real
       // peers do not split these messages.
-      if (SSL_in_init(ssl_) != 0) return Error{"it sent an incomplete TLS handshake message"};
+      if (SSL_in_init(ssl_) != 0) return Error{"the peer sent an incomplete TLS handshake message"};
       return {};
     }
     plain.append(record.data(), size);
@@ -335,27 +336,28 @@ bool Channel::other_is(const std::string& host) const {
 std::string Channel::objection(int error, const CertificateFacts& facts) const {
   switch (error) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
-      return "its certificate expired at " + in_words(facts.ends) + "; the time here is " +
+      return "the peer's certificate expired at " + in_words(facts.ends) + "; the time here is " +
              in_words(now());
     case X509_V_ERR_CERT_NOT_YET_VALID:
-      return "its certificate is not valid before " + in_words(facts.begins) +
+      return "the peer's certificate is not valid before " + in_words(facts.begins) +
              "; the time here is " + in_words(now());
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
-      return "its certificate is for " + names_in_words(facts) + ", not for " + host_;
+      return "the peer's certificate is for " + names_in_words(facts) + ", not for " + host_;
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-      return "its certificate was issued by " + facts.issuer + ", which " +
+      return "the peer's certificate was issued by " + facts.issuer + ", which " +
              (context_->authorities().file.empty() ? "is not trusted here"
                                                    : "is not in " + context_->authorities().file);
     case X509_V_ERR_INVALID_PURPOSE:
-      return std::string("its certificate is not for ") + (dialed_ ? "servers" : "clients") +
-             ": see its (extended) key usage";
+      return std::string("the peer's certificate is not for ") + (dialed_ ? "servers" : "clients") +
+             ": see its key usage extensions";
     default:
-      return std::string("its certificate is invalid: ") + X509_verify_cert_error_string(error);
+      return std::string("the peer's certificate is invalid: ") +
+             X509_verify_cert_error_string(error);
   }
 }
 
@@ -363,7 +365,7 @@ std::string Channel::why() {
   const std::optional<ClusterKeys>& keys = context_->keys();
   const std::string ours = keys ? keys->file + " (" + keys->identities() + ")" : "";
   if (!unknown_key_.empty()) {
-    return "it has the cluster key " + unknown_key_ + ", which is not in " + ours;
+    return "the peer has the cluster key " + unknown_key_ + ", which is not in " + ours;
   }
   if (!objection_.empty()) return objection_;
   const unsigned long error = ERR_peek_error();
@@ -379,24 +381,24 @@ std::string Channel::why() {
     case SSL_R_HTTPS_PROXY_REQUEST:
     case SSL_R_PACKET_LENGTH_TOO_LONG:
     case SSL_R_UNEXPECTED_MESSAGE:
-      return "it does not speak TLS";
+      return "the peer does not speak TLS";
     case SSL_R_UNSUPPORTED_PROTOCOL:
     case SSL_R_VERSION_TOO_LOW:
-      return "it only supports outdated versions of TLS";
+      return "the peer only supports outdated versions of TLS";
     case SSL_R_NO_SHARED_CIPHER:
     case SSL_R_NO_SUITABLE_SIGNATURE_ALGORITHM:
-      if (keys) return "it has no cluster key";
+      if (keys) return "the peer has no cluster key";
       break;
     case SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE:
-      if (keys) return "it does not have the cluster key in " + ours;
+      if (keys) return "the peer does not have the cluster key in " + ours;
       break;
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
-      return "it sent no certificate";
+      return "the peer sent no certificate";
     default:
       break;
   }
   const char* reason = ERR_reason_error_string(error);
-  return reason == nullptr ? "it closed the connection during the handshake" : reason;
+  return reason == nullptr ? "the peer closed the connection during the handshake" : reason;
 }
 
 }  // namespace ticketd::tls

@@ -247,7 +247,7 @@ Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Address
     if (auto stored = disk.set_readmission(asking); !stored) return stored.error();
   }
   spdlog::warn(
-      "a power cut or a failed flush may have lost data that this node acknowledged. It must "
+      "a power cut or a failed flush may have lost data that this node acknowledged. The node must "
       "rejoin as a new incarnation before it can vote. If most nodes are affected, see 'ticketd "
       "recover --help'");
   store::Identity asking = *opened.readmission;

@@ -63,9 +63,10 @@ ListEntry::ListEntry(const NodeOptions& options, const PeerSecurity& security,
   node_.may_found = options.found;
 }
 
-/// A node with an identity still follows the --cluster list if it has acknowledged nothing. That is
-/// true while `ticketd join` waits for admission. It is also true for a node of a cluster that had
-/// not opened yet, if the node has no join token and no log entries (see enter()).
+/// A node that already has an identity must still call enter() if it has acknowledged nothing.
+/// There are two such cases: `ticketd join` is still waiting for admission, or the node has neither
+/// log entries nor a join token. The token is missing if the node joined before its cluster opened
+/// (see enter()).
 bool ListEntry::is_needed(const store::Opened& opened) {
   return !opened.identity || opened.identity->incarnation.value == 0 ||
          (opened.restored.last_index.value == 0 && opened.identity->join_token == 0);
@@ -99,8 +100,8 @@ Status ListEntry::check_protection() {
       "the new cluster is unprotected: anyone who can reach port " +
       std::to_string(options_.raft_port) + " of " + options_.host +
       " could take it over. Create a key with `ticketd key > cluster.key`, copy the file to all "
-      "nodes, and start them with --cluster-key FILE (--peer-tls must be unset or require). If "
-      "everyone in that network may have full access, use --open-access instead"};
+      "nodes, and start them with --cluster-key FILE (omit --peer-tls, or set it to `require`). "
+      "If you trust everyone on that network, use --open-access instead"};
 }
 
 bool ListEntry::is_settled(replica::ProbeResult& result) {
@@ -108,11 +109,11 @@ bool ListEntry::is_settled(replica::ProbeResult& result) {
   const bool leads_elsewhere = result.answer && result.answer->process != node_.self.process;
   led_elsewhere_ = led_elsewhere_ || leads_elsewhere;
   if (led_elsewhere_ && result.shared.empty())
-    result.shared = "a different node answered there earlier";
+    result.shared = "a different node answered at this address earlier";
   if (!result.shared.empty()) alone_since_.reset();
   if (result.shared.empty() && !alone_since_) alone_since_ = now;
-  // If the probe got no answer, the node cannot reach its own address, so stop probing.
-  // place_said() may still find the node's entry on the list from its options.
+  // If the probe got no answer, the node cannot reach its own address, so stop probing. The node
+  // may still find itself on the list by its advertised address (see place_said()).
   return alone_since_ && (!result.answer || now - *alone_since_ >= kWrongAtMost ||
                           listens_at(options_, options_.cluster.front()));
 }
@@ -160,8 +161,8 @@ Result<ListEntry::Entered> ListEntry::enter(
     identity.node = joined->self.node;
     identity.incarnation = joined->self.incarnation;
     identity.cluster_id = joined->cluster_id;
-    // Store the join token only if the cluster has opened. A cluster may never open, and then the
-    // missing token makes a restarted node follow the --cluster list again (see is_needed()).
+    // Store the join token only if the cluster has opened, because otherwise it may never open. A
+    // node that restarts without a token searches the --cluster list again (see is_needed()).
     const State state = replica::state_of(configuration, joined->self, true);
     if (state != State::kClosed) {
       identity.join_token = configuration.find(joined->self)->join_token;

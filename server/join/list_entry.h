@@ -58,9 +58,9 @@ class ListEntry {
   std::vector<replica::ProbeResult> probe(const std::vector<std::string>& list);
   /// Probes the list until the node can found or join a cluster. Fails if the list is wrong.
   Result<replica::Verdict> next_step();
-  /// Used if the list has only one address. Returns true once the address is known to lead only to
-  /// this node. One probe is not enough, because DNS or a load balancer may alternate between
-  /// nodes. Sets `result.shared` if a different node has ever answered at the address.
+  /// For a --cluster list with a single address: returns true once that address is known to lead
+  /// only to this node. This takes several probes, because DNS or a load balancer may alternate
+  /// between nodes. Sets `result.shared` if a different node has ever answered at the address.
   bool is_settled(replica::ProbeResult& result);
   void wait_for(const std::string& reason);
   Status found(store::LmdbDisk& disk, std::size_t place, const raft::Addresses& addresses);

@@ -27,7 +27,7 @@ net::Probed introduce(const store::Opened& opened, const replica::Replica* repli
   if (!opened.identity || (replica == nullptr && ListEntry::is_needed(opened))) return self;
   self.cluster_id = opened.identity->cluster_id;
   self.member = {opened.identity->node, opened.identity->incarnation};
-  self.state = State::kFull;  // the log is not loaded yet
+  self.state = State::kFull;  // the exact state is unknown until the log is loaded
   if (replica == nullptr) return self;
   const raft::Configuration& newest = replica->node().configuration().configuration;
   self.state = replica::state_of(newest, self.member, opened.identity->join_token == 0);

@@ -35,11 +35,11 @@ Status MemberDisk::open_database(store::DirectoryLock lock) {
   disk_options.durability = options_.durability;
   disk_options.machines = &replica::machines();
   disk_options.on_check = [this](const std::string& why) {
-    spdlog::info("checking the whole database in {} first: {}", options_.path, why);
+    spdlog::info("checking the whole database in {} before starting: {}", options_.path, why);
   };
   const auto post = [this](std::function<void()> job) { asio::post(loop_, std::move(job)); };
-  // With durability "high", flush on the event loop. Lower levels flush rarely and in large
-  // batches, so they use a separate thread.
+  // With durability "high", flush on the event loop. With lower durability, flushes are rare and
+  // large, so they run on a separate thread.
   store::LmdbDisk::MakeWriter make_writer;
   if (options_.durability == Durability::kHigh) {
     make_writer = [this] { return std::make_unique<LoopWriter>(loop_); };

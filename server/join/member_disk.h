@@ -26,7 +26,7 @@ class MemberDisk {
     /// Called after the disk has been opened, if the node has a --cluster list. From then on, the
     /// node can answer probes.
     std::function<void()> opened;
-    /// Called when the node needs the other nodes on the list, which may start later.
+    /// Called when this node cannot continue until other nodes on the --cluster list are running.
     std::function<void()> needs_others;
     /// Called with the reason why the node is waiting, and with an empty string when the wait ends.
     std::function<void(const std::string& reason)> waits;

@@ -30,9 +30,9 @@ replica::ProbeResult probe_one(const std::string& address, const net::Security& 
   if (found == nullptr) return {std::nullopt, answers->back().node.error().message};
   replica::ProbeResult result{*found->node};
   for (const net::ProbedAt& each : *answers) {
-    // Check whether the host name also leads to another node. Assume that a silent address belongs
-    // to a node that has not started yet. The exceptions are local addresses and addresses of the
-    // other IP version, which may be this node's own.
+    // Check whether the host name also leads to another node. An address that does not answer
+    // counts as another node that has not started yet, unless it could be this node's own address.
+    // That is possible if it is local, or uses the other IP version.
     const bool is_another = each.node
                                 ? each.node->process != found->node->process
                                 : found->node->process == self && !net::is_local(each.address) &&

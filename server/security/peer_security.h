@@ -39,8 +39,8 @@ class PeerSecurity {
   net::Security now() const;
 
  private:
-  /// The members' key or certificate is reloaded separately from the certificate shown to callers.
-  /// Otherwise a half-replaced certificate could delay a change of the cluster key.
+  /// Reload the members' credentials separately from the certificate that clients see. Otherwise,
+  /// while that certificate's files are being replaced, a new cluster key could not be loaded.
   Reloads::Load loading(const SecurityOptions& options);
   Reloads::Load loading_callers(const SecurityOptions& options);
   void install(net::Security security);

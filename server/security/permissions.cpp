@@ -20,8 +20,8 @@ constexpr const char* kAccessGroup = "access";
 Rules rules_without_file(bool is_open, bool by_list) {
   if (is_open) return Rules::without_file({Permission::kAdmin});
   // With --cluster, clients may take numbers, which at worst leaves gaps. They may not advance a
-  // sequence, because a single request could exhaust it. This also applies to local clients,
-  // because one of them may be a proxy for remote ones.
+  // sequence, because a single request could exhaust it. Local clients get no extra permissions,
+  // because a local client may be a proxy for remote ones.
   if (by_list)
     return Rules::without_file({Permission::kTake, Permission::kRead, Permission::kLock,
                                 Permission::kObserve, Permission::kTree});
@@ -76,7 +76,7 @@ std::string warning_of_access(const SecurityOptions& options, bool by_list) {
   }
   if (by_list || !options.access.empty()) return "";
   return "anyone who can reach the client ports, or a proxy to them, can change sequences. "
-         "Restrict this with --access FILE, or confirm it with --open-access";
+         "Restrict this with --access FILE, or accept the risk with --open-access";
 }
 
 }  // namespace ticketd::server

@@ -36,7 +36,7 @@ Permission permission_of(ticket::Kind kind) {
 std::string in_words(const access::Refusal& refusal) {
   switch (refusal.why) {
     case Denial::kWrongToken:
-      return refusal.message + ": check that its hash is in the nodes' --access file";
+      return refusal.message + ": check that the token's hash is in the nodes' --access file";
     case Denial::kNoRight:
       return refusal.message + ": see the nodes' --access file";
     default:

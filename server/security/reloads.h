@@ -29,7 +29,7 @@ namespace ticketd::server {
 class Reloads {
  public:
   /// Reads and validates all files of a group, and activates them. Must change nothing if it fails.
-  /// Called on the thread of this object, or by set().
+  /// Called on the polling thread, or by set().
   using Load = std::function<Status()>;
   struct Count {
     std::uint64_t done = 0;
@@ -44,8 +44,8 @@ class Reloads {
   /// Loads the group now, and again whenever one of `files` changes. Replaces any existing group
   /// with the same name. Changes nothing if it fails. May block on the disk.
   Status set(const std::string& group, std::vector<std::string> files, Load load);
-  /// Changes the files of a group in a running node. Loads them immediately on the thread of this
-  /// object, and retries until they are valid. Until then, the previous files stay active.
+  /// Changes the files of a group in a running node. The polling thread loads the new files
+  /// immediately, and retries until they are valid. Until then, the previous files stay active.
   void replace(const std::string& group, std::vector<std::string> files, Load load);
   /// Stops polling the group. The loaded files stay active.
   void forget(const std::string& group);

@@ -17,7 +17,7 @@ std::string warning_of_hosts(const tls::Context& clients, const SecurityOptions&
   for (const std::string& host : options.client_hosts) hosts += (hosts.empty() ? "" : ", ") + host;
   return "the certificate in " + clients.certificate()->file + " is for " +
          tls::names_in_words(*clients.certificate()) + ", but clients are redirected to " + hosts +
-         ", where they will reject it. Set --advertise to a name in the certificate";
+         ", so they will reject the certificate. Set --advertise to a name in the certificate";
 }
 
 bool is_for_all(const tls::Context& clients, const raft::Addresses& addresses) {

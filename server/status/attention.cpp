@@ -85,8 +85,8 @@ std::string replaced_note(const std::vector<MemberRow>& members) {
 std::string founding_note(const StatusView& view) {
   const bool is_open = view.leader && view.leader->closed.empty();
   if (!is_open || !view.may_found) return {};
-  return "if all nodes lost their volumes, numbers would start again at 1: put `found = no` into "
-         "the configuration of each node, now that the cluster is open";
+  return "if all nodes lost their volumes, numbers would start again at 1: to prevent that, put "
+         "`found = no` into the configuration of each node";
 }
 
 std::vector<std::string> attention(const StatusView& view, std::uint64_t now_s) {
@@ -121,7 +121,7 @@ std::vector<std::string> attention(const StatusView& view, std::uint64_t now_s) 
   }
   for (const std::string& fault :
        view.leader ? learner_faults(*view.leader) : std::vector<std::string>()) {
-    notes.push_back(fault + ": this learner does not have the latest numbers");
+    notes.push_back(fault + ": this learner's copy of the data is out of date");
   }
   for (std::string difference : {replaced_note(members), differences(versions, "runs", "run"),
                                  differences(levels, "has durability", "have durability"),

@@ -16,8 +16,8 @@ std::string access_note(const std::vector<MemberRow>& members);
 /// is silent, and is missing from the leader's --cluster list.
 std::string replaced_note(const std::vector<MemberRow>& members);
 
-/// Returns advice to set `found = no`, so that the nodes do not start a second cluster if they lose
-/// all their volumes. Empty if no advice is needed.
+/// Returns advice to set `found = no`, or an empty string if none is needed. That setting keeps the
+/// nodes from starting a second cluster if they all lose their volumes.
 std::string founding_note(const StatusView& view);
 
 /// Returns one sentence per problem, without a final period. Omits problems that health_of()

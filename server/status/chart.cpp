@@ -12,7 +12,7 @@ namespace ticketd::status {
 
 namespace {
 
-/// Height of the chart. Each step has a width of 1.
+/// Height of the chart in SVG units. Each time interval is 1 unit wide.
 constexpr double kHeight = 100;
 /// Range of the logarithmic latency scale.
 constexpr double kLatencyMinUs = 100;
@@ -108,7 +108,7 @@ Html tickets(const std::vector<metrics::Traffic>& steps, const metrics::Traffic&
   const std::string now = rate(last_minute.tickets_per_second());
   return drawn(
       {"Tickets per second", now + " in the last minute", rate(scale), rate(scale / 2), "0",
-       now + " per second in the last minute, at most " + rate(most) + " in 15 minutes"},
+       now + " tickets/s in the last minute; the 15-minute peak is " + rate(most) + " tickets/s"},
       steps, heights);
 }
 
@@ -125,7 +125,7 @@ Html latencies(const std::vector<metrics::Traffic>& steps, const metrics::Traffi
   const std::string now =
       last_minute.p99_us ? latency(*last_minute.p99_us) + " in the last minute" : "no requests";
   return drawn({"99 % of responses within", now, "1 s", "10 ms", "0.1 ms",
-                now + ", at most " + latency(most) + " in 15 minutes"},
+                now + "; the 15-minute peak is " + latency(most)},
                steps, heights);
 }
 

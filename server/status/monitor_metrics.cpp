@@ -65,7 +65,7 @@ void Monitor::tell_log(metrics::Page& page) {
             "Number of terms in which this node knew a leader.", counters.leaders);
   page.only("ticketd_elections_started_total", Kind::kCounter,
             "Number of terms in which this node was a candidate.", counters.candidacies);
-  page.family("ticketd_members", Kind::kGauge, "Members of the cluster, voters and learners.");
+  page.family("ticketd_members", Kind::kGauge, "Number of voters and learners in the cluster.");
   const raft::Configuration& configuration = node.configuration().configuration;
   const std::uint64_t voters = configuration.voter_count();
   page.value({{"suffrage", "voter"}}, voters);
@@ -79,7 +79,7 @@ void Monitor::tell_log(metrics::Page& page) {
   page.only("ticketd_entries_committed_total", Kind::kCounter,
             "Committed entries applied on this node.", counters.entries_applied);
   page.only("ticketd_entry_requests_total", Kind::kCounter,
-            "Requests in the applied entries. Divide by the number of entries to get the average "
+            "Requests in applied log entries. Divide by the number of entries to get the average "
             "size of a group commit.",
             replica.services().request_counts().applied);
   page.only("ticketd_malformed_messages_total", Kind::kCounter,
@@ -162,7 +162,7 @@ void Monitor::tell_connections(metrics::Page& page) const {
               "Client connections rejected because of a limit, or because TLS was missing, "
               "unexpected or failed.");
   for (const auto& [protocol, server, transport] : front_ends_) {
-    if (transport == serve::Transport::kTls) continue;  // refusals are counted per port
+    if (transport == serve::Transport::kTls) continue;  // count each port only once
     const serve::Server::Refusals& refusals = server->refusals();
     page.value({{"protocol", protocol}, {"reason", "limit"}}, refusals.above_limit);
     page.value({{"protocol", protocol}, {"reason", "address_limit"}},
@@ -181,7 +181,7 @@ void Monitor::tell_security(metrics::Page& page) const {
     page.value({{"use", use}}, static_cast<std::uint64_t>(std::max<std::int64_t>(ends, 0)));
   }
   page.family("ticketd_reloads_total", Kind::kCounter,
-              "Changed files that were reloaded, or rejected.");
+              "Attempts to reload changed files, by result.");
   for (const auto& [what, count] : security_.reloads->counts()) {
     page.value({{"what", what}, {"result", "done"}}, count.done);
     page.value({{"what", what}, {"result", "refused"}}, count.refused);
@@ -210,7 +210,7 @@ void Monitor::tell_disk(metrics::Page& page) {
   page.only("ticketd_checkpoint_duration_seconds", Kind::kHistogram,
             "Time to write a checkpoint to the database.", counters.checkpoint_times);
   page.family("ticketd_snapshots_total", Kind::kCounter,
-              "Snapshots made and installed on this node.");
+              "Snapshots that this node has made or installed.");
   page.value({{"action", "made"}}, counters.snapshots_made);
   page.value({{"action", "installed"}}, counters.snapshots_installed);
   page.only("ticketd_database_size_bytes", Kind::kGauge,

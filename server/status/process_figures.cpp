@@ -29,7 +29,7 @@ std::uint64_t open_files() {
   const std::filesystem::directory_iterator files("/proc/self/fd", error);
   if (error) return 0;
   const auto count = std::distance(begin(files), end(files));
-  return static_cast<std::uint64_t>(count) - 1;  // do not count the open directory
+  return static_cast<std::uint64_t>(count) - 1;  // exclude the directory's own descriptor
 }
 
 }  // namespace

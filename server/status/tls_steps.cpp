@@ -21,7 +21,7 @@ std::string keys_of(const net::TlsReport& report) {
   return report.keys.empty() ? "no key" : escaped(report.keys);
 }
 
-/// Returns what prevents the next step for that member, or an empty string.
+/// Returns why the member `row` blocks the next step of the TLS migration, or an empty string.
 std::string obstacle(const MemberRow& row, const MemberRow& first) {
   const auto own = report_of(row);
   const auto other = report_of(first);

@@ -309,15 +309,16 @@ std::string format_news(const StatusView& view) {
   for (const MemberRow& row : merged_members(view)) {
     if (row.status && row.status->newest_format < active) {
       return "node " + number(row.member.id.node) +
-             " cannot read this format: start the newer ticketd on that node again";
+             " cannot read the active log format: upgrade ticketd on that node";
     }
     const raft::LogFormat reads = row.status ? row.status->newest_format : raft::kOldestLogFormat;
     oldest = std::min(oldest.value_or(reads), reads);
     newest = std::max(newest.value_or(reads), reads);
   }
   if (!newest || *newest <= active) return {};
-  if (oldest < newest) return "some members cannot read " + number(*newest) + " yet";
-  return "all members support " + number(*newest) + ": run `ticketd upgrade` to activate it";
+  if (oldest < newest) return "some members cannot read format " + number(*newest) + " yet";
+  return "all members support log format " + number(*newest) +
+         ": run `ticketd upgrade` to activate it";
 }
 
 namespace {
@@ -346,7 +347,8 @@ std::string certificate_text(const StatusView& view) {
     const std::uint64_t end = row.status ? row.status->certificate_end_s : 0;
     if (end == 0 || (first != 0 && first <= end)) continue;
     first = end;
-    text = "the first expires at " + utc(end) + ", on node " + number(row.member.id.node);
+    text =
+        "the first certificate expires at " + utc(end) + ", on node " + number(row.member.id.node);
   }
   return text;
 }

@@ -16,7 +16,7 @@ std::string number(raft::Number<Kind> value) {
 
 /// Returns text such as "12.0 MiB".
 std::string mebibytes(std::uint64_t bytes);
-/// Returns a shorter text, such as "0.4 MiB", "1000 MiB" or "20 GiB".
+/// Like mebibytes(), but more compact: "0.4 MiB", "1000 MiB" or "20 GiB".
 std::string size(std::uint64_t bytes);
 /// Returns text such as "12 ms" or "40 s".
 std::string heard(std::uint64_t ms);

@@ -216,7 +216,7 @@ TEST_CASE("an unencrypted answer is malformed if the client uses TLS") {
   NodeClient client(loop, kHttp, {server.address()}, {security->context()});
   const Reply reply = ask(loop, client, 1);
   CHECK(reply.malformed);
-  CHECK(reply.error == "it does not speak TLS");
+  CHECK(reply.error == "the peer does not speak TLS");
 }
 
 TEST_CASE("a client sends its token with each HTTP request, but once per Redis connection") {

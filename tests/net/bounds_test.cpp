@@ -33,7 +33,7 @@ struct Pair {
   std::optional<BareSocket> peer;
 };
 
-TEST_CASE("the queue for a peer that never reads is limited, and the peer is disconnected") {
+TEST_CASE("a peer that never reads is disconnected, and its send queue stays bounded") {
   Pair pair(4096);
   const Clock::time_point began = Clock::now();
   std::uint64_t sent = 0;
@@ -73,7 +73,7 @@ TEST_CASE("a slow peer stays connected as long as it reads") {
   CHECK(pair.peer->bytes_read() > 20'000);
 }
 
-TEST_CASE("a queue that is full of entries still has room for votes and heartbeats") {
+TEST_CASE("votes and heartbeats can be queued even if log entries have filled the send queue") {
   Pair pair(4096);
   const auto dropped = [&] { return pair.node.transport().counters().messages_dropped; };
   std::uint64_t queued = 0;
@@ -238,7 +238,7 @@ TEST_CASE("an idle client is disconnected, but not while it waits for a response
   CHECK(run_until(loop, [&] { return waiting.is_closed(); }));
 }
 
-TEST_CASE("clients above the limit are refused, and members can still connect") {
+TEST_CASE("at the connection limit, clients are refused but members can still connect") {
   asio::io_context loop;
   TcpOptions options = TestNode::defaults();
   options.max_connections = 20;  // half of them are reserved for members
@@ -264,7 +264,7 @@ TEST_CASE("clients above the limit are refused, and members can still connect") 
   client_of(loop, node);
 }
 
-TEST_CASE("connections that never send a handshake are limited, and cannot lock members out") {
+TEST_CASE("connections that never send a handshake cannot lock members out") {
   asio::io_context loop;
   TcpOptions options = TestNode::defaults();
   options.max_connections = 4;
@@ -284,8 +284,8 @@ TEST_CASE("connections that never send a handshake are limited, and cannot lock 
   CHECK(node.transport().counters().accepted_connections == kBound);
   CHECK(silent.front().is_closed());  // the oldest was closed
   CHECK(!silent.back().is_closed());
-  // One more client connects in each turn of the event loop, while the member completes its
-  // handshake.
+  // While the member completes its handshake, open another silent connection in each turn of the
+  // event loop.
   TestNode other(loop, 2);
   other.connect_to(node);
   REQUIRE(run_until(loop, [&] {
@@ -297,7 +297,7 @@ TEST_CASE("connections that never send a handshake are limited, and cannot lock 
   CHECK(other.ready());
 }
 
-TEST_CASE("a flood of silent connections from one address does not evict other addresses") {
+TEST_CASE("a connection flood from one address does not evict clients from other addresses") {
   asio::io_context loop;
   TcpOptions options = TestNode::defaults();
   options.election_timeout = 60'000'000;  // no handshake times out

@@ -90,7 +90,7 @@ TEST_CASE("replies may arrive in any order, and each reaches its own call") {
   }
 }
 
-TEST_CASE("without a connection, a call fails with kNotSent after call() has returned") {
+TEST_CASE("a call without a connection fails asynchronously with kNotSent") {
   asio::io_context loop;
   BareListener listener(loop);
   TestNode a(loop, 1);

@@ -141,7 +141,7 @@ TEST_CASE("a probe tries an older protocol version if the node closes the connec
         return;
       }
       versions.push_back(dialer->heard_version());
-      if (versions.back() > kOldestVersionOfProbes) continue;  // closes the connection
+      if (versions.back() > kOldestVersionOfProbes) continue;  // hang up like an old release
       dialer->speak(kOldestVersionOfProbes);
       dialer->write(std::get<Probed>(sample("Probed")));
     }
@@ -219,7 +219,7 @@ struct Listener {
   std::thread thread;
 };
 
-TEST_CASE("the error says that a request without a reply may still take effect") {
+TEST_CASE("if a request gets no reply, the error warns that it may still take effect") {
   {
     Listener breaks([](BareSocket& client) { client.close(); });
     CHECK(fault(Client(kTimeout).call(address_of(breaks.listener.port()), StatusCall{}))
@@ -335,7 +335,7 @@ TEST_CASE("after an unknown outcome, the client retries a read but not a ticket 
   CHECK(certain.asked == 1);
 }
 
-TEST_CASE("a change with an idempotency key is retried until its outcome is known") {
+TEST_CASE("a write with an idempotency key is retried until its outcome is known") {
   asio::io_context loop;
   Server uncertain(loop, 1, [](const Call&) { return error(ErrorReply::Code::kUnknown); });
   Server certain(loop, 2, [](const Call& call) {
@@ -352,7 +352,7 @@ TEST_CASE("a change with an idempotency key is retried until its outcome is know
   CHECK(uncertain.asked == 1);
 }
 
-TEST_CASE("a change is not reported as failed if an earlier attempt may have succeeded") {
+TEST_CASE("a write is not reported as failed if an earlier attempt may have succeeded") {
   asio::io_context loop;
   Server uncertain(loop, 1, [](const Call&) { return error(ErrorReply::Code::kUnknown); });
   std::atomic<ErrorReply::Code> code = ErrorReply::Code::kNoSpace;

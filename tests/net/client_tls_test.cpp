@@ -92,11 +92,11 @@ TEST_CASE("a client without the cluster key is refused, and the error says what 
   CHECK(node.probe_node(security) == "7");
   for (const std::string& error : {node.ask({}), node.probe_node({})}) {
     CHECK(contains(error, "this port requires TLS with the cluster key " + security.dials_with() +
-                              ": set --cluster-key to its file"));
+                              ": pass the key file with --cluster-key"));
   }
 }
 
-TEST_CASE("the error for a wrong cluster key names both keys") {
+TEST_CASE("if the cluster keys of client and node differ, the error names both keys") {
   const Security ours = keyed(Mode::kRequire, tls::new_cluster_key());
   const Security theirs = keyed(Mode::kRequire, tls::new_cluster_key());
   NodeThread node(ours);
@@ -141,7 +141,8 @@ TEST_CASE_FIXTURE(
   CHECK(node.ask(with_token(kToken), MembersCall{}) == "not that");
   CHECK(contains(node.ask(with_token("tkt_wrong")), "refuses the connection: nobody has that"));
   CHECK(contains(node.probe_node(with_token(kToken)), "only members may send this request"));
-  CHECK(contains(node.ask({}), "set --cluster-key to its file, or --token-file"));
+  CHECK(
+      contains(node.ask({}), "pass the key file with --cluster-key, or a token with --token-file"));
   // The cluster key allows everything.
   CHECK(node.ask(security, MembersCall{}) == "done");
 }
@@ -168,7 +169,7 @@ TEST_CASE_FIXTURE(TokenClients, "the token is not sent to a node with an untrust
   CHECK(node.ask(client) == "done");
   client.context = *tls::Context::for_callers(others.file());
   const std::string error = node.ask(client);
-  CHECK(contains(error, "its certificate was issued by /CN=Shop CA"));
+  CHECK(contains(error, "the peer's certificate was issued by /CN=Shop CA"));
   CHECK(contains(error, "add --tls-ca to this command"));
 }
 

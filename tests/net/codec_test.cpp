@@ -246,7 +246,7 @@ TEST_CASE("an AppendRequest with impossible values is refused") {
             .find("index is too large") != std::string::npos);
 }
 
-TEST_CASE("impossible values are refused in messages other than AppendRequest") {
+TEST_CASE("votes, heartbeats and other messages with impossible values are refused") {
   CHECK(fault_of(FrameType::kVoteRequest, {0, 1, 1, 0, 0}).find("term is 0") != std::string::npos);
   CHECK(fault_of(FrameType::kVoteRequest, {2, 1, 3, 0, 0}).find("term is above") !=
         std::string::npos);
@@ -277,7 +277,7 @@ TEST_CASE("impossible values are refused in messages other than AppendRequest") 
         std::string::npos);
 }
 
-TEST_CASE("a node accepts only terms and indexes that it can still increment") {
+TEST_CASE("a received term or index is refused if it is too large to be incremented safely") {
   // The limit for sending is higher than for receiving, so that a node can send any accepted number
   // plus one.
   const auto taken = [](std::uint64_t number) {
@@ -311,7 +311,7 @@ TEST_CASE("an invalid change is refused by both the sender and the receiver") {
   refused({Kind::kRemove, "", 0, "", 0}, "the unnamed sequence cannot be deleted");
   refused({Kind::kRemove, "a", 1, "", 0}, "a value or a key");
   refused({Kind::kRemove, "a", 0, "k", 0}, "a value or a key");
-  refused({Kind::kRaiseBeginning, "", 1, "", 0}, "only a recovery may make this change");
+  refused({Kind::kRaiseBeginning, "", 1, "", 0}, "only a recovery may raise the start value");
   // The fields are id, kind, change, sequence, value, key and timeout_us.
   const auto change = [](std::initializer_list<int> rest) {
     std::string payload = {5, 1};
@@ -327,7 +327,7 @@ TEST_CASE("an invalid change is refused by both the sender and the receiver") {
   CHECK(change({3, 1, 'a', 1, 0, 0}).find("a value or a key") != std::string::npos);
 }
 
-TEST_CASE("forwarded requests must be valid, and fit into one log entry") {
+TEST_CASE("a ForwardCall is refused if its requests are invalid or exceed one log entry") {
   const auto is_valid = [](std::vector<ticket::Request> requests, std::uint64_t number = 1) {
     return check(ForwardCall{std::move(requests), 0, {9, number, raft::Term(1)}}).ok();
   };
@@ -368,7 +368,7 @@ TEST_CASE("an invalid query is refused by both the sender and the receiver") {
         "sequence_count is above 16384");
   CHECK(why(ticket::Lookup{std::vector<std::string>(257, name)}).empty());
   CHECK(why(ticket::Lookup{std::vector<std::string>(258, name)}) ==
-        "the names are longer than 65536 bytes together");
+        "the total length of the names exceeds 65536 bytes");
   CHECK(why(ticket::Listing{name, name, ticket::kMaxListed}).empty());
   CHECK(why(ticket::Listing{name + "x", "", 1}) == "prefix is longer than 255 bytes");
   CHECK(why(ticket::Listing{"", name + "x", 1}) == "after is longer than 255 bytes");
@@ -390,7 +390,7 @@ TEST_CASE("an invalid query is refused by both the sender and the receiver") {
   CHECK(query({1, 0, 2, 0, 0, 0xe9, 7}).find("limit is 1001") != std::string::npos);
 }
 
-TEST_CASE("long names are refused, and long human-readable messages are truncated") {
+TEST_CASE("an overlong name is refused, but an overlong error message is truncated") {
   const auto named = [](std::size_t bytes) {
     return check(ChangeCall{ticket::Kind::kTake, std::string(bytes, 'x'), 1, "", 0});
   };
@@ -447,7 +447,7 @@ QueryReply answer_of(std::size_t names, std::size_t bytes) {
   return {raft::Index(kNumberEnd - 1), {names, {std::string(bytes, 'x'), ~0ull}}, true};
 }
 
-TEST_CASE("the longest queries and their answers fit into their frames") {
+TEST_CASE("the longest query and the longest answer each fit into a frame") {
   const ticket::Lookup lookup{std::vector<std::string>(ticket::kMaxLookupNames, "abcd")};
   CHECK(payload_of(Request{~0ull, QueryCall{lookup, true, ~0ull}}).size() <= kClientBytesMax);
   const std::size_t looked_up =
@@ -460,7 +460,7 @@ TEST_CASE("the longest queries and their answers fit into their frames") {
   Writer writer(too_long);
   const QueryReply beyond = answer_of(ticket::kMaxListed + 1, ticket::kMaxNameBytes);
   fields(writer, beyond);
-  CHECK(writer.fault() == "the names are longer than 255000 bytes together");
+  CHECK(writer.fault() == "the total length of the names exceeds 255000 bytes");
 }
 
 }  // namespace

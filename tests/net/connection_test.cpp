@@ -77,7 +77,7 @@ TEST_CASE("a connection breaks if the peer acknowledges no data for too long") {
   CHECK(bench.handler->broken.size() == 1);
 }
 
-TEST_CASE("a connection also times out if unacknowledged data is only in the kernel's buffer") {
+TEST_CASE("a connection times out even if all unacknowledged data is in the kernel's buffer") {
   Bench bench;
   for (int i = 0; i < 100 && unacknowledged_bytes(bench.connection->socket()) == 0; ++i) {
     bench.queue(2000);

@@ -46,7 +46,7 @@ TEST_CASE("messages arrive complete, in order, and with the right sender and rec
   CHECK(a.unreachable.empty());
 }
 
-TEST_CASE("every type of Raft message and the member status arrive unchanged") {
+TEST_CASE("Raft messages of every type, and status messages, arrive unchanged") {
   asio::io_context loop;
   TestNode a(loop, 1);
   TestNode b(loop, 2);
@@ -83,7 +83,7 @@ TEST_CASE_FIXTURE(DialedTwice,
   }));
 }
 
-TEST_CASE("the handshake names both members, the dialer's addresses and the lane") {
+TEST_CASE("the handshake carries both member ids, the dialer's addresses and the lane") {
   asio::io_context loop;
   TestNode a(loop, 1);
   TestNode b(loop, 2);
@@ -249,7 +249,7 @@ TEST_CASE("the dial backoff for a peer ends as soon as that peer connects to thi
   BareListener nobody(loop);
   TestNode b(loop, 2);
   TestNode a(loop, 1, long_backoff);
-  // This listener accepts connections and closes them without a reply, so each attempt fails.
+  // Each attempt fails, because the test closes the accepted connections without a reply.
   a.transport().set_peers({{b.id(), address_of(nobody.port())}});
   for (int failures = 0; failures < 8; ++failures) {
     std::optional<BareSocket> accepted;
@@ -262,7 +262,7 @@ TEST_CASE("the dial backoff for a peer ends as soon as that peer connects to thi
   CHECK(Clock::now() - before < std::chrono::milliseconds(500));
 }
 
-TEST_CASE("a peer that moved is dialed at its new address, and a removed one is disconnected") {
+TEST_CASE("set_peers() redials a peer that has moved, and disconnects a removed peer") {
   asio::io_context loop;
   TestNode a(loop, 1);
   TestNode old_node(loop, 2);

@@ -137,7 +137,7 @@ TEST_CASE("memory is allocated only for received bytes, whatever length a header
   CHECK(decoder.capacity() < 4000);
 }
 
-TEST_CASE("a long stream needs little memory, and the memory of a large frame is released") {
+TEST_CASE("the decoder's buffer stays small, and shrinks again after a large frame") {
   raft::AppendRequest large;
   large.term = raft::Term(1);
   large.entries = {{raft::Index(1), raft::Term(1), raft::EntryType::kCommand,

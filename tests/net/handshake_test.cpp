@@ -47,13 +47,13 @@ TEST_CASE("a dialer keeps retrying even after a permanent refusal") {
       run_until(loop, [&] { return a.refusals.size() == 6; }));
   const Clock::time_point began = Clock::now();
   REQUIRE(run_until(loop, [&] { return a.refusals.size() == 12; }));
-  // Six more attempts must take at least six minimum pauses. The upper bound is twice the expected
-  // maximum, because the machine may be busy.
+  // Each of the six further attempts must wait at least the minimum backoff. The upper bound is
+  // twice the expected maximum, because the machine may be busy.
   CHECK(Clock::now() - began >= 6 * to_duration(kElectionTimeout) / 5);
   CHECK(Clock::now() - began < 6 * to_duration(kElectionTimeout));
 }
 
-TEST_CASE("the reason why a peer is unreachable is available until it connects") {
+TEST_CASE("the transport reports why a peer is unreachable, until the peer is connected") {
   asio::io_context loop;
   TestNode a(loop, 1);
   TestNode b(loop, 2);
@@ -70,7 +70,7 @@ TEST_CASE("the reason why a peer is unreachable is available until it connects")
   CHECK(a.transport().unreachable(there.id).empty());
 }
 
-TEST_CASE("a node without an identity refuses all connections because it is starting") {
+TEST_CASE("a node that has no identity yet refuses connections with kStarting") {
   asio::io_context loop;
   TestNode a(loop, 1);
   TestNode known(loop, 2);
@@ -129,7 +129,7 @@ TEST_CASE("a dialer reconnects if its handshake is not answered") {
   CHECK(run_until(loop, [&] { return a.ready(); }));
 }
 
-TEST_CASE("the first message must be a handshake, and a second handshake is refused") {
+TEST_CASE("a connection must begin with exactly one handshake") {
   asio::io_context loop;
   TestNode node(loop, 2);
   for (const std::string first : {"VoteRequest", "MemberStatus", "Request Change",
@@ -210,7 +210,7 @@ TEST_CASE("malformed data closes only its own connection") {
   CHECK(b.transport().counters().accepted_connections == 1);
 }
 
-TEST_CASE("frames before a malformed one are processed, later ones are not") {
+TEST_CASE("frames are processed only up to the first malformed one") {
   asio::io_context loop;
   TestNode b(loop, 2);
   Hello hello = b.hello();

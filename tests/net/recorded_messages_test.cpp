@@ -79,7 +79,7 @@ TEST_CASE("the encoding of a message never changes within a protocol version") {
   }
 }
 
-TEST_CASE("every message is recorded for the current protocol version") {
+TEST_CASE("every message type has a recorded sample for the current protocol version") {
   const path folder = folder_of(kProtocolVersion);
   std::string missing;
   for (const Sample& each : samples()) {

@@ -47,7 +47,7 @@ TEST_CASE("the first cluster key is used for dialing, and every listed key is ac
   CHECK_FALSE(secured(Mode::kRequire, fresh).takes(identity(old)));
 }
 
-TEST_CASE("the error quotes and truncates the explanation that follows a TLS alert") {
+TEST_CASE("a peer's explanation after a TLS alert is quoted and truncated in the error") {
   std::string received("\x15\x03\x03\x00\x02\x02\x28", 7);
   CHECK(words_behind_alert(received).empty());
   std::string refusal = received;

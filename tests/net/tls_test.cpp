@@ -95,7 +95,7 @@ TEST_CASE("a member with a different cluster key is refused, and the error names
   CHECK(nodes.b.hellos.empty());
 }
 
-TEST_CASE("switching to TLS and back, step by step, loses no call and no connection") {
+TEST_CASE("no calls or connections are lost while members switch to TLS and back") {
   const std::string key = tls::new_cluster_key();
   TwoNodes nodes({}, {});
   REQUIRE(nodes.connect());
@@ -172,7 +172,7 @@ TEST_CASE("a member's certificate must match its host and be allowed by --peer-n
   CHECK(wrong_host.a.refusals[0].message.find(
             "is for client.example, but the member's address is 127.0.0.1") != std::string::npos);
   CHECK(wrong_host.b.transport().unreachable(wrong_host.a.id()) ==
-        "its certificate is for client.example, not for 127.0.0.1");
+        "the peer's certificate is for client.example, not for 127.0.0.1");
   CHECK(wrong_host.b.hellos.empty());
 
   TwoNodes elsewhere(good, certified("IP:127.0.0.1", {"*.tickets.example"}));

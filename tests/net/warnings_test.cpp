@@ -65,7 +65,7 @@ TEST_CASE("the first warning of each kind is always logged") {
   CHECK(log.take().back() == "and lost");
 }
 
-TEST_CASE("only a limited number of different kinds of warnings is logged") {
+TEST_CASE("at most kKindsMax kinds of warnings are logged per time window") {
   Log log;
   Warnings warnings;
   const Clock::time_point now = Clock::now();

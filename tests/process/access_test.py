@@ -153,7 +153,8 @@ class ClientCertificates(ProcessTest):
         with self.assertRaisesRegex(NotConnected, "alert unsupported certificate"):
             curl("--cacert", self.server.file, "--cert", self.for_servers.file, "--key",
                  self.for_servers.key, f"https://{self.node.http}/seq/a")
-        self.node.wait_line("rejecting 127.0.0.1 .*: its certificate is not for clients: see ")
+        self.node.wait_line("rejecting 127.0.0.1 .*: "
+                            "the peer's certificate is not for clients: see ")
 
     @unittest.skipIf(NO_KAZOO, NO_KAZOO)
     def test_kazoo_is_identified_by_its_certificate(self):

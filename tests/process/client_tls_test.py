@@ -201,8 +201,8 @@ class Clients(ProcessTest):
         with socket.create_connection((node.host, node.zookeeper_port)) as client:
             client.sendall(b"ruok")
             self.assertEqual(b"", client.recv(1))
-        node.wait_line(rf"rejecting 127.0.0.1 on port {node.zookeeper_port}: it speaks plain text, "
-                       "but --client-tls requires TLS on this port")
+        node.wait_line(rf"rejecting 127.0.0.1 on port {node.zookeeper_port}: the client speaks "
+                       "plain text, but --client-tls requires TLS on this port")
 
     def test_old_versions_of_tls_are_refused(self):
         node = self.cluster.leader()
@@ -232,7 +232,7 @@ class Clients(ProcessTest):
             self.addCleanup(client.close)
             client.sendall(hello)
         self.assertEqual(200, self.connect(node).request("GET", "/livez").status)
-        self.assertIsNone(node.log.find("it did not finish the TLS handshake", since))
+        self.assertIsNone(node.log.find("the client did not finish the TLS handshake", since))
 
 
 class Taker(threading.Thread):
@@ -321,8 +321,8 @@ class Switching(ProcessTest):
         node = self.new_cluster(1)[1]
         with self.assertRaisesRegex(NotConnected, "wrong version number"):
             curl(https(node))
-        node.wait_line("rejecting 127.0.0.1 on port .*it speaks TLS, but this port does not: set "
-                       "--tls-cert")
+        node.wait_line("rejecting 127.0.0.1 on port .*the client speaks TLS, but this port does "
+                       "not: set --tls-cert")
         self.assertEqual(1, value(node, "ticketd_connections_refused_total", protocol="http",
                                   reason="tls"))
         self.assertEqual(1, ticket(node))

@@ -276,7 +276,7 @@ class Certificates(PeerTls):
         file, key = clients.issue("web")
         answer = ticketd("next", "--peer", cluster[1].peer, "--peer-cert", file, "--peer-key", key,
                          "--peer-ca", self.members.file)
-        self.assert_exit(1, answer, "it does not trust the issuer of our certificate: "
+        self.assert_exit(1, answer, "the peer does not trust the issuer of our certificate: "
                                     f"{file} is for .*, issued by /CN=Clients, and valid from ")
 
     def test_certificates_and_their_authority_are_replaced_while_the_cluster_runs(self):
@@ -322,11 +322,11 @@ class Certificates(PeerTls):
         file, key = self.members.issue("expired", begins=-3, ends=-2)
         answer = ticketd("next", "--peer", cluster[1].peer, "--peer-cert", file, "--peer-key", key,
                          "--peer-ca", self.members.file)
-        self.assert_exit(1, answer, "it considers our certificate expired; check its clock: "
+        self.assert_exit(1, answer, "the peer considers our certificate expired; check its clock: "
                                     f"{file} is for .* to .*; the time here is ")
         # The error must not suggest an option, because no option is missing.
         self.assertNotIn("--", answer.err)
-        cluster[1].wait_line("refused the connection from .*: its certificate expired at ")
+        cluster[1].wait_line("refused the connection from .*: the peer's certificate expired at ")
 
 
 if __name__ == "__main__":

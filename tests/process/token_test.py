@@ -78,13 +78,14 @@ class Commands(ProcessTest):
         unknown = self.cluster.directory / "unknown"
         unknown.write_text(ticketd("token", "unknown").out, "ascii")
         self.assert_exit(1, self.ask("next a", "unknown"),
-                         "unknown token: check that its hash is in the nodes' --access file")
+                         "unknown token: check that the token's hash is in the nodes' "
+                         "--access file")
         unknown.write_text("password", "ascii")
         self.assert_exit(1, self.ask("next a", "unknown"),
                          "unknown does not contain a token: `ticketd token NAME` prints one")
         peer = self.cluster[1].peer
         self.assert_exit(1, ticketd("next", "--peer", peer),
-                         "set --cluster-key to its file, or --token-file to a token")
+                         "pass the key file with --cluster-key, or a token with --token-file")
         # The system does not trust the issuer of the certificate.
         self.assert_exit(1, ticketd("next", "--peer", peer, "--token-file",
                                     self.cluster.directory / "take"),
@@ -177,7 +178,7 @@ class PlainText(ProcessTest):
         environment = {"TICKETD_TOKEN": users.secrets["web"]}
         peer = host_and_port(self.ADDRESS, node.raft_port)
         self.assert_exit(1, ticketd("next", "a", "--peer", peer, env=environment),
-                         f"{peer}: .*tokens are sent to other machines only over TLS, .*: start "
+                         f"{peer}: .*the token must be sent over TLS, so start "
                          "the node with --tls-cert and --access")
         http = host_and_port(self.ADDRESS, node.http_port)
         self.assert_exit(1, ticketd("bench", "--http", http, env=environment),

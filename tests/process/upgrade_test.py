@@ -55,7 +55,8 @@ class Cluster(ProcessTest):
         learner = cluster.add(4)
         learner.join(cluster[1], "--learner", wait=False)
         self.assertEqual(1, learner.wait_exit())
-        learner.wait_line(r"runs an older ticketd, which cannot do that: upgrade it first")
+        learner.wait_line(r"runs an older ticketd that does not support this request: "
+                          "upgrade it first")
         for node_id in (1, 2, 3):
             self.assertEqual(0, cluster[node_id].stop())
             cluster[node_id].program = TICKETD

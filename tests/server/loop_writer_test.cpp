@@ -156,7 +156,7 @@ TEST_CASE_FIXTURE(Fixture,
   CHECK(done == std::vector<std::string>{"saved"});
 }
 
-TEST_CASE_FIXTURE(Fixture, "alarms fire on another thread") {
+TEST_CASE_FIXTURE(Fixture, "an alarm does not run on the thread that set it") {
   LoopWriter writer(loop);
   std::promise<std::thread::id> rang;
   writer.set_alarm(microseconds(1), [&] { rang.set_value(std::this_thread::get_id()); });

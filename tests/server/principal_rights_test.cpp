@@ -105,7 +105,7 @@ TEST_CASE("a permission applies only to the sequences that it names") {
   CHECK(user.ask(net::QueryCall{ticket::Lookup{{"a", "b"}}, false, 0}) != "may");
 }
 
-TEST_CASE("the permission for locks applies only to the locks that it names") {
+TEST_CASE("a lock permission applies only to locks that match its patterns") {
   const User user("lock:a*,b");
   for (const std::string name : {"ab", "c"}) {
     for (const lock::Request& request : std::vector<lock::Request>{
@@ -120,14 +120,14 @@ TEST_CASE("the permission for locks applies only to the locks that it names") {
   CHECK(user.ask(call_of(lock::List{"b", ""})) != "may");
 }
 
-TEST_CASE("a caller over TLS needs a valid token, and new access rules apply immediately") {
+TEST_CASE("a TLS caller needs a token that the current access rules accept") {
   const User user("observe");
   for (const std::string& token : {std::string(), access::new_token()}) {
     CHECK_FALSE(rights_by(user.guard)({"127.0.0.1", token, true}).ok());
   }
   user.guard->install(*access::parse_rules("* - take", "access"));
   CHECK(user.ask(net::StatusCall{}) ==
-        "unknown token: check that its hash is in the nodes' --access file");
+        "unknown token: check that the token's hash is in the nodes' --access file");
 }
 
 TEST_CASE(

@@ -102,7 +102,7 @@ TEST_CASE("a changed file is reloaded, and an unchanged one is not read again") 
   CHECK(reloads.counts().at("pair").done == 1);
 }
 
-TEST_CASE("a pair of files is reloaded only when both files match") {
+TEST_CASE("two related files are reloaded only when they are consistent with each other") {
   FilePair pair;
   Reloads reloads(kSoon);
   REQUIRE(pair.watch(reloads));
@@ -132,8 +132,8 @@ TEST_CASE("each explicit reload reports its error, even if the previous one fail
   {
     std::atomic<int> loads = 0;
     Reloads reloads(std::chrono::hours(1));
-    // The second load fails differently, although the file looks unchanged. This happens after a
-    // chmod, which does not change the modification time.
+    // The second load fails with a different error, although the file looks unchanged. This happens
+    // after a chmod, which does not change the modification time.
     reloads.replace("keys", {"/dev/null"}, notifying([&]() -> Status {
                       return Error{++loads == 1 ? "no permission" : "no key"};
                     }));

@@ -38,11 +38,11 @@ TEST_CASE("an authority cannot be trusted for both members and clients, even in 
   options.peer_names = {"*.tickets.example"};
   CHECK(authorities.set_members(members, options));
   CHECK(authorities.set_clients(tls::read_authorities(copy)));
-  // Dropping --peer-names is refused, because the same authority is now trusted for clients.
+  // Members and clients now share an authority, so --peer-names can no longer be removed.
   CHECK(error_of(authorities.set_members(members, kNothing)).starts_with(expected));
 }
 
-TEST_CASE("the CAs of members and clients are refused if one has signed the other") {
+TEST_CASE("members and clients cannot use two CAs if one CA has signed the other") {
   const tls::Authority shop("Shop CA");
   const tls::Authority below("Tickets CA", &shop);
   for (const bool members_below : {false, true}) {

@@ -60,7 +60,7 @@ class Client {
     auto kept = std::make_shared<std::string>(std::move(bytes));
     ++sending_;
     asio::async_write(*socket_, asio::buffer(*kept),
-                      // Keeps the socket alive, because a write takes several steps.
+                      // Capture the socket, so that it lives until the write completes.
                       [this, kept, socket = socket_, alive = std::weak_ptr(alive_)](
                           const asio::error_code&, std::size_t) {
                         if (!alive.expired()) {

@@ -88,7 +88,7 @@ struct Fixture {
 };
 
 TEST_CASE_FIXTURE(Fixture,
-                  "without an idle timeout a quiet connection releases memory, but stays open") {
+                  "with no idle timeout, an idle connection stays open but frees its buffers") {
   REQUIRE(Limits().idle_time.count() == 0);
   server->start();
   Client client(loop, server->port());
@@ -207,7 +207,7 @@ TEST_CASE("a slow client is disconnected only if it stops reading") {
   loop.poll();
 }
 
-TEST_CASE("clients above the limit are disconnected even if the protocol has no error message") {
+TEST_CASE("an excess client is disconnected even if the protocol cannot send it an error") {
   asio::io_context loop{1};
   {
     EchoServer server(loop, {.connections = 1});

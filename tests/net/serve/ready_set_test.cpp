@@ -52,7 +52,7 @@ struct Set {
   std::shared_ptr<ReadySet> set;
 };
 
-TEST_CASE("a listener gets one event for each change of its socket") {
+TEST_CASE("each change in a socket's readiness is reported once") {
   Set set;
   Pair pair;
   Listener member;

@@ -1,4 +1,4 @@
-// Clients that use TLS, and clients that should but do not.
+// Client ports with TLS, and how they treat both TLS and plain-text clients.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -228,7 +228,7 @@ TEST_CASE_FIXTURE(Secured, "messages that are sent together do not share a TLS r
   CHECK(received == all);
 }
 
-TEST_CASE_FIXTURE(Secured, "discarding a client's answers resets its connection") {
+TEST_CASE_FIXTURE(Secured, "discard() drops unsent responses and resets the connection") {
   server->start();
   Client client(loop, server->port(), false);
   client.send("begin\n");
@@ -268,7 +268,7 @@ TEST_CASE_FIXTURE(Secured, "a plain-text client is told that TLS is required") {
   CHECK(after.wait_for_end());
   CHECK(after.received == "speak TLS");
   CHECK(server->refusals().tls == 1);
-  // A plain-text connection from before TLS became required keeps working.
+  // A plain-text connection keeps working if it was opened before TLS became required.
   before.send("c\n");
   CHECK(before.wait_for("c\n"));
 }
@@ -277,7 +277,7 @@ TEST_CASE_FIXTURE(Secured, "a TLS client is told immediately that the port does 
   server->start();
   TlsClient client(loop, server->port(), dialer);
   CHECK(client.until([&] { return !client.status; }));
-  CHECK(client.status.error().message == "it does not speak TLS");
+  CHECK(client.status.error().message == "the peer does not speak TLS");
   CHECK(server->refusals().tls == 1);
 }
 
@@ -332,7 +332,7 @@ TEST_CASE("at the handshake limit, a new client waits until another handshake en
   CHECK(slots.count() == 3);
 }
 
-TEST_CASE("silent clients do not delay a client from a different address") {
+TEST_CASE("stalled handshakes from one address do not delay clients at other addresses") {
   Secured secured({}, 4);
   secured.speak_tls();
   secured.server->start();
@@ -377,7 +377,7 @@ TEST_CASE_FIXTURE(Secured, "the handshakes of disconnected clients are dropped")
   CHECK(client.wait_for("x\n"));
 }
 
-TEST_CASE("an idle connection is closed with a TLS notification") {
+TEST_CASE("the server sends a TLS close message when it closes an idle connection") {
   // Leave enough time for the handshake, which is slow under ThreadSanitizer.
   Secured secured({.idle_time = std::chrono::milliseconds(1000)});
   secured.speak_tls();

@@ -57,11 +57,11 @@ TEST_CASE_FIXTURE(Clients, "many clients from one address do not block a client 
   for (const char name : {'a', 'b', 'c', 'd'}) come(kHere, name);
   come(kThere, 'T');
   CHECK(came == "abT");
-  // One slot is free, but U must wait, because its address already holds a slot.
+  // One slot is free, but client 'U' must wait, because its address already holds a slot.
   come(kThere, 'U');
   CHECK(came == "abT");
   std::swap(taken.front(), taken.back());
-  first_leaves();  // releases the slot of client T
+  first_leaves();  // releases the slot of client 'T'
   CHECK(came == "abTU");
 }
 

@@ -55,7 +55,7 @@ TEST_CASE_FIXTURE(Fixture, "a slow request is logged with a breakdown of its tim
       "applied 0\n");
 }
 
-TEST_CASE_FIXTURE(Fixture, "reads and forwarded requests are logged with their total time only") {
+TEST_CASE_FIXTURE(Fixture, "for a read or a forwarded request, only the total time is logged") {
   slow.tell(request(Operation::kRead));
   CHECK(log.str() == "slow read of \"invoices\" over http from 10.0.0.7: 808 ms\n");
   answering = nullptr;
@@ -89,7 +89,7 @@ TEST_CASE_FIXTURE(Fixture, "after ten slow requests in a second, further ones ar
   loop.run();
   const std::string lines = log.str();
   CHECK(std::count(lines.begin(), lines.end(), '\n') == 11);
-  CHECK(lines.ends_with("7 more slow requests in this second\n"));
+  CHECK(lines.ends_with("7 more slow requests in the last second were not logged\n"));
   slow.tell(request());
   CHECK(log.str().size() > lines.size());
 }

@@ -72,12 +72,12 @@ TEST_CASE("a different cluster key is refused, and both errors name the keys") {
   pair.carry();
   CHECK_FALSE(pair.is_open());
   REQUIRE_FALSE(pair.dialed.status);
-  CHECK(pair.dialed.status.error().message == "it has the cluster key " + theirs.identities() +
-                                                  ", which is not in ours.key (" +
-                                                  ours.identities() + ")");
+  CHECK(pair.dialed.status.error().message ==
+        "the peer has the cluster key " + theirs.identities() + ", which is not in ours.key (" +
+            ours.identities() + ")");
   REQUIRE_FALSE(pair.dialer.status);
   CHECK(pair.dialer.status.error().message ==
-        "it does not have the cluster key in theirs.key (" + theirs.identities() + ")");
+        "the peer does not have the cluster key in theirs.key (" + theirs.identities() + ")");
 }
 
 TEST_CASE("a cluster key can be replaced in three steps, during which nodes can always connect") {
@@ -108,7 +108,7 @@ TEST_CASE("a peer without the cluster key is refused, even if it has a certifica
   Pair stranger_dials(keyed, certified, "a.example");
   stranger_dials.carry();
   REQUIRE_FALSE(stranger_dials.dialed.status);
-  CHECK(stranger_dials.dialed.status.error().message == "it has no cluster key");
+  CHECK(stranger_dials.dialed.status.error().message == "the peer has no cluster key");
   Pair stranger_answers(certified, keyed, "a.example");
   stranger_answers.carry();
   CHECK_FALSE(stranger_answers.dialer.status);
@@ -136,11 +136,11 @@ TEST_CASE("the peer port shows the client-facing certificate to callers without 
     elsewhere.dialed.channel = Channel::accept(port, clients);
     elsewhere.carry();
     CHECK(elsewhere.dialer.status.error().message ==
-          "its certificate is for a.example, not for b.example");
+          "the peer's certificate is for a.example, not for b.example");
   }
 }
 
-TEST_CASE("the peer port distinguishes members from clients without a key") {
+TEST_CASE("the peer port can tell whether a connection is from a member or a keyless client") {
   Authority authority("Shop CA");
   const auto clients = *Context::for_clients({authority.issue({"DNS:a.example"}), "", ""});
   const auto caller = *Context::for_callers(authority.file());
@@ -162,7 +162,7 @@ TEST_CASE("the peer port distinguishes members from clients without a key") {
   member.carry();
   REQUIRE_FALSE(member.dialed.status);
   CHECK(member.dialed.status.error().message ==
-        "it speaks TLS, but this port does not: set --cluster-key");
+        "the peer speaks TLS, but this port does not: set --cluster-key");
 }
 
 TEST_CASE("a certificate must name the host that was dialed") {
@@ -183,13 +183,12 @@ TEST_CASE("a certificate must name the host that was dialed") {
     pair.carry();
     REQUIRE_FALSE(pair.dialer.status);
     CHECK(pair.dialer.status.error().message ==
-          "its certificate is for a.example, *.b.example, 10.0.0.7, not for " + host);
+          "the peer's certificate is for a.example, *.b.example, 10.0.0.7, not for " + host);
     CHECK_FALSE(pair.dialed.channel->is_open());
   }
 }
 
-TEST_CASE(
-    "the error names the date of an expired certificate, and the issuer of an untrusted one") {
+TEST_CASE("the error says whether a certificate is outdated or has an untrusted issuer") {
   Authority ours("Shop CA");
   Authority theirs("Stranger CA");
   const auto good = members(ours, ours.issue({"DNS:a.example"}));
@@ -199,16 +198,16 @@ TEST_CASE(
     return pair.dialer.status ? "" : pair.dialer.status.error().message;
   };
   CHECK(refused(members(ours, ours.issue({"DNS:a.example", -3, -2})))
-            .starts_with("its certificate expired at 20"));
+            .starts_with("the peer's certificate expired at 20"));
   CHECK(refused(members(ours, ours.issue({"DNS:a.example", 2, 3})))
-            .starts_with("its certificate is not valid before 20"));
+            .starts_with("the peer's certificate is not valid before 20"));
   CHECK(refused(members(theirs, theirs.issue({"DNS:a.example"}))) ==
-        "its certificate was issued by /CN=Stranger CA, which is not in " + ours.file());
+        "the peer's certificate was issued by /CN=Stranger CA, which is not in " + ours.file());
   Pair pair(good, members(ours, theirs.issue({"DNS:a.example"})), "a.example");
   pair.carry();
   REQUIRE_FALSE(pair.dialed.status);
-  CHECK(
-      pair.dialed.status.error().message.starts_with("its certificate was issued by /CN=Stranger"));
+  CHECK(pair.dialed.status.error().message.starts_with(
+      "the peer's certificate was issued by /CN=Stranger"));
 }
 
 TEST_CASE("if the other side refuses our certificate, the error describes that certificate") {
@@ -227,9 +226,9 @@ TEST_CASE("if the other side refuses our certificate, the error describes that c
   };
   const std::pair<std::string, std::string> refused[] = {
       {ours.issue({"DNS:a.example", -3, -2}),
-       "it considers our certificate expired; check its clock"},
-      {ours.issue({"DNS:a.example", 2, 3}), "it rejects our certificate"},
-      {theirs.issue({"DNS:a.example"}), "it does not trust the issuer of our certificate"}};
+       "the peer considers our certificate expired; check its clock"},
+      {ours.issue({"DNS:a.example", 2, 3}), "the peer rejects our certificate"},
+      {theirs.issue({"DNS:a.example"}), "the peer does not trust the issuer of our certificate"}};
   for (const auto& each : refused) {
     const std::string& complaint = each.second;
     CAPTURE(complaint);
@@ -247,7 +246,7 @@ TEST_CASE("if the other side refuses our certificate, the error describes that c
   without.carry();
   REQUIRE_FALSE(without.dialer.status);
   CHECK(without.dialer.status.error().message ==
-        "it requires a certificate from us, but we sent none");
+        "the peer requires a certificate from us, but we sent none");
   CHECK_FALSE(without.dialer.channel->is_refused());
 }
 
@@ -268,7 +267,7 @@ TEST_CASE("a client shows its certificate to a server that asks for one") {
   CHECK(no_key.error().message.ends_with("contains no private key in PEM format: append the key"));
 }
 
-TEST_CASE("a member may dial with a server certificate, but a client may not") {
+TEST_CASE("a server certificate can authenticate a dialing member, but not a client") {
   Authority authority("Shop CA");
   const std::string for_servers = authority.issue({"DNS:a.example"});
   Authority::Wanted wanted{"DNS:a.example"};
@@ -283,7 +282,7 @@ TEST_CASE("a member may dial with a server certificate, but a client may not") {
   refused.carry();
   REQUIRE_FALSE(refused.dialed.status);
   CHECK(refused.dialed.status.error().message ==
-        "its certificate is not for clients: see its (extended) key usage");
+        "the peer's certificate is not for clients: see its key usage extensions");
   CHECK_FALSE(refused.dialer.status);
   // A member may present a server certificate when it dials, because public authorities no longer
   // issue client certificates.
@@ -297,7 +296,7 @@ TEST_CASE("a member may dial with a server certificate, but a client may not") {
   impostor.carry();
   REQUIRE_FALSE(impostor.dialer.status);
   CHECK(impostor.dialer.status.error().message ==
-        "its certificate is not for servers: see its (extended) key usage");
+        "the peer's certificate is not for servers: see its key usage extensions");
 }
 
 TEST_CASE("a certificate's common name is ignored, even if the certificate has no DNS name") {
@@ -329,7 +328,7 @@ TEST_CASE("plain text and damaged records close the channel with an error") {
     std::string to_send;
     const Status status = channel->open(text, plain, to_send);
     REQUIRE_FALSE(status);
-    CHECK(status.error().message == "it does not speak TLS");
+    CHECK(status.error().message == "the peer does not speak TLS");
   }
   Pair pair(context, context, "a.example");
   pair.carry();

@@ -61,13 +61,13 @@ TEST_CASE("`ticketd remove` is suggested for a silent voter that is not on the -
   CHECK(replaced_note(merged_members(view)).empty());
 }
 
-TEST_CASE("a learner that lacks the newest numbers is reported") {
+TEST_CASE("the status warns about a learner that is out of date") {
   StatusView view = healthy();
   change(view, 2, [](net::MemberView& member) { member.member.voter = false; });
   CHECK(attention(view, kNow).empty());
   change(view, 2, [](net::MemberView& member) { member.last_heard_us = 40'000'000; });
   CHECK(attention(view, kNow) ==
-        Notes{"node 3 silent for 40 s: this learner does not have the latest numbers"});
+        Notes{"node 3 silent for 40 s: this learner's copy of the data is out of date"});
 }
 
 TEST_CASE("a member that is low on space is reported, with advice on what to do") {
@@ -93,7 +93,7 @@ TEST_CASE("the status warns if a running cluster's options still allow founding 
   CHECK(founding_note(view).empty());
 }
 
-TEST_CASE("a missing backup is reported, and so is one that is two days old") {
+TEST_CASE("the status warns if there is no backup from the last two days") {
   CHECK(attention(healthy(), kNow + 47UL * 3600 - 1).empty());
   CHECK(attention(healthy(), kNow + 47UL * 3600) ==
         Notes{"the last backup was made 2 d ago: run `ticketd backup FILE`"});
@@ -131,7 +131,7 @@ TEST_CASE("an unfinished upgrade is reported") {
   StatusView view = healthy();
   view.node.log_format = 3;
   CHECK(attention(view, kNow) ==
-        Notes{"all members support 4: run `ticketd upgrade` to activate it"});
+        Notes{"all members support log format 4: run `ticketd upgrade` to activate it"});
 }
 
 }  // namespace

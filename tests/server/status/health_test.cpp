@@ -43,13 +43,13 @@ TEST_CASE("a cluster with all voters up is healthy, and reports how many of them
   CHECK(sentence(cluster_of(5)) == "healthy: 5 of 5 voters, may lose 2");
 }
 
-TEST_CASE("a cluster that is not open yet is not healthy") {
+TEST_CASE("a cluster is not healthy while it waits for its initial members") {
   StatusView view = cluster_of(2);
   view.leader->closed = "2 of 3 initial members have joined";
   CHECK(fault(view) == "not open yet: 2 of 3 initial members have joined");
 }
 
-TEST_CASE("the health report names a silent voter, and says how many more nodes may be lost") {
+TEST_CASE("if a voter is silent, the health report says how many more nodes may fail") {
   StatusView three = cluster_of(3);
   three.leader->members[2].last_heard_us = 40'900'000;
   CHECK(fault(three) == "at risk, one more failure stops the cluster: node 3 silent for 40 s");
@@ -62,7 +62,7 @@ TEST_CASE("the health report names a silent voter, and says how many more nodes 
         "for 40 s");
 }
 
-TEST_CASE("an unreachable voter is reported even before it counts as silent") {
+TEST_CASE("a voter that refuses connections is reported immediately") {
   StatusView view = cluster_of(3);
   view.leader->members[1].unreachable = "Connection refused";
   CHECK(fault(view) == "at risk, one more failure stops the cluster: node 2 cannot be reached");

@@ -23,7 +23,7 @@ bool contains(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
 }
 
-TEST_CASE("without held locks, the HTML has only a placeholder and the text omits locks") {
+TEST_CASE("the status shows no table of locks if no lock is held") {
   const Page page = page_with({}, 0);
   CHECK(contains(html_of(page), "<div id=\"locks\" data-live></div>"));
   CHECK_FALSE(contains(status_text(page.view), "lock"));

@@ -84,7 +84,7 @@ TEST_CASE("values from other members are escaped") {
   CHECK_FALSE(has(html_of(hostile), "<img"));
 }
 
-TEST_CASE("the size of a page is limited, so a list of long names continues on the next page") {
+TEST_CASE("a list of long sequence names is split across pages to limit the page size") {
   Page full = page();
   const auto add = [&](std::size_t bytes, char letter) {
     const std::string number = std::to_string(1'000 + full.sequences.size());

@@ -24,12 +24,12 @@ net::TlsReport at(Mode mode, std::string keys = "ticketd-00000001", bool settled
 
 }  // namespace
 
-TEST_CASE("no TLS steps are shown for a cluster that does not use TLS") {
+TEST_CASE("no TLS migration advice is shown for a cluster that does not use TLS") {
   CHECK(tls_steps({}).empty());
   CHECK(tls_steps(members({net::TlsReport{}, std::nullopt})).empty());
 }
 
-TEST_CASE("if all members have reached the same TLS step, the next step is shown") {
+TEST_CASE("if all members have the same TLS mode, the status suggests the next mode") {
   for (const auto& [mode, next] :
        {std::pair{Mode::kOff, "accept"}, {Mode::kAccept, "prefer"}, {Mode::kPrefer, "require"}}) {
     const std::string steps = tls_steps(members({at(mode), at(mode)}));
@@ -41,7 +41,7 @@ TEST_CASE("if all members have reached the same TLS step, the next step is shown
         "require on all members, with ticketd-00000001; the next step is safe");
 }
 
-TEST_CASE("the status says which member blocks the next TLS step, and why") {
+TEST_CASE("the status says which member blocks the migration to TLS, and why") {
   const std::string wait = "the next step is not safe yet: ";
   const net::TlsReport accepts = at(Mode::kAccept);
   CHECK(tls_steps(members({accepts, accepts, at(Mode::kOff)})) ==

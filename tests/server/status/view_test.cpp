@@ -108,7 +108,7 @@ TEST_CASE("fields that an older leader omits are taken from the local node") {
   CHECK(merged->uptime_us == 5);
 }
 
-TEST_CASE("a member's lag is 0 if it is ahead of the leader's reported last index") {
+TEST_CASE("a member that is ahead of the leader's reported last index has a lag of 0") {
   StatusView view{reply(id(2, 3), Role::kFollower), leader_reply()};
   view.leader->members[1].match_index = Index(120);
   CHECK(merged_members(view)[1].lag == 0);
@@ -208,7 +208,7 @@ TEST_CASE("the status in JSON has the documented fields") {
   }
 }
 
-TEST_CASE("64-bit numbers are exact in JSON, and a missing leader is null") {
+TEST_CASE("the status JSON has exact 64-bit numbers, and null for an unknown leader") {
   StatusView view{reply(id(kHuge, kHuge), Role::kFollower), std::nullopt};
   view.node.leader.reset();
   view.node.commit_index = Index(kHuge);
@@ -270,7 +270,7 @@ role     follower in term 7
 leader   node 1
 health   healthy: 2 of 2 voters, may lose none
 log      commit 98, applied 97, last 100, compacted 10, configuration 5
-format   log format 3; some members cannot read 4 yet
+format   log format 3; some members cannot read format 4 yet
 state    3 sequences, 5 idempotency keys, digest 0000000000001234
 space    12.0 MiB of 1000.0 MiB used, 988.0 MiB free
 load     - tickets/s, p99 - in the last minute
@@ -283,25 +283,26 @@ ID  ROLE      SUFFRAGE  PEER            HTTP            REDIS           DURABILI
 )");
 }
 
-TEST_CASE("the status text shows the active log format, and what blocks a newer one") {
+TEST_CASE("the status text says why a newer log format is not active yet") {
   StatusView view{reply(id(2, 3), Role::kFollower), leader_reply()};
   const auto says = [&view](const std::string& line) {
     return status_text(view).find("\nformat   " + line + "\n") != std::string::npos;
   };
-  CHECK(says("log format 3; some members cannot read 4 yet"));
+  CHECK(says("log format 3; some members cannot read format 4 yet"));
   for (net::MemberView& member : view.leader->members) {
     member.status.emplace();
     member.status->newest_format = 4;
   }
-  CHECK(says("log format 3; all members support 4: run `ticketd upgrade` to activate it"));
+  CHECK(
+      says("log format 3; all members support log format 4: run `ticketd upgrade` to activate it"));
   view.node.log_format = 4;
   CHECK(says("log format 4"));
   view.leader->members[2].status->newest_format = 3;
-  CHECK(says(
-      "log format 4; node 3 cannot read this format: start the newer ticketd on that node again"));
+  CHECK(
+      says("log format 4; node 3 cannot read the active log format: upgrade ticketd on that node"));
 }
 
-TEST_CASE("the uptime is shown in minutes from 2 min, hours from 2 h, and days from 2 d") {
+TEST_CASE("the uptime is shown in the largest unit that gives a value of at least 2") {
   const std::vector<std::pair<std::uint64_t, std::string>> told = {
       {0, "0 s"},    {119, "119 s"},    {120, "2 min"},   {7199, "119 min"},
       {7200, "2 h"}, {172'799, "47 h"}, {172'800, "2 d"}, {8'640'000, "100 d"}};
@@ -312,7 +313,7 @@ TEST_CASE("the uptime is shown in minutes from 2 min, hours from 2 h, and days f
   }
 }
 
-TEST_CASE("the status text reports a missing leader and low space") {
+TEST_CASE("the status text warns if the leader is missing or space is low") {
   StatusView view{reply(id(2, 3), Role::kFollower), std::nullopt};
   CHECK(status_text(view).find("The leader, node 1, did not respond") != std::string::npos);
   view.node.leader.reset();
