@@ -86,7 +86,7 @@ struct Command {
 /// All commands. The most frequent ones are first, because the table is searched linearly.
 std::span<const Command> commands();
 
-/// Returns the permission that the command, or its subcommand, requires.
+/// Returns the permission that is needed to run the command. It may depend on the subcommand.
 std::optional<access::Permission> needed(const Command& command, Arguments arguments);
 
 /// Returns true if the command reveals information about the nodes, or loads a script. A client may
@@ -96,8 +96,8 @@ bool is_for_clients(const Command& command, Arguments arguments);
 /// Returns true for the commands that run_lock_command() carries out.
 bool is_lock_command(const Command& command);
 
-/// Returns the arguments that are keys. Returns no keys if the command's key count is invalid. The
-/// caller must have checked the number of arguments.
+/// Returns the arguments that are keys. The result is empty if the command specifies an invalid
+/// number of keys. The caller must have checked the number of arguments.
 Arguments keys_of(const Command& command, Arguments arguments);
 
 /// Returns nullopt unless the text is a decimal integer.

@@ -120,9 +120,11 @@ std::optional<access::Refusal> Connection::authorize(const Command& command, Arg
 /// Pipelines usually repeat the same request, so this saves parsing each copy.
 void Connection::take_repeats(ticket::Request& request, std::string_view& input) {
   if (!request.key.empty()) {
-    return;  // with an idempotency key, each copy must get the same reply as the first
+    // Do not batch requests with an idempotency key. Their copies are retries, which must get the
+    // same reply as the first request.
+    return;
   }
-  // The copies are not limited by Limits::output_bytes, because each reply is just a number.
+  // Limits::output_bytes need not be checked here, because each reply is only a number.
   const std::size_t room =
       std::min<std::size_t>(connection_.limits().pipeline - pipeline_.size(), ticket::kMaxTimes);
   const std::size_t repeats = parser_.take_repeats(input, room - 1);

@@ -57,8 +57,7 @@ class Connection final : public serve::Protocol, private Clients {
     ~Owner() = default;
   };
 
-  /// `connection` owns this object. If `owner` is destroyed before this object, it must close the
-  /// connection first.
+  /// `connection` owns this object. `owner` must stay valid until the connection is closed.
   Connection(serve::Connection& connection, Owner& owner);
 
   std::uint64_t number() const { return session_.id; }
@@ -87,8 +86,8 @@ class Connection final : public serve::Protocol, private Clients {
   std::string own_line() const override { return describe(); }
   std::string all_lines() const override { return owner_.describe_all(); }
 
-  // `input` is the data after the request. Any copies of the request at the start of `input` may be
-  // removed and handled together with the request.
+  // Starts to handle a request. `input` is the unparsed data that follows it. Identical requests at
+  // the start of `input` may be consumed and handled in the same call.
   void begin(Arguments arguments, std::string_view& input);
   void carry_out(const Command& command, Arguments arguments, std::string_view& input);
   void refuse_asked(const Command& command, std::string_view text);
@@ -166,8 +165,9 @@ class Connection final : public serve::Protocol, private Clients {
   std::uint64_t next_to_ask_ = 0;
   /// True while ask_next() runs. Its loop also handles requests that are added in the meantime.
   bool asking_ = false;
-  /// Number of pending changes and of pending reads. Changes and reads never run concurrently, so
-  /// one counter is always 0, except that find_leader() and transact() increment both.
+  /// Number of pending changes, and number of pending reads. Normally one of the two is 0, because
+  /// changes and reads never run concurrently. find_leader() and transact() increment both in order
+  /// to block all later requests.
   std::size_t changes_ = 0;
   std::size_t reads_ = 0;
 };

@@ -1,8 +1,8 @@
 // MULTI, EXEC, and the commands between them.
 //
-// Clients of Redis Cluster expect a redirect as soon as they queue a command. So within a
-// transaction, only the leader answers ticket commands with QUEUED. Other nodes redirect, unless
-// the connection forwards requests.
+// Redis Cluster clients expect a redirect when they queue a command, not at EXEC. So a follower
+// answers a ticket command inside MULTI with a redirect instead of QUEUED, unless it forwards
+// requests to the leader.
 #include <utility>
 #include <variant>
 
@@ -79,7 +79,8 @@ void Connection::end_transaction(CommandId id) {
   reply([&](ReplyWriter& writer) { transaction->reply(writer); });
 }
 
-/// Permissions were checked when the commands were queued, and may have changed since.
+/// Checks the permissions again at EXEC, because they may have changed since the commands were
+/// queued.
 std::optional<access::Refusal> Connection::authorize(const Transaction& transaction) {
   for (const ticket::Request& request : transaction.requests()) {
     if (auto refusal = principal_.authorize(access::Permission::kTake, {request.sequence}))
@@ -102,7 +103,7 @@ void Connection::on_queued(std::uint64_t place, Transaction& transaction,
   reply_leader(place, leader);
 }
 
-/// Replies with an error to a pipelined EXEC whose transaction has failed in the meantime.
+/// Answers a pending EXEC with an error, because its transaction failed while the EXEC was waiting.
 void Connection::discard(std::uint64_t place) {
   pipeline_.end_as(place, metrics::Outcome::kRefused);
   answer(place, [](ReplyWriter& writer) { writer.error(kDiscarded); });

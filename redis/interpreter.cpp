@@ -22,8 +22,8 @@ namespace {
 /// Lua code that builds the sandbox. It returns the read-only environment for scripts, and the
 /// table of globals that the environment wraps.
 ///
-/// The timer cannot interrupt a C function. So scripts get only C functions whose time is linear in
-/// the memory that they use. unpack and table.insert are written in Lua, because the originals
+/// The timer cannot interrupt a C function. So scripts may call only C functions whose running time
+/// is linear in their memory use. unpack and table.insert are written in Lua, because the originals
 /// overflow or loop with extreme indexes. Without rawset, setmetatable and getfenv, scripts cannot
 /// get around read_only().
 constexpr std::string_view kSandbox = R"lua(
@@ -290,7 +290,7 @@ class Interpreter::State {
       exceeded = {verdict == ScriptTimer::Verdict::kScriptTooSlow
                       ? "ERR the script ran too long (limit: " +
                             std::to_string(kScriptTimeMax.count()) + " ms)"
-                      : "TRYAGAIN slow scripts have used up this node's time for scripts"};
+                      : "TRYAGAIN slow scripts have exceeded this node's time budget"};
     }
     lua_pushnil(lua);
     lua_error(lua);
@@ -344,9 +344,9 @@ class Interpreter::State {
     if (used_bytes_ > live_bytes_ + kGarbageBytesMax) collect();
   }
 
-  /// Runs a full garbage collection, then turns automatic collection off. So a script's garbage
-  /// counts toward its memory limit. Turning it off also avoids a Lua 5.1 bug in which a collection
-  /// during parsing frees a live string.
+  /// Runs a full garbage collection, then turns automatic collection off, so that a script's
+  /// garbage counts toward its memory limit. This also avoids a Lua 5.1 bug, in which a collection
+  /// during parsing frees a string that is still in use.
   void collect() {
     lua_gc(lua_, LUA_GCCOLLECT, 0);
     lua_gc(lua_, LUA_GCSTOP, 0);

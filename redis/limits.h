@@ -28,8 +28,8 @@ struct TransactionLimits {
 inline constexpr std::size_t kScriptBytesMax = 8 * 1024;
 /// Maximum number of scripts in the cache of a node.
 inline constexpr std::size_t kScriptsMax = 500;
-/// Compile budget per second, in scripts of the maximum size. Compile time can be quadratic in the
-/// size, so a script of half the size costs a quarter as much.
+/// Number of maximum-size scripts that may be compiled per second. A script of half that size
+/// counts as a quarter, because compile time can be quadratic in the size.
 inline constexpr std::size_t kLargestScriptsPerSecond = 8;
 /// Maximum memory that one run allocates, including its garbage.
 inline constexpr std::size_t kScriptMemoryBytesMax = 1024 * 1024;

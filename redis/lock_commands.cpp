@@ -137,8 +137,8 @@ Status check_lock_keys(Arguments keys, lock::Draft& draft, access::Principal& pr
     if (!draft.has_room_for(key)) {
       return Error{"ERR a script may use at most " + std::to_string(lock::kStepsMax) + " locks"};
     }
-    // Reading the lock adds it to the draft, so that the has_room_for() check of the next key
-    // counts it.
+    // Read the lock to add it to the draft, so that has_room_for() counts it when the next key is
+    // checked.
     if (keys.size() > 1) draft.owner(key);
   }
   return {};

@@ -14,8 +14,8 @@
 
 namespace ticketd::redis {
 
-/// Never closes idle connections, because Redis clients keep them in pools and do not expect them
-/// to end.
+/// By default, idle connections are never closed, because Redis clients keep them in pools and
+/// expect them to stay open.
 inline serve::Limits default_limits() { return {.idle_time = std::chrono::milliseconds(0)}; }
 
 struct Options {

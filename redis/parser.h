@@ -63,8 +63,8 @@ class Parser {
   Step scan_length(std::string_view text);
   Step scan_data(std::string_view text);
   Step scan_inline(std::string_view text);
-  /// Reads the line that begins at position `at_`, without its newline. Then moves `at_` to the
-  /// next line. `fault` is the error if the line is too long.
+  /// Reads the line at offset `at_` into `line`, without the newline, and advances `at_` to the
+  /// next line. Fails with the message `fault` if the line is too long.
   Step take_line(std::string_view text, std::string_view fault, std::string_view& line);
   Step wrong(std::string message);
   Parsed result(std::string_view text);

@@ -10,7 +10,7 @@ namespace ticketd::redis {
 
 namespace {
 
-/// Maximum size of the reply to an operation on the cluster.
+/// Maximum size of the reply to a cluster operation, such as RAFT.ADDVOTER.
 constexpr std::size_t kOutcomeBytes = 512;
 
 }  // namespace
@@ -55,7 +55,7 @@ ParsedCommand Pipeline::take_asked(std::uint64_t place) {
   slot.state = Slot::State::kWaiting;
   slot.key_slot = slot_of(slot.asked);
   slot.text.assign(sequence_of(slot.asked));
-  // The move leaves scalar fields of slot.asked intact, so shape() can still read them.
+  // Moving slot.asked does not change its scalar fields, so shape() can still read them later.
   return std::move(slot.asked);
 }
 

@@ -36,7 +36,8 @@ class Pipeline {
   bool locks(std::uint64_t place) {
     return std::holds_alternative<Locking>(ring_.at(place).asked.what);
   }
-  /// Returns the request if it takes numbers, or null. Requires is_asked().
+  /// Returns the request at `place` if it takes numbers. Otherwise returns null. Requires
+  /// is_asked().
   const ticket::Request* change_at(std::uint64_t place) {
     return std::get_if<ticket::Request>(&ring_.at(place).asked.what);
   }

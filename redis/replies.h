@@ -27,7 +27,7 @@ inline constexpr std::uint16_t kSlots = 16'384;
 /// Returns "ERR unknown command 'x'". Truncates a long name.
 std::string unknown_command(std::string_view name);
 std::string unknown_subcommand(std::string_view name);
-/// Returns the error for a refusal. It starts with the code that clients expect: NOAUTH or NOPERM.
+/// Returns the error reply for denied access. It starts with NOAUTH or NOPERM, as clients expect.
 std::string denied(const access::Refusal& refusal);
 
 // --- replies_client.cpp: the connection ----------------------------------------------------------
@@ -70,8 +70,8 @@ std::string redirect_address(const Address& address);
 /// Returns the Redis Cluster slot of a key, which is based on the key's CRC16. If the key has a
 /// non-empty hash tag ("{...}"), only the tag is hashed.
 std::uint16_t key_slot(std::string_view key);
-/// For CLUSTER SLOTS, SHARDS and NODES, returns the view to send later. For all other subcommands,
-/// writes the reply immediately.
+/// Handles the CLUSTER command. For SLOTS, SHARDS and NODES, writes nothing and returns the
+/// requested view, which the caller sends later. Other subcommands are answered immediately.
 std::variant<std::monostate, ClusterView> reply_cluster(Arguments arguments,
                                                         const Surroundings& around,
                                                         ReplyWriter& reply);
@@ -86,7 +86,8 @@ void reply_outcome(const Outcome& outcome, ReplyWriter& reply);
 
 // --- replies_ticket.cpp: answers of the service --------------------------------------------------
 void reply_done(Shape shape, const ticket::Done& done, ReplyWriter& reply);
-/// Replies to `times` identical requests. Only the first `done.times` of them succeeded.
+/// Writes one reply for each of `times` identical requests. The first `done.times` requests
+/// succeeded, and the rest get an error.
 void reply_run(Shape shape, ticket::Done done, std::uint32_t times, ReplyWriter& reply);
 void reply_not_done(const ticket::NotDone& answer, ReplyWriter& reply);
 void reply_unknown(const ticket::Unknown& answer, ReplyWriter& reply);

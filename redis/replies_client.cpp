@@ -147,8 +147,8 @@ void reply_hello(Arguments arguments, const Surroundings& around, access::Princi
     const auto fault = fault_of((*hello->proof)[1], (*hello->proof)[2], principal);
     if (fault) return ReplyWriter(out, session.protocol).error(*fault);
   }
-  // Like Redis, refuse clients without permissions, because the reply reveals the role of this
-  // node.
+  // Like Redis, refuse HELLO if the client has no permissions, because the reply reveals this
+  // node's role.
   if (const auto refusal = principal.authorize_as_client()) {
     return ReplyWriter(out, session.protocol).error(denied(*refusal));
   }

@@ -41,7 +41,7 @@ void reply_raft(CommandId id, const NodeView& view, ReplyWriter& reply) {
     case CommandId::kRaftConfiguration:
       return reply_configuration(view, reply);
     default:
-      UNREACHABLE("not a command that shows the cluster");
+      UNREACHABLE("expected a RAFT command that reports on the cluster");
   }
 }
 

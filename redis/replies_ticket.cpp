@@ -6,9 +6,9 @@
 
 namespace ticketd::redis {
 
-/// A redirect must name the slot of the client's key, even though the leader owns all slots.
-/// Clients update their routing only for the named slot, so a wrong slot would bring them back to
-/// this node.
+/// A redirect must name the slot of the client's key, even though the leader owns all slots. A
+/// client updates its routing table only for that slot. With the wrong slot, it would keep sending
+/// the key to this node.
 std::uint16_t slot_of(const ParsedCommand& asked) {
   if (const auto* request = std::get_if<ticket::Request>(&asked.what)) {
     return request->sequence.empty() ? 0 : key_slot(request->sequence);
@@ -47,7 +47,7 @@ void reply_done(Shape shape, const ticket::Done& done, ReplyWriter& reply) {
     case Shape::kLastOfEach:
       break;
   }
-  UNREACHABLE("a read cannot return new tickets");
+  UNREACHABLE("tickets were issued for a command that only reads");
 }
 
 void reply_run(Shape shape, ticket::Done done, std::uint32_t times, ReplyWriter& reply) {

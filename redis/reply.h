@@ -28,7 +28,7 @@ class ReplyWriter {
   /// Writes an integer, or a bulk string if the number exceeds a signed 64-bit integer.
   void number(std::uint64_t number);
   void bulk(std::string_view bytes);
-  /// Writes text for people: a verbatim string, or a bulk string in RESP2.
+  /// Writes human-readable text: a verbatim string in RESP3, or a bulk string in RESP2.
   void text(std::string_view text);
   void null();
   void array(std::size_t elements) { head('*', elements); }

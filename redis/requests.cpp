@@ -13,7 +13,8 @@ namespace ticketd::redis {
 
 namespace {
 
-/// Upper bound for a reply about the cluster, with many members and long names.
+/// Upper bound for the size of a reply that describes the cluster. Allows for many members with
+/// long names.
 constexpr std::size_t kClusterBytes = 16 * 1024;
 
 Error refusal(std::string why) { return Error{"ERR " + std::move(why)}; }
@@ -35,7 +36,7 @@ Result<std::string> sequence_of(std::string_view argument) {
   return std::string(argument);
 }
 
-/// Returns a request for the last numbers of these keys.
+/// Returns a request that reads the last number of each sequence in `keys`.
 Result<ParsedCommand> read(Arguments keys, Shape shape) {
   ticket::Lookup lookup;
   for (const std::string_view key : keys) {

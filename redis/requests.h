@@ -24,7 +24,7 @@ enum class Shape : std::uint8_t {
   kNumber,
   /// The first and the last number that were issued.
   kRange,
-  /// The last number of one sequence, or -1.
+  /// The last number of one sequence, or -1 if the sequence does not exist.
   kLast,
   /// An array with the last number of each sequence.
   kLastOfEach,

@@ -9,10 +9,10 @@
 
 namespace ticketd::redis {
 
-/// Measures the processor time of each script, and of all scripts in the current second. Wall time
-/// would make fast scripts fail on a busy machine. Reading the processor time takes a system call,
-/// so measuring starts only after kScriptTimeFree. The scripts of common lock libraries finish
-/// before that. Owned by the Interpreter.
+/// Measures the processor time of each script, and of all scripts in the current second. Elapsed
+/// time is not used, because fast scripts would then fail on a busy machine. Reading the processor
+/// time takes a system call, so the timer starts only after a script has run for kScriptTimeFree.
+/// The scripts of common lock libraries finish sooner. Owned by the Interpreter.
 class ScriptTimer {
  public:
   enum class Verdict { kGoOn, kScriptTooSlow, kAllTooSlow };
@@ -39,8 +39,8 @@ class ScriptTimer {
     script_time_ += spent;
     second_time_ += spent;
     if (script_time_ >= kScriptTimeMax) return Verdict::kScriptTooSlow;
-    // The per-second limit applies only to slow scripts. A fast script can reach this point if the
-    // thread was preempted.
+    // Apply the per-second limit only if the script has used much processor time. Even a fast
+    // script gets here if its thread was preempted.
     const bool is_slow = script_time_ >= kScriptTimeFree;
     return is_slow && second_time_ >= kScriptTimePerSecondMax ? Verdict::kAllTooSlow
                                                               : Verdict::kGoOn;

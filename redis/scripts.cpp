@@ -24,7 +24,8 @@ bool Scripts::may_compile(std::size_t bytes) {
     compiled_ = 0;
   }
   if (compiled_ >= kLargestScriptsPerSecond * kScriptBytesMax * kScriptBytesMax) return false;
-  if (bytes <= kScriptBytesMax) compiled_ += bytes * bytes;  // larger scripts are never compiled
+  // An oversized script does not count toward the budget, because it is never compiled.
+  if (bytes <= kScriptBytesMax) compiled_ += bytes * bytes;
   return true;
 }
 

@@ -29,7 +29,7 @@ struct ClientState {
   bool in_transaction = false;
 };
 
-/// Gives access to the lines of CLIENT LIST.
+/// An interface that describes connections in the format of CLIENT LIST.
 class Clients {
  public:
   virtual std::string own_line() const = 0;
@@ -45,7 +45,7 @@ struct Counters {
   std::uint64_t commands = 0;
 };
 
-/// Data for replies that do not need the service.
+/// The server state that is needed for commands that the node answers itself, such as INFO.
 struct Surroundings {
   Operations& operations;
   const Options& options;

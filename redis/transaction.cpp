@@ -85,8 +85,7 @@ Transaction::Part::Reply* Transaction::reply_of(CommandId id) {
 Status Transaction::add_asked(ParsedCommand asked) {
   const bool takes_now = std::holds_alternative<ticket::Request>(asked.what);
   if (takes_now ? reads() : takes()) {
-    return Error{
-        "ERR a transaction cannot mix TICKET with reads; TICKET already returns the numbers"};
+    return Error{"ERR a transaction cannot mix TICKET with reads; send the reads separately"};
   }
   if (!takes() && !reads()) key_slot_ = slot_of(asked);
   reply_bytes_ += bytes_at_most(asked);

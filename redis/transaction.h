@@ -41,8 +41,8 @@ class Transaction {
   /// Upper bound for the size of the reply.
   std::size_t reply_bytes_at_most() const { return reply_bytes_; }
 
-  /// These functions move the service request out of this object. Call take_requests() if takes()
-  /// is true, and take_lookup() if reads() is true.
+  /// Move the combined request out of this object. Call take_requests() if takes() is true, or
+  /// take_lookup() if reads() is true.
   std::vector<ticket::Request> take_requests();
   ticket::Lookup take_lookup();
   const std::vector<ticket::Request>& requests() const { return requests_; }

@@ -20,7 +20,7 @@ struct Refusal {
   std::string message;
 };
 
-/// The request is in the log, but may or may not be carried out.
+/// The request was written to the log, but it is not known whether it will be carried out.
 struct Unknown {
   std::string message;
 };

@@ -21,7 +21,8 @@ bool BatchDelay::wait(raft::Time now) {
     came_ = std::max(came_, now);
   }
   if (now < *until()) return true;
-  // The wait was useful if requests were still arriving when it reached kLimit.
+  // If requests were still arriving when the wait reached kLimit, the wait was useful. Otherwise
+  // back off: more entries will skip the wait.
   to_skip_ = now < came_ + kTimeout ? 0 : std::min(kSkippedMax, 2 * to_skip_ + 1);
   return false;
 }

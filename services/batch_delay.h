@@ -9,7 +9,7 @@
 
 namespace ticketd::services {
 
-/// Only one save runs at a time, so clients that wait for each answer tend to split into two
+/// Only one disk write runs at a time, so clients that wait for each answer tend to split into two
 /// groups. While one group's entry is being saved, the other group's requests are queued. The next
 /// entry is written before the first group can send new requests. So each entry holds only half of
 /// the requests, but costs as much as a full one.
@@ -36,7 +36,7 @@ class BatchDelay {
   bool wait(raft::Time now);
   /// Returns the time at which the current wait ends, or nullopt if no entry is being delayed.
   std::optional<raft::Time> until() const;
-  /// Call this when no entry can be proposed.
+  /// Ends the current wait. Call this when the member cannot propose entries.
   void stop() { waiting_ = false; }
   /// Call this after an entry has been proposed.
   void proposed();

@@ -27,8 +27,8 @@ class InFlight {
   using Answer = typename Traits::Answer;
   using Waiter = services::Waiter<Answer>;
   using Waiters = std::vector<Waiter>;
-  /// Maximum total number of proposed requests. A Waiter may stand for several requests
-  /// (Waiter::times). A request that timed out still counts until its whole entry has been
+  /// Maximum number of requests in all proposals. Identical requests that share a Waiter are
+  /// counted individually. A request that has timed out counts until all requests of its entry are
   /// answered.
   static constexpr std::size_t kMaxHeld = std::size_t{4} * 65'536;
   std::size_t room() const { return kMaxHeld - held_; }
@@ -73,8 +73,8 @@ class InFlight {
     }
   }
 
-  /// Returns when to call expire() next. The result may be earlier than the next deadline, but is
-  /// never later.
+  /// Returns the time at which to call expire() next. It may be before the next deadline, but never
+  /// after it.
   std::optional<raft::Time> next_expiry() const { return next_expiry_; }
   /// Answers "unknown outcome" to the requests whose deadline has passed.
   void expire(raft::Time now) {

@@ -170,7 +170,8 @@ class Proposer {
     }
   }
   void hold_back() { batch_delay_.stop(); }
-  /// `outcomes` is empty if the entry does not belong to this service.
+  /// Call this after each entry is applied. Pass no `outcomes` if the entry belongs to a different
+  /// service.
   void applied(LogPosition log_position, std::span<const Outcome> outcomes) {
     const std::size_t waited = in_flight_.waiting();
     in_flight_.applied(log_position, outcomes);
@@ -222,8 +223,8 @@ class Proposer {
       waiter.done(Traits::refused({Refusal::Why::kNoLeader, std::string(message)}));
     }
   }
-  /// Loads the records that an entry needs while the entry is being replicated. The entry can then
-  /// be applied without waiting for the disk.
+  /// Prefetches the records that an entry needs during its replication, so that the entry can be
+  /// applied without waiting for the disk.
   void cache_records(const Command& command) {
     if (caching_) return;
     std::vector<std::string> keys;

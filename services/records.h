@@ -33,8 +33,8 @@ class Records {
   virtual void put(std::string_view key, std::string value) = 0;
   /// Does nothing if there is no such record.
   virtual void remove(std::string_view key) = 0;
-  /// Returns false if find(key) might block on the disk. A record can be evicted at any time,
-  /// except right after put().
+  /// Returns true if find(key) will not block on the disk. Any record can be evicted at any time,
+  /// but a record is always cached right after put().
   virtual bool is_cached(std::string_view key) = 0;
 };
 

@@ -44,7 +44,7 @@ class RequestQueue {
   std::size_t room() const { return kMaxWaiting - requests_; }
   bool empty() const { return requests_ == 0; }
 
-  /// Requires room().
+  /// Queues a request. The caller must have checked with room() that it fits.
   void add(Request&& request, Waiter&& waiter) {
     const std::size_t times = waiter.times;
     push({std::move(request), std::move(waiter), times});
@@ -88,8 +88,8 @@ class RequestQueue {
     return group;
   }
 
-  /// Returns when to call expire() next. The result may be earlier than the next deadline, but is
-  /// never later.
+  /// Returns the time at which to call expire() next. It may be before the next deadline, but never
+  /// after it.
   std::optional<raft::Time> next_expiry() const { return next_expiry_; }
   /// Removes and returns the waiters whose deadline has passed.
   Waiters expire(raft::Time now) {

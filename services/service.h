@@ -100,7 +100,7 @@ class Host {
                           bool idempotent, std::function<void(LeaderReply)> done) = 0;
 };
 
-/// Counts the client requests that change the state.
+/// Counters for client requests that change the replicated state.
 struct RequestCounts {
   /// Number of requests in the entries that this member has applied since it started.
   std::uint64_t applied = 0;

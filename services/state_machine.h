@@ -25,7 +25,8 @@ class Command {
   /// Appends to `keys` the uncached records that apply() needs. Call this again after loading them,
   /// because they may refer to further records.
   virtual void missing(const StateStore& state, std::vector<std::string>& keys) const = 0;
-  /// Called once. Concrete commands store the outcome for their service.
+  /// Applies the command. Called only once. Subclasses keep the outcome, so that the service can
+  /// read it afterward.
   virtual void apply(StateStore& state) = 0;
 };
 
@@ -44,7 +45,7 @@ class Census {
   std::uint64_t digest_ = 0;
 };
 
-/// The time at which a recovered or restored cluster resumes work.
+/// The clock values at the moment when a recovered or restored cluster resumes work.
 struct Resumed {
   /// Cluster time in microseconds, replicated through the log.
   std::uint64_t time_us = 0;
@@ -96,14 +97,14 @@ class StateMachines {
   const std::vector<const StateMachine*>& all() const { return all_; }
 
   Result<std::unique_ptr<Command>> decode(std::string_view entry) const;
-  /// Returns why `entry` cannot be written in `log_format`, or an empty string if it can. The entry
-  /// must belong to one of these services.
+  /// Returns an empty string if `entry` can be written in `log_format`, and the reason otherwise.
+  /// The entry must belong to one of these services.
   std::string obstacle(std::string_view entry, raft::LogFormat log_format) const;
   /// Returns true if `machine` handles the entry.
   static bool owns(const StateMachine& machine, std::string_view entry);
   bool accept(std::string_view key, std::string_view value) const;
-  /// Fails if StateMachine::matches() fails for a service, or if the records do not have the digest
-  /// in `position`.
+  /// Checks that the records in `census` have the digest in `position`. Also runs
+  /// StateMachine::matches() for each service.
   Status match(const Census& census, const Position& position) const;
   std::uint64_t counters_hash(const Position& position) const;
   std::string summary(const Position& position) const;

@@ -11,7 +11,8 @@
 namespace ticketd::services {
 
 std::uint64_t record_hash(std::string_view key, std::string_view value) {
-  // The buffer is reused, because this function runs twice for each changed record.
+  // Reuse the buffer to avoid allocations, because this function runs twice for each changed
+  // record.
   thread_local std::string room;
   ByteWriter record(std::move(room));
   record.string(key);

@@ -119,11 +119,11 @@ void Connection::take(std::string_view& input) {
   };
   if (!fill(kLengthBytes) || take_word()) return;
   const std::size_t length = length_of(partial_);
-  // Limits the memory for clients that have not sent a connect request.
+  // Limit the memory that a client can use before it has sent a connect request.
   if (stage_ == Stage::kNew && length > kGreetingBytesMax) return end(kNoGreeting);
   if (length > kFrameBytesMax) return end("a request is longer than 1 MiB");
   if (length > kUnauthenticatedFrameBytesMax && is_unproven()) {
-    return end("a request is longer than 64 KiB, and its client has no permission to use the tree");
+    return end("it sent a request of more than 64 KiB without permission to use the tree");
   }
   if (!fill(kLengthBytes + length)) return;
   const std::string frame = std::exchange(partial_, {});
@@ -170,8 +170,8 @@ void Connection::write_ready(std::string& out) {
 }
 
 std::size_t Connection::message_bytes(std::string_view out) const {
-  // The answer to a four-letter command has no length prefix. It is the only message in `out`, so
-  // limit the result to the size of `out`.
+  // Cap the result at out.size() for the answer to a four-letter command. That answer has no length
+  // prefix, and is the only message in `out`.
   return std::min(out.size(), kLengthBytes + length_of(out));
 }
 
@@ -208,9 +208,9 @@ void Connection::greet(std::string_view frame) {
   std::optional<Greeting> greeting = read_greeting(frame);
   if (!greeting) return end(kNoGreeting);
   tree::Tree& tree = owner_.tree();
-  // Refuse a new session if the client has seen a newer zxid than this node. For a resumed session,
-  // on_attached() makes this check later, so that a client of a deleted cluster gets "session
-  // expired" instead of a refusal.
+  // Refuse a new session if the client has seen a newer zxid than this node. A resumed session is
+  // checked later, in on_attached(). That way, a client whose cluster was deleted first learns that
+  // its session has expired.
   if (greeting->session == 0 && tree.zxid() > 0 &&
       greeting->last_zxid_seen > static_cast<std::int64_t>(tree.zxid())) {
     return end(kHasSeenMore);
@@ -241,7 +241,8 @@ void Connection::on_attached(const std::optional<tree::Attached>& attached) {
   stage_ = Stage::kServing;
   if (last_zxid_seen_ > static_cast<std::int64_t>(owner_.tree().zxid())) return end(kHasSeenMore);
   append_greeting(ready_, *attached, has_read_only_);
-  // Hold reads until all results and events of this log entry are sent, so that watches fire first.
+  // Delay reads until all results and events of this log entry are sent. A client must receive a
+  // watch event before it reads the changed data.
   unsettled_ = true;
   connection_.write_soon();
 }
@@ -249,7 +250,8 @@ void Connection::on_attached(const std::optional<tree::Attached>& attached) {
 void Connection::on_lost(std::string_view why) {
   stage_ = Stage::kOver;  // the tree has dropped this client already
   end(why);
-  // The session may have expired, so drop the answers that were not sent yet.
+  // Without contact with the leader, the session may have expired. Drop the unsent answers, because
+  // the client would take them as proof that the session is alive.
   if (!owner_.tree().is_in_contact(timeout_ms_)) connection_.discard();
 }
 
@@ -328,7 +330,7 @@ bool Connection::start_write(Request& request) {
     refused = tree::Code::kBadArguments;
   }
   if (refused) {
-    // The answer must come after the answers to earlier writes.
+    // Wait until the earlier writes are answered, so that the answers stay in order.
     if (sent_ > 0 || unsettled_) return false;
     answer(*refused);
     return true;
@@ -365,7 +367,7 @@ void Connection::on_event(const tree::Event& event, tree::Zxid /*zxid*/) {
   ++events_;
   append_event(ready_, event);
   if (ready_.size() + connection_.output_bytes() > kUnreadBytesMax) {
-    return end("a client does not read its watch events");
+    return end("it has too many unread watch events");
   }
   connection_.write_soon();
 }

@@ -57,8 +57,7 @@ class Connection final : public serve::Protocol, private tree::Client {
     ~Owner() = default;
   };
 
-  /// `connection` owns this object. `owner` must outlive this object, or else close the
-  /// connection before it is destroyed.
+  /// `connection` owns this object. `owner` must stay valid until the connection is closed.
   Connection(serve::Connection& connection, Owner& owner);
   ~Connection() override;
 
@@ -145,12 +144,13 @@ class Connection final : public serve::Protocol, private tree::Client {
   void answer_with(Write write);
 
   // Defined in connection_deferred.cpp.
-  /// Tries to defer the read. Returns false if later requests must wait for it.
+  /// Schedules the read to be answered together with the write before it. Returns false if that is
+  /// not possible, in which case the read stays in the queue and blocks later requests.
   bool defer_read(Request& request);
 
   // Defined in connection_reads.cpp.
-  /// Starts a request that changes nothing. A deferred read passes `find`, which is then used
-  /// instead of `reader_`.
+  /// Starts a read-only request. Nodes are looked up with `reader_`, or with `find` if the read was
+  /// deferred.
   void start_read(const Request& request, const tree::FindNode& find = {});
   void get_data(const Read& read, const tree::FindNode& find);
   void exists(const Read& read, const tree::FindNode& find);
@@ -181,7 +181,7 @@ class Connection final : public serve::Protocol, private tree::Client {
   std::uint32_t timeout_ms_ = 0;
   /// The last zxid that the client has seen, according to its connect request.
   std::int64_t last_zxid_seen_ = 0;
-  /// True if the session began on this connection and has not used the tree.
+  /// True if this connection created the session and has not sent a request for the tree yet.
   bool is_unused_ = false;
   tree::Identities identities_;
   /// The identity in `identities_` that comes from the certificate.

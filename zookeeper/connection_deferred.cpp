@@ -1,4 +1,5 @@
-// Deferred reads: pipelined reads that let later writes proceed without waiting.
+// Deferred reads. A deferred read is answered together with the write before it, so that later
+// pipelined writes need not wait for the read.
 #include <utility>
 
 #include "zookeeper/connection.h"
@@ -40,9 +41,9 @@ bool Connection::defer_read(Request& request) {
   return true;
 }
 
-/// Answers the deferred reads that directly follow the write that was just answered. These reads
-/// see the tree as it was right after that write. Later operations in the same entry can therefore
-/// trigger the watches that the reads set.
+/// Called after a write is answered. Answers the deferred reads that directly follow it, from the
+/// tree as it was right after the write. If a read sets a watch, later operations in the same log
+/// entry can trigger that watch.
 void Connection::on_operation(const tree::FindNode& find) {
   // Suppress advance() during the loop. on_settled() calls it afterward.
   const bool was_advancing = std::exchange(advancing_, true);

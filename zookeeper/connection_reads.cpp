@@ -202,7 +202,7 @@ struct Connection::MultiRead {
   const std::vector<Read> reads;
   std::size_t next = 0;
   std::string results;
-  /// Number of events that were sent before the first read.
+  /// Number of watch events that had been sent to the client when the multi-read began.
   std::uint64_t events = 0;
   /// True while the loop in read_on() runs. Prevents recursion when a read completes immediately.
   bool looping = false;
@@ -310,8 +310,8 @@ void Connection::set_watches(jute::Reader& in, bool persistent_too) {
         default:
           kind = tree::kRecursiveWatch;
       }
-      // If the client has too many watches, fake an event. The client then repeats its read, and
-      // that read reports the error.
+      // If the watch cannot be added because the client has too many, send a fake event. The client
+      // will then repeat its read, and get the error from that read.
       if (!missed && !watch(path, kind)) {
         missed = kind == tree::kChildWatch ? Kind::kChildrenChanged : Kind::kDataChanged;
       }
@@ -375,8 +375,9 @@ void Connection::authenticate(jute::Reader& in) {
   }
   const std::string name = credential.substr(0, credential.find(':'));
   const std::string password = credential.substr(std::min(name.size() + 1, credential.size()));
-  // Only a password that looks like a token is checked against the access file; other passwords
-  // matter only to ACLs. A token is remembered even without an access file, in case one is added.
+  // Check the password against the access file only if it has the format of a token. Other
+  // passwords are used only for ACLs. Remember a token even if there is no access file, because one
+  // may be added later.
   const bool is_token = access::digest_of(password).has_value();
   if (is_token) {
     principal_.set_token(name, password);

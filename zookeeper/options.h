@@ -25,8 +25,8 @@ inline constexpr std::size_t kCredentialBytesMax = 512;
 /// A connection is closed if its client leaves more than this many bytes of answers and events
 /// unread.
 inline constexpr std::size_t kUnreadBytesMax = 32 << 20;
-/// Maximum size of the answer to a multi-read request. Once it is exceeded, the remaining reads
-/// fail.
+/// Maximum size of the answer to a multi-read request. Once the answer exceeds this size, the
+/// remaining reads fail.
 inline constexpr std::size_t kMultiReadBytesMax = 4 << 20;
 
 /// The connection timeouts are longer than any session timeout. So if a client stops sending or

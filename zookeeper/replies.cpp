@@ -24,8 +24,9 @@ void put_result(jute::Writer& out, Op op, const tree::Verdict& result) {
   }
 }
 
-/// Returns the operation code to report for `op` in the answer to a multi. ZooKeeper reports
-/// create2 as create, and reports createContainer and createTTL as create2. Clients rely on this.
+/// Returns the operation code to report for `op` in the answer to a multi. Clients rely on two
+/// quirks of ZooKeeper: create2 is reported as create, while createContainer and createTTL are
+/// reported as create2.
 Op told_as(Op op) {
   if (op == Op::kCreateContainer || op == Op::kCreateTtl) return Op::kCreate2;
   return op == Op::kCreate2 ? Op::kCreate : op;

@@ -128,7 +128,7 @@ Change read_advance(jute::Reader& in) {
   return change;
 }
 
-/// Parses one change. Returns nullopt if the operation is not a change.
+/// Parses an operation that can be part of a write. Returns nullopt for any other operation.
 std::optional<Change> read_change(Op op, jute::Reader& in, const tree::Identities& client) {
   switch (op) {
     case Op::kCreate:

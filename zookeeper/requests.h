@@ -49,7 +49,7 @@ struct Read {
   std::string path;
   bool watch = false;
 };
-/// Parses the reads of a kMultiRead.
+/// Parses a kMultiRead request into its individual reads.
 std::optional<std::vector<Read>> read_reads(jute::Reader& in);
 
 }  // namespace ticketd::zookeeper

@@ -21,8 +21,8 @@ namespace ticketd::lock {
 /// returns true.
 class Draft {
  public:
-  /// `refused` is the outcome of the previous attempt, and may contain newer lock states than
-  /// `table`. `now_us` is the replicated time, which only the leader knows.
+  /// `refused` is the outcome of the previous attempt. Its lock states may be newer than `table`.
+  /// `now_us` is the replicated time. It is unset on followers, which do not know that time.
   Draft(const Table& table, const Outcome& refused, std::optional<std::uint64_t> now_us)
       : table_(table), refused_(refused), now_us_(now_us) {}
 

@@ -16,7 +16,8 @@ namespace {
 
 /// The format version, which is stored in the second byte of a log entry.
 constexpr std::uint8_t kVersion = 1;
-/// Upper bound for numbers and times, so that adding a time to live cannot overflow.
+/// Upper bound for fencing numbers and times. It is low enough that adding a time to live cannot
+/// overflow.
 constexpr std::uint64_t kNumberMax = std::numeric_limits<std::int64_t>::max();
 
 // Each type lists its fields once, in a function that both a Writer and a Reader call.

@@ -24,8 +24,8 @@ Answer interrupted(const Wait& wait, std::string why) {
   return Unknown{std::move(why)};
 }
 
-/// Decodes the leader's reply. Rejects an outcome that lacks the requested locks, because callers
-/// use them without checking.
+/// Decodes the leader's reply. Returns Unknown if the reply lacks the requested locks, because
+/// callers assume that they are present.
 template <class Proposer>
 Answer answer_to(const Request& request, const services::LeaderReply& reply) {
   Answer answer = Proposer::to_answer(reply);
@@ -35,8 +35,9 @@ Answer answer_to(const Request& request, const services::LeaderReply& reply) {
   return Unknown{"cannot decode the leader's reply"};
 }
 
-/// Returns true if the answer to a retry does not show whether the first attempt took effect. For
-/// example, a retried Release may be refused only because the lock has forgotten the first one.
+/// Returns true if the answer to a retry leaves it unclear whether the first attempt took effect.
+/// For example, a retried Release is refused if the first attempt succeeded so long ago that the
+/// lock has forgotten it.
 bool is_inconclusive(const Request& request, const Answer& answer) {
   const auto* outcome = std::get_if<Outcome>(&answer);
   if (outcome == nullptr) return std::holds_alternative<Refusal>(answer);
@@ -52,8 +53,9 @@ void Locks::ask(const Request& request, Done done) {
   send(request, false, host_->now() + host_->timeout(), std::move(done));
 }
 
-/// Sends the request to the leader, and retries if the outcome is unknown. A Commit with changes is
-/// not retried. The retry is done here because Host::ask_leader() cannot interpret the replies.
+/// Sends the request to the leader. Retries if the outcome is unknown, unless the request is a
+/// Commit that changes locks. Host::ask_leader() cannot do these retries, because it does not
+/// decode the replies.
 void Locks::send(Request request, bool may_be_done, raft::Time deadline, Done done) {
   // Until it has applied an entry, a member does not know the log format. In that case, only the
   // leader checks that the format supports locks.
@@ -93,7 +95,8 @@ void Locks::attempt(std::function<bool(Draft&)> run, const Outcome& refused, raf
                     Done done) {
   const bool knows_time = host_->leads() && is_loaded_;
   Draft draft(table_, refused, knows_time ? std::optional(host_->time_us()) : std::nullopt);
-  // The leader also verifies a failed attempt, because stale data may have caused the failure.
+  // Send a Commit even if the attempt has failed. The failure may be due to stale data, which only
+  // the leader can detect.
   Commit commit = draft.commit(!run(draft));
   if (commit.steps.empty()) return done(Outcome{});
   auto answered = [this, is_open = is_open_, run = std::move(run), deadline,
@@ -166,8 +169,8 @@ void Locks::answer_fulfilled(const std::string& name) {
   }
 }
 
-/// Ends a wait that has timed out or whose client has disconnected. A queued owner is removed with
-/// a log entry, because it may have received the lock at the last moment.
+/// Ends a wait that has timed out or whose client has disconnected. Removing an owner from the
+/// queue takes a log entry, which also reveals whether the owner got the lock at the last moment.
 void Locks::end_wait(Wait wait) {
   if (wait.has_left()) {
     const Done done = std::exchange(wait.done, [](const Answer& /*answer*/) {});
@@ -230,9 +233,9 @@ void Locks::load(std::string after) {
   });
 }
 
-/// Called once table_ is loaded. A waiting owner may have received and lost its lock in entries
-/// that this member skipped. That owner has left the queue, so there is nothing to wait for. To be
-/// safe, answer Unknown to all owners that are still waiting, so that their clients retry.
+/// Called once table_ is loaded. This member may have skipped entries in which a waiting owner got
+/// the lock and lost it again. Such an owner is no longer queued, and would wait for nothing. So
+/// all owners that are still waiting get the answer Unknown, which makes their clients retry.
 void Locks::finish_loading() {
   is_loaded_ = true;
   for (const std::string& name : waits_.names()) answer_fulfilled(name);

@@ -41,8 +41,8 @@ struct Options {
 ///   locks.take({"backup", "host-1", 30'000}, has_left, [](Answer answer) { ... });
 ///
 /// All requests must be within the limits in request.h. Owned by replica::Services. Use only on the
-/// event loop's thread. locks.cpp implements the member that serves the client, and
-/// locks_leader.cpp the leader.
+/// event loop's thread. The code that serves clients is in locks.cpp. The leader's code
+/// is in locks_leader.cpp.
 class Locks final : public services::Service {
  public:
   explicit Locks(Options options) : options_(std::move(options)) {}
@@ -56,13 +56,13 @@ class Locks final : public services::Service {
   void take(Take take, HasLeft has_left, Done done);
   /// Carries out a Renew, Release, Leave, Show or List. Reads are linearizable.
   void ask(const Request& request, Done done);
-  /// Like Show, but first waits up to `wait_ms` for the lock's fencing number to differ from
-  /// `number`.
+  /// Waits until the lock's fencing number differs from `number`, but for at most `wait_ms`. Then
+  /// answers like Show.
   void watch(std::string name, std::uint64_t number, std::uint64_t wait_ms, HasLeft has_left,
              Done done);
-  /// Runs `attempt`, then commits its changes unless a lock that it read has changed in the
-  /// meantime. In that case, runs `attempt` again. If `done` receives an Outcome, the last attempt
-  /// took effect atomically. If `attempt` returns false, the transaction ends without changes.
+  /// Runs `attempt` and commits its changes. Runs `attempt` again if a lock that it read has
+  /// changed in the meantime. If `done` receives an Outcome, the last attempt took effect
+  /// atomically. If `attempt` returns false, the transaction ends without changes.
   void transact(std::function<bool(Draft&)> attempt, Done done);
   /// This member's copy of the locks, which may lag behind the leader's.
   const Table& table() const { return table_; }
@@ -111,7 +111,7 @@ class Locks final : public services::Service {
   };
 
   // Defined in locks.cpp.
-  /// `may_be_done` is true if an earlier attempt to send this change may have taken effect.
+  /// Sends a request to the leader. Set `may_be_done` if an earlier attempt may have taken effect.
   void send(Request request, bool may_be_done, raft::Time deadline, Done done);
   void attempt(std::function<bool(Draft&)> run, const Outcome& refused, raft::Time deadline,
                Done done);

@@ -109,7 +109,7 @@ void Locks::propose() {
   });
 }
 
-/// Queues a Sweep if one is due. Otherwise sets the time for the next one.
+/// Queues a Sweep if one is due. Otherwise schedules the next Sweep.
 void Locks::sweep() {
   sweep_at_.reset();
   const auto due_us = table_.next_sweep_us(options_.locks_max);
@@ -162,8 +162,8 @@ void Locks::finish_reads(std::uint64_t end, const char* refusal) {
   }
 }
 
-/// Answers a read from the table. An overdue lock is still reported as held until a log entry
-/// expires it, because a new leader could still accept a renewal.
+/// Answers a read from the table. A lock whose time has run out is reported as held until a log
+/// entry removes the holder. Until then, a new leader could still accept a renewal.
 Outcome Locks::read(const Request& request) {
   Outcome outcome;
   if (const auto* list = std::get_if<List>(&request)) {

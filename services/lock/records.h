@@ -26,8 +26,8 @@ struct Holder {
   std::uint64_t since_ms = 0;
   /// 0 if the lock never expires.
   std::uint64_t expires_us = 0;
-  /// Log index of the Take that got this lock from the queue, provided that the owner has sent no
-  /// other request. Otherwise 0. Only such a Take can be undone with Abandon.
+  /// If the holder got the lock from the queue and has sent only one request, this is the log index
+  /// of that Take. Otherwise 0. Abandon can release the lock only if it names this index.
   std::uint64_t only_take = 0;
   /// True if the holder got the lock before a recovery. Its fencing number must never be confirmed
   /// again, because a lost log entry may have given the lock to a different owner.

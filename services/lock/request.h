@@ -59,14 +59,14 @@ struct Release {
 struct Leave {
   std::string name;
   std::string owner;
-  /// Log index of the Take to cancel. An owner that has sent a later Take stays in the queue. If
-  /// this is 0, the owner is removed unconditionally.
+  /// Log index of the Take to cancel. If the owner has sent a later Take, it stays in the queue. An
+  /// index of 0 removes the owner unconditionally.
   std::uint64_t take_index = 0;
 };
 
-/// Undoes the Take at `take_index`, whose client disconnected before it got an answer. Removes the
-/// owner from the queue, or releases the lock. Does nothing if the owner has sent a later request,
-/// because the answer to that request may have told the owner that it holds the lock.
+/// Undoes a Take whose client disconnected before it got an answer. Removes the owner from the
+/// queue, or releases the lock. Does nothing if the owner has sent another request since
+/// `take_index`, because the owner may then know that it holds the lock.
 struct Abandon {
   std::string name;
   std::string owner;
@@ -86,7 +86,8 @@ struct Step {
   std::uint64_t ttl_ms = 0;
 };
 
-/// Carries out all steps, or none if one of the locks has changed. Made by a Draft.
+/// Carries out all steps atomically. Does nothing if one of the locks has changed since it was
+/// read. Created by Draft::commit().
 struct Commit {
   std::vector<Step> steps;
 };
@@ -104,8 +105,8 @@ struct List {
 
 // --- Requests that only the cluster itself makes -------------------------------------------------
 
-/// Removes expired holders and waiters from the locks in `names`. If one of these locks has been
-/// free since `released_us` or earlier, deletes its record.
+/// Removes expired holders and waiters from the locks in `names`. Also deletes the record of each
+/// free lock that was released at or before `released_us`.
 struct Sweep {
   std::vector<std::string> names;
   std::uint64_t released_us = 0;

@@ -59,7 +59,7 @@ class Execution {
     Lock lock;
   };
 
-  /// Returns the wall clock in microseconds, which is where fencing numbers start. A cluster issues
+  /// Returns the wall clock in microseconds. Fencing numbers start at this value. A cluster issues
   /// far fewer than a million numbers per second, so the clock stays ahead of the last number. If
   /// the last number is lost, the cluster can safely continue from the clock.
   std::uint64_t clock_number() const { return batch_.wall_clock_ms * 1'000; }
@@ -126,8 +126,8 @@ class Execution {
 
   Verdict enqueue(Lock& lock, const Take& take) {
     Waiter waiter{take.owner, take.text, take.ttl_ms, after(take.wait_ms), index_};
-    // Two Takes in the same batch have the same log index. If this owner already has one, mark the
-    // waiter as repeated, so that abandoning the first Take does not undo the second.
+    // Two Takes in the same batch have the same log index, so Abandon cannot tell them apart. Set
+    // has_repeated for the owner's second Take, so that abandoning the first does not undo it.
     waiter.has_repeated = !enqueued_.emplace(take.name, take.owner).second;
     const auto place = std::ranges::find(lock.queue, take.owner, &Waiter::owner);
     if (place != lock.queue.end()) {
@@ -167,7 +167,8 @@ class Execution {
   Verdict apply(const Leave& leave) {
     Lock& lock = find(leave.name);
     if (holds(lock, leave.owner)) {
-      lock.holder->only_take = 0;  // the outcome tells the owner that it holds the lock
+      // This reply tells the owner that it holds the lock, so its Take can no longer be abandoned.
+      lock.holder->only_take = 0;
       return Verdict::kRefused;
     }
     std::erase_if(lock.queue, [&leave](const Waiter& waiter) {
@@ -217,8 +218,8 @@ class Execution {
   }
 
   Verdict apply(const Resume& /*resume*/) {
-    // Fencing numbers normally continue from the wall clock. If the clock is behind the last
-    // number, the clock is wrong, so advance the number by a fixed amount instead.
+    // Fencing numbers normally continue from the wall clock. A clock that is behind the last number
+    // must be wrong. In that case, skip a fixed number of values instead.
     constexpr std::uint64_t kSkipped = std::uint64_t{1} << 32;
     last_number_ = clock_number() > last_number_ ? clock_number() : last_number_ + kSkipped;
     return Verdict::kDone;
@@ -226,7 +227,8 @@ class Execution {
 
   Verdict apply(const Revoke& revoke) {
     for (const std::string& name : revoke.names) {
-      Lock& lock = load(name);  // find() might give the lock to a waiter
+      // Use load(), because find() would pass an expired lock to a waiter.
+      Lock& lock = load(name);
       lock.queue.clear();
       if (lock.holder) lock.holder->is_revoked = true;
     }

@@ -59,8 +59,8 @@ std::optional<std::uint64_t> Table::next_sweep_us(std::size_t free_max) const {
 }
 
 Sweep Table::sweep(std::uint64_t now_us, std::size_t free_max) const {
-  // The record of a released lock may be deleted this much too early, so that one Sweep can delete
-  // many records.
+  // Delete the records of released locks up to this many microseconds early, so that one Sweep can
+  // delete many records.
   constexpr std::uint64_t kEarlyUs = 1'000'000;
   Sweep sweep;
   for (const auto& [due_us, name] : expiring_) {

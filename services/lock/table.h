@@ -20,7 +20,7 @@ namespace ticketd::lock {
 /// Locks, which loads it from the records and then updates it after each entry.
 class Table {
  public:
-  /// How long a free lock remembers its releases.
+  /// How long the record of a free lock is kept, so that a retried Release is recognized.
   static constexpr std::uint64_t kRememberedUs = 60'000'000;
 
   /// Adds, replaces or removes the lock.
@@ -50,9 +50,9 @@ class Table {
   std::map<std::string, Summary, std::less<>> held_;
   /// The free locks that have a record, with the time of their last release.
   std::map<std::string, std::uint64_t, std::less<>> free_;
-  /// The held locks that have a holder or waiter with an expiry time, ordered by Summary::due_us.
+  /// The locks whose holder or waiters can expire, ordered by the next expiry (Summary::due_us).
   Schedule expiring_;
-  /// The locks in free_, ordered by their last release.
+  /// The free locks that have a record, ordered by the time of their last release.
   Schedule released_;
   /// Number of owners in all queues.
   std::size_t waiting_ = 0;

@@ -32,14 +32,14 @@ std::vector<Wait> Waits::take_fulfilled(const std::string& name, const Table& ta
                                         std::uint64_t applied) {
   std::vector<Wait> fulfilled;
   const Summary* held = table.find(name);
-  // Moves the waits of `owner` to `fulfilled` if their Wait::number is in [least, end).
+  // Moves each wait of `owner` to `fulfilled` if least <= Wait::number < end.
   const auto take_range = [&](const std::string& owner, std::uint64_t least, std::uint64_t end) {
     const auto last = by_lock_.lower_bound({name, owner, end});
     for (auto at = by_lock_.lower_bound({name, owner, least}); at != last;) {
       const auto each = at++;
       const std::uint64_t index = each->second.wait.index;
-      // If the owner got the lock through a different Take, keep waiting. The other Take may still
-      // be abandoned, and that would release the lock.
+      // Keep waiting if the owner got the lock through a different Take request. That request may
+      // still be abandoned, which would release the lock.
       const bool is_own = owner.empty() || held->only_take == 0 || held->only_take == index;
       if (index <= applied && is_own) fulfilled.push_back(take(each));
     }

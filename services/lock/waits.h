@@ -15,13 +15,14 @@
 
 namespace ticketd::lock {
 
-/// Returns true if the client has disconnected. Do not call it after the request has been answered.
+/// A callback that returns true if the client has disconnected. Do not call it after the request
+/// has been answered.
 using HasLeft = std::function<bool()>;
 
 /// A long poll. Waits either for `owner` to get the lock, or for the lock's holder to change.
 struct Wait {
   std::string name;
-  /// The owner that waits in the lock's queue. Empty if the request waits for a change.
+  /// The owner that waits in the lock's queue. Empty if the request only watches the lock.
   std::string owner;
   /// The View::number that the client last saw. Used only if `owner` is empty.
   std::uint64_t number = 0;

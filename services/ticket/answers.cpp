@@ -30,8 +30,8 @@ Answer to_answer(const Outcome& outcome) {
           "this idempotency key was already used for a different request; nothing was done");
     case Result::kKeysFull:
       return refused(NotDone::Why::kKeysFull,
-                     "no room for another idempotency key until the oldest expire; nothing was "
-                     "done. Try again later, or raise --idempotency-keys");
+                     "the table of idempotency keys is full; nothing was done. Try again later, "
+                     "or raise --idempotency-keys");
   }
   UNREACHABLE("unknown result");
 }

@@ -44,7 +44,7 @@ Batched to_batch(Proposer::Group group, std::uint64_t stamp_us, KeyLimits limits
 
 using GroupDone = std::function<void(GroupAnswer)>;
 
-/// Returns the number of requests, counting each Request as Request::times requests.
+/// Returns the total number of client requests, which is the sum of Request::times.
 std::size_t count(std::span<const Request> requests);
 
 /// Returns a waiter for each request, in order. Calls `done` once, when all requests have been

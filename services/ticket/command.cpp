@@ -21,7 +21,7 @@ bool has_keys(const Batch& batch) {
                      [](const Operation& operation) { return !operation.key.empty(); });
 }
 
-/// Validates an operation, except for the maximum number of values.
+/// Returns true if the operation is valid. Does not check whether it has too many values.
 bool is_valid(const Operation& operation) {
   const auto& [kind, sequence, values, key] = operation;
   if (sequence.size() > kMaxNameBytes || values.empty()) {

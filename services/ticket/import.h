@@ -23,8 +23,8 @@ struct Move {
   bool operator==(const Move&) const = default;
 };
 
-/// Maximum number of moves in one request. Chosen so that the request fits into one network frame
-/// even if all names have the maximum length.
+/// Maximum number of sequences that one import request may advance. Such a request fits into one
+/// network frame even if all names have the maximum length.
 inline constexpr std::size_t kMaxMoves = 400;
 
 struct Imported {
@@ -36,7 +36,7 @@ struct Imported {
   bool operator==(const Imported&) const = default;
 };
 
-/// Requires 1 to kMaxMoves moves.
+/// Encodes an import request. `moves` must have 1 to kMaxMoves elements.
 std::string encode_import(std::span<const Move> moves);
 /// Decodes an import into one request per move. The error message is meant for the sender.
 Result<std::vector<Request>> decode_import(std::string_view bytes);

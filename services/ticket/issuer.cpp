@@ -114,7 +114,8 @@ void Issuer::tick(raft::Time now) {
   queries_->expire(now);
 }
 
-/// A sequence that is already past the requested number is skipped, which is not an error.
+/// Handles an import request. A sequence that is already past the requested number is left
+/// unchanged, without an error.
 bool Issuer::serve(std::string_view request, raft::Micros timeout,
                    std::function<void(services::LeaderReply)> reply) {
   Result<std::vector<Request>> moves = decode_import(request);

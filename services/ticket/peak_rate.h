@@ -1,4 +1,4 @@
-// The highest rate at which numbers were issued in the last day or two.
+// Tracks the peak rate at which numbers were issued today and yesterday.
 #pragma once
 
 #include <algorithm>

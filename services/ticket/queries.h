@@ -59,7 +59,7 @@ class Queries {
   /// Answers the queries that were waiting for the changes passed to note_changes().
   void answer_changed();
 
-  /// Refuses all queries that wait for a confirmation.
+  /// Refuses all queries that are waiting for leadership to be confirmed.
   void refuse_unread(std::string_view message);
   void refuse_awaiting();
   std::optional<raft::Time> next_expiry() const;
@@ -119,11 +119,12 @@ class Queries {
   /// Queries that can be answered once their records are cached.
   List uncached_;
   bool caching_ = false;
-  /// awaiting_ holds the queries that wait for a sequence to reach a number. awaited_ counts them,
-  /// including those whose initial read is still in progress.
+  /// awaiting_ holds the queries that wait for a sequence to reach a number. awaited_ is the number
+  /// of such queries. It also counts queries that are not in awaiting_ yet, because their first
+  /// read is still running.
   Awaiting awaiting_;
   std::size_t awaited_ = 0;
-  /// Queries from awaiting_ whose sequence has just changed.
+  /// Queries that were waiting for a sequence that has just changed.
   List changed_;
 };
 

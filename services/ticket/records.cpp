@@ -8,7 +8,7 @@ namespace ticketd::ticket {
 
 namespace {
 
-/// Key under which beginning_hash() hashes its counter. No record's key starts with this byte.
+/// A reserved key, used to hash Counters::beginning. No record's key starts with this byte.
 constexpr char kBeginning = 'b';
 
 std::string prefixed(char kind, std::string_view rest) {

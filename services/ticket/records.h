@@ -38,9 +38,9 @@ struct Outcome {
     kDone = 1,
     /// The sequence would pass 2^64 - 1; nothing changed. `first` and `count` are 0.
     kOverflow = 2,
-    /// kAdvance would have moved the sequence backward; nothing changed. `first` is the sequence's
-    /// last number. If the sequence has no record, `first` is the highest number that it may have
-    /// issued before a recovery.
+    /// The kAdvance was refused, because it would move the sequence backward. `first` is the
+    /// sequence's last number. For a sequence without a record, `first` is the highest number that
+    /// the sequence may have issued before a recovery.
     kBehind = 3,
     /// The idempotency key was first used with a different kind, sequence or value; nothing
     /// changed.
@@ -89,8 +89,8 @@ std::optional<KeyRecord> decode_key_record(std::string_view value);
 /// Returns true if the key and the value form a valid record of the ticket service.
 bool is_record(std::string_view record_key, std::string_view value);
 
-/// Returns the contribution of Counters::beginning to the digest: 0 if the counter is 0, and
-/// otherwise the counter's hash under a reserved key.
+/// Returns the hash that Counters::beginning adds to the digest. The hash is 0 if `beginning` is 0.
+/// Otherwise `beginning` is hashed like a record with a reserved key.
 std::uint64_t beginning_hash(std::uint64_t beginning);
 
 }  // namespace ticketd::ticket

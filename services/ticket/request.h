@@ -16,11 +16,11 @@ namespace ticketd::ticket {
 
 /// Upper limit for Request::times.
 inline constexpr std::uint32_t kMaxTimes = 1'024;
-/// Maximum number of requests in an atomic batch, counting a Request as Request::times requests.
+/// Maximum number of requests in an atomic batch. The limit applies to the sum of Request::times.
 inline constexpr std::uint32_t kMaxGroup = 4'096;
 
 struct Request {
-  /// Any kind except kRaiseBeginning.
+  /// Must not be kRaiseBeginning, which only a recovery uses.
   Kind kind = Kind::kTake;
   /// Name of the sequence. Empty means the unnamed sequence, which starts at 1 and cannot be
   /// removed.
@@ -37,16 +37,17 @@ struct Request {
 };
 
 struct Done {
-  /// kTake: the client gets the numbers from first to first + count - 1. kAdvance: `first` is the
-  /// new last number, and count is 0. kRemove: `first` was the last number, and count is 1, or 0 if
-  /// there was no such sequence.
+  /// The meaning of `first` and `count` depends on the kind of request:
+  ///   kTake     the client gets the numbers from first to first + count - 1
+  ///   kAdvance  `first` is the new last number, `count` is 0
+  ///   kRemove   `first` was the last number, `count` is 1 (0 if there was no such sequence)
   std::uint64_t first = 0;
   std::uint64_t count = 0;
   /// True if this is the result of an earlier request with the same idempotency key.
   bool replayed = false;
-  /// How many of the Request::times requests succeeded, at least 1. Request i, counted from 0, got
-  /// `count` numbers starting at first + i * count. The others failed because the sequence would
-  /// pass 2^64 - 1.
+  /// Number of identical requests (Request::times) that succeeded. At least 1. Each one got the
+  /// next `count` numbers, starting at `first`. The remaining requests failed because the sequence
+  /// would pass 2^64 - 1.
   std::uint32_t times = 1;
 };
 
@@ -72,7 +73,7 @@ struct NotDone {
     kForbidden,
   };
   Why why = Why::kNoLeader;
-  /// One line for the user, which says what to do next.
+  /// A one-line message that tells the user what to do next.
   std::string message;
   /// True if this is the answer to an earlier request with the same idempotency key.
   bool replayed = false;
@@ -90,9 +91,10 @@ struct Unknown {
 };
 
 using Answer = std::variant<Done, NotDone, Unknown>;
-/// Answer to an atomic batch. If the batch was applied, a vector holds the answer to each request
-/// (Done or NotDone), in order. NotDone means that no request was carried out. Unknown means that
-/// the batch may or may not be applied, but never in part.
+/// The answer to an atomic batch:
+///   vector   the batch was applied; holds Done or NotDone for each request, in order
+///   NotDone  no request was carried out
+///   Unknown  either the whole batch is applied or none of it
 using GroupAnswer = std::variant<std::vector<Answer>, NotDone, Unknown>;
 /// The answer to a read. If it is NotDone, the client may retry.
 using QueryAnswer = std::variant<QueryResult, NotDone>;

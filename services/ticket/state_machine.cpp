@@ -183,13 +183,13 @@ Outcome Execution::advance(const Operation& operation) {
   if (before && *before > target) {
     return {.result = Outcome::Result::kBehind, .first = *before};
   }
-  // A named sequence that has no record may have been lost in a recovery. Such a sequence may have
-  // issued any number below `beginning`.
+  // If a named sequence has no record, the record may have been lost in a recovery. The sequence
+  // may then have issued any number below `beginning`.
   const std::uint64_t beginning = operation.sequence.empty() ? 0 : counters_.beginning;
   if (!before && beginning > 0 && target < beginning - 1) {
     return {.result = Outcome::Result::kBehind, .first = beginning - 1};
   }
-  // The unnamed sequence begins at 1, so a last number of 0 has the same meaning as no record.
+  // The unnamed sequence starts at 1, so advancing it to 0 does not need to create a record.
   const bool is_there = before == target || (!before && operation.sequence.empty() && target == 0);
   if (!is_there) {
     set_last(operation.sequence, before, target);

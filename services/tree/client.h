@@ -21,8 +21,8 @@ struct Attached {
 /// Returns a node with its complete data in Node::data. Blocks if its records are not cached.
 using FindNode = std::function<std::optional<Node>(std::string_view path)>;
 
-/// A client's connection, with the callbacks that the Tree calls. For each change, the client first
-/// receives the events, then the outcome of its write, then on_settled().
+/// A client's connection, with the callbacks that the Tree calls. For each write, the client first
+/// receives the watch events, then the outcome, and finally a call to on_settled().
 class Client {
  public:
   /// `number` must be unique among the clients of this member.
@@ -43,7 +43,7 @@ class Client {
   /// Called after on_written(), once all events of the log entry were delivered. Only then may the
   /// client use a Reader.
   virtual void on_settled() = 0;
-  /// Called when this member is in contact with the leader again, if Tree::may_hear() has returned
+  /// Called when contact with the leader is restored. Only called if Tree::may_hear() has returned
   /// false for this client.
   virtual void on_contact() = 0;
   /// Called when the outcomes of pending requests can no longer be known. The client must close the

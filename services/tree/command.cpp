@@ -20,7 +20,7 @@ constexpr std::size_t kPasswordBytesMax = 64;
 /// Maximum number of operations to reserve memory for, because a malformed entry may claim to
 /// contain more operations than it does.
 constexpr std::size_t kReservedMax = 4'096;
-/// Usual size of an operation with little data.
+/// Initial buffer size for encoding an operation. Enough for a typical operation with little data.
 constexpr std::size_t kUsualOperationBytes = 63;
 
 void put_version(ByteWriter& out, std::int32_t version) {
@@ -30,7 +30,7 @@ std::int32_t take_version(ByteReader& in) { return static_cast<std::int32_t>(in.
 
 std::string take_path(ByteReader& in) {
   std::string path(in.string(services::kMaxValueBytes));
-  // The path must begin with a slash, because record keys are derived from it.
+  // Require a leading slash, because the code that derives record keys from a path relies on it.
   if (path.empty() || path.front() != '/') in.fail();
   return path;
 }
@@ -118,7 +118,8 @@ struct Fields {
     std::visit([&out](const auto& each) { put(out, each); }, value);
   }
 
-  /// Decodes in place, because moving a variant costs about as much as decoding it.
+  /// Decodes directly into `value`, because moving a variant would cost about as much as decoding
+  /// it.
   template <class Variant, std::size_t kIndex = 0>
   static void take_any(ByteReader& in, std::size_t index, Variant& value) {
     if constexpr (kIndex < std::variant_size_v<Variant>) {

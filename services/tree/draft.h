@@ -34,7 +34,7 @@ class Draft {
   /// Adds a record. The caller must ensure that the record does not exist yet.
   void add(std::string key, Value value);
 
-  /// Starts a group of changes that take_back() can undo.
+  /// Starts a group of changes. Call take_back() to undo the group.
   void begin() {
     undo_.clear();
     ++write_;
@@ -53,11 +53,11 @@ class Draft {
     std::optional<Value> now;
   };
   struct Slot {
-    /// The value that the state store had before the entry.
+    /// The record's value in the state store before this log entry was applied.
     std::optional<std::string> before;
     Content content;
-    /// Identifies the last group of changes (see begin()) that modified this record. A group's
-    /// first change to the record saves the old value for take_back().
+    /// Number of the last group of changes (see begin()) that modified this record. Used to detect
+    /// a group's first change to the record, which must save the old value for take_back().
     std::uint64_t write = 0;
   };
   Slot& slot(const std::string& key);

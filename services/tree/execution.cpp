@@ -38,8 +38,8 @@ Stat stat_of(const Node& node) {
   stat.created_ms = node.created_ms;
   stat.modified_ms = node.modified_ms;
   stat.version = node.version;
-  // children_version counts how often a child was created or deleted. The number of deletions is
-  // `creations - children`.
+  // children_version is the number of child creations plus the number of child deletions. There
+  // have been `creations - children` deletions.
   stat.children_version = low(2 * node.creations - node.children);
   stat.acl_version = node.acl_version;
   stat.owner = node.kind == Node::Kind::kEphemeral ? node.owner : 0;
@@ -64,9 +64,8 @@ void Execution::read_totals() {
 }
 
 /// Creates the nodes that every tree has, and derives the first zxid and session id from `time`.
-/// `time` is normally in seconds (tree_leader.cpp). A recovery passes milliseconds, because the
-/// lost ids may come from an earlier release that used milliseconds, and the new ids must be
-/// higher.
+/// `time` is normally in seconds (see tree_leader.cpp), but a recovery passes milliseconds. Earlier
+/// releases used milliseconds, and the new ids must exceed any lost ids from those releases.
 void Execution::found(std::uint64_t time) {
   // This cluster may replace an earlier one whose clients are still running, so the new numbers
   // must be higher than the earlier cluster's.
@@ -187,8 +186,8 @@ Outcome Execution::apply(const Close& operation) {
   }
   draft_.put(pass_key(operation.session), std::nullopt);
   if (in_steps) {
-    // The session has too many ephemeral nodes to delete in one entry. No client can use the
-    // session any more, and the leader will close it again to delete the rest.
+    // The session has too many ephemeral nodes to delete in one entry. Keep its record, but lock
+    // out its clients. The leader will write another Close to delete the remaining nodes.
     Session rest = session(operation.session).value();
     ++rest.epoch;
     put_session(operation.session, rest);
@@ -313,13 +312,14 @@ Verdict Execution::carry_out(const Refuse& change, const Write& /*write*/, Outco
   return {.code = change.code};
 }
 
-/// The client needs the permission to create children, which would advance the same counter.
+/// An Advance requires the permission to create children, because creating a child advances the
+/// same counter.
 Verdict Execution::carry_out(const Advance& change, const Write& write, Outcome& /*outcome*/) {
   std::optional<Node> found = node(change.path);
   if (!found) return {.code = Code::kNoNode};
   if (!permits(found->acl, kCreate, write.client)) return {.code = Code::kNoAuth};
-  // Do not advance the counter of a container that has never had a child. With a nonzero counter,
-  // the container would seem to have lost its last child, and would be deleted.
+  // Do not advance the counter of a container that has never had a child. A nonzero counter means
+  // that children existed, so the empty container would be deleted as unused.
   const bool waits = found->kind == Node::Kind::kContainer && found->creations == 0;
   if (change.number <= found->creations || waits) return {};
   found->creations = change.number;

@@ -38,8 +38,8 @@ class Execution {
 
   /// Applies the entry. Call it once.
   std::vector<Outcome> run();
-  /// Implements BatchCommand::node_after(). Replays the first `operations` operations, so that
-  /// run() does not have to keep intermediate values, which are rarely needed.
+  /// Implements BatchCommand::node_after() by replaying the entry, up to the given number of
+  /// operations. run() does not keep intermediate values, because they are rarely needed.
   std::optional<Node> node_after(std::size_t operations, std::string_view path);
 
  private:

@@ -12,9 +12,10 @@
 
 namespace ticketd::tree {
 
-/// Tracks when each session was last heard from. A client may rely on its session for a full
-/// timeout after its last message: the reply may take a third of the timeout, and the client then
-/// waits for another two thirds. For safety, a session expires only after 1.25 times its timeout.
+/// Tracks when each session was last heard from. A client may assume that its session is alive for
+/// a full timeout after its last message. (The reply can take a third of the timeout to arrive, and
+/// the client waits for two thirds after that.) As a safety margin, a session expires only after
+/// 1.25 times its timeout.
 ///
 /// The timeouts do not run while this process is suspended, because messages from clients may be
 /// waiting unread.
@@ -57,7 +58,7 @@ class Expiry {
   void check_at(std::uint64_t session, Lease& lease, raft::Micros at);
 
   raft::Time last_;
-  /// The value of awake() at the time `last_`.
+  /// Running time of this process, without suspensions, as of the time `last_`.
   raft::Micros awake_ = 0;
   std::unordered_map<std::uint64_t, Lease> leases_;
   /// The sessions to check, by due time in tenths of a second. Messages from clients do not update

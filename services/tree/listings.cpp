@@ -30,7 +30,8 @@ void Listings::read_on(const std::string& path) {
   host_.cache(range, [this, alive = alive_, path, range] {
     if (!*alive) return;
     const auto found = all_.find(path);
-    // Ignore the result if the listing was evicted, or evicted and restarted, during the read.
+    // The listing may have been evicted during the read, and may even have been started again.
+    // Ignore the result in both cases.
     if (found == all_.end() || found->second.cursor != range.after || found->second.complete)
       return;
     Listing& listing = found->second;
@@ -76,8 +77,8 @@ void Listings::note(const Event& event) {
   const auto found = all_.find(std::string(parent_path(event.path)));
   if (found == all_.end()) return;
   Listing& listing = found->second;
-  // The records after the cursor have not been read yet. When they are read, they will include this
-  // change.
+  // Skip a child that sorts after the cursor. Its record has not been read yet, so the listing will
+  // pick up the change later.
   if (!listing.complete && node_key(event.path) > listing.cursor) return;
   std::string name = event.path.substr(event.path.rfind('/') + 1);
   if (created) return add(listing, std::move(name));

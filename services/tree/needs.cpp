@@ -70,7 +70,8 @@ void Needs::remove(const std::string& path) {
     has(unused_key(path));
   }
   if (found->kind != Node::Kind::kEphemeral) return;
-  // The session's last ephemeral node will move into the slot of the removed one.
+  // Removing an ephemeral node moves the session's last ephemeral node into the freed slot, so the
+  // records of that node are needed as well.
   const std::optional<Session> owner = session(found->owner);
   if (!owner || owner->ephemerals == 0) return;
   has(ephemeral_key(found->owner, found->slot));

@@ -49,8 +49,8 @@ class Outbox {
   std::uint64_t add(std::string operation);
   /// Call this when the operation has been applied, or must not be sent any more.
   void drop(std::uint64_t number) { waiting_.erase(number); }
-  /// If the operation has not been sent to the current leader yet, removes it and returns true. An
-  /// operation that was sent is kept, because it may still be applied.
+  /// Removes the operation and returns true, unless it was already sent to the current leader. A
+  /// sent operation is kept, because it may still be applied.
   bool take_back(std::uint64_t number) { return number > sent_ && waiting_.erase(number) > 0; }
   /// Call this when no client is waiting for the operation any more. The operation is dropped once
   /// a leader has accepted it.

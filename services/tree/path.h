@@ -22,8 +22,8 @@ bool is_reserved_path(std::string_view path);
 /// Returns "/" for "/locks", and an empty path for "/". Requires a '/' in the path.
 std::string_view parent_path(std::string_view path);
 
-/// If the path ends with a sequence number, as a sequential node's path does, returns that number
-/// plus one. Otherwise returns 0.
+/// Returns N + 1 if the path ends with a sequence number N, like the path of a sequential node.
+/// Otherwise returns 0.
 std::uint64_t number_after(std::string_view path);
 
 /// Returns the path of a sequential node: `path`, followed by the number with at least ten digits.

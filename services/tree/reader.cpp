@@ -47,7 +47,7 @@ void Reader::node(const std::string& path, std::function<void(const Found&)> don
     if (!found.node) return done(found);
     if (const auto limited = limited_by(path)) {
       return usage(*limited, [this, path, done](const std::string& data) {
-        // The node may have been deleted while its children were counted.
+        // Read the node again, because it may have been deleted while its children were counted.
         with_records({node_key(path)}, [this, path, done, data] {
           Found counted{cached_node(path), data, nullptr};
           if (counted.node) {
@@ -63,7 +63,7 @@ void Reader::node(const std::string& path, std::function<void(const Found&)> don
       return done(found);
     }
     const std::string key = data_key(path);
-    // The node may have been replaced in the meantime.
+    // If the data is not cached, load it and start over, because the node may change meanwhile.
     if (!host_.state().is_cached(key)) {
       return with_records({key}, [this, path, done] { node(path, done); });
     }
@@ -109,7 +109,8 @@ void Reader::children(const std::string& path, std::function<void(const Found&)>
     listings_.list(path,
                    [this, alive = alive_, path, parent, done](const Listings::Listed& listed) {
                      if (!*alive) return;
-                     // The parent's record may have been evicted while its children were read.
+                     // The parent's record may have been evicted while its children were read. If
+                     // so, start over.
                      if (listed.too_many) return done({parent, {}, nullptr});
                      if (listed.names == nullptr || !host_.state().is_cached(node_key(path))) {
                        return children(path, done);

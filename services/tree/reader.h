@@ -27,7 +27,7 @@ struct Found {
   const Listings::Names* names = nullptr;
 };
 
-/// Answers from the state that this member has applied. Each answer is consistent: all of its data
+/// Reads the tree as this member has applied it so far. Each answer is consistent: all of its data
 /// is from the same moment. `done` is called immediately if everything is cached, and never after
 /// the reader is destroyed.
 class Reader {
@@ -44,7 +44,7 @@ class Reader {
   /// Returns only the node's record, without data that is stored separately.
   void bare_node(const std::string& path, std::function<void(const std::optional<Node>&)> done);
   bool is_cached(const std::string& path) const { return host_.state().is_cached(node_key(path)); }
-  /// Returns true if node() can answer from the node's own record alone. Requires is_cached(path).
+  /// Returns true if node() needs no record other than the node's own. Requires is_cached(path).
   bool is_self_contained(const std::string& path) const;
   /// Returns the Stat of each node, in the order of `paths`.
   void stats(const std::vector<std::string>& paths,

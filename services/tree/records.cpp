@@ -61,7 +61,8 @@ std::array<char, kBytes> big_endian(std::uint64_t number) {
 }
 
 std::string key_of_session(char kind, std::uint64_t session) {
-  // Encode the session id with two extra leading bytes, then overwrite them with the key prefix.
+  // Build the key in one buffer: encode the session id with two bytes of padding in front, then
+  // overwrite the padding with the key prefix.
   auto bytes = big_endian<2 + kSessionBytes>(session);
   bytes[0] = kService;
   bytes[1] = kind;
@@ -109,7 +110,7 @@ std::uint64_t session_in(std::string_view session_key) {
 
 bool is_unused(const Node& node, std::uint64_t now_us) {
   if (node.children > 0) return false;
-  // A new container is not deleted before it has had its first child.
+  // A container that has never had a child is kept.
   if (node.kind == Node::Kind::kContainer) return node.creations > 0;
   return node.kind == Node::Kind::kTtl && now_us > node.used_us + node.owner * 1'000;
 }

@@ -41,10 +41,10 @@ struct Node {
     kPersistent = 0,
     /// Deleted when the session `owner` ends.
     kEphemeral = 1,
-    /// Deleted once its last child has been deleted.
+    /// A node that is deleted automatically once its last child has been deleted.
     kContainer = 2,
-    /// Deleted when it has no children and has not been written for its time to live. The field
-    /// `owner` stores that time, in milliseconds.
+    /// A node that is deleted once it has no children and has not been written for its time to
+    /// live. The field `owner` stores the time to live, in milliseconds.
     kTtl = 3,
   };
   Kind kind = Kind::kPersistent;
@@ -65,8 +65,8 @@ struct Node {
   /// Number of children created so far, which is also the next sequential number.
   std::uint64_t creations = 0;
   std::uint64_t children = 0;
-  /// Sequential names are known to be unused from this number on, so they need no existence check.
-  /// A lower number may be taken, because clients can also create such names explicitly.
+  /// No child has a sequence number at or above this value, so such names need no existence check.
+  /// Lower numbers may be in use, because clients can also create such names explicitly.
   std::uint64_t free_from = 0;
   Acl acl;
   /// Unset if the data is null (as opposed to empty), or is stored in a separate record.
@@ -84,7 +84,7 @@ inline bool may_be_taken(const Node& parent) { return parent.creations < parent.
 /// Returns true if the node is a container or TTL node that is due for deletion.
 bool is_unused(const Node& node, std::uint64_t now_us);
 
-/// State of a session. Kept small, because the record is rewritten for each write by the client.
+/// State of a session. Kept small, because this record is rewritten whenever the client writes.
 struct Session {
   std::uint32_t timeout_ms = 0;
   /// Number of connections that have attached to the session so far. Writes from all but the newest
@@ -92,7 +92,7 @@ struct Session {
   std::uint64_t epoch = 0;
   /// Write::ordinal of the last write from the current connection.
   std::uint64_t ordinal = 0;
-  /// Number of ephemeral nodes. They occupy the slots 0 to ephemerals - 1.
+  /// Number of the session's ephemeral nodes. Their slots are numbered from 0, without gaps.
   std::uint32_t ephemerals = 0;
   /// Total length of the ephemeral nodes' paths.
   std::uint64_t ephemeral_bytes = 0;
@@ -104,7 +104,7 @@ struct Session {
 struct Pass {
   /// Exactly kPasswordBytes long.
   std::string password;
-  /// Random value from the last Attach. Detects whether the same Attach is in the log twice.
+  /// Random value from the last Attach. Used to detect a duplicate of that Attach in the log.
   std::uint64_t nonce = 0;
 
   bool operator==(const Pass&) const = default;
@@ -130,12 +130,13 @@ std::string session_key(std::uint64_t session);
 std::string pass_key(std::uint64_t session);
 std::string ephemeral_key(std::uint64_t session, std::uint32_t slot);
 std::string unused_key(std::string_view path);
-/// Returns the node's name if the name is hashed in the key, and an empty string otherwise.
+/// Returns the node's name if its key contains only a hash of the name. Otherwise returns an empty
+/// string.
 std::string hashed_name(std::string_view path);
 
 /// Returns the key prefix of a node's children.
 std::string children_prefix(std::string_view path);
-/// Returns the name of a child, given its record and the children_prefix() of its parent.
+/// Returns the name of the child that `record` stores. `prefix` is the parent's children_prefix().
 std::string child_name(const services::Record& record, std::string_view prefix);
 inline constexpr std::string_view kSessionsPrefix = "ts";
 std::uint64_t session_in(std::string_view session_key);

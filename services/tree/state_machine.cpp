@@ -40,7 +40,8 @@ std::vector<std::string> StateMachine::recovery(const std::vector<services::Reco
   /// Maximum number of operations in one entry, which limits its size.
   constexpr std::size_t kOperationsPerEntry = 1'000;
   std::vector<std::string> entries;
-  // The lost members may have used the tree, even if this member has no records of it.
+  // Always write a Skip, even if this member has no tree records. The lost members may have used
+  // the tree.
   std::vector<std::string> operations{encode(Skip{})};
   const auto write = [&] {
     entries.push_back(encode_batch(at.time_us, at.wall_clock_ms, std::exchange(operations, {}),

@@ -20,7 +20,8 @@ std::string random_bytes(const std::function<std::uint64_t()>& random) {
   return out.take();
 }
 
-/// Returns the token that identifies a pending Attach. For an Open, the token is its password.
+/// Returns the token that identifies a pending Attach. (A pending Open is identified by its
+/// password instead.)
 std::string token_of(std::uint64_t nonce) { return std::to_string(nonce); }
 
 }  // namespace
@@ -151,7 +152,7 @@ void Tree::close_session(Client& client) {
   Session* session = session_of(client);
   ENSURE(session != nullptr);
   const std::uint64_t id = session_by_client_.at(client.number());
-  // This client may close the session even if a newer connection has attached to the session.
+  // If a newer connection has attached to the session, this client is still allowed to close it.
   const bool is_shared = session->newest > session->epoch;
   const std::uint64_t ordinal = ++session->ordinal;
   const Close close =
@@ -174,8 +175,8 @@ void Tree::answer_written(std::uint64_t ordinal, const Outcome& outcome) {
     case Outcome::Fate::kNoSession:
       return cut_off(*session.client, "its session has expired");
     case Outcome::Fate::kFenced:
-      // The write was rejected because the session has moved. Disconnect the client only if it is
-      // still waiting for this write, which may be a duplicate of one that was already answered.
+      // The write was rejected because the session has moved. It may be a duplicate of a write that
+      // was already answered, so disconnect the client only if it is still waiting for the answer.
       if (is_first) cut_off(*session.client, "its session moved to another connection");
       return;
     case Outcome::Fate::kRepeated:
@@ -286,8 +287,8 @@ void Tree::answer(const Operation& operation, const Outcome& outcome) {
     if (carried != sessions_.end() && outcome.fate == Outcome::Fate::kDone &&
         carried->second.epoch < outcome.epoch) {
       // If the session has moved to another member, keep the old connection open for reads, as
-      // ZooKeeper does. If it were closed, its client would reconnect immediately, and the two
-      // clients would take the session from each other forever.
+      // ZooKeeper does. Two clients may be sharing the session. If we closed the connection, they
+      // would keep reconnecting and taking the session from each other.
       carried->second.newest = outcome.epoch;
       if (openings_.contains(token)) {
         cut_off(*carried->second.client, "its session moved to another connection");
@@ -337,7 +338,7 @@ void Tree::finish_syncs() {
 
 void Tree::leader_changed() {
   leads_ = false;
-  // Report to the new leader immediately, because clients are admitted only after that report.
+  // Send a report to the new leader immediately, because this member accepts no clients until then.
   next_tick_ = host_->now();
   outbox_->send_again();
 }

@@ -50,8 +50,8 @@ struct Options {
 /// Clients may connect to any member. Reads return what this member has applied so far. To make a
 /// read return everything that has been committed so far, call sync() first.
 ///
-/// Owned by replica::Services. Use only on the event loop's thread. tree.cpp implements the member
-/// that serves the client, and tree_leader.cpp the leader.
+/// Owned by replica::Services. Use only on the event loop's thread. The code that serves clients is
+/// in tree.cpp. The leader's code is in tree_leader.cpp.
 class Tree final : public services::Service {
  public:
   explicit Tree(Options options);
@@ -189,7 +189,8 @@ class Tree final : public services::Service {
   void sweep(std::string after);
   void sweep_nodes(const std::vector<std::string>& paths);
   void report(raft::Time now);
-  /// Replies with the log index that another member must apply to catch up with this leader.
+  /// Replies with a log index. The member that asked has caught up with this leader once it has
+  /// applied that index.
   void reply_with_index(std::function<void(services::LeaderReply)> reply);
   void await_index(const services::LeaderReply& reply, std::function<void(bool)> done);
   void note_contact(raft::Time at);
@@ -224,7 +225,7 @@ class Tree final : public services::Service {
   std::unordered_map<std::string, std::uint64_t> unclaimed_;
   /// Close operations that leave() has scheduled, ordered by due time.
   std::deque<std::pair<raft::Time, Close>> ending_;
-  /// Clients that have been answered since the last settled(), by number.
+  /// Clients that were answered since the last call of settled(), by client number.
   std::map<std::uint64_t, Client*> answered_;
   std::deque<Sync> syncs_;
 

@@ -16,12 +16,13 @@ namespace {
 constexpr std::size_t kQueueBytesMax = 64 << 20;
 /// Maximum size of an entry, unless a single operation is longer.
 constexpr std::size_t kEntryBytes = 256 << 10;
-/// Maximum interval, in entries, between two checks for uncached records (see cache_records()).
+/// cache_records() checks at least one in this many entries for uncached records.
 constexpr std::uint32_t kCheckIntervalMax = 16;
 /// Maximum number of sessions to expire per tick.
 constexpr std::size_t kSessionsAtOnce = 1'000;
 
-// First byte of a member's request to the leader. See also Outbox::kCall.
+// The first byte of a member's request to the leader gives its type. Outbox::kCall is another such
+// type.
 constexpr char kReport = 'l';
 constexpr char kSync = 's';
 const std::string kYes = "1";
@@ -35,11 +36,13 @@ bool grows(const Write& write) {
   });
 }
 
-/// Returns the entry that creates the tree. The entry has no effect if the tree exists.
-/// Execution::found() derives the first zxid from the entry's wall-clock time. That time is given
-/// in seconds instead of milliseconds, so that zxids stay below 2^53 and JavaScript can represent
-/// them exactly. Members of every release can apply the entry. The entry contains no operations,
-/// because any node that it created would get a wrong timestamp.
+/// Returns the entry that creates the tree. It has no effect if the tree exists, and every release
+/// can apply it.
+///
+/// Execution::found() derives the first zxid from the entry's wall-clock time. This entry gives
+/// that time in seconds instead of milliseconds, so that zxids stay below 2^53 and are exact in
+/// JavaScript. The entry must not contain operations, because new nodes would get the wrong
+/// timestamp.
 std::string first_entry(std::uint64_t time_us, std::uint64_t time_ms) {
   return encode_batch(time_us, time_ms / 1'000, {});
 }
@@ -116,12 +119,12 @@ void Tree::propose() {
                                      host_->log_format() >= kLargeSessionsSince);
     const auto place = host_->propose(entry);
     if (!place) {
-      // Keep the operations for the next turn.
+      // The entry was not written, so put its operations back into the queue.
       queue_.insert(queue_.begin(), std::make_move_iterator(operations.begin()),
                     std::make_move_iterator(operations.end()));
       return;
     }
-    // Clients of other members may be waiting for the entry.
+    // Announce the commit without delay, because clients of other members may be waiting for it.
     host_->announce(place->index);
     queued_bytes_ -= bytes;
     cache_records(entry);
@@ -244,8 +247,8 @@ bool Tree::is_in_contact(std::uint32_t timeout_ms) const {
 }
 
 bool Tree::may_hear(Client& client) {
-  // Skip the session lookup: a member that is serving has had recent enough contact with the leader
-  // for any session timeout.
+  // Fast path: if this member is serving, its last contact with the leader is recent enough for
+  // even the shortest session timeout.
   if (is_serving()) return true;
   const Session* session = session_of(client);
   if (session == nullptr || is_in_contact(session->timeout_ms)) return true;
@@ -309,7 +312,7 @@ void Tree::watch_sessions(const Operation& operation, const Outcome& outcome) {
   } else if (std::holds_alternative<Close>(operation)) {
     const auto rest = state().find(session_key(outcome.session));
     if (!rest) return expiry_.drop(outcome.session);
-    // The entry has deleted only a part of the session's ephemeral nodes.
+    // The session still has ephemeral nodes, so queue another Close to delete the rest.
     const tree::Session session = decode_session(*rest).value();
     expiry_.keep(host_->now(), outcome.session, session.epoch, session.timeout_ms);
     take({encode(Close{outcome.session, session.epoch, 0})}, Origin::kOwn);

@@ -34,7 +34,7 @@ struct Counting : replica::testing::Cluster {
   std::map<std::uint64_t, std::unique_ptr<Counter>> counters;
 };
 
-TEST_CASE("a new service refuses changes until all members support it, but tickets still work") {
+TEST_CASE("a new service refuses changes until all members support it, without affecting tickets") {
   Counting cluster;
   const std::uint64_t leader = cluster.await_leader();
   CHECK_FALSE(cluster.add(leader, 5));
@@ -53,7 +53,8 @@ TEST_CASE("a refusal by the leader reaches the member that forwarded the request
   CHECK(std::get<services::Refusal>(*answer).why == services::Refusal::Why::kBusy);
 }
 
-TEST_CASE("an expired request is not proposed, even if tick() was not called in between") {
+TEST_CASE(
+    "a request that has timed out is not proposed, even before tick() has noticed the timeout") {
   struct Host : tree::Alone {
     raft::Time now() override { return time; }
     raft::Time time;
@@ -70,7 +71,7 @@ TEST_CASE("an expired request is not proposed, even if tick() was not called in 
   CHECK(counter.value() == 0);
 }
 
-TEST_CASE("every member accepts requests for an added service, and tickets still work") {
+TEST_CASE("an added service works on every member, alongside the ticket service") {
   Counting cluster;
   REQUIRE(cluster.upgrade());
   const std::uint64_t leader = cluster.await_leader();
@@ -84,7 +85,7 @@ TEST_CASE("every member accepts requests for an added service, and tickets still
   }
 }
 
-TEST_CASE("the state of a service survives a failover, and is part of snapshots") {
+TEST_CASE("the state of an added service survives a failover and a restart from a snapshot") {
   Counting cluster;
   REQUIRE(cluster.upgrade());
   const std::uint64_t first = cluster.await_leader();

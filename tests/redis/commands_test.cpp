@@ -33,7 +33,7 @@ TEST_CASE("the command table has each name and each id only once") {
   }
 }
 
-TEST_CASE("a command requires the admin permission if and only if it changes the cluster") {
+TEST_CASE("only the RAFT commands that change the cluster require the admin permission") {
   std::set<CommandId> admin;
   for (const Command& command : commands()) {
     if (command.needs == access::Permission::kAdmin) {

@@ -62,7 +62,7 @@ TEST_CASE("docs/redis-api.md lists exactly the program's commands") {
   CHECK(difference(named, known) == "");
 }
 
-TEST_CASE("docs/redis-api.md has the errors that clients recognize") {
+TEST_CASE("docs/redis-api.md lists the error replies that clients recognize") {
   const std::string text = page();
   for (const std::string_view words :
        {kWrongArguments, kNoLeader, kNoScript, std::string_view("MOVED SLOT HOST:PORT"),

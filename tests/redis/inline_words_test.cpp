@@ -45,7 +45,7 @@ TEST_CASE("double quotes allow the escapes of C") {
   CHECK(split(R"(\n \x41)") == Words{R"(\n)", R"(\x41)"});
 }
 
-TEST_CASE("a quote must be closed, and must end its word") {
+TEST_CASE("a line is refused if a quote is not closed, or if text follows a closing quote") {
   for (const char* line :
        {R"(")", R"(')", R"(a "b)", R"("\")", R"('\')", R"("a"b)", R"('a''b')", R"("a\)"}) {
     CAPTURE(line);
@@ -66,7 +66,7 @@ std::string quoted(const std::string& word) {
   return result + "\"";
 }
 
-TEST_CASE("arbitrary words survive quoting and splitting") {
+TEST_CASE("splitting a line of quoted random words returns the original words") {
   CHECK(rc::check("round trip", [](const Words& words) {
     std::string line;
     for (const std::string& word : words) {

@@ -75,12 +75,13 @@ TEST_CASE_FIXTURE(Sandbox, "a script's error message includes the line number") 
   CHECK(run("error('" + std::string(1000, 'x') + "')").size() == 516);
 }
 
-TEST_CASE_FIXTURE(Sandbox, "table.insert appends or inserts") {
+TEST_CASE_FIXTURE(Sandbox, "table.insert works in scripts, with or without a position") {
   CHECK(run("local t = {1} table.insert(t, 3) table.insert(t, 2, 2) return t") ==
         "*3\r\n:1\r\n:2\r\n:3\r\n");
 }
 
-TEST_CASE_FIXTURE(Sandbox, "scripts cannot reach functions that leave the sandbox or run long") {
+TEST_CASE_FIXTURE(
+    Sandbox, "scripts cannot call functions that could escape the sandbox or run for a long time") {
   for (const std::string name :
        {"_G",         "os",          "io",           "debug",        "require",        "load",
         "loadstring", "dofile",      "print",        "coroutine",    "collectgarbage", "newproxy",

@@ -23,8 +23,8 @@ struct Read {
   bool operator==(const Read&) const = default;
 };
 
-/// Feeds the input to a parser in pieces: `first` bytes, then `size` bytes at a time. Like a
-/// connection, it also calls take_repeats(), with a limit of two copies.
+/// Feeds the input to a parser in pieces: `first` bytes, then `size` bytes at a time. Like a real
+/// connection, it calls take_repeats(), which here may consume up to two repeated requests.
 inline Read parse_all(std::string_view bytes, std::size_t first, std::size_t size,
                       const RequestLimits& limits = {}) {
   Parser parser(limits);

@@ -61,7 +61,7 @@ TEST_CASE("null, maps, sets and text have types of their own in RESP3") {
   check([](ReplyWriter& reply) { reply.text("hello"); }, "$5\r\nhello\r\n", "=9\r\ntxt:hello\r\n");
 }
 
-TEST_CASE("a number is sent as an integer up to 63 bits, and otherwise as a string") {
+TEST_CASE("a number is sent as an integer if it fits into 63 bits, and otherwise as a string") {
   const auto number = [](std::uint64_t value) {
     return [value](ReplyWriter& reply) { reply.number(value); };
   };

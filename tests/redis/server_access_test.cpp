@@ -62,7 +62,7 @@ TEST_CASE_FIXTURE(GuardedServer, "a client without any permission cannot list th
                  "CLIENT INFO\r\nCLUSTER NODES\r\nCLUSTER INFO\r\n"
                  "CONFIG GET *\r\n") == "+PONG\r\n" + repeated(needs_token("use this node"), 9));
   CHECK(exchange(auth + "CLUSTER SLOTS\r\n").starts_with("+OK\r\n*1\r\n"));
-  // ioredis and lettuce send these before they take a ticket.
+  // The client libraries ioredis and lettuce send the following commands before they take a ticket.
   CHECK(exchange(auth + "CLUSTER INFO\r\n").find("cluster_state:ok") != std::string::npos);
   CHECK(exchange(auth + "CLUSTER NODES\r\n").find("myself,master") != std::string::npos);
   CHECK(exchange("INFO\r\n").find("cluster_enabled:1") != std::string::npos);
@@ -96,7 +96,9 @@ TEST_CASE_FIXTURE(GuardedServer, "a connection is closed after five wrong tokens
   CHECK(exchange(repeated("AUTH x\r\n", 7) + "PING\r\n") == repeated(kWrongPassword, 5));
 }
 
-TEST_CASE_FIXTURE(GuardedServer, "a deleted token counts as a wrong one") {
+TEST_CASE_FIXTURE(
+    GuardedServer,
+    "requests with a token that was removed from the access file count as failed logins") {
   auto client = connect();
   client->send(auth + "TICKET orders\r\n");
   REQUIRE(client->wait_for(":0\r\n"));

@@ -40,8 +40,9 @@ TEST_CASE("a member's name is 40 hexadecimal digits, and differs between incarna
   CHECK(names.size() == 5);
 }
 
-TEST_CASE_FIXTURE(ServerFixture,
-                  "the leader has all slots, and the other members are its replicas") {
+TEST_CASE_FIXTURE(
+    ServerFixture,
+    "CLUSTER SLOTS assigns all slots to the leader, and lists the other members as replicas") {
   operations.seen.leader = MemberId{2, 3};
   const auto node = [](std::uint64_t number) {
     return "*4\r\n" + bulk("127.0.0.1") + ":700" + std::to_string(number) + "\r\n" +
@@ -69,7 +70,8 @@ TEST_CASE_FIXTURE(ServerFixture, "members without a Redis port are not listed") 
         repeated("-CLUSTERDOWN No Raft leader\r\n", 2));
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "CLUSTER commands wait for a leader, but not forever") {
+TEST_CASE_FIXTURE(ServerFixture,
+                  "CLUSTER commands are answered when the wait for a leader times out") {
   service.hold_leader = true;
   operations.seen.leader.reset();
   start();
@@ -135,7 +137,9 @@ TEST_CASE_FIXTURE(ServerFixture, "RAFT.CONFIGURATION returns the list of members
         "*3\r\n" + member("1", "Voter") + member("2", "Voter") + member("3", "Nonvoter"));
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "the leader changes the membership, and returns the outcome") {
+TEST_CASE_FIXTURE(ServerFixture,
+                  "the leader carries out RAFT commands that change the membership, and replies "
+                  "with the result") {
   CHECK(exchange("RAFT.ADDVOTER 3 127.0.0.1:9003 17\r\n") == "+OK\r\n");
   CHECK(operations.added->node == 3);
   CHECK(operations.added->address == "127.0.0.1:9003");
@@ -163,8 +167,9 @@ TEST_CASE_FIXTURE(ServerFixture, "a follower redirects changes of the membership
   CHECK_FALSE(operations.removed);
 }
 
-TEST_CASE_FIXTURE(ServerFixture,
-                  "any node can make a snapshot, and later replies wait until it is complete") {
+TEST_CASE_FIXTURE(
+    ServerFixture,
+    "RAFT.SNAPSHOT on a follower delays later replies until the snapshot is complete") {
   service.leader = services::LeaderThere{{"", {{"redis", "l:1"}}}};
   operations.hold = true;
   start();

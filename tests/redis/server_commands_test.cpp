@@ -21,7 +21,7 @@ TEST_CASE_FIXTURE(ServerFixture, "PING and ECHO reply as in Redis") {
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "an unknown command's name is quoted in the error, without line breaks") {
+                  "the error for an unknown command quotes its name, with line breaks replaced") {
   CHECK(exchange("FOO a b\r\n") == "-ERR unknown command 'FOO'\r\n");
   CHECK(exchange("*1\r\n$5\r\nA\r\n+B\r\n") == "-ERR unknown command 'A  +B'\r\n");
   CHECK(exchange(std::string(1000, 'x') + "\r\n") ==
@@ -56,7 +56,7 @@ TEST_CASE_FIXTURE(ServerFixture, "an invalid HELLO changes nothing") {
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "without an access file, AUTH works like on a Redis server without a password") {
+                  "without an access file, AUTH replies like a Redis server that has no password") {
   CHECK(exchange("AUTH x\r\nAUTH default x\r\nAUTH me x\r\n") ==
         "-ERR AUTH <password> called without any password configured for the default user. Are you "
         "sure your configuration is correct?\r\n+OK\r\n"

@@ -49,7 +49,8 @@ TEST_CASE_FIXTURE(ForwardingFixture, "a pipeline is forwarded one group at a tim
   CHECK(client->received == ":5\r\n" + refused + "+PONG\r\n" + repeated(refused, 2));
 }
 
-TEST_CASE_FIXTURE(ForwardingFixture, "a forwarding node without a leader refuses requests") {
+TEST_CASE_FIXTURE(ForwardingFixture,
+                  "a node with --redis-forward refuses requests while there is no leader") {
   service.leader = services::NoLeader{};
   CHECK(exchange("TICKET a\r\nTICKET b\r\nTICKET.GET a\r\n") ==
         repeated("-CLUSTERDOWN No Raft leader\r\n", 3));

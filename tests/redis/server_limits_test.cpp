@@ -34,8 +34,9 @@ TEST_CASE_FIXTURE(ServerFixture, "a request that exceeds a size limit gets a pro
         "$16384\r\n" + echoed + "\r\n");
 }
 
-TEST_CASE_FIXTURE(ServerFixture,
-                  "a connection that ends in the middle of a request gets an error") {
+TEST_CASE_FIXTURE(
+    ServerFixture,
+    "a client that closes its side of the connection in the middle of a request gets an error") {
   CHECK(exchange("PING\r\n*1\r\n$4\r\nPI") ==
         "+PONG\r\n-ERR Protocol error: the connection ended in the middle of a request\r\n");
 }
@@ -100,7 +101,8 @@ TEST_CASE_FIXTURE(ServerFixture, "an idle client is disconnected") {
   CHECK(client->received.empty());
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "a request that is not complete in time is refused") {
+TEST_CASE_FIXTURE(ServerFixture,
+                  "a request that does not arrive completely within the time limit is refused") {
   start_limited({.request_time = 50ms});
   auto client = connect();
   client->send("*1\r\n$4\r\nPI");
@@ -109,7 +111,7 @@ TEST_CASE_FIXTURE(ServerFixture, "a request that is not complete in time is refu
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "close() ends idle connections, and pending requests are still answered") {
+                  "close() ends idle connections, but still answers pending requests") {
   service.hold = true;
   start_limited({.parting_time = 0ms});
   auto idle = connect();

@@ -50,7 +50,7 @@ struct LockServer : ServerFixture {
     pending.pop_front();
     done(std::move(answer));
   }
-  /// Sends requests, and waits until a transaction has begun.
+  /// Sends requests from a new client, and waits until the server has started a lock transaction.
   std::unique_ptr<Client> begin(const std::string& requests) {
     hold = true;
     auto client = connect();
@@ -88,7 +88,7 @@ TEST_CASE_FIXTURE(LockServer,
   CHECK(exchange("HELLO 3\r\nGET b\r\nEVAL 'return nil' 0\r\n").ends_with("\r\n_\r\n_\r\n"));
 }
 
-TEST_CASE_FIXTURE(LockServer, "commands set and show the time to live of a lock") {
+TEST_CASE_FIXTURE(LockServer, "a lock's time to live can be set with PEXPIRE and read with PTTL") {
   CHECK(exchange("PTTL a\r\nPEXPIRE a 10\r\nSET a ann\r\nTTL a\r\n") ==
         ":-2\r\n:0\r\n+OK\r\n:-1\r\n");
   CHECK(exchange("SET a ann EX 7\r\nPTTL a\r\nPEXPIRE a 1500\r\nTTL a\r\nEXPIRE a 9\r\n") ==
@@ -97,7 +97,8 @@ TEST_CASE_FIXTURE(LockServer, "commands set and show the time to live of a lock"
   CHECK(exchange("PTTL a\r\nPEXPIRE a -1\r\nGET a\r\n") == ":5000\r\n:1\r\n" + kFree);
 }
 
-TEST_CASE_FIXTURE(LockServer, "invalid names, tokens, times and options take no lock") {
+TEST_CASE_FIXTURE(LockServer,
+                  "a lock command with an invalid name, token, time or option is refused") {
   const std::string too_long(256, 'x');
   std::string many_names;
   for (int i = 0; i <= 100; ++i) many_names += ", " + std::to_string(i);
@@ -140,12 +141,14 @@ TEST_CASE_FIXTURE(
             .starts_with("-ERR the lock gets its number when the script ends"));
 }
 
-TEST_CASE_FIXTURE(LockServer, "SREM removes nothing, and fails if the key is a lock") {
+TEST_CASE_FIXTURE(LockServer,
+                  "SREM returns 0 for a free lock, and a WRONGTYPE error for a held lock") {
   CHECK(exchange("SET a ann\r\nSREM b x\r\nSREM a ann\r\nGET a\r\n") ==
         "+OK\r\n:0\r\n-WRONGTYPE the key is a lock, not a set\r\n" + kHeldByAnn);
 }
 
-TEST_CASE_FIXTURE(LockServer, "a script sees its own changes, and has no effect if it fails") {
+TEST_CASE_FIXTURE(LockServer,
+                  "a script's changes are visible to the script, but are discarded if it fails") {
   const std::string take = "EVAL \"redis.call('set', KEYS[1], ARGV[1]) ";
   for (const std::string end : {"error('x')", "return {err = 'x'}", "while 1 do end"}) {
     CHECK(exchange(take + end + "\" 1 a ann\r\n").starts_with("-"));
@@ -169,7 +172,7 @@ TEST_CASE_FIXTURE(LockServer, "EVALSHA runs a script that SCRIPT LOAD or EVAL ha
         repeated("-ERR wrong number of arguments\r\n", 2) + "-ERR unknown subcommand 'KILL'\r\n");
 }
 
-TEST_CASE("a flood of large new scripts is refused, but cached scripts still load") {
+TEST_CASE("cached scripts still load after too many new scripts have used up the compile budget") {
   Scripts scripts;
   const auto source = [](std::size_t i) {
     std::string text = "return " + std::to_string(i);
@@ -182,7 +185,7 @@ TEST_CASE("a flood of large new scripts is refused, but cached scripts still loa
   CHECK(scripts.load(source(0)).ok());
 }
 
-TEST_CASE("a full cache drops the script that was not used for the longest time") {
+TEST_CASE("a full script cache evicts the least recently used script") {
   Scripts scripts;
   const auto source = [](std::size_t i) { return "return " + std::to_string(i); };
   for (std::size_t i = 0; i < kScriptsMax; ++i) REQUIRE(scripts.load(source(i)).ok());
@@ -219,7 +222,7 @@ TEST_CASE_FIXTURE(LockServer,
   CHECK(client->wait_for("+OK\r\n" + kHeldByAnn));
 }
 
-TEST_CASE_FIXTURE(LockServer, "the event loop gets a turn between the scripts of a pipeline") {
+TEST_CASE_FIXTURE(LockServer, "pipelined scripts run in separate turns of the event loop") {
   auto client = begin(repeated("EVAL 'return 1' 0\r\n", 4));
   hold = false;
   transactions = 0;
@@ -243,7 +246,8 @@ TEST_CASE_FIXTURE(LockServer, "the error reply says whether a lock command may h
       "-CLUSTERDOWN No Raft leader\r\n-TRYAGAIN x\r\n-NOSPACE y\r\n-UNKNOWN outcome unknown: z."));
 }
 
-TEST_CASE_FIXTURE(LockServer, "a script is not run again after the server has closed") {
+TEST_CASE_FIXTURE(LockServer,
+                  "a pending script is not retried after the server has been destroyed") {
   auto client = begin("EVAL \"redis.call('set', 'a', 'ann')\" 0\r\n");
   server.reset();
   finish();
@@ -263,7 +267,9 @@ TEST_CASE_FIXTURE(LockServer, "COMMAND reports the keys of a script, which clust
   CHECK(exchange("COMMAND GETKEYS EVAL x 2 a\r\n") == "-ERR The command has no key arguments\r\n");
 }
 
-TEST_CASE_FIXTURE(LockServer, "a script runs as the user who sent it, despite a pipelined RESET") {
+TEST_CASE_FIXTURE(
+    LockServer,
+    "a script keeps its sender's permissions even if a RESET follows it in the pipeline") {
   auto client = begin(only_user("lock:a") + "EVAL \"return redis.call('setnx', 'a', 1)\" 0\r\n" +
                       "RESET\r\n");
   finish();

@@ -1,4 +1,4 @@
-// Commands of monitoring programs.
+// Tests the commands that monitoring tools send.
 #include <doctest/doctest.h>
 
 #include <string>
@@ -13,7 +13,9 @@ std::string bulk(const std::string& text) {
   return "$" + std::to_string(text.size()) + "\r\n" + text + "\r\n";
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "ROLE returns the live replicas or, on a follower, the leader") {
+TEST_CASE_FIXTURE(
+    ServerFixture,
+    "ROLE lists the live replicas on the leader, and names the leader on a follower") {
   operations.seen.members[1].alive = false;
   CHECK(exchange("ROLE\r\n") == "*3\r\n" + bulk("master") + ":41\r\n*1\r\n*3\r\n" +
                                     bulk("127.0.0.1") + bulk("7003") + bulk("43"));
@@ -32,8 +34,9 @@ TEST_CASE_FIXTURE(ServerFixture, "DBSIZE is the number of sequences") {
   CHECK(exchange("DBSIZE\r\nINFO keyspace\r\n") == ":0\r\n" + bulk("# Keyspace\r\n"));
 }
 
-TEST_CASE_FIXTURE(ServerFixture,
-                  "each request for sequences is counted, even if it was combined with others") {
+TEST_CASE_FIXTURE(
+    ServerFixture,
+    "the metrics count each ticket request, even if it was combined with identical ones") {
   using metrics::Operation;
   using metrics::Outcome;
   start();
@@ -83,7 +86,8 @@ TEST_CASE_FIXTURE(ServerFixture, "CLIENT LIST has a line for each connection") {
   CHECK(own.find("id=1 ") == std::string::npos);
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "RESET restores a connection's initial state, but not its id") {
+TEST_CASE_FIXTURE(ServerFixture,
+                  "RESET returns a connection to its initial state, but keeps its id") {
   CHECK(exchange("HELLO 3 SETNAME me\r\nRESET\r\nCLIENT GETNAME\r\nCLIENT ID\r\n")
             .ends_with("+RESET\r\n$-1\r\n:1\r\n"));
 }

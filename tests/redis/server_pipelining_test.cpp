@@ -11,7 +11,8 @@ TEST_CASE_FIXTURE(ServerFixture, "ten thousand pipelined requests are answered i
   CHECK(exchange(repeated(kTicket, 10'000)) == tickets_to(10'000));
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "pipelined requests run concurrently, and are answered in order") {
+TEST_CASE_FIXTURE(ServerFixture,
+                  "pipelined requests are answered in order, even if they complete out of order") {
   service.hold = true;
   start();
   auto client = connect();
@@ -51,8 +52,9 @@ TEST_CASE_FIXTURE(ServerFixture, "identical adjacent requests are combined") {
   CHECK(client->received == "*2\r\n:10\r\n:14\r\n*2\r\n:15\r\n:19\r\n*2\r\n:20\r\n:24\r\n" + rest);
 }
 
-TEST_CASE_FIXTURE(ServerFixture,
-                  "identical requests succeed until the sequence runs out, then are refused") {
+TEST_CASE_FIXTURE(
+    ServerFixture,
+    "if a sequence runs out during a run of identical requests, only the remaining ones fail") {
   service.answer = ticket::Done{.first = 7, .count = 1, .times = 2};
   CHECK(
       exchange(repeated("TICKET a\r\n", 3)) ==
@@ -98,7 +100,7 @@ TEST_CASE_FIXTURE(ServerFixture,
   loop.poll();
   CHECK(service.queries_waiting.empty());
   takes[0](ticket::Done{0, 1});
-  // The two reads run concurrently. The third ticket request waits until both are answered.
+  // Both reads are now pending. The third ticket request waits until both are answered.
   REQUIRE(service.queries_waiting.size() == 2);
   CHECK(service.waiting.empty());
   auto reads = std::exchange(service.queries_waiting, {});
@@ -121,7 +123,7 @@ TEST_CASE_FIXTURE(ServerFixture,
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "a reply uses the protocol version that was selected before its request") {
+                  "a pipelined HELLO does not change the protocol version of earlier replies") {
   service.hold_leader = true;
   start();
   auto client = connect();
@@ -135,7 +137,7 @@ TEST_CASE_FIXTURE(ServerFixture,
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "a read waits for earlier ticket requests, and later ones wait for the read") {
+                  "a read does not run concurrently with the ticket requests before or after it") {
   service.hold_leader = true;
   start();
   auto client = connect();
@@ -151,7 +153,7 @@ TEST_CASE_FIXTURE(ServerFixture,
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "the number of pending requests is limited, and all are answered") {
+                  "requests beyond the pipeline limit wait until earlier requests are answered") {
   service.hold = true;
   start_limited({.pipeline = 3});
   auto client = connect();

@@ -17,7 +17,7 @@ TEST_CASE_FIXTURE(ServerFixture, "TICKET returns the next number as a simple str
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "TICKET KEY returns an integer, and adding COUNT makes it return a range") {
+                  "TICKET returns an integer for a named sequence, or a range if COUNT is given") {
   CHECK(exchange("TICKET a\r\nTICKET a\r\nticket a count 10\r\nTICKET a COUNT 1\r\n") ==
         ":0\r\n:1\r\n*2\r\n:2\r\n:11\r\n*2\r\n:12\r\n:12\r\n");
 }
@@ -31,7 +31,8 @@ TEST_CASE_FIXTURE(ServerFixture, "IDEMPOTENT sets the idempotency key") {
   CHECK(exchange("TICKET a COUNT 1000000 IDEMPOTENT x-3\r\n").starts_with("*2\r\n:4\r\n"));
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "numbers of more than 63 bits are bulk strings") {
+TEST_CASE_FIXTURE(ServerFixture,
+                  "a ticket number that needs more than 63 bits is sent as a bulk string") {
   service.answer = ticket::Done{kLargest - 1, 2};
   CHECK(exchange("TICKET a\r\nTICKET a COUNT 2\r\nTICKET\r\n") ==
         "$20\r\n18446744073709551614\r\n"
@@ -100,8 +101,9 @@ TEST_CASE_FIXTURE(ServerFixture, "a follower redirects clients to the leader's R
   CHECK_FALSE(operations.removed);
 }
 
-TEST_CASE_FIXTURE(ServerFixture,
-                  "the error is CLUSTERDOWN if there is no leader or it has no Redis port") {
+TEST_CASE_FIXTURE(
+    ServerFixture,
+    "a request fails with CLUSTERDOWN if there is no leader, or if the leader has no Redis port") {
   service.leader = services::NoLeader{};
   CHECK(exchange("TICKET\r\nTICKET.GET a\r\n") == repeated("-CLUSTERDOWN No Raft leader\r\n", 2));
   service.leader = services::LeaderThere{{"", {{"http", "h:1"}}}};
@@ -129,8 +131,9 @@ TEST_CASE_FIXTURE(ServerFixture, "the error code of a failed request says whethe
   CHECK(exchange("TICKET.GET a\r\n") == "-TRYAGAIN words\r\n");
 }
 
-TEST_CASE_FIXTURE(ServerFixture,
-                  "requests to a deposed leader are redirected to its successor") {
+TEST_CASE_FIXTURE(
+    ServerFixture,
+    "pending requests are redirected to the new leader when this node loses leadership") {
   service.hold = true;
   operations.hold = true;
   start();

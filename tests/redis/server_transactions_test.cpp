@@ -101,7 +101,8 @@ TEST_CASE_FIXTURE(ServerFixture, "WATCH is refused, and UNWATCH does nothing") {
   CHECK(exchange("UNWATCH\r\n") == kOk);
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "a follower redirects each command, and aborts the transaction") {
+TEST_CASE_FIXTURE(ServerFixture,
+                  "a follower aborts a transaction by redirecting its ticket commands") {
   service.leader = services::LeaderThere{{"", {{"redis", "l:1"}}}};
   CHECK(exchange("MULTI\r\nTICKET a\r\nPING\r\nTICKET\r\nEXEC\r\n") ==
         kOk + "-MOVED 15495 l:1\r\n" + kQueued + "-MOVED 0 l:1\r\n" + kDiscarded);
@@ -157,7 +158,7 @@ TEST_CASE_FIXTURE(ServerFixture, "if a whole transaction fails, the reply to EXE
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "a command that fails during EXEC gets an error element in the reply array") {
+                  "if a command fails during EXEC, its element of the reply array is an error") {
   using Why = ticket::NotDone::Why;
   service.answer_group = std::vector<ticket::Answer>{
       ticket::Done{.first = 7, .count = 1, .times = 2}, ticket::NotDone{Why::kKeyReused, "words"},

@@ -28,8 +28,7 @@ TEST_CASE("the batch delay ends once every client that was just answered has sen
   CHECK_FALSE(batch_delay.wait(after(150)));
   batch_delay.proposed();
   CHECK_FALSE(batch_delay.until());
-  // The next entry is not delayed, because the other clients are still waiting for their answers
-  // and cannot send more requests.
+  // No client has been answered since the last entry, so there are no requests to wait for.
   batch_delay.came(after(200), 1);
   CHECK_FALSE(batch_delay.wait(after(200)));
 }

@@ -58,7 +58,7 @@ TEST_CASE_FIXTURE(Fixture,
   CHECK(machines.obstacle("\x02", 6).empty());
 }
 
-TEST_CASE_FIXTURE(Fixture, "a record is rejected if it belongs to none of the services") {
+TEST_CASE_FIXTURE(Fixture, "a record is rejected if no service accepts its key") {
   CHECK(machines.accept("a1", ""));
   CHECK(machines.accept("b1", ""));
   CHECK_FALSE(machines.accept("c1", ""));
@@ -82,7 +82,7 @@ TEST_CASE_FIXTURE(
         std::string::npos);
 }
 
-TEST_CASE_FIXTURE(Fixture, "the summary includes every service") {
+TEST_CASE_FIXTURE(Fixture, "the summary of the replicated state includes every service") {
   CHECK(machines.summary({}) == "a, b");
 }
 

@@ -61,7 +61,7 @@ TEST_CASE_FIXTURE(Fixture, "the digest does not depend on the order of changes")
 }
 
 TEST_CASE_FIXTURE(Fixture,
-                  "replicated time never goes backwards, and is updated before the command runs") {
+                  "a command never sees an earlier replicated time than the previous command") {
   std::vector<std::uint64_t> seen;
   for (const std::uint64_t time_us : {500U, 400U, 600U}) {
     apply(time_us, [&](StateStore& state) { seen.push_back(state.position().time_us); });

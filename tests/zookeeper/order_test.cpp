@@ -187,7 +187,7 @@ TEST_CASE(
   }));
 }
 
-/// Returns the number of log entries for 64 writes with a read after each.
+/// Sends 64 writes, each followed by a read. Returns the number of log entries that they needed.
 std::uint64_t entries_for(Op read, std::size_t data_bytes, bool is_cached = true) {
   testing::Members members(1);
   Client client(members, 1);
@@ -232,7 +232,7 @@ TEST_CASE("a deferred read returns no data if the client loses its permission wh
   while (const auto message = client.receive()) REQUIRE(message->xid != read);
 }
 
-TEST_CASE("reads are deferred only up to a maximum count, and only for small nodes") {
+TEST_CASE("only a limited number of reads are deferred, and reads of large nodes never are") {
   CHECK(entries_for(Op::kGetData, 10) >= 4);
   CHECK(entries_for(Op::kGetData, tree::kDataHereMax + 1) == 64);
 }

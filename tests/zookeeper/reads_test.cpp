@@ -53,7 +53,7 @@ struct One : testing::Members {
 
 constexpr std::size_t kStatBytes = 68;
 
-TEST_CASE_FIXTURE(One, "a request without its fields is refused, and the connection stays open") {
+TEST_CASE_FIXTURE(One, "a request with an empty body is refused without closing the connection") {
   for (const Op op : {Op::kExists, Op::kGetData, Op::kGetChildren, Op::kGetChildren2, Op::kGetAcl,
                       Op::kSync, Op::kGetEphemerals, Op::kCountDescendants, Op::kMultiRead,
                       Op::kSetWatches, Op::kSetWatches2, Op::kAddWatch, Op::kCheckWatches,

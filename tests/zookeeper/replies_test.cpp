@@ -59,7 +59,7 @@ TEST_CASE("the response to a connect request has the session, its password and i
   CHECK(out == bytes("00000025 00000000 00002710 000000000000004d 00000010 '0123456789abcdef' 00"));
 }
 
-TEST_CASE("the response for an expired session has no timeout, id or password") {
+TEST_CASE("the connect response for an expired session has a zero timeout, id and password") {
   std::string out;
   append_farewell(out, false);
   CHECK(out == bytes("00000024 00000000 00000000 0000000000000000 00000010 "
@@ -97,7 +97,7 @@ TEST_CASE("each type of write is answered in its own response format") {
   CHECK(answer(refused, {Op::kCreate}) == bytes("00000010 00000015 0000000000000005 ffffff92"));
 }
 
-TEST_CASE("the response to a multi has one result per change, and reports create2 as create") {
+TEST_CASE("the response to a multi request has one result for each change") {
   const tree::Outcome outcome{.zxid = 5,
                               .results = {{Code::kOk, "/a", kStat}, {Code::kOk, "", kStat}}};
   CHECK(answer(outcome, {Op::kCreate2, Op::kDelete}, true) ==
@@ -105,7 +105,7 @@ TEST_CASE("the response to a multi has one result per change, and reports create
               "00000002 00 00000000  ffffffff 01 ffffffff"));
 }
 
-TEST_CASE("a failed multi has each error code in both the header and the body of its result") {
+TEST_CASE("in the response to a failed multi, each result repeats its error code in its body") {
   const tree::Outcome outcome{.zxid = 5, .results = {{Code::kNoNode}, {Code::kNotTried}}};
   CHECK(answer(outcome, {Op::kDelete, Op::kCreate}, true) ==
         bytes("00000033 00000015 0000000000000005 00000000  ffffffff 00 ffffff9b ffffff9b "

@@ -139,7 +139,7 @@ TEST_CASE("a truncated request is malformed, wherever it is cut off") {
   }
 }
 
-TEST_CASE("the flags of a create request set the node's type, and must match the type of request") {
+TEST_CASE("the flags of a create request determine the type of the node") {
   struct Case {
     std::int32_t flags;
     Kind kind;
@@ -159,7 +159,7 @@ TEST_CASE("the flags of a create request set the node's type, and must match the
     const auto change = std::get<tree::Create>(read_one(op, create("/a", c.flags, ttl_ms)));
     CHECK(change.kind == c.kind);
     CHECK(change.sequential == c.sequential);
-    // Flags for a TTL node are valid only with kCreateTtl, and kCreateTtl accepts no other flags.
+    // A kCreateTtl request must have the flags of a TTL node, and other requests must not.
     const bool fits = !has_ttl;
     CHECK(refusal(fits ? Op::kCreateTtl : Op::kCreate, create("/a", c.flags, 1)) ==
           Code::kBadArguments);
@@ -267,7 +267,7 @@ TEST_CASE("a connect request may have a read-only flag") {
   CHECK_FALSE(read_greeting(old.substr(0, old.size() - 1)));
 }
 
-TEST_CASE("path_of() returns the path of a request, or nothing if it has no single valid path") {
+TEST_CASE("path_of() returns a request's path only if the request has exactly one valid path") {
   CHECK(path_of(Op::kSetData, set_data("/a")) == "/a");
   CHECK(path_of(Op::kSetData, set_data("no path")).empty());
   CHECK(path_of(Op::kMulti, multi({{Op::kCheck, versioned("/a")}})).empty());

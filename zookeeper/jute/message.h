@@ -19,7 +19,7 @@ class Reader {
   std::int32_t i32();
   std::int64_t i64();
   bool boolean();
-  /// Reads a byte string. Returns nullopt for a null string, which is different from an empty one.
+  /// Reads a byte string. Returns nullopt if the string is null, as opposed to empty.
   std::optional<std::string> buffer();
   /// Reads null as an empty string, because some clients encode empty strings as null.
   std::string text();

@@ -14,7 +14,7 @@ constexpr std::uint64_t kTtlMs = 10;
 constexpr std::uint64_t kTtlUs = 10'000;
 constexpr std::uint64_t kLong = 1'000;
 
-TEST_CASE("a repeated take gets the same number, and renews the lock") {
+TEST_CASE("a retried take renews the lock and returns the same fencing number") {
   Applied locks;
   const View first = locks.after(Take{"a", "ann", kTtlMs, 0, "10.0.0.1"});
   CHECK(first == View{"a", 7'001, "ann", "10.0.0.1", 7, locks.now_us + kTtlUs, 0});
@@ -35,7 +35,7 @@ TEST_CASE("a lock can be renewed until the last microsecond before it expires") 
   CHECK(locks.table.held() == 0);
 }
 
-TEST_CASE("a delayed renewal with a short time to live does not shorten the lock") {
+TEST_CASE("a renewal with a shorter time to live does not make the lock expire earlier") {
   Applied locks;
   const View taken = locks.after(Take{"a", "ann", kLong});
   CHECK(locks.after(Renew{"a", "ann", taken.number, 1}) == taken);
@@ -43,8 +43,7 @@ TEST_CASE("a delayed renewal with a short time to live does not shorten the lock
 }
 
 TEST_CASE(
-    "late requests from a previous holder are refused, even if the same owner holds the lock "
-    "again") {
+    "a request with an old fencing number is refused, even if its owner holds the lock again") {
   for (const std::string next : {"ann", "bob"}) {
     Applied locks;
     const std::uint64_t old = locks.after(Take{"a", "ann", kTtlMs}).number;
@@ -58,12 +57,12 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("a retried release succeeds again as long as the lock remembers the first one") {
+TEST_CASE("a retried release succeeds as long as the lock remembers the original release") {
   Applied locks;
   const Release release{"a", "ann", locks.after(Take{"a", "ann", kTtlMs}).number};
   CHECK(locks.verdict(release) == Verdict::kDone);
   CHECK(locks.verdict(Release{"a", "eve", release.number}) == Verdict::kRefused);
-  SUBCASE("the release is forgotten after enough later releases") {
+  SUBCASE("a lock forgets a release after enough later releases") {
     for (std::size_t i = 0; i < kReleasesKept; ++i) {
       const View held = locks.after(Take{"a", "bob", kTtlMs});
       CHECK(locks.verdict(release) == Verdict::kDone);
@@ -71,7 +70,7 @@ TEST_CASE("a retried release succeeds again as long as the lock remembers the fi
       locks.apply(Release{"a", "bob", held.number});
     }
   }
-  SUBCASE("the release is forgotten after a sweep") {
+  SUBCASE("a lock forgets its releases when a sweep deletes its record") {
     locks.apply(Sweep{{"a"}, locks.now_us - 1});
     CHECK(locks.verdict(release) == Verdict::kDone);
     locks.apply(Sweep{{"a"}, locks.now_us});
@@ -80,7 +79,7 @@ TEST_CASE("a retried release succeeds again as long as the lock remembers the fi
   CHECK(locks.verdict(release) == Verdict::kRefused);
 }
 
-TEST_CASE("waiters get the lock in order, and a repeated take keeps its place") {
+TEST_CASE("waiters get the lock in the order of their first requests") {
   Applied locks;
   View held = locks.after(Take{"a", "ann", kTtlMs});
   for (const char* owner : {"bob", "cy", "dee", "bob"}) {
@@ -127,7 +126,8 @@ TEST_CASE("canceling an old take leaves the owner queued if it has sent a newer 
   CHECK(locks.after(Leave{"a", "bob", second}).waiting == 0);
 }
 
-TEST_CASE("abandoning a take releases the lock only if the owner has sent no other request") {
+TEST_CASE(
+    "an abandoned lock request releases the lock only if its owner has sent no other request") {
   Applied locks;
   const std::uint64_t number = locks.after(Take{"a", "ann", kTtlMs}).number;
   const Abandon abandon{"a", "bob", locks.apply(Take{"a", "bob", kTtlMs, kLong}).index};
@@ -142,14 +142,14 @@ TEST_CASE("abandoning a take releases the lock only if the owner has sent no oth
       CHECK(locks.after(abandon).owner == "bob");
     }
   }
-  SUBCASE("the lock is released if the owner has sent only the take") {
+  SUBCASE("the lock is released if the abandoned request was its owner's only request") {
     CHECK(locks.after(release).owner == "bob");
     CHECK(locks.after(Abandon{"a", "bob", abandon.take_index - 1}).owner == "bob");
     CHECK_FALSE(locks.after(abandon).is_held());
   }
 }
 
-TEST_CASE("an abandoned take does not undo a later take in the same entry") {
+TEST_CASE("abandoning a lock request does not undo a later request in the same log entry") {
   Applied locks;
   const std::uint64_t number = locks.after(Take{"a", "ann", kTtlMs}).number;
   const Take take{"a", "bob", kTtlMs, kLong};
@@ -158,31 +158,37 @@ TEST_CASE("an abandoned take does not undo a later take in the same entry") {
   CHECK(locks.after(Abandon{"a", "bob", index}).owner == "bob");
 }
 
-TEST_CASE("a commit changes nothing if one of its locks has a different holder or expiry") {
+TEST_CASE("a lock transaction changes nothing if one of its locks has changed since it was read") {
   Applied locks;
   const View held = locks.after(Take{"a", "ann", kTtlMs});
   const Commit commit{
       {{"b", 0, 0, Step::Action::kPut, "bob", 0}, {"a", held.number, held.expires_us}}};
   Verdict expected = Verdict::kRefused;
-  SUBCASE("the commit is refused if the lock was renewed") {
+  SUBCASE("a transaction is refused if a lock that it read was renewed") {
     locks.apply(Renew{"a", "ann", held.number, kLong});
   }
-  SUBCASE("the commit is refused if the lock has expired") { locks.now_us += kTtlUs; }
-  SUBCASE("the commit is refused if the lock was released and taken again") {
+  SUBCASE("a transaction is refused if a lock that it read has expired") { locks.now_us += kTtlUs; }
+  SUBCASE("a transaction is refused if a lock that it read was released and taken again") {
     locks.apply_all({Release{"a", "ann", held.number}, Take{"a", "ann", kTtlMs}});
   }
-  SUBCASE("the commit succeeds if the lock is unchanged") { expected = Verdict::kDone; }
+  SUBCASE("a transaction succeeds if the locks that it read are unchanged") {
+    expected = Verdict::kDone;
+  }
   CHECK(locks.verdict(commit) == expected);
   CHECK(locks.table.view("b").is_held() == (expected == Verdict::kDone));
 }
 
-TEST_CASE("after a recovery, fencing numbers exceed all lost ones, and old holders cannot renew") {
+TEST_CASE("a recovery invalidates the fencing numbers that were issued before it") {
   Applied locks;
   const View held = locks.after(Take{"a", "ann", kTtlMs});
   locks.apply(Take{"a", "bob", kTtlMs, kLong});
   const std::uint64_t lost = held.number + 50'000;
-  SUBCASE("the recovery runs with a correct clock") { locks.wall_clock_ms += 51; }
-  SUBCASE("the recovery runs with a clock that is behind") { locks.wall_clock_ms = 1; }
+  SUBCASE("new fencing numbers exceed the lost ones if the wall clock is correct") {
+    locks.wall_clock_ms += 51;
+  }
+  SUBCASE("new fencing numbers exceed the lost ones even if the wall clock is behind") {
+    locks.wall_clock_ms = 1;
+  }
   locks.recover();
   CHECK(locks.table.view("a").waiting == 0);
   CHECK(locks.verdict(Renew{"a", "ann", held.number, kTtlMs}) == Verdict::kRefused);
@@ -213,7 +219,7 @@ TEST_CASE("restoring the same backup again yields higher fencing numbers than th
   }
 }
 
-TEST_CASE("a recovery revokes all locks, even if that takes several requests") {
+TEST_CASE("a recovery revokes all locks, even if they do not fit into one Revoke request") {
   Applied locks;
   std::vector<Request> takes;
   for (std::size_t i = 0; i <= kPageMax; ++i)

@@ -27,7 +27,7 @@ TEST_CASE("list() returns the held locks that match a prefix, one page at a time
   CHECK(names_in(locks.table.list({"b", "b3", 3})).empty());
 }
 
-TEST_CASE("sweeps expire locks on time, and later delete the records of released locks") {
+TEST_CASE("a sweep is due when a lock expires, or when the record of a released lock gets old") {
   Applied locks;
   CHECK_FALSE(locks.table.next_sweep_us(10));
   locks.apply(Commit{{{"forever", 0, 0, Step::Action::kPut, "ann", 0}}});
@@ -58,7 +58,7 @@ TEST_CASE("a sweep removes an expired waiter even if no Leave request arrives") 
   CHECK(locks.table.waiting() == 0);
 }
 
-TEST_CASE("a draft reads its own changes, and its commit has the same effect") {
+TEST_CASE("reads in a lock transaction show the state that its commit will produce") {
   Applied locks;
   const View held = locks.after(Take{"a", "ann", 5});
   locks.apply(Take{"b", "bob", 5});
@@ -80,8 +80,7 @@ TEST_CASE("a draft reads its own changes, and its commit has the same effect") {
   CHECK(locks.table.view("a").expires_us == locks.now_us + 9'000);
 }
 
-TEST_CASE(
-    "a draft that had to guess the time changes nothing, and the retry uses the leader's time") {
+TEST_CASE("a lock transaction that had to estimate the time is retried with the leader's time") {
   Applied locks;
   locks.apply(Take{"a", "ann", 5});
   const Outcome none;

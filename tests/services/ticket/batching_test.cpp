@@ -24,7 +24,7 @@ Waiter waiter(std::vector<int>& answered, int name, std::uint64_t deadline = 100
   return {[&answered, name](const Answer&) { answered.push_back(name); }, raft::Time(deadline)};
 }
 
-TEST_CASE("requests for one sequence become one operation, and are answered in order") {
+TEST_CASE("ticket requests for the same sequence are merged into one operation") {
   RequestQueue queue;
   std::vector<int> answered;
   queue.add(take("", 1), waiter(answered, 0));
@@ -72,7 +72,8 @@ TEST_CASE("a request repeated N times counts as N requests, and is not split bet
   CHECK(group.batch.operations[0].values == std::vector<std::uint64_t>{7, 7, 7, 1, 2, 2});
   REQUIRE(group.waiters.size() == 3);
   CHECK(group.waiters[2].times == 2);
-  // A run of equal requests is not split. If it does not fit, it waits for the next entry.
+  // Identical requests that share a waiter are not split. If they do not all fit, they all wait for
+  // the next entry.
   for (int i = 0; i < 5; ++i) run("a", 1, kTimes - 1, i);
   std::size_t requests = 0;
   const Batched whole = queue.next_group(0, kLimits);
@@ -95,7 +96,8 @@ TEST_CASE("requests that must be atomic go into the same group, next to each oth
   add_together();
   add(1);
   CHECK(queue.size() == RequestQueue::kMaxGroup + 2);
-  // The atomic group of three moves to the next entry as a whole, although two of them would fit.
+  // Only two of the three requests in the atomic group would fit, so all three move to the next
+  // entry.
   CHECK(queue.next_group(0, kLimits).waiters.size() == RequestQueue::kMaxGroup - 2);
   CHECK(queue.next_group(0, kLimits).batch.operations ==
         std::vector<Operation>{{Kind::kTake, "a", {2, 2, 1}, ""}, {Kind::kTake, "b", {2}, ""}});
@@ -144,7 +146,7 @@ TEST_CASE("requests expire at their deadlines") {
   CHECK(queue.next_expiry() == raft::Time(20));
 }
 
-TEST_CASE("a request with an earlier deadline expires before older requests") {
+TEST_CASE("queued requests expire in order of their deadlines, not in order of arrival") {
   RequestQueue queue;
   std::vector<int> answered;
   queue.add(take("", 1), waiter(answered, 0, 50));
@@ -158,7 +160,8 @@ TEST_CASE("a request with an earlier deadline expires before older requests") {
   CHECK_FALSE(queue.next_expiry());
 }
 
-TEST_CASE("two takes are not merged if an idempotent request or another change is between them") {
+TEST_CASE(
+    "ticket requests are not merged across an idempotent request or a different kind of change") {
   RequestQueue queue;
   std::vector<int> answered;
   queue.add(take("a", 1), waiter(answered, 0));

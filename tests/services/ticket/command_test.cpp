@@ -136,54 +136,60 @@ TEST_CASE("a batch with invalid contents is refused") {
   const std::string keyed = bytes({1, 3, 0, 1, 9, 9});
   REQUIRE(decode_batch(head + bytes({1, 1, 0, 1, 1})).ok());
   REQUIRE(decode_batch(keyed + bytes({1, 0x81, 0, 1, 1, 1, 'k'})).ok());
-  SUBCASE("a batch without operations") { refusal(head + bytes({0})); }
-  SUBCASE("an operation of an unknown kind") { refusal(head + bytes({1, 5, 0, 1})); }
-  SUBCASE("an operation of kind 0") { refusal(head + bytes({1, 0, 1, 'a', 1, 1})); }
-  SUBCASE("a take without any count") { refusal(head + bytes({1, 1, 0, 0})); }
-  SUBCASE("a take of zero tickets") { refusal(head + bytes({1, 1, 0, 1, 0})); }
-  SUBCASE("a take of more tickets than the limit") {
+  SUBCASE("a batch without operations is refused") { refusal(head + bytes({0})); }
+  SUBCASE("an operation of an unknown kind is refused") { refusal(head + bytes({1, 5, 0, 1})); }
+  SUBCASE("an operation of kind 0 is refused") { refusal(head + bytes({1, 0, 1, 'a', 1, 1})); }
+  SUBCASE("a ticket request without a count is refused") { refusal(head + bytes({1, 1, 0, 0})); }
+  SUBCASE("a request for zero tickets is refused") { refusal(head + bytes({1, 1, 0, 1, 0})); }
+  SUBCASE("a request for too many tickets is refused") {
     refusal(head + bytes({1, 1, 0, 1, 0xc1, 0x84, 0x3d}));
   }
-  SUBCASE("a count encoded in more bytes than necessary") {
+  SUBCASE("a count that is encoded in more bytes than necessary is refused") {
     refusal(head + bytes({1, 1, 0, 1, 0x81, 0}));
   }
-  SUBCASE("an operation that claims to have more values than fit into the batch") {
+  SUBCASE("an operation is refused if its number of values exceeds the size of the batch") {
     refusal(head + bytes({1, 1, 0, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1, 1}));
   }
-  SUBCASE("a batch that claims to have more operations than fit into it") {
+  SUBCASE("a batch is refused if it is too short for its declared number of operations") {
     refusal(head + bytes({0xff, 0xff, 3, 1, 0, 1, 1}));
   }
-  SUBCASE("a name that is too long") {
+  SUBCASE("a sequence name that is too long is refused") {
     refusal(head + bytes({1, 1, 0x80, 2}) + std::string(256, 'n') + bytes({1, 1}));
   }
-  SUBCASE("a removal of the unnamed sequence") { refusal(head + bytes({1, 3, 0})); }
-  SUBCASE("a removal with a key") { refusal(keyed + bytes({1, 0x83, 1, 'a', 1, 'k'})); }
-  SUBCASE("an operation that raises the start value but names a sequence") {
+  SUBCASE("a request to remove the unnamed sequence is refused") {
+    refusal(head + bytes({1, 3, 0}));
+  }
+  SUBCASE("a request to remove a sequence is refused if it has an idempotency key") {
+    refusal(keyed + bytes({1, 0x83, 1, 'a', 1, 'k'}));
+  }
+  SUBCASE("an operation that raises the start value must not name a sequence") {
     refusal(head + bytes({1, 4, 1, 'a', 1}));
   }
-  SUBCASE("an operation that raises the start value but has an idempotency key") {
+  SUBCASE("an operation that raises the start value must not have an idempotency key") {
     refusal(keyed + bytes({1, 0x84, 0, 1, 1, 'k'}));
   }
-  SUBCASE("two takes that share one idempotency key") {
+  SUBCASE("two ticket requests in one operation must not share an idempotency key") {
     refusal(keyed + bytes({1, 0x81, 0, 2, 1, 1, 1, 'k'}));
   }
-  SUBCASE("an empty idempotency key") { refusal(keyed + bytes({1, 0x81, 0, 1, 1, 0})); }
-  SUBCASE("an idempotency key with a space") { refusal(keyed + bytes({1, 0x81, 0, 1, 1, 1, ' '})); }
-  SUBCASE("an idempotency key that is too long") {
+  SUBCASE("an empty idempotency key is refused") { refusal(keyed + bytes({1, 0x81, 0, 1, 1, 0})); }
+  SUBCASE("an idempotency key that contains a space is refused") {
+    refusal(keyed + bytes({1, 0x81, 0, 1, 1, 1, ' '}));
+  }
+  SUBCASE("an idempotency key that is too long is refused") {
     refusal(keyed + bytes({1, 0x81, 0, 1, 1, 65}) + std::string(65, 'k'));
   }
-  SUBCASE("a batch that has key limits but no idempotency key") {
+  SUBCASE("a batch with key limits is refused if it has no idempotency key") {
     refusal(keyed + bytes({1, 1, 0, 1, 1}));
   }
-  SUBCASE("a batch that has an idempotency key but no key limits") {
+  SUBCASE("a batch with an idempotency key is refused if it has no key limits") {
     refusal(head + bytes({1, 0x81, 0, 1, 1, 1, 'k'}));
   }
-  SUBCASE("a has_limits byte that is neither 0 nor 1") {
+  SUBCASE("a batch is refused if its has_limits byte is neither 0 nor 1") {
     refusal(bytes({1, 3, 0, 2, 1, 1, 0, 1, 1}));
   }
 }
 
-TEST_CASE("the limit of requests per entry applies to all operations together") {
+TEST_CASE("a batch is refused if its operations together contain too many requests") {
   std::string encoded = bytes({1, 3, 0, 0, 2});
   for (int operation = 0; operation < 2; ++operation) {
     encoded += bytes({1, 0, 0x81, 0x80, 2}) + std::string(32'769, '\x01');
@@ -191,7 +197,7 @@ TEST_CASE("the limit of requests per entry applies to all operations together") 
   refusal(encoded);
 }
 
-TEST_CASE("random bytes are rejected, unless they are the exact encoding of a batch") {
+TEST_CASE("if random bytes decode as a batch, encoding that batch gives the same bytes") {
   CHECK(rc::check([](const std::string& tail) {
     const std::string encoded = bytes({1, 3}) + tail;
     const Result<Batch> decoded = decode_batch(encoded);

@@ -27,7 +27,7 @@ struct Three {
   std::optional<GroupAnswer> answer;
 };
 
-TEST_CASE("a group gets all its answers together, in the order of the requests") {
+TEST_CASE("an atomic group is answered only once all of its requests have an answer") {
   Three three;
   three.waiters[2].done(Done{.first = 3});
   three.waiters[0].done(NotDone{NotDone::Why::kOverflow, "words"});

@@ -6,7 +6,7 @@
 namespace ticketd::ticket {
 namespace {
 
-TEST_CASE("an import is decoded to requests that advance sequences") {
+TEST_CASE("decoding an import yields one advance request for each sequence") {
   const std::string name("a\0\t\xff", 4);
   const auto requests = decode_import(encode_import(std::vector<Move>{{"", 7}, {name, ~0ull}}));
   REQUIRE(requests.ok());
@@ -18,7 +18,7 @@ TEST_CASE("an import is decoded to requests that advance sequences") {
   CHECK((*requests)[1].value == ~0ull);
 }
 
-TEST_CASE("an import that is truncated, too long or too large is refused") {
+TEST_CASE("a malformed import request is refused") {
   const std::string whole = encode_import(std::vector<Move>{{"a", 300}, {"b", 7}});
   for (std::size_t length = 0; length < whole.size(); ++length) {
     CHECK_FALSE(decode_import(whole.substr(0, length)).ok());
@@ -29,8 +29,7 @@ TEST_CASE("an import that is truncated, too long or too large is refused") {
   CHECK_FALSE(decode_import(std::string("\x01\x00", 2)).ok());
 }
 
-TEST_CASE(
-    "the reply to an import counts the sequences that were already ahead, or names the error") {
+TEST_CASE("the reply to an import has either the number of skipped sequences or an error message") {
   const NotDone behind{NotDone::Why::kBehind, "the sequence is already at 9", false};
   const std::vector<Answer> answers = {Done{7, 0, false}, behind, behind};
   CHECK(imported(answers) == Imported{2, ""});

@@ -26,7 +26,7 @@ struct Journal {
 
 Outcome number(std::uint64_t first) { return {.first = first, .count = 1}; }
 
-TEST_CASE("a proposal fails if an entry of a different term is applied at its index") {
+TEST_CASE("a proposal fails if an entry from a different term is committed at its index") {
   Journal journal;
   InFlight in_flight;
   in_flight.add(LogPosition{Index(5), Term(2)}, {journal.waiter(10)});
@@ -54,7 +54,8 @@ TEST_CASE("if two proposals share an index, only the one that was committed succ
   }
 }
 
-TEST_CASE("if a snapshot skips a proposal, the outcome of its requests is unknown") {
+TEST_CASE(
+    "a pending request has an unknown outcome if an installed snapshot covers its log index") {
   Journal journal;
   InFlight in_flight;
   in_flight.add(LogPosition{Index(5), Term(2)}, {journal.waiter(10), journal.waiter(10)});

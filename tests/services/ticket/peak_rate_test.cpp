@@ -9,7 +9,7 @@ namespace {
 constexpr std::uint64_t kMinute = 60'000'000;
 constexpr std::uint64_t kDay = 1'440 * kMinute;
 
-TEST_CASE("issued numbers are counted per minute, and the busiest minute is remembered for a day") {
+TEST_CASE("the peak rate is the number of tickets in the busiest minute of today or yesterday") {
   PeakRateMeter meter;
   meter.given(5 * kMinute, 10);
   meter.given(6 * kMinute - 1, 10);

@@ -46,7 +46,7 @@ TEST_CASE("ordinal keys sort in numerical order") {
   CHECK(ordinal_key(256) < ordinal_key(kMax));
 }
 
-TEST_CASE("records survive encoding and decoding, and malformed ones are refused") {
+TEST_CASE("ticket records can be decoded only from a valid encoding") {
   CHECK(decode_last(encode_last(kMax)) == kMax);
   CHECK(decode_ordinal(encode_ordinal(kMax)) == kMax);
   CHECK(decode_key_record(encode_key_record(largest())) == largest());
@@ -66,7 +66,7 @@ TEST_CASE("records survive encoding and decoding, and malformed ones are refused
   }
 }
 
-TEST_CASE("a record's type is the first byte of its key, and both key and value are checked") {
+TEST_CASE("a ticket record is valid only if its key and value match its type") {
   CHECK(is_record(sequence_key(""), encode_last(1)));
   CHECK(is_record(sequence_key(std::string(kMaxNameBytes, 'x')), encode_last(1)));
   CHECK_FALSE(is_record(sequence_key(std::string(kMaxNameBytes + 1, 'x')), encode_last(1)));

@@ -1,6 +1,6 @@
 // Compares the ticket state machine with a simple model, for random batches. The model issues
-// numbers one by one, and keeps idempotency keys in a list. Also compares the state after a replay
-// of the log, and after continuing from a copy.
+// numbers one by one, and keeps idempotency keys in a list. Also checks that replaying the log, or
+// continuing from a copy of the records, gives the same state.
 #include <doctest/doctest.h>
 #include <rapidcheck.h>
 
@@ -148,7 +148,8 @@ rc::Gen<Operation> any_operation() {
     }
     switch (operation.kind) {
       case Kind::kTake:
-        // Requests with a key use only a few different counts, so that some of them are retries.
+        // Give requests with an idempotency key only two possible counts, so that some requests are
+        // exact retries of earlier ones.
         operation.values = operation.key.empty()
                                ? some(1, 6, any_count())
                                : std::vector{*rc::gen::element<std::uint64_t>(1, 7)};

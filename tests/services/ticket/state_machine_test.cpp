@@ -68,7 +68,7 @@ TEST_CASE_FIXTURE(Fixture, "a sequence that occurs twice in a batch continues wh
   CHECK(last("c") == std::nullopt);
 }
 
-TEST_CASE_FIXTURE(Fixture, "the highest possible number can be issued, and none after it") {
+TEST_CASE_FIXTURE(Fixture, "a sequence issues numbers up to 2^64 - 1, and then refuses requests") {
   apply(advance("", kMax - 3));
   CHECK(apply_all({take("", {2, 2, 1, 1})}) ==
         std::vector{numbers(kMax - 2, 2), kOverflow, numbers(kMax, 1), kOverflow});
@@ -103,7 +103,7 @@ TEST_CASE_FIXTURE(Fixture, "a sequence can be advanced to 0") {
   CHECK(apply(advance("", 0)) == Outcome{Result::kBehind, 1, 0});
 }
 
-TEST_CASE_FIXTURE(Fixture, "a removed sequence starts over") {
+TEST_CASE_FIXTURE(Fixture, "a removed sequence restarts at 0 when it is used again") {
   apply(advance("a", 7));
   CHECK(apply(removal("a")) == numbers(7, 1));
   CHECK(apply(removal("a")) == numbers(0, 0));
@@ -124,20 +124,22 @@ TEST_CASE_FIXTURE(Fixture,
   CHECK(counters().sequences == 3);
 }
 
-TEST_CASE_FIXTURE(Fixture, "the start value is never lowered") {
+TEST_CASE_FIXTURE(Fixture, "the start value for new sequences is never lowered") {
   CHECK(apply_all({raise_to(1'000), raise_to(999), raise_to(1'000), raise_to(1'001)}) ==
         std::vector{numbers(1'000, 0), numbers(1'000, 0), numbers(1'000, 0), numbers(1'001, 0)});
   CHECK(apply(take("a", {1})) == numbers(1'001, 1));
 }
 
-TEST_CASE_FIXTURE(Fixture, "a removed sequence starts over at the raised start value") {
+TEST_CASE_FIXTURE(Fixture,
+                  "a removed sequence restarts at the current start value for new sequences") {
   apply_all({take("a", {1}), raise_to(1'000)});
   CHECK(apply(removal("a")) == numbers(0, 1));
   CHECK(apply(take("a", {1})) == numbers(1'000, 1));
 }
 
-TEST_CASE_FIXTURE(Fixture,
-                  "a sequence that does not exist cannot be advanced to below the start value") {
+TEST_CASE_FIXTURE(
+    Fixture,
+    "advancing a new sequence is refused if its next number would be below the start value") {
   apply(raise_to(1'000));
   CHECK(apply(advance("a", 0)) == Outcome{Result::kBehind, 999, 0});
   CHECK(apply(advance("a", 998, "k")) == Outcome{Result::kBehind, 999, 0});
@@ -150,7 +152,7 @@ TEST_CASE_FIXTURE(Fixture,
   CHECK(apply(advance("", 5)) == numbers(5, 0));
 }
 
-TEST_CASE_FIXTURE(Fixture, "a sequence that starts at the maximum can issue exactly one number") {
+TEST_CASE_FIXTURE(Fixture, "a sequence that starts at 2^64 - 1 can issue exactly one number") {
   apply(raise_to(kMax));
   CHECK(apply_all({take("a", {2, 1, 1})}) == std::vector{kOverflow, numbers(kMax, 1), kOverflow});
   CHECK(apply(advance("b", kMax - 2)) == Outcome{Result::kBehind, kMax - 1, 0});
@@ -194,7 +196,9 @@ TEST_CASE_FIXTURE(Fixture,
   CHECK(last("b") == std::nullopt);
 }
 
-TEST_CASE_FIXTURE(Fixture, "a retry of a refused request is refused again") {
+TEST_CASE_FIXTURE(
+    Fixture,
+    "an idempotent retry repeats the original refusal, even if the request could now succeed") {
   apply(advance("a", kMax));
   CHECK(apply(take("a", {1}, "over")) == kOverflow);
   CHECK(apply(advance("a", 3, "back")) == Outcome{Result::kBehind, kMax, 0});
@@ -203,8 +207,9 @@ TEST_CASE_FIXTURE(Fixture, "a retry of a refused request is refused again") {
   CHECK(apply(advance("a", 3, "back")) == again(Outcome{Result::kBehind, kMax, 0}));
 }
 
-TEST_CASE_FIXTURE(Fixture,
-                  "when the table of keys is full, new keys are refused, but retries still work") {
+TEST_CASE_FIXTURE(
+    Fixture,
+    "when the table of idempotency keys is full, new keys are refused but retries still work") {
   for (const char* key : {"1", "2", "3"}) {
     apply(take("a", {1}, key), 10);
   }
@@ -231,7 +236,7 @@ TEST_CASE_FIXTURE(
   CHECK(apply(take("a", {1}, "2"), 1000, {.age_us = 1, .keys = 1}) == numbers(1, 1));
 }
 
-TEST_CASE_FIXTURE(Fixture, "if the limit is 0 idempotency keys, every key is refused") {
+TEST_CASE_FIXTURE(Fixture, "every idempotency key is refused if the maximum number of keys is 0") {
   CHECK(apply(take("a", {1}, "1"), 0, {.age_us = 1, .keys = 0}) == kKeysFull);
 }
 
@@ -253,7 +258,8 @@ TEST_CASE_FIXTURE(Fixture, "an entry without a batch changes only index and term
   CHECK(state.position() == expected);
 }
 
-TEST_CASE_FIXTURE(Fixture, "replicated time never goes backwards") {
+TEST_CASE_FIXTURE(Fixture,
+                  "an entry with an older timestamp does not move replicated time backward") {
   apply(take("a", {1}), 500);
   apply(take("a", {1}), 400);
   CHECK(state.position().time_us == 500);
@@ -264,7 +270,7 @@ TEST_CASE_FIXTURE(Fixture, "replicated time never goes backwards") {
 // --- Records to read first -----------------------------------------------------------------------
 
 TEST_CASE_FIXTURE(Fixture,
-                  "missing() lists the uncached records that a batch needs, step by step") {
+                  "repeated calls of missing() list all uncached records that a batch needs") {
   apply_all({take("a", {1}, "1"), take("a", {1}, "2"), take("a", {1}, "3")}, 10);
   const BatchCommand command({500, kLimits, {take("b", {1}), take("a", {1}, "3")}});
   const auto missing = [&] {

@@ -24,7 +24,7 @@ struct Fixture {
 };
 
 TEST_CASE_FIXTURE(Fixture,
-                  "a session expires once it has been silent for its timeout, and not earlier") {
+                  "a session expires only after its client has been silent for the full timeout") {
   expiry.keep(now, 7, 1, 4'000);
   CHECK(pass(3 * kSecond).empty());
   expiry.heard(now, 7, 0);
@@ -42,7 +42,8 @@ TEST_CASE_FIXTURE(
   CHECK(pass(2 * kSecond) == std::vector<Expiry::Silent>{{7, 1}});
 }
 
-TEST_CASE_FIXTURE(Fixture, "a session that starts between two ticks gets its full timeout") {
+TEST_CASE_FIXTURE(Fixture,
+                  "a session that starts between two expiry checks gets its full timeout") {
   now = now + kSecond / 2;
   expiry.keep(now, 7, 1, 1'000);
   CHECK(pass(4 * kSecond / 5).empty());

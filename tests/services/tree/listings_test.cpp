@@ -52,7 +52,7 @@ TEST_CASE_FIXTURE(
   host.on_cache = [&] {
     if (++reads != 2) return;
     // Change the children after the first page has been read, while the second is being read.
-    create(session, "/top/000", "");  // sorts into the first page
+    create(session, "/top/000", "");  // this name belongs to the first page
     create(session, "/top/999999", "");
     write(session, Delete{"/top/100000"});
   };

@@ -98,7 +98,7 @@ TEST_CASE_FIXTURE(Fixture,
   CHECK(host.asked.empty());
 }
 
-TEST_CASE_FIXTURE(Fixture, "an operation can be taken back until it is sent") {
+TEST_CASE_FIXTURE(Fixture, "an operation can be withdrawn from the outbox only before it is sent") {
   const std::uint64_t sent = outbox.add("a");
   const std::uint64_t waiting = outbox.add("b");
   CHECK_FALSE(outbox.take_back(sent));

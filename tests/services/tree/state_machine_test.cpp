@@ -22,7 +22,7 @@ TEST_CASE("a new tree contains ZooKeeper's own nodes") {
   CHECK(nodes.agrees());
 }
 
-TEST_CASE("sequential names grow beyond ten digits, and are never reused") {
+TEST_CASE("the number in a sequential name can grow beyond ten digits") {
   Nodes nodes;
   const std::uint64_t session = nodes.open();
   nodes.create(session, "/q");
@@ -47,7 +47,7 @@ TEST_CASE("a sequential create fails if a client has already created that name e
 }
 
 TEST_CASE(
-    "clients that may create nodes can raise the counter of sequential names, but not lower it") {
+    "the counter for sequential names can only be raised, which needs the create permission") {
   Nodes nodes;
   const std::uint64_t session = nodes.open();
   const Acl no_create{{kAll & ~kCreate, {"world", "anyone"}}};
@@ -78,7 +78,7 @@ TEST_CASE("a write with several changes is atomic") {
   CHECK_FALSE(nodes.node("/a/b"));
   CHECK(nodes.totals().zxid == zxid);
   CHECK(nodes.totals().ephemerals == 0);
-  // The failed write still advanced the session's ordinal, so the digest has changed.
+  // The digest has changed, because even a failed write is counted in the session's record.
   CHECK(nodes.state.position().digest != digest);
   CHECK(nodes.agrees());
   const Outcome done = nodes.apply_one(
@@ -88,7 +88,7 @@ TEST_CASE("a write with several changes is atomic") {
   CHECK(nodes.node("/a")->creations == 1);
 }
 
-TEST_CASE("a session's writes are applied once, in order, and only from its current epoch") {
+TEST_CASE("a session applies each write from its newest connection exactly once, in order") {
   Nodes nodes;
   const std::uint64_t session = nodes.open();
   const Write first = nodes.write(session, {sequential("/n-")});
@@ -131,7 +131,7 @@ TEST_CASE("closing a session deletes its ephemeral nodes with a single zxid") {
   CHECK(nodes.agrees());
 }
 
-TEST_CASE("all records that an entry needs are read before it is applied") {
+TEST_CASE("all records that an entry needs are prefetched before the entry is applied") {
   Nodes nodes;
   const std::uint64_t session = nodes.open();
   const std::string large(5'000, 'x');
@@ -152,7 +152,7 @@ TEST_CASE("all records that an entry needs are read before it is applied") {
   CHECK(nodes.agrees());
 }
 
-TEST_CASE("nodes with long paths and names are found and listed like others") {
+TEST_CASE("nodes with very long paths or names can be found and listed") {
   Nodes nodes;
   const std::uint64_t session = nodes.open();
   const std::string parent = "/" + std::string(700, 'p');
@@ -170,7 +170,7 @@ TEST_CASE("nodes with long paths and names are found and listed like others") {
   CHECK(nodes.agrees());
 }
 
-TEST_CASE("an unused container or TTL node is deleted, unless it was recreated") {
+TEST_CASE("a sweep deletes an unused container or TTL node, but not a new node at the same path") {
   Nodes nodes;
   const std::uint64_t session = nodes.open();
   nodes.create(session, "/c", Node::Kind::kContainer);
@@ -210,7 +210,7 @@ TEST_CASE("ACLs are checked when the entry is applied") {
   CHECK(nodes.change(session, Delete{"/p/x0000000000", -1}, root).code == Code::kOk);
 }
 
-TEST_CASE("after a recovery, new zxids and session ids are higher than any that may be lost") {
+TEST_CASE("zxids and session ids after a recovery exceed any that lost entries may have used") {
   Nodes nodes;
   const std::uint64_t session = nodes.open();
   nodes.create(session, "/a");
@@ -221,7 +221,8 @@ TEST_CASE("after a recovery, new zxids and session ids are higher than any that 
   CHECK(nodes.totals().sessions == 1);
 }
 
-TEST_CASE("the number of sessions and the number of ephemeral nodes per session are limited") {
+TEST_CASE(
+    "there are limits on the number of sessions, and on the ephemeral nodes of each session") {
   Nodes nodes;
   const std::uint64_t session = nodes.open();
   Session full = decode_session(*nodes.state.find(session_key(session))).value();
@@ -235,7 +236,8 @@ TEST_CASE("the number of sessions and the number of ephemeral nodes per session 
   CHECK(nodes.apply_one(Open{std::string(kPasswordBytes, 'q'), 1}).fate == Outcome::Fate::kFull);
 }
 
-TEST_CASE("a session with many ephemeral nodes is closed in steps, and cannot be resumed") {
+TEST_CASE(
+    "a session cannot be resumed while its ephemeral nodes are being deleted in several steps") {
   using Fate = Outcome::Fate;
   Nodes nodes;
   nodes.large_sessions = true;

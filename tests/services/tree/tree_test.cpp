@@ -22,7 +22,8 @@ TEST_CASE("the zxids of a new tree are integers that JavaScript represents exact
   CHECK(leader.tree.totals().time_ms == kNowMs);
 }
 
-TEST_CASE("the first zxid of a new tree grows by over a million per second of wall-clock time") {
+TEST_CASE(
+    "a tree that is created one second later starts at a zxid that is over a million higher") {
   const auto zxid_founded_at = [](std::uint64_t time) {
     Alone host;
     Tree tree({.random = [] { return 7; }, .wall_clock_ms = [time] { return time; }});
@@ -34,7 +35,7 @@ TEST_CASE("the first zxid of a new tree grows by over a million per second of wa
   CHECK(zxid_founded_at(kNowMs + 1'000) > zxid_founded_at(kNowMs) + 1'000'000);
 }
 
-TEST_CASE("the operations in a call are accepted together or not at all") {
+TEST_CASE("the leader refuses all operations in a member's call if one of them is invalid") {
   Leader leader;
   CHECK_FALSE(leader.takes({open(), "of an unknown kind"}));
   leader.host.turn(leader.tree);
@@ -115,7 +116,7 @@ struct Recorder final : Client {
   const Identities nobody{};
 };
 
-TEST_CASE("a member that shuts down answers pending writes, then ends each connection") {
+TEST_CASE("a member answers pending writes before it closes its connections at shutdown") {
   Leader leader;
   Recorder idle(1), busy(2);
   for (Recorder* client : {&idle, &busy}) {

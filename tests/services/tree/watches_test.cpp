@@ -41,8 +41,9 @@ TEST_CASE_FIXTURE(Fixture, "a watch fires once, and only for its kind of event")
   CHECK(watches.paths() == 0);
 }
 
-TEST_CASE_FIXTURE(Fixture,
-                  "deleting a node notifies each client once, and removes data and child watches") {
+TEST_CASE_FIXTURE(
+    Fixture,
+    "a client with both a data watch and a child watch is notified once when the node is deleted") {
   REQUIRE(watches.add(a, "/n", kDataWatch | kChildWatch));
   REQUIRE(watches.add(b, "/n", kChildWatch));
   CHECK(fire(Kind::kDeleted, "/n") == Clients{&a, &b});
