@@ -100,14 +100,15 @@ class Configuration {
   std::size_t quorum_size() const { return voter_count() / 2 + 1; }
 
   /// Returns the peer addresses of the initial members, ordered by node id (1, 2, ...). Returns an
-  /// empty list once the cluster is open.
+  /// empty list once all of them have joined and the cluster is open for requests.
   const std::vector<std::string>& founders() const;
   bool is_open() const { return founders_ == nullptr; }
-  /// Returns true if all initial members have become voters, but the cluster has not opened yet.
-  /// They stay voters until it opens.
+  /// Returns true if all initial members have become voters, but the cluster is not yet open for
+  /// requests. The initial members stay voters until then.
   bool is_full() const;
-  /// Returns a copy that is marked as closed, with `founders` as the peer addresses of the initial
-  /// members. Requires 1 to kMaxFounders addresses, and a log format that can store them.
+  /// Returns a copy that is closed: the cluster accepts no commands until all initial members have
+  /// joined. `founders` lists their peer addresses. Requires 1 to kMaxFounders addresses, and a log
+  /// format that can store them.
   Configuration closed_for(std::vector<std::string> founders) const;
   Configuration opened() const;
 
@@ -139,7 +140,7 @@ class Configuration {
   std::shared_ptr<const std::vector<Member>> members_;
   std::size_t voter_count_ = 0;
   LogFormat log_format_ = kOldestLogFormat;
-  /// Null if the cluster is open.
+  /// Peer addresses of the initial members. Null once the cluster is open for requests.
   std::shared_ptr<const std::vector<std::string>> founders_;
 };
 

@@ -24,9 +24,9 @@ void Node::State::hurry() {
     election_due = std::min(election_due, now + *fast_retry + random.below(*fast_retry));
 }
 
-/// Counts a voter that has refused this candidate or is unreachable. Brings the next election
-/// attempt forward if the remaining voters cannot form a majority. The `+ 1` accounts for the
-/// failed leader, which cannot vote either.
+/// Counts a voter that has refused this candidate or is unreachable. If the remaining voters cannot
+/// form a majority, schedules the next election attempt early. The `+ 1` below counts the failed
+/// leader as one more missing vote.
 void Node::State::count_refusal() {
   ++refusals;
   if (refusals + 1 > configuration().voter_count() - configuration().quorum_size()) {

@@ -195,10 +195,9 @@ bool Node::State::caught_up(MemberId learner) const {
          follower->match_index + kPromotionLag >= log.last_index();
 }
 
-/// Returns true if `learner` is an abandoned replacement: the cluster is not open yet, the learner
-/// has been silent for a long time, and the initial member that it should replace is alive. This
-/// can happen if the learner's node restarts with a different identity. The cluster cannot open
-/// until such a learner is removed.
+/// Returns true if `learner` joined a new cluster to replace an initial member, but has gone silent
+/// while that member is still alive. This can happen if the learner's node restarts with a
+/// different identity. Such a learner must be removed before the cluster can open for requests.
 bool Node::State::is_abandoned(const Member& learner) const {
   const Progress* follower = find_follower(learner.id);
   return !configuration().is_open() && !learner.voter && learner.replaces &&
@@ -240,9 +239,9 @@ void Node::State::refresh_followers() {
                   });
 }
 
-/// Returns true if the configuration consists of exactly the initial members, all of them voters,
-/// and each of them has stored it. From then on, these nodes cannot bootstrap a second cluster
-/// unless all of them lose their disks.
+/// Returns true if the configuration has exactly the initial members, all as voters, and each of
+/// them has stored it. From then on, these nodes could bootstrap a second cluster only if all of
+/// them lost their disks.
 bool Node::State::all_founders_hold_it() const {
   const Index full = log.configuration().index;
   return configuration().is_full() &&
@@ -281,8 +280,9 @@ void Node::State::leave_leadership() {
   become_follower(current_term(), std::nullopt);
 }
 
-/// Carries out pending promotions and replacements, one configuration change at a time, and opens a
-/// closed cluster. Called after every event, because any event may make the next change possible.
+/// Carries out pending promotions and replacements, one configuration change at a time. Also opens
+/// a new cluster for requests once its initial members have joined. Called after every event,
+/// because any event may make the next change possible.
 void Node::State::pursue_intents() {
   if (!leading || !leading->has_intents || change_refused()) {
     return;

@@ -50,9 +50,9 @@ struct AppendResponse {
   /// On success, the follower's log is durable and matches the leader's up to this index. On
   /// refusal, this is the prev_log_index of the refused request.
   Index index;
-  /// On refusal, a hint that lets the leader skip conflicting entries (Raft 5.3). It names the
-  /// follower's last entry before `index` whose term is at most the request's prev_log_term. The
-  /// leader retries from its own last entry that exceeds neither this index nor this term.
+  /// On refusal, a hint that lets the leader skip conflicting entries (Raft 5.3). The hint is the
+  /// follower's last entry before `index` with term <= the request's prev_log_term. The leader then
+  /// retries from its own last entry with index <= conflict_index and term <= conflict_term.
   Index conflict_index;
   Term conflict_term;
 

@@ -26,8 +26,8 @@ class Outbox {
   /// Call this when the log was replaced. Drops the held messages that describe the old log.
   void drop_held_log_answers();
 
-  /// Moves all messages that can be sent into `room`, which must be empty. Reuses the buffer of
-  /// `room`.
+  /// Moves all messages that are ready to send into the vector `room`, which must be empty. The
+  /// outbox reuses the vector's old buffer.
   void take(std::vector<Envelope>& room) { free_.swap(room); }
 
   std::size_t held_count() const { return held_.size(); }

@@ -119,7 +119,7 @@ void Node::State::staged(SnapshotId snapshot_id, std::uint64_t file_id, std::uin
   const std::uint64_t expected =
       reception.waiting.empty() ? file.received_bytes : reception.waiting.front().offset;
   file.staged_bytes = next_offset;
-  if (next_offset != expected) {  // the write failed, or the file was already longer
+  if (next_offset != expected) {  // the write failed, or the disk already had more bytes
     reception.waiting.clear();
     file.received_bytes = next_offset;
   }

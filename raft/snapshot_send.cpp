@@ -123,7 +123,7 @@ void Node::State::go_on_with_snapshot(Progress& follower, const SnapshotResponse
     if (response.next_offset == sending.held && only_that_is_out) {
       return;
     }
-    if (sending.whole()) {  // the follower had the whole file, so it must be corrupt
+    if (sending.whole()) {  // the follower rejected the complete file as corrupt
       sending = {};         // request a new file
     } else {
       sending.go_back(response.next_offset, now);

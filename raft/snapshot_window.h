@@ -33,7 +33,7 @@ class SnapshotWindow {
     Time at;
   };
 
-  std::deque<Sent> sent_;  // ascending
+  std::deque<Sent> sent_;  // chunks in flight, ordered by offset
   std::optional<Micros> shortest_;
   Time measures_from_;
   Time grown_at_;

@@ -9,7 +9,7 @@ namespace ticketd::raft {
 
 namespace {
 
-// Returns a seed that is different for each member, even if they all have the same Options::seed.
+// Returns a different seed for each member, even if all members have the same Options::seed.
 std::uint64_t seed_of(const Options& options) {
   Random mixed(options.seed ^ (options.self.node.value * 0x9e3779b97f4a7c15));
   return mixed.next() ^ options.self.incarnation.value;

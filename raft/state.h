@@ -61,7 +61,8 @@ struct Leadership {
   bool has_intents = false;
   /// Sum of Entry::charge() over the uncommitted entries.
   std::size_t uncommitted_bytes = 0;
-  /// See Node::announce().
+  /// The highest index passed to Node::announce(). Followers are notified as soon as the entries up
+  /// to this index are committed.
   Index announced;
   ReadRounds reads;
   std::optional<Transfer> transfer;
@@ -101,7 +102,7 @@ struct SnapshotReception {
     bool operator==(const Staging&) const = default;
   };
   std::optional<Staging> staging;
-  Install install = Install::kNone;  // unless this is kNone, `file` is set and complete
+  Install install = Install::kNone;  // any other value means that `file` is set and complete
 };
 
 /// All data of a Node, and the functions that work on it. The functions are grouped by the file
@@ -121,8 +122,8 @@ struct Node::State {
   HardState hard;  // hard.current_term >= log.last_term()
   Log log;
   SaveGate gate;
-  /// The last entry that was returned in Ready::committed. Never below the compacted index, and
-  /// never above the commit index or the last durable index.
+  /// Index of the last entry that was returned in Ready::committed. Invariant: compacted index <=
+  /// handed_out <= min(commit index, last durable index).
   Index handed_out;
 
   Role role = Role::kFollower;
@@ -138,13 +139,13 @@ struct Node::State {
   /// Number of refused votes and pre-votes since the last candidacy began. A voter may be counted
   /// twice, which at worst starts the next election attempt early.
   std::size_t refusals = 0;
-  bool reads_hang = false;  // see Node::reads_hang()
+  bool reads_hang = false;  // true while the owner reports that disk reads are hanging
   /// The other voters that support this candidate or pre-candidate, without duplicates.
   std::vector<MemberId> granted;
   std::optional<Leadership> leading;  // set if and only if role is kLeader
   SnapshotReception reception;
 
-  // Collected for the next Ready
+  // Work that is collected for the next Ready
   Outbox outbox;
   std::vector<ReadAnswer> read_answers;
   std::vector<FetchEntries> fetch_entries;
@@ -239,15 +240,15 @@ struct Node::State {
   template <class Value, class Of>
   Value reached_by_majority(Value own, Of of) const;
 
-  // heartbeat.cpp
+  // heartbeat.cpp: sends and answers heartbeats
   void send_heartbeat(Progress& follower);
   void announce_commit(Progress& follower);
   void broadcast_heartbeat();
   Micros answer_timeout(const Progress& follower) const;
   void handle(MemberId from, const HeartbeatRequest& request);
   void handle(MemberId from, const HeartbeatResponse& response);
-  /// Returns when this leader last heard from a majority of voters. Winning the election counts as
-  /// hearing from every voter.
+  /// Returns the time at which this leader last heard from a majority of voters. Winning the
+  /// election counts as hearing from every voter.
   Time majority_heard_at() const;
 
   // reads.cpp (thesis 6.4)
@@ -303,18 +304,18 @@ struct Node::State {
   /// Discards the snapshot that is being received. Requires that its installation is not running.
   void drop_reception();
 
-  // clock.cpp
+  // clock.cpp: deadlines and timeouts
   Time next_deadline() const;
   void tick();
   void tick_leader();
 
-  // ready.cpp
+  // ready.cpp: hands work to the owner, and handles its completion
   void saved(SaveId id);
   void compacted(Index index);
   void take_ready(Ready& ready);
   Entries take_committed();
 
-  // invariants.cpp
+  // invariants.cpp: consistency checks
   void check_invariants() const;
   void check_leader() const;
   void check_follower(const Progress& follower) const;

@@ -64,8 +64,8 @@ bool Node::State::meet_newer_term(MemberId from, const Message& message) {
 }
 
 /// Answers a message from an older term with our own term, so that a stale leader steps down and a
-/// stale candidate catches up. Otherwise we would be stuck: we ignore the stale leader, and its
-/// followers refuse our pre-votes.
+/// stale candidate catches up. Without this answer, this node would stay isolated: it ignores the
+/// stale leader's messages, and that leader's followers refuse its pre-votes.
 void Node::State::answer_older_term(MemberId from, const Message& message) {
   const Term term = current_term();
   if (const auto* vote = std::get_if<VoteRequest>(&message)) {

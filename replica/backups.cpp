@@ -82,8 +82,8 @@ void Backups::read(const net::BackupCall& call, net::Responder respond) {
       return respond(net::ErrorReply{
           Code::kRefused, "this member no longer has that snapshot; start over", {}});
     }
-    // The first reply never ends a backup, even if it contains the whole file. The client only
-    // takes the file's id from it, and then requests the data again.
+    // The reply to the first request never ends a backup, even if it contains the whole file. The
+    // client uses that reply only to learn the file's id, and then requests the data again.
     const bool last = named && piece->offset + piece->data.size() == piece->total_bytes;
     last ? end_use(piece->file_id) : note_use(piece->file_id);
     respond(net::BackupReply{*std::move(piece), replica_.report().own_status().peak_rate.most()});

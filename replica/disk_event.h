@@ -16,7 +16,7 @@ namespace ticketd::replica {
 
 struct Saved {
   raft::SaveId id;
-  /// The end of the log when the save began.
+  /// Index of the last log entry at the time the save began.
   raft::Index last_index;
 };
 

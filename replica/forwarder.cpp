@@ -20,8 +20,8 @@ bool continues_run(const ticket::Request& run, const ticket::Request& request) {
          run.times + request.times <= ticket::kMaxTimes && run.sequence == request.sequence;
 }
 
-/// Splits up `run`, the combined answer to several identical requests. Returns the answer to
-/// `times` of these requests, starting at `offset`.
+/// `run` is the combined answer to several identical requests. Returns one caller's share of it:
+/// the answer to the requests [offset, offset + times).
 ticket::Answer part_of(const ticket::Answer& run, std::uint32_t offset, std::uint32_t times) {
   const auto* done = std::get_if<ticket::Done>(&run);
   if (done == nullptr) return run;

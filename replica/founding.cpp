@@ -27,7 +27,7 @@ class View {
     return address(place) + " (" + results_[place].silence + ")";
   }
 
-  /// If two addresses on the list lead to the same node, returns both as text.
+  /// If two addresses on the list lead to the same node, returns text that names both addresses.
   std::optional<std::string> duplicates() const {
     for (std::size_t i = 0; i < size(); ++i) {
       for (std::size_t j = i + 1; j < size(); ++j) {
@@ -67,8 +67,8 @@ class View {
     return std::nullopt;
   }
 
-  /// Returns the position of the first node that was started with a different --cluster list and is
-  /// not in an open cluster.
+  /// Returns the position of the first node that was started with a different --cluster list. Skips
+  /// nodes whose cluster is already open for requests.
   std::optional<std::size_t> one_of_another_list() const {
     for (std::size_t i = 0; i < size(); ++i) {
       const bool open = answer(i) && answer(i)->state == State::kOpen;
@@ -77,8 +77,8 @@ class View {
     return std::nullopt;
   }
 
-  /// Returns the positions of the nodes that are in this state. Unless the state is kOpen, includes
-  /// only nodes that were started with the same list as this node.
+  /// Returns the positions of the nodes that are in `state`. Nodes that were started with a
+  /// different --cluster list are included only if `state` is kOpen.
   std::vector<std::size_t> all_in(State state) const {
     std::vector<std::size_t> found;
     for (std::size_t i = 0; i < size(); ++i) {
@@ -121,9 +121,9 @@ std::optional<std::string> in_two_clusters(const View& view,
   return std::nullopt;
 }
 
-/// Returns the verdict to wait because an address leads to several nodes, for instance through a
-/// load balancer. If these nodes went ahead, each would bootstrap its own cluster or replace
-/// another member.
+/// Tells the node to wait, because one address leads to several nodes, for instance through a load
+/// balancer. If those nodes did not wait, each would bootstrap its own cluster or replace another
+/// member.
 Verdict wait_for_own_address(const View& view, std::size_t place) {
   return wait_for("a --cluster list that names each node: " + view.address(place) +
                   " leads to more than one node (" + view.shared(place) +
@@ -151,15 +151,15 @@ Verdict decide_empty(const Listed& node, const View& view, std::size_t place) {
   if (const auto shared = view.shared_one()) return wait_for_own_address(view, *shared);
   if (!node.may_found) {
     return wait_for(
-        "a member with data: all nodes on the list are empty, and --found no prevents a new "
-        "cluster, which would start at 1 again");
+        "a member with data: all nodes on the list are empty. `--found no` forbids creating a new "
+        "cluster, because its numbers would start at 1 again");
   }
   if (place > 0) return wait_for(view.address(0) + " to start a new cluster");
   return {Act::kFound, {}, place};
 }
 
-/// Decides for a node whose cluster has certainly never opened. The node either waits for the
-/// others, or discards its data so that it can join their cluster.
+/// Returns the next action for a node whose cluster has certainly never accepted requests. The node
+/// either waits for the other nodes, or discards its data so that it can join their cluster.
 Verdict decide_bootstrapping(const Listed& node, const View& view) {
   // A node's id is derived from its position on the list. If the position has changed, for instance
   // after a DNS error was fixed, this node's stored id now belongs to another node.
@@ -167,15 +167,17 @@ Verdict decide_bootstrapping(const Listed& node, const View& view) {
   if (const auto silent = view.silent_one()) return wait_for(view.silent(*silent));
   bool all_here = true, another_counts = false;
   for (std::size_t i = 0; i < view.size(); ++i) {
-    if (!view.answer(i)) continue;  // only our own address may have been silent
+    if (!view.answer(i)) continue;  // only this node's own address can lack an answer here
     const net::Probed& other = *view.answer(i);
     const bool here = other.state != State::kEmpty && other.cluster_id == node.self.cluster_id;
     const bool may_be_open = other.state == State::kFull || other.state == State::kOpen;
-    // Another member reports that our cluster may be open, although our log does not show it yet.
+    // Another member reports that our cluster may already be open for requests, although our log
+    // does not show it yet.
     if (here && may_be_open) return wait_for("a leader");
     all_here = all_here && here;
-    // Yield to another cluster if it may be open. Between two closed clusters, the higher id wins,
-    // so that they do not wait for each other forever.
+    // Give up our cluster if the other one may already accept requests. If both are still waiting
+    // for members, the one with the higher id wins, so that they do not wait for each other
+    // forever.
     another_counts = another_counts || may_be_open ||
                      (other.state == State::kClosed && other.cluster_id > node.self.cluster_id);
   }
@@ -221,8 +223,8 @@ Verdict decide_by_list(const Listed& node, const std::vector<ProbeResult>& resul
 State state_of(const raft::Configuration& newest, raft::MemberId self, bool joined_early) {
   if (!newest.empty() && newest.is_open()) return State::kOpen;
   if (newest.is_full()) return State::kFull;
-  // If a node's log does not contain its own admission yet, the cluster may have been full before
-  // the node joined. To be safe, assume that it was.
+  // If the node's log does not contain its own admission yet, all initial members may have become
+  // voters (kFull) before the node joined. To be safe, assume that they did.
   return newest.find(self) != nullptr || joined_early ? State::kClosed : State::kFull;
 }
 
@@ -244,11 +246,11 @@ std::string obstacle_to_joining(const raft::Node& leader, raft::Time now,
     const std::vector<std::string>& founders = configuration.founders();
     const std::uint64_t place = call.node.value;
     if (place == 0 || place > founders.size() || founders[place - 1] != call.addresses.peer) {
-      return "this cluster is not open yet, and " + call.addresses.peer +
-             " is not an initial member; try again once it is open";
+      return "this cluster is still waiting for its initial members, and " + call.addresses.peer +
+             " is not an initial member; try again once they have all joined";
     }
     if (call.learner)
-      return "this cluster is not open yet, and an initial member cannot be a learner";
+      return "an initial member of a new cluster must join as a voter, not as a learner";
   }
   const raft::Member* before = configuration.find_node(call.node);
   if (!call.spare_living || before == nullptr || before->join_token == call.join_token) return {};

@@ -1,6 +1,6 @@
 // Decides whether a node that was started with a --cluster list joins an existing cluster,
 // bootstraps a new one, or waits. Depends only on the answers of the nodes on the list.
-// docs/raft.md explains why nodes with the same list never open two clusters.
+// docs/raft.md explains why nodes with the same list never end up with two working clusters.
 #pragma once
 
 #include <cstddef>
@@ -46,11 +46,12 @@ struct Verdict {
     /// The list is invalid, because two of its addresses lead to the same node. This may be
     /// temporary, for instance because of a DNS error.
     kRefuse,
-    /// Bootstrap a new cluster, which is closed at first (docs/raft.md).
+    /// Bootstrap a new cluster. It accepts no requests until all initial members have joined
+    /// (docs/raft.md).
     kFound,
     /// Join the cluster that `contacts` belong to.
     kJoin,
-    /// Delete the data of a cluster that was never opened, and start over.
+    /// Delete this node's data, whose cluster has never accepted requests, and start over.
     kForget,
   };
   Act act = Act::kWait;
@@ -70,7 +71,7 @@ Verdict decide_by_list(const Listed& node, const std::vector<ProbeResult>& resul
 
 /// Returns the state of a member's cluster, judging only by the member's own disk. `newest` is the
 /// newest configuration in the member's log. `joined_early` is true if the member bootstrapped the
-/// cluster, or joined before the cluster was full.
+/// cluster, or joined before all initial members had become voters.
 net::Probed::State state_of(const raft::Configuration& newest, raft::MemberId self,
                             bool joined_early);
 
@@ -90,8 +91,8 @@ Applicant applicant(const raft::Configuration& members, const std::string& addre
 std::string obstacle_to_joining(const raft::Node& leader, raft::Time now,
                                 const net::JoinCall& call);
 
-/// Returns a message that explains why the cluster does not issue numbers yet, or an empty string
-/// if it is open.
+/// Returns a message that explains why the cluster does not issue numbers yet. Returns an empty
+/// string if the cluster is open for requests.
 std::string why_closed(const raft::Configuration& configuration,
                        const std::function<bool(raft::MemberId)>& is_present);
 

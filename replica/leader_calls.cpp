@@ -26,7 +26,7 @@ void set_timeout(net::Call& call, raft::Micros timeout) {
       call);
 }
 
-constexpr const char* kAnswerLost = "the connection to the leader broke before it answered";
+constexpr const char* kAnswerLost = "the connection to the leader broke before the reply arrived";
 constexpr const char* kOldLeader =
     "the leader runs an older ticketd, which accepts no forwarded pipelines or transactions; "
     "upgrade it, or connect to it directly";
@@ -176,7 +176,7 @@ void LeaderCalls::attempt(const std::shared_ptr<Asked>& asked) {
     // recognizes the duplicate.
     if (!asked->may_be_done) forward->id = {core_.options.raft.seed, ++last_call_, term};
     if (forward->id.term != term) {
-      return finish(*asked, unknown("the leader changed before it answered"));
+      return finish(*asked, unknown("the leader changed before a reply arrived"));
     }
     if (leader && core_.transport.speaks(leader->id, net::kOldestProtocolVersion) &&
         !core_.transport.speaks(leader->id, net::kOldestVersionOfForwardCalls)) {

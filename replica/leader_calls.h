@@ -96,8 +96,8 @@ class LeaderCalls {
   std::uint64_t last_call_ = 0;
   /// True if a leader was known after the last turn.
   bool is_led_ = false;
-  /// While there is no leader: the time at which the last leader was lost, or at which a majority
-  /// of the voters became reachable again.
+  /// The time at which this member began to expect an election: when it lost the leader, or when a
+  /// majority of the voters became reachable again. Used only while there is no leader.
   raft::Time election_expected_since_ = core_.began;
   bool majority_present_ = false;
 };

@@ -34,8 +34,8 @@ bool MemberBook::reported(raft::MemberId member, const net::MemberStatus& status
   if (committed_.find(member) == nullptr && !advertised_.contains(member)) return false;
   reports_[member] = {status, now, true};
   refusals_.erase(member);
-  // Date the reported addresses by the member's applied index. They are at least as new as any
-  // configuration that the member has applied.
+  // Use the member's applied index as the version of the reported addresses, because they are at
+  // least as new as any configuration that the member has applied.
   return are_addresses(status.addresses) &&
          note_advertised(member, status.addresses, status.applied_index);
 }

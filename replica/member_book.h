@@ -101,8 +101,8 @@ std::optional<net::Refused> refuse_hello(const net::Hello& hello, std::uint64_t 
                                          const raft::ConfigurationAt& configuration,
                                          const raft::ConfigurationAt& committed);
 
-/// Digests of the state at the last applied indexes, to compare with the reports of other members.
-/// At the same index, all members must have the same state.
+/// Remembers the digest of the state at each recently applied index, for comparison with the
+/// reports of other members. At the same index, all members must have the same state.
 class DigestHistory {
  public:
   void applied(raft::Index index, std::uint64_t digest);

@@ -56,9 +56,9 @@ std::string fault_of(const net::JoinCall& call, const raft::Configuration& confi
 
 }  // namespace
 
-/// Waits until the entry at `index` has been applied, then responds with the message `done` if
-/// `is_so` confirms the change. Otherwise another leader has overwritten the entry, and the
-/// response is an error that mentions `what`.
+/// Waits until the entry at `index` has been applied. If is_so() then returns true, the change took
+/// effect, and the response is the message `done`. Otherwise another leader has overwritten the
+/// entry, and the response is an error. `what` names the change in that error.
 void Membership::await_change(raft::Index index, std::function<bool()> is_so, std::string done,
                               const std::string& what, const net::Responder& respond) {
   const std::string lost = "leadership was lost before " + what + " was confirmed";
@@ -135,8 +135,8 @@ void Membership::begin_removal(const raft::Member& member, raft::Index expected,
   if (waits_.refuse(respond)) return;
   const raft::Configuration& configuration = core_.members();
   if (!configuration.is_open()) {
-    // Until the cluster is open, every initial member must stay a voter (docs/raft.md).
-    return respond(error(Code::kRefused, "members can only be removed once the cluster is open: " +
+    // Every initial member must stay a voter until the cluster opens for requests (docs/raft.md).
+    return respond(error(Code::kRefused, "cannot remove a member before the cluster is complete: " +
                                              core_.host.why_closed()));
   }
   if (member.id == core_.self() && configuration.voter_count() > 1) {
@@ -232,8 +232,8 @@ void Membership::hand_over(std::optional<raft::MemberId> target, const net::Resp
 }
 
 void Membership::answer(const net::LeaveCall&, const net::Responder& respond) {
-  // The leader may refuse to remove this node, so the request to leave expires. Otherwise a later
-  // removal by an operator would look as if this node had asked for it.
+  // Expect the removal only for a limited time, because the leader may refuse it. Otherwise, if an
+  // operator removed this node much later, the node would think that it had asked to leave.
   leaving_until_ = core_.now() + kLeaveTimeout;
   respond(net::DoneReply{"this node will shut down once the cluster has removed it"});
 }
@@ -323,12 +323,12 @@ std::string Membership::progress() const {
   const raft::Member* self = core_.members().find(core_.self());
   if (self == nullptr || self->stays_learner()) {
     const net::MemberStatus* status = peers_.book().status(*leader);
-    return "waiting to catch up with the leader: at index " +
+    return "waiting to catch up with the leader: this node has applied entry " +
            std::to_string(core_.host.state().position().index.value) +
            (status != nullptr ? " of " + std::to_string(status->applied_index.value) : "");
   }
-  return "waiting to be promoted to a voter: at index " +
-         std::to_string(core_.node.last_index().value) + "; the leader has committed " +
+  return "waiting to be promoted to a voter: this node's log ends at index " +
+         std::to_string(core_.node.last_index().value) + "; the commit index is " +
          std::to_string(core_.node.commit_index().value);
 }
 
@@ -407,8 +407,8 @@ void Membership::follow_formats() {
   }
 }
 
-/// Warns if the member cannot read the active log format. Warns again only if the member was
-/// upgraded and then downgraded again.
+/// Warns if the member cannot read the active log format. The warning is repeated only if the
+/// member is upgraded and later downgraded.
 void Membership::warn_of_old_program(raft::MemberId member, const net::MemberStatus& status) const {
   const raft::LogFormat in_force = core_.committed_members().log_format();
   if (status.newest_format >= in_force) return;
@@ -416,7 +416,7 @@ void Membership::warn_of_old_program(raft::MemberId member, const net::MemberSta
   if (before != nullptr && before->newest_format < in_force) return;
   spdlog::warn(
       "member {} runs an older ticketd, which cannot read the current log format {}: it receives "
-      "no more data until the newer version runs there again",
+      "no more data until it is restarted with the newer ticketd",
       member.node.value, in_force);
 }
 

@@ -36,13 +36,13 @@ std::string why_other_cluster_counts(const net::Hello& hello, raft::MemberId sel
   const bool listed = std::find(list.begin(), list.end(), hello.addresses.peer) != list.end();
   const std::string counts = "cluster " + std::to_string(hello.cluster_id) + " lists node " +
                              std::to_string(self.node.value) + " at this address as a member";
-  // Give up our cluster if it was never opened, because only the caller's cluster can have issued
-  // numbers. Exception: if we are not a lone founder and the caller is on our --cluster list,
-  // decide_by_list() resolves the conflict.
+  // If our cluster has never accepted requests, give it up: only the caller's cluster can have
+  // issued numbers. But if the caller is on our --cluster list and `founder` is false, leave the
+  // decision to decide_by_list().
   if (state_of(own, self, false) == net::Probed::State::kClosed && (founder || !listed)) {
     return counts +
-           ", and this node's own cluster was never opened: start all nodes with a --cluster list "
-           "that contains " +
+           ", and this node's own cluster has never accepted requests: start all nodes with a "
+           "--cluster list that contains " +
            hello.addresses.peer;
   }
   if (!founder) return {};
@@ -106,8 +106,8 @@ std::optional<net::Refused> Peers::check_hello(const net::Hello& hello) {
             std::to_string(core_.options.newest_format) +
             ": start the newer ticketd that the other members run, on the same data directory");
   }
-  // Ignore addresses from bulk connections. They may have been opened before the member restarted
-  // at a new address.
+  // Ignore addresses that arrive on a bulk connection, because the connection may date from before
+  // the member restarted at a new address.
   if (!refused && hello.lane == net::Lane::kControl &&
       book_.note_advertised(hello.from, hello.addresses, hello.configuration_index)) {
     connect();
@@ -318,8 +318,8 @@ void Peers::watch_old_members() {
   }
 }
 
-/// Asks the leader to hand over leadership if it has not noticed that the old cluster is still
-/// running. That leader would keep issuing numbers, and this member will not.
+/// Takes over leadership from a leader that has not noticed that the old cluster is still running.
+/// That leader would keep issuing numbers, whereas this member refuses to.
 void Peers::take_over_from_unaware_leader() {
   const raft::Micros timeout = core_.options.raft.election_timeout_max;
   const auto answered = [this, timeout](const net::CallResult& result) {

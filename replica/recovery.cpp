@@ -104,8 +104,8 @@ raft::Entries entries_of(const RecoveryPlan& plan, const raft::Configuration& al
       batch.operations.clear();
     }
   }
-  // This operation must come last. It raises the first number of new sequences, and would otherwise
-  // also affect the sequences that are created above from a lower floor.
+  // Raise the start value of new sequences last. Otherwise the sequences that are created above
+  // would start at the raised value instead of at their own, lower floor.
   batch.operations.push_back({ticket::Kind::kRaiseBeginning, "", {plan.beginning}, {}});
   append(raft::EntryType::kCommand, ticket::encode(batch));
   const services::Resumed now{plan.stamp_us, wall_clock_ms(), plan.members.log_format()};
@@ -185,7 +185,7 @@ Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Record
   if (beginning > kLastNumber - forward) {
     return Error{
         "new named sequences start at " + std::to_string(beginning) +
-        ", and --forward would move that past the maximum of 2^64 - 1: choose a smaller --forward"};
+        ", and adding --forward would exceed the maximum of 2^64 - 1: choose a smaller --forward"};
   }
   plan.beginning = beginning + forward;
   return plan;

@@ -37,8 +37,8 @@ struct RecoveryPlan {
   /// Every sequence with its last number, assuming that the whole log is committed. The number is
   /// unset for a sequence that is known only from `floors`.
   std::vector<ticket::Found> sequences;
-  /// Floors: last numbers that the operator has specified for some sequences. A sequence with a
-  /// floor continues right after the floor, and does not move by `forward`. A floor must not be
+  /// Maps a sequence to its floor, which is the last issued number according to the operator. Such
+  /// a sequence continues at floor + 1 instead of skipping `forward` numbers. A floor must not be
   /// lower than the sequence's last number in `sequences`.
   std::map<std::string, std::uint64_t> floors;
   /// The first number of named sequences that are created after this recovery. It is raised by
@@ -53,7 +53,8 @@ struct RecoveryPlan {
   /// Returns the new last number for a sequence whose last number was `last`. Saturates at
   /// kLastNumber, because an exhausted sequence is better than a number issued twice.
   std::uint64_t moved(std::uint64_t last) const;
-  /// Like moved(last), but returns the sequence's floor if there is one.
+  /// Returns the sequence's new last number: its entry in `floors` if it has one, otherwise the
+  /// result of the overload above.
   std::uint64_t moved(const ticket::Found& found) const;
 };
 

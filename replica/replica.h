@@ -138,14 +138,14 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   void check_invariants() const;
 
  private:
-  // One turn
+  // The steps of one turn of the event loop
   void turn();
   void lead();
   void carry_out(raft::Ready& ready);
   void save(raft::Save save);
   void fetch(const raft::Ready& ready);
 
-  // Events from the disk
+  // Handlers for events from the disk
   template <class Event, class... Known>
   auto report_as(Known... known);
   void on_disk(DiskEvent event);
@@ -156,12 +156,12 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   void handle(const SnapshotInstalled& installed);
   void handle(const LogCompacted& compacted) { node_.compacted(compacted.index); }
 
-  // Called after a turn to react to its changes
+  // Functions that run after a turn, and react to the changes that it made
   void follow_changes();
   void count_term();
   void log_role() const;
 
-  // Time
+  // Timers and periodic work
   void on_alarm();
   void report_to_members();
   std::optional<raft::Time> reading_since() const;
@@ -169,7 +169,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   void arm();
   void end(End why, const std::string& message);
 
-  // Applier::Owner
+  // Implementation of Applier::Owner
   void on_applied(const raft::Entry& entry, const services::Command* command) override;
   void on_settled() override;
   void on_resumed() override { wake(); }
@@ -223,7 +223,8 @@ class Replica final : public services::Host, public net::TransportEvents, privat
 
   DigestHistory digests_;
   ReplicaCounters counters_;
-  /// The last term that was counted in counters_.leaders.
+  /// The last term in which this node knew a leader. Keeps counters_.leaders from counting a term
+  /// twice.
   raft::Term led_term_;
   RoundTrips round_trips_;
   EntryClock entry_clock_;

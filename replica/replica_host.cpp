@@ -70,8 +70,8 @@ std::uint64_t Replica::time_us() {
 }
 
 /// Uses the newest configuration even if it is uncommitted, because this node may not know a
-/// committed one yet. That is safe, because commands commit only after the entry that opens the
-/// cluster.
+/// committed one yet. That is safe: a command cannot be committed before the configuration entry
+/// that opens the cluster for requests.
 std::string Replica::why_closed() const {
   std::string closed = ticketd::replica::why_closed(
       core_.members(), [this](raft::MemberId member) { return peers_.is_present(member); });

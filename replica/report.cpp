@@ -163,7 +163,8 @@ void Report::expire(raft::Time now) {
   }
   const bool behind =
       core_.node.commit_index().value - core_.host.state().position().index.value >= kBehindMax;
-  // A node that cannot reach a majority may just be cut off, so it must not count an outage.
+  // If this node cannot reach a majority, the cluster may still be working without it. So do not
+  // record this time as an outage.
   const bool alone = !peers_.leader() && !leader_.majority_is_present();
   const auto view = behind || alone || !peers_.last_contact() ? ClusterTraffic::View::kBehind
                     : peers_.leader()                         ? ClusterTraffic::View::kUpToDate

@@ -26,15 +26,15 @@ class Report {
   net::StatusReply status() const;
   /// Returns the status that this node reports to the other members.
   net::MemberStatus own_status() const;
-  /// Traffic of the whole cluster in the last minutes.
+  /// Returns the recent traffic of the whole cluster.
   const metrics::TrafficBook& traffic() const { return traffic_.book(); }
   /// Call this after a backup has been made through this node. `time_s` is the Unix time of the
   /// backup, in seconds.
   void note_backup(std::uint64_t time_s) { last_backup_s_ = time_s; }
 
-  /// Sends the status to all members and logs changes. Call this a few times a second.
+  /// Sends this node's status to all members, and logs any changes. Call this a few times a second.
   void send();
-  /// Counts traffic if a new second has begun.
+  /// Updates the traffic statistics if a new second has begun.
   void expire(raft::Time now);
   raft::Time next_deadline() const { return traffic_.next_due(); }
 

@@ -46,7 +46,7 @@ Status check_forward(const store::SnapshotHeader& header, std::uint64_t forward)
   if (beginning <= kLastNumber - forward) return {};
   return Error{
       "new named sequences start at " + std::to_string(beginning) +
-      ", and --forward would move that past the maximum of 2^64 - 1: choose a smaller --forward"};
+      ", and adding --forward would exceed the maximum of 2^64 - 1: choose a smaller --forward"};
 }
 
 Result<RecoveryPlan> plan_restoration(store::SnapshotReader& snapshot, std::uint64_t forward,

@@ -14,8 +14,9 @@
 
 namespace ticketd::replica {
 
-/// Returns how far sequences must move forward if the backup is `age_s` seconds old and at most
-/// `busiest_minute` numbers were issued in a minute. Leaves room for clock skew and busier days.
+/// Returns how many numbers each sequence must skip if the backup is `age_s` seconds old, and the
+/// peak rate was `busiest_minute` numbers per minute. Includes a margin for clock skew and for
+/// higher traffic.
 std::uint64_t forward_after(std::uint64_t age_s, std::uint64_t busiest_minute);
 
 /// Fails if earlier recoveries left too little room to move sequences forward by `forward`.

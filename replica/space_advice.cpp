@@ -34,8 +34,8 @@ std::string lack_of_space(raft::NodeId voter, std::optional<bool> disk_short) {
            "nodes with a larger --db-size";
   }
   if (*disk_short) {
-    return "the disk of " + node + " is nearly full: free some space; the log of " + node +
-           " shows whether a smaller --db-size would help";
+    return "the disk of " + node + " is nearly full: free some space, or check the log of " + node +
+           " to see whether a smaller --db-size would help";
   }
   return "the database of " + node +
          " has nearly reached --db-size: restart the nodes with a larger --db-size";

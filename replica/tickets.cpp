@@ -30,7 +30,7 @@ void Tickets::answer(const net::ChangeCall& call, net::Responder respond) {
 void Tickets::answer(const net::ForwardCall& call, net::Responder respond) {
   if (auto refusal = replica_.not_leading()) return respond(*refusal);
   if (call.id.term != replica_.node().current_term()) {
-    const std::string why = "the request was for the leader of a different term";
+    const std::string why = "the request was addressed to the leader of a different term";
     return respond(net::ErrorReply{net::ErrorReply::Code::kNoLeader, why, {}});
   }
   if (!forwarded_->begin(call, respond)) return;

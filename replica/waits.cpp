@@ -75,8 +75,7 @@ void Waits::close() {
 }
 
 void Waits::check_invariants() const {
-  // The replica's own shutdown is also one of the waits. It is never refused, so it may exceed
-  // kMax.
+  // The replica's shutdown adds one more wait, which is accepted even if kMax has been reached.
   ENSURE_LE(waits_.size(), kMax + (host_.life() >= services::Life::kStopping ? 1 : 0));
 }
 

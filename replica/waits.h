@@ -53,7 +53,7 @@ class Waits {
   static constexpr std::size_t kMax = 256;
 
   services::Host& host_;
-  /// A deque, because an attempt may add other waits while it runs.
+  /// A deque keeps references valid if a wait's callback adds more waits while it runs.
   std::deque<Wait> waits_;
 };
 

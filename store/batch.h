@@ -42,7 +42,8 @@ struct Batch {
 /// `entries` contains no configuration.
 raft::LogFormat log_format_of(const raft::Entries& entries);
 
-/// Appends the entries `saved` to `entries`, after removing the entries that they replace.
+/// Appends `saved` to `entries`. First removes all elements of `entries` that have the same index
+/// as the first saved entry, or a higher one.
 void append_save(raft::Entries& entries, raft::Entries saved);
 
 }  // namespace ticketd::store

@@ -132,8 +132,8 @@ CommitResult Checkpointer::store(const Batch& batch) {
   WriteTransaction transaction(environment_);
   MetaRecord record = read_record(transaction, tables_);
   const raft::Index compacted_before = record.compacted.index;
-  // Compact only up to the applied index of the previous checkpoint. If this transaction is lost,
-  // the later entries must be applied again.
+  // Compact only up to the applied index of the previous checkpoint. The later entries are still
+  // needed: if this transaction is lost, they must be applied again.
   const raft::Index limit = record.position.index;
   if (batch.hard_state) {
     ENSURE_GE(batch.hard_state->current_term, record.hard_state.current_term);

@@ -26,7 +26,8 @@ struct Identity {
   /// 0 until the node has been admitted to a cluster.
   raft::Incarnation incarnation;
   std::uint64_t cluster_id = 0;
-  /// See raft::Member::join_token.
+  /// A random number that lets the leader recognize a repeated join request
+  /// (raft::Member::join_token).
   std::uint64_t join_token = 0;
   /// True if the node joins in place of an earlier incarnation with the same id (`join --replace`).
   bool replace = false;

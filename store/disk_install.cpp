@@ -90,8 +90,8 @@ void JournaledDisk::clear_step() {
 
 void JournaledDisk::clear_failed(const Error& why) {
   maintaining_ = false;
-  // Fail the pending installation now, or it might wait forever. Clearing the old tables is retried
-  // only after a checkpoint, and there is none unless something is saved.
+  // Fail the pending installation now, or it might wait forever. The next attempt to clear the old
+  // tables follows the next checkpoint, and an idle node makes no checkpoints.
   end_loading(why);
 }
 

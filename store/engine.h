@@ -56,8 +56,8 @@ class Engine {
   virtual CommitResult store(const Batch& batch) = 0;
   /// Compacts the log more than usual, to free space.
   virtual CommitResult free_space() = 0;
-  /// Compacts the log if it is larger than the amount that is kept for lagging followers. Always
-  /// measures the free space.
+  /// Compacts the log if it is larger than the amount that is kept for lagging followers. Measures
+  /// the free space even if there is nothing to compact.
   virtual CommitResult compact_backlog() = 0;
   /// Deletes a limited amount of data from the inactive generation of tables. Returns true once
   /// that generation is empty.

@@ -59,9 +59,9 @@ class File : public BlockFile {
 
   /// Returns false if the file was deleted while it was open.
   bool has_name() const;
-  /// Sets or clears an in-kernel note that means "no write to this file was lost". The note
-  /// outlives this process, but disappears on a reboot, a remount, or the eviction of the file's
-  /// inode.
+  /// Sets or clears a flag that means "no write to this file was lost". The kernel keeps the flag
+  /// in memory, so it survives the end of this process. It is lost on a reboot or a remount, and
+  /// when the kernel evicts the file's inode.
   void note_intact(bool intact) const;
   bool is_noted_intact() const;
 

@@ -29,7 +29,7 @@ struct JournalMark {
   bool operator==(const JournalMark&) const = default;
 };
 
-/// Writes the header and zeros to an empty file, and syncs it.
+/// Fills an empty file with the journal's header followed by zeros, and syncs the file.
 Status create_journal(BlockFile& file, const JournalShape& shape);
 
 /// Fails if the header is damaged.

@@ -103,7 +103,7 @@ class JournaledDisk final : public Disk {
   struct Loading {
     SnapshotHeader header;
     std::function<void(Result<AppliedState>)> done;
-    // Owned by the checkpointer:
+    // Only the checkpointer thread uses the following fields.
     std::unique_ptr<BlockFile> file;
     std::optional<SnapshotReader> reader;
     /// Number of records loaded so far.
@@ -185,7 +185,8 @@ class JournaledDisk final : public Disk {
   void maintain();
   void clear_step();
   void clear_failed(const Error& why);
-  /// Ends the loading with an error. Returns false if the callback closed the disk.
+  /// Aborts loading a snapshot, and passes `why` to the installation's callback. Returns false if
+  /// that callback closed the disk.
   bool end_loading(const Error& why);
   void load_step();
   /// Loads the next records. Returns true once all of them are loaded.
@@ -240,7 +241,7 @@ class JournaledDisk final : public Disk {
   std::vector<Prefetch> waiting_prefetches_;
   bool prefetching_ = false;
 
-  // Owned by the reader:
+  // Only the reader thread uses this field.
   bool snapshot_step_posted_ = false;
 };
 

@@ -17,9 +17,10 @@
 namespace ticketd::store {
 namespace {
 
-/// A snapshot for a lagging member must leave at least map_bytes / kSpareDivisor free on the disk.
-/// That is half of the reserve below which tickets are refused (see checkpoint.cpp). A snapshot for
-/// a backup must not touch that reserve, so it leaves Snapshots::kOrderedSpareFactor times as much.
+/// Writing a snapshot for a lagging member must leave at least map_bytes / kSpareDivisor free on
+/// the disk. This is half of the free space that a node needs to issue tickets (checkpoint.cpp). A
+/// backup must never stop tickets, so its snapshot must leave Snapshots::kOrderedSpareFactor times
+/// as much.
 constexpr std::uint64_t kSpareDivisor = 20;
 
 /// Returns the newest log format in the configurations of the opened directory.

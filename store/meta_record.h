@@ -14,7 +14,7 @@ struct MetaRecord {
   raft::HardState hard_state;
   services::Position position;
   raft::SnapshotId compacted;
-  /// chain_hash() at `compacted` and at the last entry.
+  /// The log's hash (chain_hash()) at `compacted`. `last_chain` is the hash at the last entry.
   std::uint64_t compacted_chain = 0;
   raft::Index last_index;  // >= compacted.index, >= position.index
   std::uint64_t last_chain = 0;

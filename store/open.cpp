@@ -204,8 +204,8 @@ File journal_of(const DiskOptions& options) {
 }
 
 /// Determines whether unflushed journal writes of the previous process may have been lost. That is
-/// possible after a reboot, a remount, or a failed write or flush. This function flushes the
-/// journal itself, and a failure of that flush counts too.
+/// possible after a reboot, a remount, or a failed write or flush. Also flushes the journal now,
+/// and assumes a loss if this flush fails.
 Ending last_ending(const DiskOptions& options, const std::optional<std::string>& unflushed,
                    bool noted) {
   if (!unflushed) {

@@ -1,4 +1,4 @@
-// The current records: the newest changes on top of the database.
+// Combines the records in the database with newer changes that are still in memory.
 #pragma once
 
 #include <cstdint>

@@ -48,7 +48,7 @@ T load(std::string_view bytes, std::size_t offset) {
   return value;
 }
 
-/// MDB_db in mdb.c.
+/// Describes one B-tree of the database. Corresponds to MDB_db in LMDB's mdb.c.
 struct Tree {
   std::uint32_t page_bytes = 0;  // set only in the first table of a meta page
   std::uint16_t flags = 0;
@@ -256,7 +256,7 @@ class Walk {
       }
     }
     if (!inside) {
-      damage(number, "of " + order.name + " has a record that extends beyond it");
+      damage(number, "of " + order.name + " has a record that extends beyond the page");
     }
     return node;
   }
@@ -308,7 +308,7 @@ class Walk {
     }
     if (order.integer_keys) {
       if (load<std::uint64_t>(node.key, 0) > meta_.transaction) {
-        damage(number, "of " + order.name + " is from a future transaction");
+        damage(number, "of " + order.name + " refers to a transaction id that is too high");
       }
       free_lists_.emplace_back(data);
     }

@@ -1,5 +1,5 @@
-// Determines what a journal adds to its database after a crash. Uses no LMDB, so that the simulator
-// runs the same code.
+// After a crash, determines which data must be copied from the journal to the database. Does not
+// use LMDB, so that the simulator can run the same code.
 #pragma once
 
 #include "base/result.h"

@@ -21,9 +21,9 @@ struct Founding {
 /// never joined a cluster, or an earlier restore is unfinished.
 bool may_restore(const std::string& path);
 
-/// Creates a node from the snapshot, and blocks until its data is durable. Requires may_restore(),
-/// and that only the snapshot's header has been read. is_half_restored() returns true until the
-/// restore has finished. After an error, the directory is empty.
+/// Creates a node from the snapshot, and blocks until its data is durable. may_restore() must be
+/// true, and only the snapshot's header may have been read so far. is_half_restored() returns true
+/// until the restore has finished. After an error, the directory is empty.
 Status restore(DirectoryLock lock, const DiskOptions& options, SnapshotReader& snapshot,
                const Founding& founding);
 

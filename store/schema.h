@@ -46,16 +46,17 @@ Tables open_tables(WriteTransaction& transaction);
 
 inline constexpr std::string_view kSchemaKey = "schema";
 inline constexpr std::string_view kIdentityKey = "identity";
-/// See Opened::readmission.
+/// Stores the identity under which the node is rejoining (Opened::readmission).
 inline constexpr std::string_view kReadmissionKey = "readmission";
 /// Present while the node may acknowledge saves before they are flushed. The value is the machine's
 /// boot id. Absent if all acknowledged saves are flushed.
 inline constexpr std::string_view kUnflushedKey = "unflushed";
-/// The journal epoch in which File::note_intact() was called. The value is missing or outdated if
-/// the kernel does not support such notes, or if an older release used the directory last.
+/// Stores the journal epoch in which File::note_intact() was called. The value is missing or
+/// outdated if the kernel does not support that call, or if the directory was last used by an older
+/// release.
 inline constexpr std::string_view kNotedKey = "noted";
 inline constexpr std::string_view kRecordKey = "record";
-/// The configurations at the applied and at the compacted index.
+/// These two keys store the configuration at the applied index and at the compacted index.
 inline constexpr std::string_view kConfigurationKey = "configuration";
 inline constexpr std::string_view kLogConfigurationKey = "configuration.log";
 

@@ -15,8 +15,8 @@
 namespace ticketd::store {
 namespace {
 
-/// Maximum duration of a database write. If the node is killed during a write, the next start
-/// accepts a change time up to this long after before_write() as the node's own.
+/// Maximum expected duration of a database write. If the node is killed during a write, the next
+/// start assumes that the node itself made any change within this time after before_write().
 constexpr std::chrono::nanoseconds kLongestWrite = std::chrono::seconds(10);
 constexpr std::size_t kTextBytesMax = 512;
 
@@ -140,12 +140,12 @@ std::string why_to_check(const std::string& database, const std::string& seal,
   const FileState now = state_of(status);
   if (!there || now.inode != content->state.inode || now.changed_ns < content->state.changed_ns ||
       now.changed_ns > content->changed_until_ns) {
-    return "it was copied, restored or changed since the node used it";
+    return "the database was copied, restored or changed since the node last used it";
   }
   if (content->boot_id.empty()) return "";
   if (content->boot_id != boot_id) return "the machine went down while the node was running";
   if (content->noted && !file->is_noted_intact()) {
-    return "its file system may have been remounted since the node was killed";
+    return "the file system may have been remounted since the node was killed";
   }
   return "";
 }

@@ -168,8 +168,8 @@ void Snapshots::make(raft::Index at_least, Made made) {
   ordered_.push_back({at_least, std::move(made)});
 }
 
-/// Answers the pending make() requests by repeating them. This starts another file if the finished
-/// one is too old for a request that arrived while it was being written.
+/// Answers the pending make() requests by calling make() again for each. A request that arrived
+/// during the write may need a newer state than the finished file has. It then starts another file.
 void Snapshots::answer_ordered(const Status& done) {
   for (Ordered& order : std::exchange(ordered_, {})) {
     if (done) {

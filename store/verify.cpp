@@ -33,7 +33,7 @@ Verdict look_for_schema(const std::string& path) {
     const Status schema = verify_schema(transaction);
     return schema ? Verdict{} : Verdict{kDamagedExit, schema.error().message};
   } catch (const Refused&) {
-    return {};  // the database belongs to ticketd, although to another version
+    return {};  // the database was written by a different version of ticketd
   } catch (const std::exception& error) {
     return {kDamagedExit, error.what()};
   }
@@ -95,9 +95,9 @@ Status child_verdict(const std::string& path, int status, const std::string& rep
   std::string what = report;
   if (what.empty()) {
     what = WIFSIGNALED(status)
-               ? std::string("reading it crashed with signal ") + std::to_string(WTERMSIG(status)) +
+               ? std::string("the check crashed with signal ") + std::to_string(WTERMSIG(status)) +
                      " (" + strsignal(WTERMSIG(status)) + ")"
-               : std::string("reading it failed");
+               : std::string("the check failed");
   }
   return damage_error("the database " + path + " is damaged: " + what);
 }

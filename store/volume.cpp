@@ -57,13 +57,13 @@ std::optional<std::string> volume_warning(const std::string& path) {
   const std::string place = "the data directory " + path + " is ";
   if (type == TMPFS_MAGIC || type == RAMFS_MAGIC) {
     return place +
-           "in memory, and is lost when the machine stops. Choose a directory on a disk with "
-           "--path";
+           "in memory, so the data is lost when the machine stops. Choose a directory on a disk "
+           "with --path";
   }
   if (std::find(kNetwork.begin(), kNetwork.end(), type) != kNetwork.end()) {
     return place +
-           "on a network file system, whose locks and flushes may be unreliable, and every ticket "
-           "waits for the network. Choose a local disk with --path";
+           "on a network file system, whose locks and flushes may be unreliable. Every ticket also "
+           "has to wait for the network. Choose a local disk with --path";
   }
   if (type == OVERLAYFS_SUPER_MAGIC) {
     const std::string options = "," + mount_options(path) + ",";
@@ -73,8 +73,8 @@ std::optional<std::string> volume_warning(const std::string& path) {
              "Choose a volume with --path";
     }
     return place +
-           "on an overlay, as in a container without a volume, and is lost with the container. "
-           "Mount a volume there, or choose one with --path";
+           "on an overlay file system. In a container, the data is lost when the container is "
+           "removed. Mount a volume there, or choose one with --path";
   }
   return std::nullopt;
 }

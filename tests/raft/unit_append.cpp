@@ -187,7 +187,7 @@ TEST_CASE("a follower does not acknowledge entries to the leader of an earlier t
   CHECK(stage.take_one<AppendResponse>(3) == stored(2, 2));
 }
 
-TEST_CASE("no response is sent before its term is durable") {
+TEST_CASE("a node sends no response in a new term until that term is durable") {
   Stage stage;
   stage.stop_disk();
   stage.receive(2, HeartbeatRequest{Term(4), Index(0), 1});

@@ -36,7 +36,7 @@ TEST_CASE("a leader sends heartbeats at regular intervals") {
   }
 }
 
-TEST_CASE("a tick before the deadline does nothing, and a single late tick starts a campaign") {
+TEST_CASE("a follower campaigns at the first tick after its deadline, and not before") {
   Stage stage;
   const Time due = stage.node().next_deadline();
   stage.node().tick(due - 1);

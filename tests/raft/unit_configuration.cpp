@@ -94,7 +94,7 @@ TEST_CASE("an unknown log format is rejected, with advice to start the newer rel
   CHECK(!Configuration::decode(other_layout));
 }
 
-TEST_CASE("the first log format still encodes a configuration as the first release did") {
+TEST_CASE("a configuration in the oldest log format has the same bytes as in the first release") {
   Member one;
   one.id = member(1);
   one.voter = true;

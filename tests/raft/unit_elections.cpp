@@ -420,7 +420,8 @@ TEST_CASE("a new leader steps down if its disk hangs, even if it has nothing to 
   CHECK(stage.node().role() == Role::kPreCandidate);
 }
 
-TEST_CASE("a leader tests its disk once per election timeout while an entry is uncommitted") {
+TEST_CASE(
+    "while an entry stays uncommitted, the leader makes one test write per election timeout") {
   Stage stage;
   stage.elect({2, 3});
   stage.saves.clear();
@@ -434,8 +435,7 @@ TEST_CASE("a leader tests its disk once per election timeout while an entry is u
   CHECK(stage.saves.empty());
 }
 
-TEST_CASE(
-    "a leader hands over leadership if disk reads hang, and does not campaign until they end") {
+TEST_CASE("while its disk reads hang, a leader hands over leadership and does not campaign again") {
   Stage stage;
   stage.lead({2, 3});
   stage.sent.clear();

@@ -1,4 +1,4 @@
-// Founding a cluster: the leader opens it once all founders have joined.
+// Bootstrapping a cluster: it opens for requests once all initial members (founders) have joined.
 #include "tests/raft/fixture.h"
 
 namespace ticketd::raft::testing {
@@ -19,13 +19,12 @@ Start with_log_of(const Configuration& configuration) {
 
 bool is_open(Stage& stage) { return stage.node().configuration().configuration.is_open(); }
 
-TEST_CASE(
-    "a cluster opens once every founder has stored the configuration that lists all founders") {
+TEST_CASE("a new cluster accepts requests once all initial members have stored the member list") {
   Stage stage(with_log_of(closed({1, 2, 3})));
   stage.elect({2, 3});
   stage.acknowledge({2});
-  // The configuration is committed, but the cluster stays closed until node 3 has stored it too.
-  // Until then, node 3 could belong to another cluster.
+  // The configuration is committed, but the cluster accepts no requests until node 3 has stored it
+  // too. Until then, node 3 could belong to another cluster.
   REQUIRE(stage.node().commit_index() == stage.node().last_index());
   CHECK_FALSE(is_open(stage));
   stage.acknowledge({3});
@@ -33,14 +32,15 @@ TEST_CASE(
   CHECK(stage.node().configuration().configuration.members() == closed({1, 2, 3}).members());
 }
 
-TEST_CASE("a cluster does not open while one of its founders is missing") {
+TEST_CASE("a new cluster accepts no requests until all initial members have joined") {
   Stage stage(with_log_of(closed({1, 2})));
   stage.lead({2});
   stage.pass_heard_by(5'000'000, {2});
   CHECK_FALSE(is_open(stage));
 }
 
-TEST_CASE("a silent replacement for a live founder is removed, so that the cluster can open") {
+TEST_CASE(
+    "a new cluster removes a silent learner that was meant to replace a live initial member") {
   Member replacement;
   replacement.id = {NodeId(2), Incarnation(9)};
   replacement.promote = true;
@@ -55,7 +55,7 @@ TEST_CASE("a silent replacement for a live founder is removed, so that the clust
   CHECK(is_open(stage));
 }
 
-TEST_CASE("the configuration lists the founders until the cluster is open") {
+TEST_CASE("the configuration lists the initial members until the cluster opens for requests") {
   const Configuration configuration = closed({1, 2});
   CHECK(configuration.founders() == kFounders);
   CHECK_FALSE(configuration.is_full());

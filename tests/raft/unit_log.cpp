@@ -221,7 +221,7 @@ TEST_CASE("a candidate's log is up to date if its last entry is at least as rece
   CHECK(Log({}, {}, {}, Index(0), {}).is_up_to_date(Index(0), Term(0)));
 }
 
-TEST_CASE("matches() accepts the last compacted entry with its real term, but no earlier entry") {
+TEST_CASE("matches() can check the term of the last compacted entry, but not of earlier entries") {
   Log log({Index(5), Term(2)}, {}, {{Index(1), {}}}, Index(5), {});
   CHECK(!log.term_at(Index(4)));
   CHECK(!log.matches(Index(4), Term(0)));

@@ -196,7 +196,7 @@ TEST_CASE("a replaced voter is removed only after its replacement has become a v
   CHECK(stage.node().committed_configuration().configuration.voter_count() == 3);
 }
 
-TEST_CASE("a replacement that never caught up can itself be replaced") {
+TEST_CASE("a learner that joined to replace a member, but never caught up, can be replaced too") {
   Stage stage;
   stage.lead({2});
   const MemberId lost = admit(stage, joiner(3, 77), {2}, true);
@@ -355,7 +355,7 @@ TEST_CASE("an isolated leader cannot commit a removal") {
   CHECK(stage.node().configuration().configuration == voters({1, 2, 3}));
 }
 
-TEST_CASE("the last voter and unknown members cannot be removed") {
+TEST_CASE("the leader refuses to remove the last voter or an unknown member") {
   Start start;
   start.configuration = with_learner(voters({1}), 2);
   Stage stage(start);

@@ -18,7 +18,7 @@ Index reached(std::vector<std::uint64_t> values) {
   return majority_reached(std::span<Index>(indices));
 }
 
-TEST_CASE("a majority of 1, 2, 3, 4 and 5 voters is 1, 2, 2, 3 and 3") {
+TEST_CASE("majority_reached() is correct for clusters of up to five voters") {
   CHECK(reached({7}) == Index(7));
   CHECK(reached({7, 5}) == Index(5));
   CHECK(reached({7, 5, 3}) == Index(5));

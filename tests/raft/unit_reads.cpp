@@ -26,7 +26,7 @@ void answer(Stage& stage, std::uint64_t from, std::uint64_t round) {
   stage.receive(from, HeartbeatResponse{stage.node().current_term(), round});
 }
 
-TEST_CASE("a read is answered once a majority confirms a heartbeat round that began after it") {
+TEST_CASE("a read is answered once a majority confirms a heartbeat that was sent after the read") {
   Stage stage = leader_of_five();
   const ReadId id = read(stage);
   stage.carry_out();
@@ -64,7 +64,7 @@ TEST_CASE("a late heartbeat response does not confirm a newer heartbeat round") 
   CHECK(stage.reads.size() == 2);
 }
 
-TEST_CASE("a heartbeat round serves all earlier reads, and only one round is in flight at a time") {
+TEST_CASE("reads that arrive during a heartbeat round wait, and then share the next round") {
   Stage stage = leader_of_five();
   read(stage);
   read(stage);
@@ -122,7 +122,7 @@ TEST_CASE("reads are refused until the leader has committed an entry of its own 
   read(stage);
 }
 
-TEST_CASE("a read returns the commit index at the time of the request") {
+TEST_CASE("the read index is the commit index at the time the read was requested") {
   Stage stage = leader_of_five();
   REQUIRE(stage.node().propose(stage.now(), "x"));
   stage.carry_out();
@@ -167,8 +167,10 @@ TEST_CASE("a leader that steps down fails all pending reads") {
   read(stage);
   stage.carry_out();
   read(stage);
-  SUBCASE("the leader receives a message from a newer term") { stage.receive(2, append(2, 1, 1)); }
-  SUBCASE("the leader gets no answer from a majority") {
+  SUBCASE("pending reads fail if the leader sees a newer term") {
+    stage.receive(2, append(2, 1, 1));
+  }
+  SUBCASE("pending reads fail if the leader gets no answer from a majority") {
     stage.pass(stage.node().options().election_timeout_max);
   }
   REQUIRE(stage.reads.size() == 2);

@@ -335,8 +335,7 @@ TEST_CASE("a node that is no longer the leader does not send entries that it has
   CHECK(stage.sent.empty());
 }
 
-TEST_CASE(
-    "a proposal that exceeds max_uncommitted_bytes is refused, unless nothing is uncommitted") {
+TEST_CASE("max_uncommitted_bytes limits proposals, but one uncommitted entry is always allowed") {
   Start start;
   start.options.max_uncommitted_bytes = 300;
   Stage stage(start);

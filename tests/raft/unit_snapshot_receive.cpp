@@ -50,7 +50,7 @@ void receive_whole(Stage& stage) {
   staged(stage);
 }
 
-TEST_CASE("a follower stages snapshot chunks one by one, then replaces its state and log") {
+TEST_CASE("a follower writes snapshot chunks one by one, then replaces its state and log") {
   Stage stage(follower(entries(1, {1, 1, 1}), 1));
   stage.receive(2, piece(0, 60));
   REQUIRE(stage.staged.size() == 1);
@@ -197,7 +197,8 @@ TEST_CASE("a follower does not install a snapshot whose last entry is already in
   CHECK(stage.applied.size() == 8);
 }
 
-TEST_CASE("a snapshot that the log already covers is acknowledged only once the log is durable") {
+TEST_CASE(
+    "a follower that already has a snapshot's entries acknowledges it once they are durable") {
   Stage stage(follower());
   stage.stop_disk();
   stage.receive(2, append(3, 0, 0, entries(1, {1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 2})));
@@ -239,7 +240,7 @@ Stage with_unsaved(Entries later, std::uint64_t commit) {
   return stage;
 }
 
-TEST_CASE("installing a snapshot waits for the current save, and blocks further saves of entries") {
+TEST_CASE("a snapshot is never installed while log entries are being saved") {
   Stage stage = with_unsaved(entries(2, {1}), 0);
   CHECK(stage.installs.empty());
   stage.confirm();
@@ -304,7 +305,7 @@ TEST_CASE("a candidate gives up its campaign to install a complete snapshot") {
   CHECK(stage.installs.size() == 1);
 }
 
-TEST_CASE("a node answers an empty chunk while it is installing a snapshot") {
+TEST_CASE("a follower answers the leader's progress query while it is installing a snapshot") {
   Stage stage(follower());
   receive_whole(stage);
   stage.sent.clear();

@@ -139,7 +139,7 @@ TEST_CASE("the leader resends a lost chunk once, even if the follower requests i
   Stage stage = with_full_window();
   sent_offsets(stage);
   stage.receive(3, wants(10));  // the chunk at 10 was lost, and the one at 20 arrived
-  stage.receive(3, wants(10));  // the follower repeats its request for each later chunk
+  stage.receive(3, wants(10));  // each later chunk triggers the same request again
   read_all(stage);
   CHECK(sent_offsets(stage) == std::vector<std::uint64_t>{10});
   stage.receive(3, holds(20, 20));
@@ -147,8 +147,7 @@ TEST_CASE("the leader resends a lost chunk once, even if the follower requests i
   CHECK(sent_offsets(stage) == std::vector<std::uint64_t>{20, 30});
 }
 
-TEST_CASE(
-    "the leader discards a chunk that it is reading if the follower asks for an earlier one") {
+TEST_CASE("a chunk being read from disk is discarded if the follower asks for an earlier chunk") {
   Stage stage = with_full_window();
   sent_offsets(stage);
   stage.receive(3, holds(20, 20));
@@ -168,7 +167,7 @@ TEST_CASE("a follower that is receiving a snapshot gets no entries or probes") {
   CHECK(stage.take<AppendRequest>(3).empty());
 }
 
-TEST_CASE("the leader continues a snapshot at the offset that the follower requests, even at 0") {
+TEST_CASE("the leader restarts a snapshot transfer if the follower asks for offset 0") {
   Stage stage = with_empty_follower();
   fetched(stage, chunk(0, 60));
   stage.receive(3, wants(60));

@@ -14,7 +14,7 @@ constexpr std::uint64_t kChunk = 32 << 10;
 constexpr std::uint64_t kMax = 64 << 20;
 constexpr Micros kMaxDelay = 50'000;
 
-/// A link, and a sender that fills the window.
+/// Simulates a network link, and a sender that keeps the snapshot window full.
 class Link {
  public:
   Link(double bytes_per_us, Micros round_trip) : speed_(bytes_per_us), round_trip_(round_trip) {}

@@ -4,8 +4,7 @@
 namespace ticketd::raft::testing {
 namespace {
 
-TEST_CASE(
-    "an up-to-date transfer target campaigns immediately, and wins although the leader is alive") {
+TEST_CASE("the target of a leadership transfer wins an election although the leader is alive") {
   Stage stage;
   stage.lead({2, 3});
   REQUIRE(stage.node().transfer_leadership(stage.now(), member(2)));

@@ -27,7 +27,7 @@ std::string error_of(const net::Reply& reply) {
   return error == nullptr ? "" : error->message;
 }
 
-TEST_CASE("any member can be backed up, and all members learn the time of the backup") {
+TEST_CASE("a follower can be backed up, and all members then learn the time of the backup") {
   Three cluster;
   const std::uint64_t asked = cluster.follower();
   REQUIRE(std::holds_alternative<ticket::Done>(cluster.take(cluster.await_leader(), 60)));
@@ -135,7 +135,7 @@ TEST_CASE("a backup is refused while the disk is full, even if it was already st
   CHECK(error_of(answer).find("is full") != std::string::npos);
 }
 
-TEST_CASE("a restarted member learns the peak rate from the other members") {
+TEST_CASE("a restarted member learns the cluster's peak ticket rate from the other members") {
   Three cluster;
   REQUIRE(std::holds_alternative<ticket::Done>(cluster.take(cluster.await_leader(), 60)));
   for (std::uint64_t id = 1; id <= 3; ++id) {

@@ -57,7 +57,8 @@ class Cluster {
   bool allow_delete = false;
   tree::Options tree{};
   lock::Options locks{};
-  /// Peer addresses of the founders. If empty, the cluster is open from the start.
+  /// Peer addresses of the initial members that the cluster waits for. If empty, the cluster
+  /// accepts requests from the start.
   std::vector<std::string> founders;
   /// The value of ReplicaOptions::list for nodes that are started from now on.
   std::vector<std::string> cluster_list;
@@ -82,7 +83,7 @@ struct Three : Cluster {
   void settle();
 };
 
-/// Returns true if nothing was done because there was no leader.
+/// Returns true if the request was refused because there was no leader.
 bool is_unavailable(const ticket::Answer& answer);
 
 }  // namespace ticketd::replica::testing

@@ -16,7 +16,7 @@ std::int64_t us(metrics::Clock::time_point time) {
   return std::chrono::duration_cast<std::chrono::microseconds>(time.time_since_epoch()).count();
 }
 
-TEST_CASE("the clock reports when an entry was proposed, saved, committed and applied") {
+TEST_CASE("EntryClock reports when an entry was proposed, saved, committed and applied") {
   EntryClock clock;
   clock.proposed(place(5), Time(10));
   clock.proposed(place(6), Time(11));
@@ -32,7 +32,7 @@ TEST_CASE("the clock reports when an entry was proposed, saved, committed and ap
   CHECK(us(clock.applied(place(6), Time(41))->saved) == 21);
 }
 
-TEST_CASE("the clock reports no times for entries that another node proposed") {
+TEST_CASE("EntryClock reports no timestamps for entries that another node proposed") {
   EntryClock clock;
   clock.proposed(place(5), Time(10));
   CHECK_FALSE(clock.applied(place(4), Time(20)));

@@ -70,7 +70,7 @@ TEST_CASE("a change is not carried out again, even if its answer has been forgot
   CHECK(Copy(changes, call(7, kRemembered + 1)).issued() == kRemembered + 1);
 }
 
-TEST_CASE("a leader remembers fewer calls if they carry many requests") {
+TEST_CASE("a leader remembers fewer forwarded calls if each call contains many requests") {
   ForwardedChanges changes;
   const std::uint64_t calls = ForwardedChanges::kRemembered / ticket::kMaxGroup;
   for (std::uint64_t number = 1; number <= calls; ++number) {

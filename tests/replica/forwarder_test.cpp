@@ -113,7 +113,7 @@ TEST_CASE("a forbidden deletion does not fail the changes that are forwarded wit
   CHECK(cluster.done(2).first == 1);
 }
 
-TEST_CASE("only single requests with an idempotency key are retried at a new leader") {
+TEST_CASE("a new leader gets a retry only for an ungrouped request with an idempotency key") {
   Forwarding cluster;
   cluster.network.lost_replies = 1'000;
   cluster.add({.sequence = "a"});
@@ -130,7 +130,7 @@ TEST_CASE("only single requests with an idempotency key are retried at a new lea
   CHECK(std::holds_alternative<ticket::Unknown>(cluster.group));
 }
 
-TEST_CASE("if the leader runs an older release, changes are forwarded one by one and groups fail") {
+TEST_CASE("a leader with an older release is sent single changes, but no groups of changes") {
   Forwarding cluster;
   cluster.network.version = net::kOldestVersionOfForwardCalls - 1;
   cluster.add({.sequence = "a"});

@@ -62,8 +62,7 @@ std::string text_of(const Verdict& verdict) {
   return text;
 }
 
-TEST_CASE(
-    "a node without data founds a cluster, joins one, or waits, depending on its --cluster list") {
+TEST_CASE("an empty node bootstraps a cluster, joins one, or waits, depending on its peers") {
   struct Case {
     const char* results;
     const char* verdict;
@@ -98,7 +97,7 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("a node neither founds nor joins a cluster through an address that several nodes share") {
+TEST_CASE("a node waits if one address on its --cluster list leads to several nodes") {
   const std::string advice = "; start all nodes with a list that has a separate address for each";
   const std::string shared = " leads to more than one node (it also leads to 10.0.0.9)";
   Listed node;
@@ -126,7 +125,7 @@ TEST_CASE("a node neither founds nor joins a cluster through an address that sev
             advice);
 }
 
-TEST_CASE("a node respects may_found and its configured position on the --cluster list") {
+TEST_CASE("a node obeys --found no, and uses its configured position on the --cluster list") {
   Listed node;
   node.self.process = kSelf;
   node.self.founders = kList;
@@ -139,7 +138,8 @@ TEST_CASE("a node respects may_found and its configured position on the --cluste
   CHECK(decide_by_list(node, parse_probes("- me empty", node.self)).act == Act::kRefuse);
 }
 
-TEST_CASE("a member abandons its cluster only if it is sure that the cluster never opened") {
+TEST_CASE(
+    "a member abandons its cluster only if the cluster has certainly never accepted requests") {
   struct Case {
     const char* results;
     bool has_leader_contact;
@@ -148,7 +148,7 @@ TEST_CASE("a member abandons its cluster only if it is sure that the cluster nev
   constexpr Case kCases[] = {
       {"empty me empty", false, true},      {"empty me empty", true, false},
       {"empty me -", false, false},         {"empty me 7closed", false, true},
-      {"7closed me 7closed", false, false},  // all founders are here, so there will be a leader
+      {"7closed me 7closed", false, false},  // all three have joined, so they can elect a leader
       {"7full me empty", false, false},     {"7open me empty", false, false},
       {"8closed me 7closed", true, true},   {"6closed me 7closed", true, false},
       {"6closed me empty", false, true},    {"8open me empty", true, true},
@@ -167,7 +167,7 @@ TEST_CASE("a member abandons its cluster only if it is sure that the cluster nev
     const Verdict verdict = decide_by_list(node, parse_probes(each.results, node.self));
     CHECK(verdict.act == (each.forgets ? Act::kForget : Act::kWait));
   }
-  // The node has the id of the list's second address, but now finds itself at the third.
+  // The node got its id from the second position on the list, but its address is now the third.
   CHECK(decide_by_list(node, parse_probes("7closed - me", node.self)).act == Act::kForget);
   node.has_new_list = true;
   for (const char* results : {"7closed me -", "7closed - -", "empty empty empty", "me me empty"}) {
@@ -193,7 +193,7 @@ raft::Configuration closed(const std::vector<raft::Member>& members) {
   return raft::Configuration(members, raft::kNewestLogFormat).closed_for(kList);
 }
 
-TEST_CASE("state_of() returns kClosed only if it is certain that the cluster never opened") {
+TEST_CASE("state_of() returns kClosed only if the cluster has certainly never accepted requests") {
   const raft::MemberId self{raft::NodeId(2), raft::Incarnation(5)};
   const raft::Configuration early = closed({member(1, 1, true), member(2, 5, true)});
   const raft::Configuration full = early.with(member(3, 7, true));

@@ -39,7 +39,8 @@ TEST_CASE("a handshake is refused for a wrong cluster, recipient, sender or addr
   CHECK_FALSE(check_hello(hello(id(2, 4), id(1, 1))));
   CHECK(check_hello(hello(id(2, 4), id(1, 1), 8))->reason == Reason::kWrongCluster);
   CHECK(check_hello(hello(id(2, 4), id(1, 3)))->reason == Reason::kWrongMember);
-  // The caller counts as removed: it was added at index 5, and the configuration at 9 lacks it.
+  // The caller counts as removed: it joined at index 5, but the configuration at index 9 does not
+  // list it.
   CHECK(check_hello(hello(id(3, 5), id(1, 1)))->reason == Reason::kRemoved);
   CHECK(check_hello(hello(id(2, 3), id(1, 1)))->configuration_index == raft::Index(9));
   for (const char* bad : {"", "host", "host:1\r\nX: y"}) {
@@ -71,7 +72,7 @@ TEST_CASE("an advertised address replaces the configured one, and the member cou
   CHECK(moved.moved(known.configuration) == id(1, 1));
 }
 
-TEST_CASE("peers include members that are not yet in the log, but no removed members") {
+TEST_CASE("the peer list includes members that are not in the log yet, and omits removed ones") {
   const auto known = configuration(9, {voter(id(1, 1), "a:1")});
   MemberBook book(id(1, 1), {"a:1", {}});
   book.note_advertised(id(2, 4), {"old:1", {}});
@@ -89,14 +90,14 @@ TEST_CASE("addresses learned from other members are used until they are forgotte
   CHECK(book.told_of(raft::Index(12), {{id(1, 1), "was:1"}, {id(2, 4), "moved:1"}}));
   CHECK_FALSE(book.told_of(raft::Index(12), {{id(2, 4), "moved:1"}}));
   CHECK(peers() == std::vector<net::Peer>{{id(2, 4), "moved:1"}});
-  SUBCASE("addresses from the same configuration are merged, and newer ones replace them") {
+  SUBCASE("reported addresses are merged, or replaced if a report has a newer configuration") {
     CHECK(book.told_of(raft::Index(12), {{id(3, 8), "new:1"}}));
     CHECK_FALSE(book.told_of(raft::Index(11), {{id(2, 4), "before:1"}}));
     CHECK(peers() == std::vector<net::Peer>{{id(2, 4), "moved:1"}, {id(3, 8), "new:1"}});
     CHECK(book.told_of(raft::Index(13), {{id(3, 8), "newer:1"}}));
     CHECK(peers() == std::vector<net::Peer>{{id(2, 4), "b:1"}, {id(3, 8), "newer:1"}});
   }
-  SUBCASE("an address that the member itself advertises takes precedence") {
+  SUBCASE("a member's own advertised address overrides the one that others report") {
     book.note_advertised(id(2, 4), {"itself:1", {}});
     CHECK(peers() == std::vector<net::Peer>{{id(2, 4), "itself:1"}});
   }
@@ -117,8 +118,8 @@ TEST_CASE("a status report always updates the address of its sender") {
   report.addresses = {"second:1", {}};
   book.note_advertised(id(2, 4), report.addresses, raft::Index(9));
   const auto first = configuration(10, {voter(id(1, 1), "a:1"), voter(id(2, 4), "first:1")});
-  // Commit a configuration that has an outdated address for the member, and that the member has not
-  // applied yet.
+  // Commit a configuration with an outdated address for the member. The member has not applied this
+  // configuration yet.
   book.committed(first);
   CHECK_FALSE(book.moved(first.configuration));
   CHECK(book.reported(id(2, 4), report, raft::Time(100)));

@@ -11,7 +11,7 @@ namespace {
 constexpr std::uint64_t kOld = 0x1234'5678'9abc'def0;
 constexpr raft::Micros kSecond = 1'000'000;
 
-TEST_CASE("a recovered cluster yields to the old one, but not vice versa") {
+TEST_CASE("a recovered cluster must pause while the old cluster runs, but not vice versa") {
   const std::uint64_t next = successor_of(kOld);
   const std::uint64_t second = successor_of(next);
   CHECK(yields_to(next, kOld));
@@ -23,7 +23,8 @@ TEST_CASE("a recovered cluster yields to the old one, but not vice versa") {
   CHECK_FALSE(yields_to(next, kOld + 1));
 }
 
-TEST_CASE("two clusters that were recovered from the same data yield to each other") {
+TEST_CASE(
+    "if two clusters were recovered from the same data, each must pause while the other runs") {
   const std::uint64_t one = successor_of(kOld);
   const std::uint64_t other = successor_of(kOld);
   REQUIRE(one != other);
@@ -31,7 +32,7 @@ TEST_CASE("two clusters that were recovered from the same data yield to each oth
   CHECK(yields_to(other, one));
 }
 
-TEST_CASE("a cluster yields to its predecessor even after more than 255 recoveries") {
+TEST_CASE("a cluster recognizes its predecessor even after more than 255 recoveries") {
   std::uint64_t cluster = kOld;
   for (int i = 0; i < 600; ++i) {
     const std::uint64_t next = successor_of(cluster);
@@ -81,8 +82,7 @@ TEST_CASE("a leader issues no numbers while a member of the old cluster keeps co
   CHECK(cluster.issues_numbers());
 }
 
-TEST_CASE(
-    "a follower takes over leadership if only it has noticed that the old cluster is running") {
+TEST_CASE("a follower takes over from a leader that is unaware that the old cluster is running") {
   Recovered cluster;
   const std::uint64_t unaware = cluster.await_leader();
   const std::uint64_t aware = unaware == 1 ? 2 : 1;

@@ -88,10 +88,10 @@ class Survivor {
 
 }  // namespace
 
-TEST_CASE(
-    "after a recovery, an unknown sequence skips the numbers that lost nodes may have issued") {
+TEST_CASE("after a recovery, a sequence that only the lost nodes knew does not reissue numbers") {
   Survivor node({{Kind::kTake, "known", {5}, ""}, {Kind::kTake, "", {7}, ""}});
-  // Another node issued 0 to 41 from the sequence "lost", which this node has never seen.
+  // Suppose that another node issued the numbers 0 to 41 from a sequence named "lost". This node
+  // has never seen that sequence.
   const RecoveryPlan plan = node.recover(1'000);
   CHECK(plan.beginning == 1'000);
   CHECK(plan.sequences == std::vector<ticket::Found>{{"", 7}, {"known", 4}});
@@ -126,7 +126,7 @@ TEST_CASE("a removed node can be recovered unless its removal is known to be com
       "the log in this directory does not list the node itself as a member: recover another node");
 }
 
-TEST_CASE("a second recovery raises the start value of unknown sequences again") {
+TEST_CASE("a second recovery raises the start value of new sequences again") {
   Survivor node({{Kind::kTake, "known", {5}, ""}});
   node.recover(1'000);
   // New sequences now start at 1,000, so the second recovery must skip ahead from there.
@@ -145,7 +145,7 @@ TEST_CASE("two recoveries advance sequences twice, even if the node did not run 
   CHECK(node.next("known") == 2'005);
 }
 
-TEST_CASE("after a recovery, a deleted sequence restarts at the same number as a new sequence") {
+TEST_CASE("after a recovery, a deleted and recreated sequence starts at the raised start value") {
   Survivor node({{Kind::kTake, "known", {5}, ""}, {Kind::kTake, "removed", {5}, ""}});
   node.commit({{Kind::kRemove, "removed", {0}, ""}});
   node.recover(1'000);
@@ -172,7 +172,7 @@ TEST_CASE("recovery advances all sequences, even if they do not fit into one ent
   CHECK(node.next("2500") == 1'000);
 }
 
-TEST_CASE("recovery exhausts a sequence near the maximum, and still advances the others") {
+TEST_CASE("recovery stops a sequence at the maximum number instead of letting it overflow") {
   Survivor node({{Kind::kAdvance, "far", {kMax - 9}, ""},
                  {Kind::kAdvance, "further", {kMax - 10}, ""},
                  {Kind::kAdvance, "used up", {kMax}, ""},
@@ -186,12 +186,12 @@ TEST_CASE("recovery exhausts a sequence near the maximum, and still advances the
   CHECK(node.next("known") == 15);
 }
 
-TEST_CASE("recovery refuses to raise the start value of unknown sequences beyond the maximum") {
+TEST_CASE("recovery refuses to raise the start value of new sequences beyond the maximum") {
   Survivor node({{Kind::kRaiseBeginning, "", {kMax - 9}, ""}});
   const Result<RecoveryPlan> plan = node.plan(10);
   REQUIRE_FALSE(plan.ok());
   CHECK(plan.error().message ==
-        "new named sequences start at 18446744073709551606, and --forward would move that past "
+        "new named sequences start at 18446744073709551606, and adding --forward would exceed "
         "the maximum of 2^64 - 1: choose a smaller --forward");
   CHECK(node.plan(9).ok());
 }

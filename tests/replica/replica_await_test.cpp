@@ -93,7 +93,7 @@ TEST_CASE("if a read times out waiting for a number, it is refused as busy so th
   cluster.at(id).replica->check_invariants();
 }
 
-TEST_CASE("a read that waits for a number also returns if the number arrives in a snapshot") {
+TEST_CASE("a read that waits for a ticket number returns if a snapshot includes that number") {
   Awaiting cluster;
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t away = cluster.follower();
@@ -108,7 +108,7 @@ TEST_CASE("a read that waits for a number also returns if the number arrives in 
   CHECK(wait->last() == 9);
 }
 
-TEST_CASE("without a leader, a read that waits for a number is refused unless it may be stale") {
+TEST_CASE("without a leader, only a stale read can wait for a ticket number") {
   Awaiting cluster;
   cluster.take(1);
   cluster.settle();

@@ -53,8 +53,7 @@ TEST_CASE("an upgrade activates the newer log format only if every member can re
   CHECK(contains(std::get<net::DoneReply>(cluster.upgrade()).message, "already"));
 }
 
-TEST_CASE(
-    "an upgrade is refused while a member is silent, because it may return with an old release") {
+TEST_CASE("an upgrade is refused while a member is down, because its release is not certain") {
   Three cluster;
   const std::uint64_t silent = cluster.follower();
   cluster.crash(silent);

@@ -1,4 +1,4 @@
-// Founding a cluster with several nodes, until it is open.
+// Bootstrapping a cluster of several nodes, up to the point where it accepts requests.
 #include <doctest/doctest.h>
 
 #include "tests/replica/cluster.h"
@@ -24,7 +24,7 @@ struct Founders : Cluster {
   }
 };
 
-TEST_CASE("a cluster issues no numbers before all its founders are members") {
+TEST_CASE("a new cluster issues no numbers until all initial members have joined") {
   Founders cluster;
   const std::string one = "1 of 3 initial members have joined; waiting for node2:1, node3:1";
   CHECK(cluster.refusal(cluster.take(cluster.await_leader())) == one);
@@ -38,7 +38,8 @@ TEST_CASE("a cluster issues no numbers before all its founders are members") {
   CHECK(std::get<ticket::Done>(cluster.take(cluster.await_leader())).first == 1);
 }
 
-TEST_CASE("while a cluster is closed, only founders can join, and no member can be removed") {
+TEST_CASE(
+    "while a cluster waits for its initial members, it refuses other joins and all removals") {
   Founders cluster;
   REQUIRE(cluster.join(2));
   CHECK_FALSE(cluster.join(4));
@@ -50,12 +51,13 @@ TEST_CASE("while a cluster is closed, only founders can join, and no member can 
   CHECK(cluster.join(4));
 }
 
-TEST_CASE("a cluster does not open until every founder has stored the full configuration") {
+TEST_CASE(
+    "a new cluster accepts no requests until all initial members have stored the member list") {
   Founders cluster;
   REQUIRE(cluster.join(2));
   REQUIRE(cluster.join(3));
   REQUIRE(cluster.opens());
-  // In a second cluster, the third founder is cut off when it joins, so that cluster stays closed.
+  // In a second cluster, the third node is cut off as it joins, so the cluster accepts no requests.
   Founders other;
   REQUIRE(other.join(2));
   const raft::Index before = other.at(1).replica->node().last_index();
@@ -66,7 +68,7 @@ TEST_CASE("a cluster does not open until every founder has stored the full confi
   CHECK_FALSE(other.at(1).replica->why_closed().empty());
 }
 
-TEST_CASE("a cluster does not open while one of its founders is down") {
+TEST_CASE("a new cluster accepts no requests while one of its initial members is down") {
   Founders cluster({"node1:1", "node2:1", "node3:1", "node4:1"});
   REQUIRE(cluster.join(2));
   REQUIRE(cluster.join(3));
@@ -77,7 +79,8 @@ TEST_CASE("a cluster does not open while one of its founders is down") {
         "3 of 4 initial members have joined; waiting for node3:1");
 }
 
-TEST_CASE("a founder abandons its cluster if an unlisted node from another cluster connects") {
+TEST_CASE(
+    "a node abandons an incomplete cluster if a foreign node that is not on its list connects") {
   Founders cluster;
   REQUIRE(cluster.join(2));
   net::Hello hello;

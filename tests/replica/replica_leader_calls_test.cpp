@@ -108,7 +108,8 @@ TEST_CASE("a request has an unknown outcome if its reply is lost and the leader 
   REQUIRE(cluster.wait_answered());
   REQUIRE(cluster.others.size() == 1);
   REQUIRE(std::holds_alternative<Unknown>(cluster.others[0]));
-  CHECK(std::get<Unknown>(cluster.others[0]).message == "the leader changed before it answered");
+  CHECK(std::get<Unknown>(cluster.others[0]).message ==
+        "the leader changed before a reply arrived");
   cluster.network.lost_replies = 0;
   cluster.take(follower);
   REQUIRE(cluster.wait_answered());
@@ -172,7 +173,7 @@ TEST_CASE("a request is not repeated if the leader's version cannot detect dupli
   REQUIRE(cluster.others.size() == 1);
   REQUIRE(std::holds_alternative<Unknown>(cluster.others[0]));
   CHECK(std::get<Unknown>(cluster.others[0]).message ==
-        "the connection to the leader broke before it answered");
+        "the connection to the leader broke before the reply arrived");
   cluster.take(follower);
   REQUIRE(cluster.wait_answered());
   CHECK(cluster.numbers == std::set<std::uint64_t>{2});
@@ -192,7 +193,7 @@ TEST_CASE("a read, or a request with an idempotency key, is repeated if its repl
   CHECK(cluster.reads == 1);
 }
 
-TEST_CASE("a request that may have been carried out is never reported as not done") {
+TEST_CASE("a request that may have been carried out is never reported as refused") {
   Asking cluster;
   const std::uint64_t follower = cluster.follower();
   const std::uint64_t leader = cluster.await_leader();
@@ -209,7 +210,7 @@ TEST_CASE("a request that may have been carried out is never reported as not don
   CHECK(leader != follower);
 }
 
-TEST_CASE("a request waits for a connection to the leader, and reports the wait if it times out") {
+TEST_CASE("a request waits until the leader is reachable, and a timeout says how long it waited") {
   Asking cluster;
   const std::uint64_t follower = cluster.follower();
   cluster.world.run_for(1'000'000);

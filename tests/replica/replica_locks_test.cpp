@@ -123,7 +123,7 @@ TEST_CASE("a client waiting at a follower gets the lock as soon as it is release
   CHECK(got.locks.at(0).number == first.number + 1);
 }
 
-TEST_CASE("holders and the order of waiters survive the death of the leader") {
+TEST_CASE("a lock keeps its holder and its queue of waiters when the leader dies") {
   Locking cluster;
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t follower = cluster.follower();
@@ -150,24 +150,24 @@ TEST_CASE("a waiter that does not get the lock is refused at its deadline, and l
   CHECK(cluster.show().waiting == 0);
 }
 
-TEST_CASE("a waiter that has disconnected does not keep the lock or its place") {
+TEST_CASE("a waiter that has disconnected does not block the next waiter") {
   Locking cluster;
   const lock::View first = cluster.hold("ann");
   Asked& gone = cluster.enqueue(cluster.follower(), "bob");
   Asked& next = cluster.enqueue(cluster.follower(), "cy");
   gone.is_gone = true;
-  SUBCASE("the node notices the disconnect before the lock is released") {
+  SUBCASE("a waiter's disconnect is noticed before the lock is released") {
     cluster.world.run_for(1'100'000);
     CHECK(cluster.show().waiting == 1);
   }
-  SUBCASE("the node notices the disconnect when the waiter gets the lock") {}
+  SUBCASE("a waiter's disconnect is noticed only when it gets the lock") {}
   cluster.release(first);
   cluster.world.run_for(20'000);
   CHECK(std::get<Outcome>(next.answer.value()).locks.at(0).owner == "cy");
   CHECK(gone.answer);
 }
 
-TEST_CASE("a waiter that disconnects while its node is cut off leaves the queue afterwards") {
+TEST_CASE("a waiter that disconnects during a partition is removed once the partition heals") {
   Locking cluster;
   cluster.hold("ann");
   const std::uint64_t follower = cluster.follower();
@@ -179,7 +179,7 @@ TEST_CASE("a waiter that disconnects while its node is cut off leaves the queue 
   CHECK(cluster.show().waiting == 0);
 }
 
-TEST_CASE("a waiter gets an unknown outcome if its node missed both the grant and the release") {
+TEST_CASE("a waiter's outcome is unknown if it got and lost the lock while its node was cut off") {
   Locking cluster;
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t follower = cluster.follower();
@@ -209,19 +209,19 @@ TEST_CASE("a watch on a lock fires when the holder changes, but not on a renewal
   CHECK_FALSE(cluster.outcome(changed).locks.at(0).is_held());
 }
 
-TEST_CASE("a member loads its locks in pages after a restart, and after a snapshot") {
+TEST_CASE("a member reloads all its locks, even if they need several reads") {
   Locking cluster({.records_at_once = 2});
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t follower = cluster.follower();
   for (const char* name : {"b", "c", "d", "e"}) cluster.hold("ann", kMinuteMs, name);
   const lock::View first = cluster.hold("ann");
-  SUBCASE("the member restarts") {
+  SUBCASE("a member reloads its locks after a restart") {
     cluster.world.run_for(100'000);
     cluster.at(follower).disk->checkpoint(0);
     cluster.crash(follower);
     cluster.restart(follower);
   }
-  SUBCASE("the member installs a snapshot") {
+  SUBCASE("a member reloads its locks after installing a snapshot") {
     Asked& waiting = cluster.enqueue(follower, "bob");
     cluster.network.cut(raft::NodeId(follower));
     cluster.release(first);
@@ -258,12 +258,12 @@ TEST_CASE("locks still expire if a new leader has not yet applied the last entri
   CHECK_FALSE(cluster.show().is_held());
 }
 
-TEST_CASE("at the limits, new locks and waiters are refused, but holders can renew and release") {
+TEST_CASE("holders can still renew and release their locks while new locks are refused") {
   Locking cluster({.locks_max = 2, .waits_max = 1});
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t follower = cluster.follower();
   const lock::View first = cluster.hold("ann");
-  SUBCASE("the limits on locks and waiters are reached") {
+  SUBCASE("new locks and waiters are refused once their maximum number is reached") {
     cluster.hold("ann", kMinuteMs, "b");
     CHECK(cluster.refusal(follower, Take{"c", "ann", 1}) == "too many locks are held (limit: 2)");
     cluster.enqueue(follower, "bob");
@@ -272,7 +272,7 @@ TEST_CASE("at the limits, new locks and waiters are refused, but holders can ren
     CHECK(cluster.refusal(6 - leader - follower, Take{"a", "dee", 1, 1})
               .starts_with("too many owners"));
   }
-  SUBCASE("the leader is low on disk space") {
+  SUBCASE("new locks are refused while the leader is low on disk space") {
     cluster.at(leader).disk->space_report().low = true;
     const lock::Answer refused = cluster.answer(cluster.begin(follower, Take{"c", "ann", 1}));
     CHECK(std::get<Refusal>(refused).why == Refusal::Why::kNoSpace);
@@ -312,7 +312,7 @@ TEST_CASE("a leader that is cut off refuses to read a lock") {
   CHECK(std::holds_alternative<Refusal>(cluster.answer(cluster.begin(leader, lock::Show{"a"}))));
 }
 
-TEST_CASE("internal lock requests are refused if they come from a peer") {
+TEST_CASE("a peer cannot send the lock service's internal requests (Resume, Revoke, Sweep)") {
   Locking cluster;
   for (const lock::Request& request :
        {lock::Request(lock::Resume{}), {lock::Revoke{{"a"}}}, {lock::Sweep{{"a"}}}}) {

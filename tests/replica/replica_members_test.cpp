@@ -102,8 +102,9 @@ TEST_CASE("a removed node stops, and the cluster continues") {
 
 TEST_CASE("removing a member is safe even if the list of configurations is reallocated") {
   // A removal may reallocate the list of configurations while references into it are in use. The
-  // list grows at each power of two, and each round adds three configurations. So run with three
-  // initial lengths, to make every reallocation coincide with a removal once.
+  // list is reallocated whenever its length passes a power of two, and each round adds three
+  // configurations. Trying three initial lengths ensures that each reallocation happens during a
+  // removal in one of the runs.
   for (std::uint64_t others = 2; others <= 4; ++others) {
     Cluster cluster;
     cluster.bootstrap(1);
@@ -202,7 +203,7 @@ TEST_CASE("an operator can transfer leadership to a given member") {
   CHECK(std::get<net::ErrorReply>(unknown).code == net::ErrorReply::Code::kRefused);
 }
 
-TEST_CASE("if a member has moved, its new address is committed") {
+TEST_CASE("if a member restarts at a new address, the leader commits that address") {
   Three cluster;
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t mover = cluster.follower();
@@ -258,7 +259,7 @@ TEST_CASE("a node reports the members that are missing from its --cluster list")
   CHECK(unlisted({}).empty());
   CHECK(unlisted({"node1:1", "node2:1", "node3:1"}).empty());
   CHECK(unlisted({"node4:1", "node2:1", "node3:1"}) == std::vector<std::uint64_t>{1});
-  // No member is reported as missing if node 3 cannot find even itself on its list. Such a list
+  // If node 3 is not on its own --cluster list, it reports no member as missing. Such a list
   // probably uses other names for the same machines.
   CHECK(unlisted({"a:1", "b:1", "c:1"}).empty());
 }
@@ -351,7 +352,7 @@ TEST_CASE("two members that moved find each other through a third member that la
   CHECK(std::holds_alternative<Done>(cluster.take(cluster.await_leader())));
 }
 
-TEST_CASE("a Hello on the bulk channel does not change a member's address") {
+TEST_CASE("a handshake on a bulk connection does not change a member's address") {
   Three cluster;
   const std::uint64_t leader = cluster.await_leader();
   const Replica& follower = *cluster.at(cluster.follower()).replica;
@@ -370,7 +371,7 @@ TEST_CASE("a Hello on the bulk channel does not change a member's address") {
   CHECK(shown->member.addresses == follower.options().addresses);
 }
 
-TEST_CASE("only the leader answers a request for the member list, with a linearizable read") {
+TEST_CASE("reading the member list is linearizable, so only the leader can answer") {
   Three cluster;
   const std::uint64_t leader = cluster.await_leader();
   const auto reply = cluster.ask(leader, net::MembersCall{});
@@ -394,7 +395,7 @@ TEST_CASE(
   CHECK(is_unavailable(cluster.take(victim)));
 }
 
-TEST_CASE("a replica does not spin if it stops during the batch delay") {
+TEST_CASE("a replica does not busy-loop if it stops while it is waiting to batch requests") {
   Three cluster;
   const std::uint64_t alone = cluster.follower();
   cluster.crash(alone);

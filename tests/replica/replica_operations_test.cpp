@@ -54,7 +54,7 @@ net::JoinCall join_of(std::uint64_t node, const std::string& address) {
   return call;
 }
 
-TEST_CASE("waiting for a node to become a voter ends immediately if it already is one") {
+TEST_CASE("await_voter() succeeds immediately if the node is already a voter") {
   Two cluster;
   CHECK(std::holds_alternative<net::DoneReply>(cluster.await_voter(1, 2, cluster.at(2).address)));
 }
@@ -124,7 +124,8 @@ TEST_CASE("a pending removal is refused if the configuration changes in the mean
   CHECK(replica.node().configuration().configuration.find_node(raft::NodeId(3)) != nullptr);
 }
 
-TEST_CASE("a removal must name the member's newest address, even if it is not committed yet") {
+TEST_CASE(
+    "a removal that names a member's old address is refused before the new one is committed") {
   Two cluster;
   const std::string before = cluster.at(2).address;
   const raft::MemberId moved{raft::NodeId(2), cluster.at(2).durable->identity.incarnation};
@@ -144,7 +145,7 @@ TEST_CASE("a removal must name the member's newest address, even if it is not co
   CHECK(std::holds_alternative<net::DoneReply>(cluster.remove(2, "moved:1", raft::Index(0))));
 }
 
-TEST_CASE("last_contact() keeps counting after the leader is lost") {
+TEST_CASE("the time since the last contact with a leader keeps growing while there is no leader") {
   Two cluster;
   const auto contact = [&](std::uint64_t id) {
     return cluster.at(id).replica->peers().last_contact();
@@ -181,7 +182,7 @@ TEST_CASE("last_contact() keeps counting after the leader is lost") {
   CHECK(*contact(leader) <= 2 * timeout);
 }
 
-TEST_CASE("any member can create a snapshot, but not a second one of the same state") {
+TEST_CASE("any member creates a snapshot on request, unless it has one of the same state") {
   Two cluster;
   cluster.take(1);
   cluster.world.run_for(1'000'000);

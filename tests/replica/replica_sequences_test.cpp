@@ -41,7 +41,7 @@ ticket::Request take(std::string sequence, std::uint64_t count = 1, std::string 
 
 // --- Changes -------------------------------------------------------------------------------------
 
-TEST_CASE("a named sequence starts at 0, can be advanced, and is deleted only if allowed") {
+TEST_CASE("a named sequence supports taking numbers, advancing and deleting") {
   Asked cluster;
   CHECK(cluster.done(take("orders")).first == 0);
   CHECK(cluster.done(take("orders", 5)).first == 1);
@@ -81,7 +81,7 @@ TEST_CASE("a retry gets the original answer from any leader, even after all node
   cluster.settle();
 }
 
-TEST_CASE("a node that installed a snapshot gives a retry the original answer") {
+TEST_CASE("a retry gets the original answer from a node that caught up through a snapshot") {
   Asked cluster;
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t away = cluster.follower();
@@ -138,7 +138,7 @@ TEST_CASE("a node stops at a command that it does not know, without applying it"
 
 // --- Reads ---------------------------------------------------------------------------------------
 
-TEST_CASE("waiting reads share one heartbeat round, and append nothing to the log") {
+TEST_CASE("concurrent reads share one heartbeat round instead of appending to the log") {
   Asked cluster;
   cluster.done(take("a", 7));
   const std::uint64_t leader = cluster.await_leader();
@@ -292,7 +292,7 @@ TEST_CASE("a long lookup reads its records in parts, so that it does not hold up
   CHECK(disk.largest_prefetch == 1'024);
 }
 
-TEST_CASE("many concurrent queries are answered quickly, because small ones are read together") {
+TEST_CASE("many small concurrent queries are answered quickly, because they share disk reads") {
   Asked cluster;
   const std::uint64_t leader = cluster.await_leader();
   FakeDisk& disk = *cluster.at(leader).disk;

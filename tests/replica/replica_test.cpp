@@ -68,7 +68,7 @@ TEST_CASE("a killed leader is replaced within one second, and nothing is lost") 
   CHECK(std::get<Done>(cluster.take(next)).first == 2);
 }
 
-TEST_CASE("a follower names the leader, and refuses or forwards requests") {
+TEST_CASE("a follower either forwards a request to the leader or refuses it and names the leader") {
   Three cluster;
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t follower = cluster.follower();
@@ -143,8 +143,7 @@ TEST_CASE("once a majority is back, requests wait for the election instead of fa
   }
 }
 
-TEST_CASE(
-    "without a quorum, appended requests have an unknown outcome, and later ones are refused") {
+TEST_CASE("when the quorum is lost, only requests already in the log have an unknown outcome") {
   Three cluster;
   const std::uint64_t leader = cluster.await_leader();
   for (const std::uint64_t id : {1u, 2u, 3u}) {
@@ -212,7 +211,7 @@ TEST_CASE("a leader that cannot read a snapshot for a follower is replaced") {
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t victim = cluster.follower();
   cluster.crash(victim);
-  for (int i = 0; i < 300; ++i) {  // more than one chunk
+  for (int i = 0; i < 300; ++i) {  // enough sequences for a snapshot of several chunks
     const std::string name = std::string(200, 'a') + std::to_string(i);
     REQUIRE(std::holds_alternative<Done>(cluster.change(leader, {.sequence = name})));
   }
@@ -263,8 +262,7 @@ TEST_CASE("a node that was down while the log was compacted gets a snapshot") {
         cluster.at(victim).replica->node().configuration().index);
 }
 
-TEST_CASE(
-    "the number of uncommitted requests is limited, and further requests wait or are refused") {
+TEST_CASE("once too many requests are uncommitted, further requests wait or are refused") {
   Three cluster;
   const std::uint64_t leader = cluster.await_leader();
   Replica& replica = *cluster.at(leader).replica;

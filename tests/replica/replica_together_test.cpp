@@ -52,7 +52,8 @@ TEST_CASE("a group of requests shares one log entry, and each request gets its o
   CHECK(first(answer, 5) == 5);
 }
 
-TEST_CASE("a whole group is refused if it reaches a follower or contains a forbidden request") {
+TEST_CASE(
+    "a group of requests is refused as a whole by a follower, or if one request is forbidden") {
   Together cluster;
   const std::uint64_t follower = cluster.follower();
   const auto answer = cluster.change(follower, {{}, {.sequence = "a"}});

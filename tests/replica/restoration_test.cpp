@@ -105,7 +105,7 @@ class Restored {
 
 }  // namespace
 
-TEST_CASE("after a restore with --forward N, existing sequences skip N and new ones start at N") {
+TEST_CASE("a restore with --forward N makes both existing and new sequences skip N numbers") {
   const auto snapshot =
       snapshot_after({{Kind::kTake, "known", {5}, ""}, {Kind::kTake, "", {7}, ""}});
   Restored node(snapshot, 1'000);
@@ -118,7 +118,7 @@ TEST_CASE("after a restore with --forward N, existing sequences skip N and new o
   CHECK(other.identity().cluster_id != node.identity().cluster_id);
 }
 
-TEST_CASE("if a floor is given for a sequence, the restored sequence continues after the floor") {
+TEST_CASE("a restored sequence continues after its floor, the last number that the operator gave") {
   const auto snapshot = snapshot_after(
       {{Kind::kTake, "a", {10}, ""}, {Kind::kTake, "b", {10}, ""}, {Kind::kTake, "c", {10}, ""}});
   Restored node(snapshot, 1'000, {{"", 50}, {"a", 12}, {"b", 10}, {"new", 4}});
@@ -130,7 +130,7 @@ TEST_CASE("if a floor is given for a sequence, the restored sequence continues a
   CHECK(node.next("newer") == 1'000);
 }
 
-TEST_CASE("a restore ignores a floor that is lower than the first number of new sequences") {
+TEST_CASE("a restore ignores the floor of a new sequence if it is below the start value") {
   const auto snapshot = snapshot_after({{Kind::kRaiseBeginning, "", {500}, ""}});
   Restored node(snapshot, 1'000, {{"new", 400}, {"further", 600}});
   CHECK(node.next("new") == 1'500);

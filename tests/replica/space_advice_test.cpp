@@ -24,7 +24,7 @@ bool contains(const std::string& text, const std::string& part) {
 
 }  // namespace
 
-TEST_CASE("the advice is to raise --db-size for a full database, and to lower it for a full disk") {
+TEST_CASE("the advice about --db-size depends on whether the database or the disk is full") {
   CHECK(space_warning(report(1000, 10, 990, false)).empty());
   CHECK(space_warning(report(1000, 950, 50, false)) ==
         "issuing no tickets: 950 MB of --db-size 1000 is used. Restart the nodes with a larger "

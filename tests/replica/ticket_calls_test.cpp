@@ -39,8 +39,7 @@ TEST_CASE("a query result survives the conversion to a peer reply and back") {
   CHECK(std::get<ticket::QueryResult>(received).applied_index == 99);
 }
 
-TEST_CASE(
-    "kNotLeader converts to NotDone, and an unexpected reply to a change converts to Unknown") {
+TEST_CASE("a refusal or an unexpected reply from the leader is converted to the matching answer") {
   net::ErrorReply reply;
   reply.code = Code::kNotLeader;
   CHECK(std::get<NotDone>(to_answer(net::Reply(reply))).why == NotDone::Why::kNoLeader);

@@ -114,7 +114,7 @@ TEST_CASE_FIXTURE(Filled,
   CHECK_FALSE(contains(error(), "damaged"));
 }
 
-TEST_CASE_FIXTURE(Filled, "damage: the error names the missing or changed value") {
+TEST_CASE_FIXTURE(Filled, "damage: the error says which stored value is missing or wrong") {
   std::string expected;
   SUBCASE("a missing hard state is not mistaken for term 0") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
@@ -123,19 +123,19 @@ TEST_CASE_FIXTURE(Filled, "damage: the error names the missing or changed value"
     });
     expected = "\"record\" is missing";
   }
-  SUBCASE("a metadata value lacks its hash") {
+  SUBCASE("a metadata value without its hash is reported as damage") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       transaction.put(tables.meta, kIdentityKey, "anything");
     });
     expected = "\"identity\" does not match its hash";
   }
-  SUBCASE("a sequence's last number was lowered") {
+  SUBCASE("lowering a sequence's last number is reported as damage") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       transaction.put(tables.state(0), ticket::sequence_key(""), ticket::encode_last(58));
     });
     expected = "records do not match their digest";
   }
-  SUBCASE("a sequence is missing") {
+  SUBCASE("a missing sequence is reported as damage") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       Cursor cursor(transaction, tables.state(0));
       REQUIRE(cursor.first());
@@ -143,25 +143,25 @@ TEST_CASE_FIXTURE(Filled, "damage: the error names the missing or changed value"
     });
     expected = "1180 sequences instead of 1181";
   }
-  SUBCASE("a record is invalid") {
+  SUBCASE("an invalid record is reported as damage") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       transaction.put(tables.state(0), "x", ticket::encode_last(1));
     });
     expected = "record 1181 of the state, in key order";
   }
-  SUBCASE("a record's value is too large") {
+  SUBCASE("a record with an oversized value is reported as damage") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       transaction.put(tables.state(0), ticket::sequence_key(""), std::string(600, 'x'));
     });
     expected = "record 0 of the state, in key order";
   }
-  SUBCASE("there is an extra idempotency key") {
+  SUBCASE("an extra idempotency key is reported as damage") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       transaction.put(tables.state(0), ticket::idempotency_key("k"), ticket::encode_ordinal(0));
     });
     expected = "1 idempotency keys instead of 0";
   }
-  SUBCASE("the count of idempotency keys is impossibly large") {
+  SUBCASE("an impossibly large count of idempotency keys is reported as damage") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       MetaRecord record = read_record(transaction, tables);
       record.position.counters[2] = std::uint64_t{1} << 63;
@@ -169,7 +169,7 @@ TEST_CASE_FIXTURE(Filled, "damage: the error names the missing or changed value"
     });
     expected = "0 idempotency keys instead of 9223372036854775808";
   }
-  SUBCASE("the count of idempotency keys is negative") {
+  SUBCASE("a negative count of idempotency keys is reported as damage") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       MetaRecord record = read_record(transaction, tables);
       record.position.counters[1] = 1;
@@ -177,7 +177,7 @@ TEST_CASE_FIXTURE(Filled, "damage: the error names the missing or changed value"
     });
     expected = "counters of idempotency keys are inconsistent";
   }
-  SUBCASE("a log entry is missing") {
+  SUBCASE("a missing log entry is reported as damage") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       Cursor cursor(transaction, tables.log(0));
       REQUIRE(cursor.seek(std::string("\0\0\0\0\0\0\0\x07\0\0", 10)));
@@ -185,7 +185,7 @@ TEST_CASE_FIXTURE(Filled, "damage: the error names the missing or changed value"
     });
     expected = "log entry 7 is missing";
   }
-  SUBCASE("the last entry is missing") {
+  SUBCASE("a log that lacks its last entry is reported as damaged") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       Cursor cursor(transaction, tables.log(0));
       REQUIRE(cursor.last());
@@ -193,7 +193,7 @@ TEST_CASE_FIXTURE(Filled, "damage: the error names the missing or changed value"
     });
     expected = "log entry 60 is missing";
   }
-  SUBCASE("a log entry was modified") {
+  SUBCASE("a modified log entry is reported as damage") {
     edit(*this, [](WriteTransaction& transaction, const Tables& tables) {
       Cursor cursor(transaction, tables.log(0));
       const std::string key("\0\0\0\0\0\0\0\x07\0\0", 10);
@@ -213,7 +213,7 @@ TEST_CASE_FIXTURE(Filled, "damage: the error names the missing or changed value"
 
 TEST_CASE_FIXTURE(Filled, "damage: a truncated or missing file is refused") {
   std::string named;
-  SUBCASE("data.mdb truncated at any page") {
+  SUBCASE("data.mdb is refused if truncating it has removed a page that is in use") {
     named = kDatabaseFile;
     const std::uint64_t pages = std::filesystem::file_size(file(named)) / 4096;
     const std::string original = read_text(file(named));
@@ -235,20 +235,20 @@ TEST_CASE_FIXTURE(Filled, "damage: a truncated or missing file is refused") {
     }
     std::filesystem::resize_file(file(named), 5000);
   }
-  SUBCASE("data.mdb is empty") {
+  SUBCASE("an empty data.mdb is refused") {
     named = kDatabaseFile;
     std::filesystem::resize_file(file(named), 0);
   }
-  SUBCASE("data.mdb is missing") {
+  SUBCASE("a directory with a journal but no data.mdb is refused") {
     named = kDatabaseFile;
     std::filesystem::remove(file(named));
     CHECK(holds_data(options.path));
   }
-  SUBCASE("the journal is truncated") {
+  SUBCASE("a truncated journal is refused") {
     named = kJournalFile;
     std::filesystem::resize_file(file(named), 100'000);
   }
-  SUBCASE("the journal is missing") {
+  SUBCASE("a directory with a database but no journal is refused") {
     named = kJournalFile;
     std::filesystem::remove(file(named));
   }

@@ -182,11 +182,11 @@ TEST_CASE("destroy() deletes only the node's files") {
   CHECK_FALSE(holds_data(path));
   fill(options);
   CHECK(holds_data(path));
-  SUBCASE("the directory contains only the node's files") {
+  SUBCASE("destroy() deletes a directory that contains only the node's files") {
     CHECK(destroy(**DirectoryLock::acquire(path, false)).ok());
     CHECK_FALSE(exists(path));
   }
-  SUBCASE("the directory also contains an unrelated file") {
+  SUBCASE("destroy() keeps an unrelated file in the data directory") {
     std::ofstream(path + "/notes.txt") << "mine";
     CHECK(destroy(**DirectoryLock::acquire(path, false)).ok());
     CHECK(list_directory(path) == std::vector<std::string>{"notes.txt"});
@@ -200,7 +200,7 @@ void make_foreign_database(const std::string& path) {
   std::filesystem::create_directories(path);
   Environment environment({path, 1 << 20});
   WriteTransaction transaction(environment);
-  // Make it resemble a ticketd database: the schema key exists, but its value lacks the hash.
+  // Imitate a ticketd database: store the schema key, but omit the hash from its value.
   transaction.put(transaction.open_table("meta"), kSchemaKey, encode_schema());
   transaction.commit();
 }
@@ -211,11 +211,15 @@ TEST_CASE("destroy() refuses to delete the data of a different program") {
   TemporaryDirectory directory;
   const std::string path = directory.path() + "/theirs";
   std::filesystem::create_directories(path);
-  SUBCASE("another program's LMDB database") { make_foreign_database(path); }
-  SUBCASE("an unrelated file named data.mdb") { std::ofstream(path + "/data.mdb") << "mine"; }
-  SUBCASE("an empty file called data.mdb") { std::ofstream(path + "/data.mdb"); }
-  SUBCASE("an unrelated file named journal") { std::ofstream(path + "/journal") << "Dear diary"; }
-  SUBCASE("another program's LMDB database and an unrelated file named journal") {
+  SUBCASE("destroy() keeps another program's LMDB database") { make_foreign_database(path); }
+  SUBCASE("destroy() keeps an unrelated file named data.mdb") {
+    std::ofstream(path + "/data.mdb") << "mine";
+  }
+  SUBCASE("destroy() keeps an empty file named data.mdb") { std::ofstream(path + "/data.mdb"); }
+  SUBCASE("destroy() keeps an unrelated file named journal") {
+    std::ofstream(path + "/journal") << "Dear diary";
+  }
+  SUBCASE("destroy() keeps both files if neither data.mdb nor journal is ticketd's") {
     make_foreign_database(path);
     std::ofstream(path + "/journal") << "tkj";
   }
@@ -235,12 +239,14 @@ TEST_CASE("destroy() deletes the data if at least one file belongs to ticketd") 
   const std::string path = directory.path() + "/node";
   const DiskOptions options = small_options(path);
   fill(options);
-  SUBCASE("only the database is left") { std::filesystem::remove(path + "/journal"); }
-  SUBCASE("only the journal is left") { std::filesystem::remove(path + "/data.mdb"); }
-  SUBCASE("the journal is intact and the database is damaged") {
+  SUBCASE("destroy() works if the journal is missing") {
+    std::filesystem::remove(path + "/journal");
+  }
+  SUBCASE("destroy() works if data.mdb is missing") { std::filesystem::remove(path + "/data.mdb"); }
+  SUBCASE("destroy() works if the database is damaged but the journal is intact") {
     std::ofstream(path + "/data.mdb") << "gone";
   }
-  SUBCASE("the journal is damaged and the database has an old schema") {
+  SUBCASE("destroy() recognizes a database with an old schema if the journal is damaged") {
     std::ofstream(path + "/journal") << "gone";
     Environment environment({path, options.map_bytes});
     WriteTransaction transaction(environment);

@@ -74,8 +74,8 @@ TEST_CASE("new entries overwrite the end of the log, in LMDB and in the journal"
   raft::Entries log = entries_between(1, 20, 1);
   TestReplica first(options);
   first.save(save_of(log));
-  SUBCASE("the old entries are already in LMDB") { first.checkpoint(); }
-  SUBCASE("the old entries are only in the journal") {}
+  SUBCASE("new log entries overwrite old ones that are already in LMDB") { first.checkpoint(); }
+  SUBCASE("new log entries overwrite old ones that are only in the journal") {}
   log.resize(10);
   for (const raft::Entry& entry : entries_between(11, 15, 2)) {
     log.push_back(entry);
@@ -193,12 +193,14 @@ TEST_CASE("a pending fetch returns the new entries if the end of the log is over
   }
 }
 
-TEST_CASE("fetch() reads from memory and LMDB, obeys max_bytes, and returns at least one entry") {
+TEST_CASE("fetch() returns as many entries as fit into max_bytes, but at least one") {
   TemporaryDirectory directory;
   const raft::Entries log = entries_between(1, 100, 1);
   DiskOptions options = small_options(directory.path());
-  SUBCASE("all entries are in memory") { options.checkpoint_interval_us = 3'600'000'000; }
-  SUBCASE("some entries are in LMDB") {}
+  SUBCASE("fetch() reads entries that are all in memory") {
+    options.checkpoint_interval_us = 3'600'000'000;
+  }
+  SUBCASE("fetch() reads entries that are partly in LMDB") {}
   TestReplica replica(options);
   replica.append_and_apply(raft::Entries(log.begin(), log.begin() + 60));
   if (options.checkpoint_interval_us < 1'000'000) {

@@ -146,7 +146,7 @@ TEST_CASE("durability: at level low or medium, a node must rejoin after a kill a
   }
 }
 
-TEST_CASE("durability: restarting again does not clear the need to rejoin") {
+TEST_CASE("durability: a node that must rejoin cannot avoid it by restarting a second time") {
   TemporaryDirectory directory;
   const DiskOptions options = options_of(directory.path(), Durability::kLow);
   save_and_exit(options);
@@ -195,7 +195,7 @@ TEST_CASE("durability: terms, votes and configurations are flushed immediately a
   }
 }
 
-TEST_CASE("durability: level medium flushes entries soon, while level low waits for a checkpoint") {
+TEST_CASE("durability: entries are flushed soon at level medium, but only by a checkpoint at low") {
   TemporaryDirectory directory;
   {
     TestReplica replica(options_of(directory.path(), Durability::kLow));

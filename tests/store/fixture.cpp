@@ -354,7 +354,8 @@ Result<AppliedState> TestReplica::install(raft::SnapshotId snapshot_id) {
 
 namespace {
 
-/// Drops the configurations that were replaced at or before `applied`, except the first one.
+/// Drops the configurations that were replaced at or before index `applied`. Always keeps the first
+/// configuration in the list.
 void forget_replaced(std::vector<raft::ConfigurationAt>& configurations, raft::Index applied) {
   while (configurations.size() > 2 && configurations[2].index <= applied) {
     configurations.erase(configurations.begin() + 1);

@@ -150,7 +150,7 @@ TEST_CASE("a snapshot file is reused until the log is compacted past it") {
   CHECK(third->snapshot_id.index > first->snapshot_id.index);
   CHECK(third->file_id != first->file_id);
   CHECK(sender.disk().counters().snapshots_made == 2);
-  // The first file can still be read. For a file that does not exist, fetch() returns no chunk.
+  // The oldest snapshot file can still be read. For an unknown file, fetch() returns no chunk.
   request.snapshot_id = first->snapshot_id;
   request.file_id = first->file_id;
   request.offset = 100;
@@ -383,7 +383,7 @@ TEST_CASE(
   CHECK(receiver.disk().counters().checkpoints == checkpoints);
 }
 
-TEST_CASE("a snapshot cannot be installed until the data replaced by the previous one is deleted") {
+TEST_CASE("installing a second snapshot fails while the old tables cannot be cleared") {
   const raft::Entries log = log_of(100, 300);
   const std::vector<raft::SnapshotChunk> chunks = snapshot_of(log, 1 << 20);
   TemporaryDirectory directory;
@@ -435,7 +435,8 @@ TEST_CASE("a snapshot that does not fit into the LMDB map is refused and changes
   CHECK(difference(receiver.disk(), log) == "");
 }
 
-TEST_CASE("installing a snapshot also stores a new term whose save is blocked by a full journal") {
+TEST_CASE(
+    "a new term that does not fit into the full journal is stored with the installed snapshot") {
   raft::Entries log = {configuration_entry(1, 10, 3)};
   const std::vector<raft::SnapshotChunk> chunks = snapshot_of(log);
   TemporaryDirectory directory;
@@ -458,8 +459,8 @@ TEST_CASE("installing a snapshot also stores a new term whose save is blocked by
     bool installed = false;
     receiver.disk().install(chunks[0].snapshot_id,
                             [&](const Result<AppliedState>& state) { installed = state.ok(); });
-    // Each save of a term takes one block of the journal. After 16 saves a checkpoint is due, but
-    // has to wait for the installation. The next 64 saves fill the other half of the journal.
+    // Fill the journal by saving new terms, one block each. After 16 saves a checkpoint is due, but
+    // must wait for the snapshot installation. The next 64 saves fill the journal's other half.
     raft::Save save;
     save.hard_state = hard_state_of(1);
     receiver.loop().run_until([&] { return reached.load(); });

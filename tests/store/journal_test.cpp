@@ -122,7 +122,7 @@ TEST_CASE("journal: replay reads records of any size, even if they fill half the
   for (std::size_t i = 0; i < saves.size(); ++i) {
     CHECK(same(all->saves[i], saves[i]));
   }
-  // Replay finds the records after a damaged header, whatever length that header claims.
+  // If a record's length field is damaged, replay still finds the records that follow it.
   for (const char claim : {'\x01', '\x7f', '\xff'}) {
     file.bytes().replace(shape.half_start(0) + kBlockBytes + 40, 8, 8, claim);
     CHECK_FALSE(replay(file, 1, 0).ok());
@@ -165,9 +165,9 @@ TEST_CASE_FIXTURE(Fixture, "journal: a corrupt record before a valid one is repo
     write(*journal, small_save(i));
   }
   const std::uint64_t at = kShape.half_start(0) + kBlockBytes;
-  SUBCASE("a bit is flipped in the record's payload") { file.bytes()[at + 70] ^= 1; }
-  SUBCASE("a bit is flipped in the record's header") { file.bytes()[at + 1] ^= 1; }
-  SUBCASE("a bit is flipped in the record's length") { file.bytes()[at + 42] ^= 1; }
+  SUBCASE("a flipped bit in a record's payload is detected") { file.bytes()[at + 70] ^= 1; }
+  SUBCASE("a flipped bit in a record's header is detected") { file.bytes()[at + 1] ^= 1; }
+  SUBCASE("a flipped bit in a record's length is detected") { file.bytes()[at + 42] ^= 1; }
   const Result<Replayed> replayed = replay(file, 1, 0);
   REQUIRE_FALSE(replayed.ok());
   CHECK(replayed.error().message.find("memory/journal") != std::string::npos);
@@ -243,25 +243,27 @@ TEST_CASE_FIXTURE(Fixture, "journal: replay ignores a forged record in the paylo
 
 TEST_CASE_FIXTURE(Fixture, "journal: a failed write or flush is fatal") {
   FatalThrows fatal_throws;
-  SUBCASE("a write fails with EIO") { file.fail_next_write("EIO"); }
-  SUBCASE("a write fails with ENOSPC") { file.fail_next_write("ENOSPC"); }
-  SUBCASE("a flush fails with EIO") { file.fail_next_sync("EIO"); }
+  SUBCASE("a write that fails with EIO is fatal") { file.fail_next_write("EIO"); }
+  SUBCASE("a write that fails with ENOSPC is fatal") { file.fail_next_write("ENOSPC"); }
+  SUBCASE("a flush that fails with EIO is fatal") { file.fail_next_sync("EIO"); }
   CHECK_THROWS_AS(write(*journal, small_save(1)), Fatal);
 }
 
 TEST_CASE("journal: failing to create the file is an error, but not fatal") {
   MemoryFile file;
-  SUBCASE("the disk is full") { file.fail_next_write("ENOSPC"); }
-  SUBCASE("the flush fails") { file.fail_next_sync("EIO"); }
+  SUBCASE("creating a journal fails if the disk is full") { file.fail_next_write("ENOSPC"); }
+  SUBCASE("creating a journal fails if the flush fails") { file.fail_next_sync("EIO"); }
   CHECK_FALSE(create_journal(file, kShape).ok());
 }
 
 TEST_CASE("journal: a file with a wrong header or size is reported as damaged") {
   MemoryFile file;
   REQUIRE(create_journal(file, kShape).ok());
-  SUBCASE("wrong magic number") { file.bytes()[0] ^= 1; }
-  SUBCASE("the header has a wrong size for the journal's halves") { file.bytes()[25] ^= 1; }
-  SUBCASE("truncated file") { file.bytes().resize(file.bytes().size() - 4096); }
+  SUBCASE("a journal with a wrong magic number is refused") { file.bytes()[0] ^= 1; }
+  SUBCASE("a journal whose header states a wrong size is refused") { file.bytes()[25] ^= 1; }
+  SUBCASE("a truncated journal file is refused") {
+    file.bytes().resize(file.bytes().size() - 4096);
+  }
   const Result<JournalShape> shape = read_journal_shape(file);
   REQUIRE_FALSE(shape.ok());
   CHECK(shape.error().message.find("memory/journal is damaged") != std::string::npos);
@@ -322,14 +324,14 @@ TEST_CASE_FIXTURE(
     third = i == 3 ? placed.offset : third;
     journal->write(placed);
   }
-  SUBCASE("the lost journal record was never flushed") {
+  SUBCASE("after a power cut, a missing record is tolerated if it was never flushed") {
     REQUIRE(file.write(third, std::string(kBlockBytes, '\0')).ok());
     CHECK_FALSE(replay(file, 1, 0, Ending::kProcess).ok());
     const Result<Replayed> replayed = replay(file, 1, 0, Ending::kPower);
     REQUIRE(replayed.ok());
     CHECK(replayed->last_sequence == 2);
   }
-  SUBCASE("a later record proves that the missing record was flushed") {
+  SUBCASE("a missing record is an error if a later record proves that it was flushed") {
     write(*journal, small_save(5));
     write(*journal, small_save(6));
     REQUIRE(file.write(third, std::string(kBlockBytes, '\0')).ok());

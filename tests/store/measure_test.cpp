@@ -229,7 +229,7 @@ TEST_CASE("measure: the time and memory to prefetch from two million sequences" 
   std::vector<double> found;
   double longest = 0;
   for (int i = 0; i < 200; ++i) {
-    // Drop the file each time, because the kernel also reads neighboring pages.
+    // Evict the database from the page cache each time, because the kernel reads ahead.
     drop_from_memory(database);
     const std::string key = any_key();
     cold.push_back(disk.prefetch(std::vector<std::string>{key}) * 1e6);

@@ -89,14 +89,16 @@ TEST_CASE("after a kill, the database is verified only if there was also a reboo
   const TemporaryDirectory directory;
   const DiskOptions options = options_of(directory.path());
   fill_and_die(options);
-  SUBCASE("there was no reboot or remount") { CHECK(reason_to_check(options) == ""); }
-  SUBCASE("the machine was rebooted") {
+  SUBCASE("a kill alone does not cause the database to be verified") {
+    CHECK(reason_to_check(options) == "");
+  }
+  SUBCASE("the database is verified after a kill and a reboot") {
     CHECK(contains(reason_to_check(options_of(directory.path(), "second boot")), "machine"));
   }
-  SUBCASE("the boot id is unknown") {
+  SUBCASE("the database is verified after a kill if the boot id is unknown") {
     CHECK(contains(reason_to_check(options_of(directory.path(), "")), "machine"));
   }
-  SUBCASE("the file system was remounted") {
+  SUBCASE("the database is verified after a kill and a remount") {
     const auto seal = File::open(file(options, kSealFile), File::Mode::kReadWrite);
     if (!seal->is_noted_intact()) return;  // this kernel does not support File::note_intact()
     seal->note_intact(false);
@@ -119,8 +121,8 @@ TEST_CASE("the seal stays valid if the process is killed while it writes the dat
   });
   REQUIRE(ended.code == 0);
   CHECK(why_to_check(database, path, "boot") == "");
-  // Edit the seal so that its time limit for the interrupted write has passed. A further change to
-  // the database then breaks the seal.
+  // The seal tolerates changes to the database for a while after a write has begun. Edit the seal
+  // so that this period is over. The next change to the database must then break the seal.
   std::istringstream text(read_text(path));
   std::string inode, from, until, rest;
   text >> inode >> from >> until;
@@ -135,23 +137,23 @@ TEST_CASE("the database is verified if it was copied or changed, or has no valid
   const TemporaryDirectory other;
   const DiskOptions options = options_of(directory.path());
   fill(options);
-  SUBCASE("the directory was copied") {
+  SUBCASE("the database is verified if its directory was copied") {
     std::filesystem::copy(directory.path(), other.path(), std::filesystem::copy_options::recursive);
     const std::string reason = reason_to_check(options_of(other.path()));
     CAPTURE(reason);
     CHECK(contains(reason, "copied"));
   }
-  SUBCASE("the database was overwritten with the same bytes") {
+  SUBCASE("the database is verified if it was overwritten, even with the same bytes") {
     const std::string bytes = read_text(file(options, kDatabaseFile));
     std::fstream(file(options, kDatabaseFile), std::ios::binary | std::ios::in | std::ios::out)
         << bytes;
     CHECK(contains(reason_to_check(options), "changed"));
   }
-  SUBCASE("the seal file is missing") {
+  SUBCASE("the database is verified if the seal file is missing") {
     std::filesystem::remove(file(options, kSealFile));
     CHECK(contains(reason_to_check(options), "its seal file is missing or unreadable"));
   }
-  SUBCASE("the seal file is truncated") {
+  SUBCASE("the database is verified if the seal file is truncated") {
     std::filesystem::resize_file(file(options, kSealFile), 10);
     CHECK(contains(reason_to_check(options), "its seal file is missing or unreadable"));
   }

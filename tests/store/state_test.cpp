@@ -107,8 +107,10 @@ TEST_CASE("prefetch() calls back asynchronously, once the records are cached") {
   const std::string gone = ticket::sequence_key("sequence-20");
   CHECK_FALSE(state.is_cached(there));
   bool done = false;
-  SUBCASE("the records are not cached yet") {}
-  SUBCASE("the records are already cached") { replica.prefetch(Keys{there, gone}); }
+  SUBCASE("prefetch() is asynchronous if the records are not cached yet") {}
+  SUBCASE("prefetch() is asynchronous even if the records are already cached") {
+    replica.prefetch(Keys{there, gone});
+  }
   replica.disk().prefetch(Keys{there, gone}, [&] {
     done = true;
     CHECK(state.is_cached(there));
@@ -144,12 +146,12 @@ TEST_CASE("no prefetch completes after the disk was closed") {
   TemporaryDirectory directory;
   TestReplica replica(small_options(directory.path()));
   int done = 0;
-  SUBCASE("the disk is closed before any callback runs") {
+  SUBCASE("no prefetch callback runs if the disk is closed first") {
     replica.disk().prefetch(Keys{"sa"}, [&] { ++done; });
     replica.close();
     CHECK(done == 0);
   }
-  SUBCASE("the first callback closes the disk") {
+  SUBCASE("if a prefetch callback closes the disk, the remaining callbacks do not run") {
     for (int i = 0; i < 10; ++i) {
       replica.disk().prefetch(Keys{"sa"}, [&] {
         ++done;

@@ -26,7 +26,7 @@ TEST_CASE("worker threads block the signals that the main thread handles") {
   CHECK(sigismember(&there, SIGSEGV) == 0);
 }
 
-TEST_CASE("an alarm that is due runs before queued jobs, and a future alarm does not delay them") {
+TEST_CASE("a worker runs an alarm ahead of queued jobs only if the alarm is due") {
   using std::chrono::microseconds;
   const std::pair<microseconds, std::string> cases[] = {{microseconds(0), "ajjj"},
                                                         {std::chrono::hours(1), "jjj"}};
