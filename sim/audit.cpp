@@ -44,9 +44,9 @@ bool same(const Outcome& received, const Outcome& applied) {
 }
 
 std::string text_of(const ticket::Request& request) {
-  return "kind " + std::to_string(static_cast<int>(request.kind)) + " of " +
-         std::to_string(request.value) + " on \"" + request.sequence + "\" key \"" + request.key +
-         '"';
+  return "kind " + std::to_string(static_cast<int>(request.kind)) + ", value " +
+         std::to_string(request.value) + ", sequence \"" + request.sequence + "\", key \"" +
+         request.key + '"';
 }
 
 }  // namespace
@@ -86,9 +86,9 @@ void Audit::match(const SentRequest& asked, const Outcome& outcome) {
       return;
     }
   }
-  fail("a client received ", text_of(outcome), " for ", text_of(request), ", sent at commit index ",
-       asked.committed, ", but no entry up to index ", reference_.last(),
-       " has that outcome, except for entries that belong to other answers");
+  fail("a client received ", text_of(outcome),
+       ", but the log has no unclaimed entry with that outcome (request: ", text_of(request),
+       "; sent at commit index ", asked.committed, "; log ends at ", reference_.last(), ")");
 }
 
 void Audit::answered(const SentQuery& asked, const ticket::QueryAnswer& answer) const {
@@ -147,11 +147,10 @@ void Audit::finish() const {
     for (std::size_t k = 0; k < effects.size(); ++k) {
       const auto& [kind, sequence, value, key] = fields;
       require(k < asked.size() && asked[k] < effects[k].index, "entry ", effects[k].index,
-              " has outcome ", text_of(effects[k].outcome), " (",
-              text_of({kind, sequence, value, key}),
-              ") that no client request explains: ", asked.size(),
-              " such requests have an unknown outcome, but ", effects.size(),
-              " effects have no answer");
+              " matches no client request (outcome: ", text_of(effects[k].outcome),
+              "; request: ", text_of({kind, sequence, value, key}),
+              "; such requests with an unknown outcome: ", asked.size(),
+              "; unmatched entries: ", effects.size(), ")");
     }
   }
 }

@@ -64,13 +64,13 @@ class Audit {
   void check_listing(const ticket::Listing& listing, const ticket::QueryResult& result) const;
 
   const ReferenceLog& reference_;
-  /// Effects in the log that have not been matched with an answer yet, in log order. An applied
-  /// request has an entry here even if it changed nothing.
+  /// Effects in the log that have not been matched with an answer yet, in log order. Every applied
+  /// request counts as an effect, even if it changed nothing.
   std::map<Fields, std::vector<Effect>> unmatched_;
   std::map<Fields, std::vector<raft::Index>> unknown_;
-  /// Requests that may appear in the log more often than clients sent them, because a member
-  /// retries a forwarded request that has an idempotency key. Includes only requests that succeeded
-  /// or have an unknown outcome.
+  /// Requests that may appear in the log more often than clients sent them. This happens when a
+  /// member forwards a request with an idempotency key, and then retries it. Only requests that
+  /// succeeded or have an unknown outcome are included.
   std::set<Fields> repeated_;
 };
 

@@ -116,8 +116,8 @@ std::uint64_t Clients::begin_attempt(std::uint32_t number, Process& process,
   const Knobs& knobs = simulation_.knobs;
   if (!simulation_.healed() && knobs.give_up_permille > 0 &&
       random_.chance(knobs.give_up_permille, 1'000)) {
-    // Often give up very early, so that an isolated leader receives many requests and its log
-    // grows.
+    // Often give up very early and send the next request. An isolated leader then receives many
+    // requests, and its log grows.
     client.give_up_at =
         simulation_.events.now() + log_uniform(random_, 1'000, knobs.request_timeout);
     sleep(number, client.give_up_at - simulation_.events.now());
@@ -338,7 +338,8 @@ void Clients::follow_key(Client& client, const ticket::Request& request,
   const bool reused = refused != nullptr && refused->why == NotDone::Why::kKeyReused;
   simulation_.statistics.keys_full += full;
   simulation_.statistics.keys_reused += reused;
-  // Sometimes repeat the request although its outcome is final. The repetition must change nothing.
+  // Sometimes repeat a request that has already completed, to check that the repetition has no
+  // effect.
   if (!full && (!done || random_.chance(1, 16))) return;
   client.keyed.reset();
   if (used_keys_.size() < kMaxUsedKeys) {

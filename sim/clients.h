@@ -120,7 +120,7 @@ class Clients {
   std::uint64_t last_attempt_ = 0;
   /// Completed requests with idempotency keys. Clients sometimes repeat one of them.
   std::vector<ticket::Request> used_keys_;
-  std::uint64_t distinct_ = 0;  // number of requests that used a unique count
+  std::uint64_t distinct_ = 0;  // number of requests that used a unique batch size
   std::vector<std::pair<std::uint64_t, Answer>> answers_;
   std::uint64_t done_ = 0;
   std::uint64_t wanted_ = 0;

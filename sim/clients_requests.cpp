@@ -10,8 +10,8 @@ using ticket::Kind;
 
 namespace {
 
-/// Some requests ask for a unique count of numbers, so that the audit can tell their answers apart.
-/// Unique counts start at this value.
+/// Some requests ask for a batch size that no other request uses, so that the audit can tell their
+/// answers apart. These batch sizes start at this value.
 constexpr std::uint64_t kFirstDistinct = 1'000;
 /// Maximum number of equal requests in a pipeline.
 constexpr std::uint64_t kMaxRepeats = 9;

@@ -97,7 +97,7 @@ void describe_options(CLI::App& app, Given& given) {
   app.add_option("--minutes", given.minutes,
                  "Stop after this many minutes. Without --seeds, run new seeds until then");
   app.add_flag("--processor-time", given.processor_time,
-               "Count --minutes as CPU time per process instead of wall time");
+               "Measure --minutes in CPU time per process instead of wall time");
   app.add_option("--jobs", given.jobs,
                  "Number of seeds to run at a time, each in its own process (default: one per "
                  "processor; 1 with --trace or --shrink)")
@@ -131,7 +131,7 @@ void describe_options(CLI::App& app, Given& given) {
   app.add_flag("--trace", given.output.trace, "Write a trace of the run to standard error");
   app.add_flag("--quiet", given.output.quiet, "Print nothing for seeds that succeed");
   app.add_option("--scenario", given.scenarios,
-                 "Run these scenario files instead of seeds, and print where their output differs");
+                 "Run these scenario files instead of seeds, and report unexpected output");
   app.add_flag("--rewrite", given.rewrite, "Write the new output into the scenario files");
   app.add_flag("--scenario-commands", given.commands, "Print the commands for scenario files");
   app.add_flag("--founding", given.founding,

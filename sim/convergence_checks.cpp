@@ -20,14 +20,14 @@ constexpr Micros kSettleTime = 5'000'000;
 /// timeout that there is no leader, and split votes may cost further timeouts. The longest wait in
 /// 300 runs was 3.2 timeouts, including kSettleTime.
 constexpr Micros kElectionTimeouts = 10;
-/// Time limit for answering all clients. A request may time out at one troubled node after another,
-/// and each timeout is up to 6 s. The maximum in 300 runs, including convergence, was 30 s.
+/// Time limit for answering all clients. A request may time out at several faulty nodes in a row,
+/// taking up to 6 s each time. The longest wait in 300 runs was 30 s, including convergence.
 constexpr Micros kAnswerTimeout = 60'000'000;
 constexpr std::uint64_t kRequests = 3;
 /// Time limit for all nodes to reach the same state. Joining nodes retry periodically, and a
 /// snapshot chunk may time out twice before it arrives.
 constexpr Micros kConvergenceTimeout = 40'000'000;
-/// How long the leader must stay in place, in election timeouts.
+/// How long the same node must remain the leader, in election timeouts.
 constexpr Micros kStableTimeouts = 4;
 
 }  // namespace
@@ -77,9 +77,9 @@ void ConvergenceChecks::await_leader() {
   fail("no leader serves requests after the end of the faults:", describe_problems());
 }
 
-/// Returns true if the leader is sending a snapshot to a follower. Commits may stall during the
-/// transfer, because the leader needs that follower for a majority if other nodes are faulty or
-/// about to be removed.
+/// Returns true if the leader is sending a snapshot to a follower. If other nodes are faulty or
+/// about to be removed, the leader may need this follower for a majority. Commits then stall until
+/// the transfer ends.
 bool ConvergenceChecks::is_sending_snapshot() const {
   const Process* leader = simulation_.leader();
   if (leader == nullptr) return false;
@@ -141,7 +141,7 @@ void ConvergenceChecks::await_stable_leader() {
   const Micros now = simulation_.events.now();
   if (now < healed_at_ + kSettleTime) simulation_.run_for(healed_at_ + kSettleTime - now);
   require(simulation_.run_until([this] { return has_serving_leader(); }, kAnswerTimeout),
-          "there is no leader any more:", describe_problems());
+          "the cluster has lost its leader:", describe_problems());
   const Process* leader = simulation_.leader();
   const raft::Term term = leader->replica().node().current_term();
   simulation_.run_for(kStableTimeouts * simulation_.knobs.raft.election_timeout_max);
@@ -182,7 +182,7 @@ void ConvergenceChecks::check_isolated_successor() {
   };
   require(simulation_.run_until(follows, kSettleTime + kElectionTimeouts * timeout), "process ",
           successor.index(),
-          " campaigned while it was isolated, and does not follow the leader again");
+          " campaigned while it was isolated, and follows no leader after reconnecting");
 }
 
 // --- One state, one membership -------------------------------------------------------------------
@@ -204,8 +204,8 @@ std::string ConvergenceChecks::describe_problems() const {
   return text;
 }
 
-/// Returns true if a process runs this member. Also returns true for an old incarnation of a node
-/// that was removed, is permanently faulty, or can never rejoin.
+/// Returns true if a process runs this member. An old incarnation of a node needs no process if the
+/// node was removed, is permanently faulty, or can never rejoin. Returns true in those cases too.
 bool ConvergenceChecks::has_process(raft::MemberId member) const {
   const auto& processes = simulation_.processes();
   return std::any_of(processes.begin(), processes.end(), [&](const auto& process) {

@@ -64,8 +64,8 @@ Micros SimulatedDisk::duration(SimulatedExecutor::Duty duty) {
       return delay;
     }
     case SimulatedExecutor::Duty::kCheckpoints: {
-      // A checkpoint consists of several writes: one takes a random time, and the rest take
-      // write_max each.
+      // Model a checkpoint as several writes. One write takes a random time, and each of the others
+      // takes write_max.
       const Knobs& knobs = simulation_.knobs;
       Micros delay = (knobs.checkpoint_writes - 1) * knobs.write_max + write_delay();
       if (simulation_.oracle.is_replacing_log(process_.index()))
@@ -265,7 +265,7 @@ store::Recovered SimulatedDisk::recover_and_compare() {
           " could not restart: ", recovered.ok() ? "" : recovered.error().message);
   if (!durable_.matches(recovered->batch) && outstanding_) note_durable();
   require(durable_.matches(recovered->batch), durable_.member(),
-          " would not restart with exactly what it saved");
+          ": the data that a restart would recover differs from what it saved");
   return *std::move(recovered);
 }
 
@@ -283,7 +283,7 @@ void SimulatedDisk::save(raft::Save save, Done done) {
                              durable_.journal.writes(), false};
   const bool fits = journal_.can_hold(save);
   disk_.save(std::move(save), [this, done = std::move(done)] {
-    note_durable();  // fails if the save is acknowledged too early
+    note_durable();  // checks that the save is not acknowledged too early
     const raft::Node& node = process_.replica().node();
     if (const raft::Entries& entries = outstanding_->save.entries;
         !entries.empty() &&
@@ -326,7 +326,8 @@ void SimulatedDisk::install(raft::SnapshotId snapshot_id,
 }
 
 void SimulatedDisk::record_written() {
-  // With medium or low durability, a job may only flush, so check that there was a new write.
+  // With medium or low durability, some jobs flush without writing. Such a job does not make the
+  // save durable.
   if (outstanding_ && durable_.journal.writes() > outstanding_->writes_before) note_durable();
 }
 

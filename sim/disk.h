@@ -48,12 +48,12 @@ class SimulatedDisk : public store::Disk {
   /// Sets whether the disk is low on space. If `full` is set, every transaction fails too.
   void set_space(bool low, bool full) { engine_.set_space(low, full); }
   /// Simulates a crash of the process. Writes in progress may survive or be lost. With high
-  /// durability, the power fails too, which is safe because the node acknowledges only flushed
-  /// data. Checks that a restart would find the acknowledged data and at most one unfinished save.
+  /// durability, the crash includes a power cut, which must not lose acknowledged data. Checks that
+  /// a restart would find the acknowledged data and at most one unfinished save.
   void crash(Fate fate);
   /// Like crash(), but any unflushed write may be lost. With medium or low durability, this may
-  /// lose acknowledged entries, but term, vote and membership must survive. Do not start a node
-  /// from this disk again.
+  /// lose acknowledged entries, so do not start a node from this disk again. The term, the vote and
+  /// the membership must still survive.
   void cut_power();
   bool writing() const { return outstanding_.has_value(); }
   Micros writing_since() const { return outstanding_->since; }
@@ -102,8 +102,8 @@ class SimulatedDisk : public store::Disk {
   bool perform_or_fail(const store::Executor::Job& job, SimulatedExecutor::Duty duty);
   /// Runs the callbacks of completed jobs on the event loop, in order.
   void run_callbacks();
-  /// Call this after each job of the journal's thread. Once a job has written the outstanding save,
-  /// the node may acknowledge the save even without a flush.
+  /// Call this after each job of the journal's thread. Marks the outstanding save as durable if the
+  /// job wrote it, because the node may then acknowledge the save even without a flush.
   void record_written();
 
   // --- For SimulatedEngine, around each transaction ----------------------------------------------
@@ -116,8 +116,7 @@ class SimulatedDisk : public store::Disk {
   struct Outstanding {
     raft::Save save;
     Micros since = 0;
-    /// The sequence number of the last journal record before this save, and the number of journal
-    /// writes up to that point.
+    /// The journal's last sequence number and its number of writes when this save began.
     std::uint64_t sequence_before = 0;
     std::uint64_t writes_before = 0;
     /// True once the oracle has been told that this save is durable.
@@ -154,8 +153,8 @@ class SimulatedDisk : public store::Disk {
   store::JournaledDisk disk_;
 
   std::optional<Outstanding> outstanding_;
-  /// If the node overwrote the last entry of the previous save while that save was in progress,
-  /// this is the entry's index.
+  /// Index of the last entry of the previous save. Set only if the node overwrote that entry before
+  /// the save had completed.
   std::optional<raft::Index> replaced_tail_;
   /// Functions that jobs have posted to the event loop.
   std::vector<std::function<void()>> callbacks_;

@@ -32,7 +32,7 @@ void Drills::run() {
   const std::size_t voters = configuration().voter_count();
   const auto can_survive = [&](Fault fault) { return voters >= 3 && plan.faults.has(fault); };
   drill(plan.tree_clients > 0 && knobs.tree_records_at_once, &Drills::await_sweep);
-  // With tiny limits, one pending entry or read may leave no room for the next one.
+  // With Fault::kTinyLimits, a drill's request may be refused just because another one is pending.
   const bool has_room = !plan.faults.has(Fault::kTinyLimits);
   drill(plan.tree_clients > 0 && has_room, &Drills::time_session);
   drill(plan.lock_clients > 0 && has_room, &Drills::time_lock);
@@ -53,7 +53,7 @@ void Drills::run() {
 void Drills::drill(bool is_enabled, void (Drills::*action)()) {
   if (!is_enabled) return;
   require(simulation_.statistics.drills == 0 || settle(),
-          "the cluster does not recover from a drill");
+          "the cluster did not recover from the previous drill");
   ++simulation_.statistics.drills;
   (this->*action)();
 }

@@ -17,10 +17,10 @@ namespace ticketd::sim {
 class Process;
 class Simulation;
 
-/// A drill injects one fault and keeps it active until the check is over. This allows stricter
-/// checks than random faults do, which overlap and may end before a bug shows. For example, a drill
-/// can require service while the leader stays faulty, and can check that an event happens neither
-/// too early nor too late.
+/// A drill injects one fault and keeps it active until the check is over. Random faults overlap and
+/// may end before a bug shows, so drills allow stricter checks. For example, a drill can require
+/// the cluster to serve requests while the leader stays faulty. It can also check that an event
+/// happens neither too early nor too late.
 ///
 /// A drill starts with the state and settings left by the run, and uses only the kinds of faults
 /// and clients in the run's plan. ConvergenceChecks runs the drills after its other checks.

@@ -61,11 +61,11 @@ void Drills::time_lock() {
     if (wait > 0 && call->answer && std::holds_alternative<services::Refusal>(*call->answer)) {
       return;
     }
-    await(std::string("the ") + owner + " of a lock is answered", window,
+    await(std::string("lock client \"") + owner + "\" is answered", window,
           [&call] { return call->answer.has_value(); });
     const auto* outcome = std::get_if<lock::Outcome>(&*call->answer);
-    require(outcome != nullptr && outcome->verdict == expected, "drill: the ", owner,
-            " of a lock gets a wrong answer");
+    require(outcome != nullptr && outcome->verdict == expected, "drill: lock client \"", owner,
+            "\" got a wrong answer");
   };
   const Micros taken = simulation_.events.now();
   take("holder", 0, {0, kAtOnce}, lock::Verdict::kDone);
@@ -78,7 +78,8 @@ void Drills::time_lock() {
 }
 
 /// Checks that a session expires 1.25 to 1.5 session timeouts after its client's last message. The
-/// margin covers clock drift, 100 ms of rounding, and the 200 ms between the leader's checks.
+/// range allows for clock drift, for up to 100 ms of rounding, and for the leader checking only
+/// every 200 ms.
 void Drills::time_session() {
   Process& member = pick();
   IdleClient client(member);
@@ -104,21 +105,23 @@ void Drills::await_sweep() {
 }
 
 /// Cuts all links for the maximum duration of a fault. Checks that a member disconnects its client
-/// after half the session timeout, and that the long outage does not delay the next election.
+/// after half the session timeout. Also checks that a leader is elected promptly once the links are
+/// restored.
 void Drills::isolate_everybody() {
   const raft::Term term = simulation_.leader()->replica().node().current_term();
   const Micros end =
       simulation_.events.now() + Faults::longest(simulation_.plan, simulation_.knobs);
   std::optional<IdleClient> client;
-  // With Fault::kTinyLimits, test without a client. The leader might refuse the requests that the
-  // member uses to confirm its contact with the leader.
+  // With Fault::kTinyLimits, test without a client. The leader might refuse the member's requests,
+  // and the member would then disconnect the client too early.
   if (simulation_.plan.tree_clients > 0 && !simulation_.plan.faults.has(Fault::kTinyLimits)) {
     client.emplace(pick());
     await("a session is opened", {0, kAtOnce}, [&client] { return client->is_attached; });
   }
   cut(links_of(running()));
   if (client) {
-    // The member's last contact with the leader may be 200 ms old, and it checks every 200 ms.
+    // Allow a margin on both sides: the member's last contact with the leader may be 200 ms before
+    // the cut, and the member checks its clients only every 200 ms.
     await("an isolated member disconnects its client",
           {kSessionTimeout * 3 / 8, kSessionTimeout * 5 / 8},
           [&client] { return client->is_lost; });

@@ -61,8 +61,8 @@ void Drills::kill_leader() {
 
 /// Returns the time limit for an election that is triggered by timeouts. The limit is eight
 /// election timeouts: two for the old leader to step down or for nodes to reconnect, and six for
-/// election attempts. About 1% of attempts fail, because a split vote needs two timeouts to expire
-/// within 100 us, and timeouts are spread over at least 80 ms.
+/// election attempts. Six are enough, because only about 1% of attempts end in a split vote. (Two
+/// timeouts must expire within 100 us of each other, and they are spread over at least 80 ms.)
 Micros Drills::elections() const {
   return longest((2 + 6) * simulation_.knobs.raft.election_timeout_max);
 }
@@ -78,7 +78,7 @@ void Drills::cut_off_leader() {
     });
   }
   cut(cuts);
-  // The followers' timeouts began with the last heartbeat.
+  // The followers' election timeouts began with the last heartbeat, up to one interval ago.
   const Micros earliest = shortest(raft.election_timeout_min) - longest(raft.heartbeat_interval);
   await_successor(leader.replica().node().current_term(), {earliest - kAtOnce, elections()});
   demand_service("the former leader is cut off", running({&leader}));
@@ -95,8 +95,9 @@ void Drills::hang_leader() {
   leader.disk().heal();
 }
 
-/// Makes a new leader's disk hang while the leader has nothing to write. Its first entry is saved,
-/// but cannot be committed until some followers have received a snapshot. Requires five voters.
+/// Makes a new leader's disk hang while the leader has nothing to write. The hang begins after the
+/// leader has saved its first entry, but before that entry is committed. To delay the commit, the
+/// drill makes some followers need a snapshot. Requires five voters.
 void Drills::hang_successor() {
   Process& leader = *simulation_.leader();
   const raft::Term term = leader.replica().node().current_term();
@@ -135,8 +136,8 @@ void Drills::kill_full_leader() {
   // Time until low disk space is reported. A node measures its free space at each checkpoint, at
   // most a second after a change, and reports it every five heartbeats.
   constexpr Micros kReported = 2'000'000;
-  // A report of low space stays in effect for 10 s. Requests during that time would only be
-  // refused, so the drill sends none.
+  // The cluster refuses changes for 10 s after a report of low disk space. The drill waits this
+  // long before it sends requests.
   constexpr Micros kOutdated = 10'000'000;
   Process& leader = *simulation_.leader();
   demand_service("all nodes are healthy", {&leader});

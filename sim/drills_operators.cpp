@@ -45,9 +45,9 @@ void Drills::request_impossible_join() {
   await_convergence_();
 }
 
-/// Sends overlapping requests for the same node id: remove the node, transfer leadership to it, or
-/// join as a voter or learner with its id. Most join requests ask to replace the existing node,
-/// although it is still running.
+/// Sends overlapping requests that all name the same node id. Each request removes the node,
+/// transfers leadership to it, or adds a new voter or learner with that id. Most join requests ask
+/// to replace the existing node, although it is still running.
 void Drills::request_conflicting_changes() {
   const raft::NodeId node = random_.chance(1, 4) ? kStranger : pick().node_id();
   std::set<raft::NodeId> voters;
@@ -71,13 +71,14 @@ void Drills::request_conflicting_changes() {
       const bool replace = random_.chance(7, 8);
       operators.join(simulation_.add_process(node), replace, random_.chance(1, 3));
     }
-    // An admission takes about 1 ms, and the new node catches up in 10 ms or more.
+    // Vary the delay, so that the next request may arrive during the admission (about 1 ms), while
+    // the new node catches up (10 ms or more), or afterwards.
     simulation_.run_for(log_uniform(random_, 200, 50'000));
   }
   simulation_.run_for(kAtOnce);
   await_convergence_();
-  await("each node is a member only once, and each voter that was not removed still votes",
-        {0, kPatience}, [&] {
+  await("the membership has no duplicate node and has lost no voter by mistake", {0, kPatience},
+        [&] {
           std::set<raft::NodeId> nodes;
           std::set<raft::NodeId> lost = voters;
           for (const raft::Member& member : configuration().members()) {

@@ -88,8 +88,8 @@ struct DurableState {
   raft::Configuration newest_configuration() const;
 
   void make_journal(const store::JournalShape& made);
-  /// Marks the disk as lost. The log stays, because the oracle still counts what this member
-  /// acknowledged.
+  /// Marks the disk as lost. Keeps the log in memory, because the oracle still needs to know which
+  /// entries this member acknowledged.
   void lose();
   /// Writes the first entry of a new cluster.
   void bootstrap(const raft::Entry& first);
@@ -111,8 +111,9 @@ struct DurableState {
   void recovered_at_crash(store::Recovered recovered) { recovered_ = std::move(recovered); }
   /// Returns true if the database plus this batch is exactly what the oracle knows to be durable.
   bool matches(const store::Batch& recovered) const;
-  /// The position of a journal byte to damage. Damage to the last record would look like an
-  /// interrupted write, so that record is chosen only if it is already in the database.
+  /// The position of a journal byte to damage. Recovery would mistake damage to the last record for
+  /// an interrupted write. The last record is therefore damaged only if the database already has
+  /// its data.
   struct RotPosition {
     std::uint64_t offset = 0;
     /// True if the byte belongs to acknowledged data, so that recovery must detect the damage.
@@ -125,7 +126,7 @@ struct DurableState {
   store::Opened open() const;
 
   store::MetaRecord record() const;
-  /// Returns the chain of an entry that is in the database.
+  /// Returns the hash of the log up to `index`. The entry must be in the database.
   std::uint64_t stored_chain_at(raft::Index index) const {
     return index == compacted.index ? compacted_chain
                                     : stored.log[index - (compacted.index + 1)].chain;

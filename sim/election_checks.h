@@ -49,9 +49,9 @@ class ElectionChecks {
 
   const raft::Micros leader_timeout_;
   std::vector<ProcessState> states_;  // by process
-  /// For each voter and candidate: the newest term in which the voter may grant its vote, because
-  /// it had no leader when the request arrived. The voter may find a leader while its response
-  /// waits for the disk.
+  /// For each voter and candidate: the newest term in which a vote request arrived while the voter
+  /// had no leader. The voter may grant that vote, even if it finds a leader while the vote is
+  /// being saved.
   std::map<std::pair<std::uint32_t, raft::MemberId>, raft::Term> may_grant_;
 };
 

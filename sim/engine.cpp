@@ -33,8 +33,8 @@ class ListedWalk final : public store::RecordWalk {
   const RecordStore::const_iterator end_;
 };
 
-/// A view that always shows the table's newest state, so it may include changes that are also still
-/// in the write buffer.
+/// A view that always shows the table's newest state. A change may therefore be visible both in
+/// this view and in the write buffer.
 class TableView final : public store::StateView {
  public:
   TableView(const DurableState& durable, std::uint64_t generation)

@@ -37,12 +37,12 @@ class SimulatedEngine final : public store::Engine {
   std::unique_ptr<store::StateView> view(std::uint64_t generation) override;
 
  private:
-  /// Terminates the process if fail() was called, like LMDB's engine after an I/O error.
+  /// Terminates the process if fail() was called. The real engine does the same after an I/O error.
   void fail_if_due();
   void require_room();
-  /// Deletes applied entries from the log, except for the last `tail`, and returns true if it
-  /// deleted any. An entry counts as applied only if an earlier transaction recorded that, because
-  /// the current transaction may be lost in a crash.
+  /// Deletes applied entries from the log, except for the last `tail` of them. Returns true if it
+  /// deleted any. Uses the applied index from before the current transaction, because a crash may
+  /// still undo this transaction.
   bool compact(raft::Index stored_before, std::uint64_t tail);
   store::CommitResult committed(bool compacted) const;
 

@@ -163,7 +163,7 @@ void Faults::heal(const Cuts& cuts) {
   for (const Cut& each : cuts) simulation_.network.heal(each.from, each.to);
 }
 
-/// Alternately cuts and heals the links, about as often as elections take place.
+/// Alternately cuts and heals the links. Each phase lasts about one election timeout.
 void Faults::flap(Cuts cuts, Micros until) {
   const auto span = [this] {
     const Micros longest = simulation_.knobs.raft.election_timeout_max;
@@ -267,8 +267,8 @@ void Faults::hang() {
 }
 
 /// Makes the next leader's disk hang while the leader has nothing to write, so that no slow write
-/// reveals the hang. First hangs all other disks, so that the leader's first entry stays
-/// uncommitted. Hangs the leader's disk once that entry is written.
+/// reveals the hang. The hang begins once the leader has written its first entry. The other disks
+/// hang even earlier, so that this entry stays uncommitted.
 void Faults::hang_next_leader(const Process& former, Micros until) {
   constexpr Micros kAgain = 200;
   if (simulation_.healed() || simulation_.events.now() >= until) return;

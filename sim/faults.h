@@ -19,7 +19,7 @@ class Faults {
   /// Returns the maximum duration of a fault. This is longer than every timeout in the checks, so a
   /// cluster cannot pass the checks by waiting for the fault to end.
   static Micros longest(const Plan& plan, const Knobs& knobs);
-  /// Injects random faults until the simulation heals.
+  /// Injects random faults until Simulation::heal() is called.
   void begin();
   /// Crashes the process and restarts it later.
   void crash_for_a_while(Process& process);

@@ -13,8 +13,8 @@
 
 namespace ticketd::sim {
 
-/// What a crash does to writes in progress. kDrawn chooses at random. Scenarios request one of the
-/// other values.
+/// What a crash does to writes in progress. kDrawn means a random choice for each write. The other
+/// values let a scenario choose the result.
 enum class Fate : std::uint8_t { kDrawn, kKept, kLost, kTorn };
 
 class SimulatedFile final : public store::BlockFile {
@@ -44,10 +44,10 @@ class SimulatedFile final : public store::BlockFile {
   enum class Failing : std::uint8_t { kNothing, kWrite, kSync };
   void fail(Failing next) { failing_ = next; }
   bool will_fail() const { return failing_ != Failing::kNothing; }
-  /// Simulates a crash. With kDrawn, each unsynced write independently
-  /// survives, is lost, or is torn. With kTorn, each write loses only the last
-  /// sector that it changes. kKept and kLost both discard all unsynced writes,
-  /// so for kKept call sync() first.
+  /// Simulates a crash. With kDrawn, each unsynced write independently survives, is lost, or is
+  /// torn. With kTorn, each write loses only the last sector that it changes. With kLost, all
+  /// unsynced writes are lost. kKept is treated like kLost, so call sync() first to keep the
+  /// writes.
   Crash crash(Random& random, Fate fate = Fate::kDrawn);
   /// Damages a byte that is durable. Requires bit < 8.
   void flip_bit(std::uint64_t offset, unsigned bit);

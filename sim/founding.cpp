@@ -167,8 +167,8 @@ void Founding::arrive(Host& from, Host& to, std::uint64_t cluster, const raft::E
   const bool removed = refused->reason == net::Refused::Reason::kRemoved &&
                        refused->configuration_index.value > envelope.from.incarnation.value;
   if (!removed || !from.node || from.disk.member != envelope.from) return;
-  // This node was replaced by a newer member, so discard its data. In production, the node does
-  // that itself, or an operator runs `ticketd drop` if the cluster may be open.
+  // This node was replaced by a newer member, so discard its data. A real node discards the data
+  // itself. If its cluster may already serve clients, an operator must run `ticketd drop` instead.
   log(from, "was removed");
   forget(from);
 }

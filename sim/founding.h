@@ -1,10 +1,10 @@
-// Simulates how nodes that share a --cluster list found a cluster. During this process, nodes
-// crash, lose their disks, are partitioned, resolve names to the wrong hosts, and are started with
-// different lists.
+// Simulates how nodes with the same --cluster list form a new cluster. Meanwhile, nodes crash, lose
+// their disks, are partitioned, resolve names to the wrong hosts, and are started with different
+// lists.
 //
 // Uses the server's Raft core, Hello validation and founding decisions (replica/founding.h). There
-// are no snapshots. Checks that each list yields at most one open cluster, that no number is issued
-// twice, and that some cluster issues numbers in the end.
+// are no snapshots. Checks that at most one cluster per list opens to clients, that no number is
+// issued twice, and that some cluster issues numbers in the end.
 #pragma once
 
 #include <cstdint>
@@ -59,7 +59,7 @@ class Founding {
     /// How many numbers the cluster has issued, according to the entries that this node has
     /// applied.
     std::uint64_t numbers = 0;
-    /// The host to which this machine resolves each name on the list, if any.
+    /// For each name on the --cluster list: the host that the name resolves to here, if any.
     std::vector<std::optional<std::uint32_t>> names;
   };
 
@@ -118,9 +118,9 @@ class Founding {
   bool healed_ = false;
   /// For each cluster: the list from which it was founded.
   std::map<std::uint64_t, List> lists_;
-  /// Maps each cluster that has ever been open to the list from which it was founded.
+  /// The --cluster list of each cluster that has ever been open to clients.
   std::map<std::uint64_t, List> open_;
-  /// The members of each cluster when it opened.
+  /// The members of each cluster at the moment when it opened to clients.
   std::map<std::uint64_t, raft::Configuration> initial_members_;
   /// For each number that was issued: the cluster, and the index of the entry that issued it.
   std::map<std::uint64_t, std::pair<std::uint64_t, std::uint64_t>> issued_;

@@ -51,7 +51,7 @@ void Founding::run() {
   const Micros timeout = events_.now() + kTimeout;
   while (!is_healthy() && !has_lost_quorum() && events_.now() < timeout) step();
   require(is_healthy() || has_lost_quorum(),
-          "no cluster with all listed nodes issues numbers after the faults");
+          "after the faults ended, the listed nodes did not form one working cluster");
 }
 
 void Founding::step() {
@@ -99,8 +99,8 @@ void Founding::crash(Host& host) {
   events_.after(away, [this, &host] { start(host); });
 }
 
-/// Loses one disk, or about half of the disks. If a cluster has ever been open, at least one of its
-/// members keeps its disk.
+/// Erases one disk, or about half of the disks. If a cluster has ever been open to clients, at
+/// least one of its members keeps its disk.
 void Founding::lose_disks() {
   const bool many = random_.chance(1, 2);
   for (const auto& host : hosts_) {
@@ -168,15 +168,15 @@ raft::Configuration Founding::on_disk(const Disk& disk) const {
   return {};
 }
 
-/// Returns true if the data on the host's disk shows that the cluster may have been opened.
+/// Returns true if, judging by the host's disk, the cluster may have opened to clients.
 bool Founding::holds(const Host& host, std::uint64_t cluster) const {
   const raft::Configuration newest = on_disk(host.disk);
   return cluster != 0 && host.disk.cluster == cluster && !newest.empty() &&
          (newest.is_open() || newest.is_full());
 }
 
-/// Returns true if the host's disk belongs to an initial voter of this open cluster, or to a node
-/// that joined later. While one such disk exists, no second cluster may open.
+/// Returns true if the host's disk belongs to an initial voter of this cluster, or to a node that
+/// joined after the cluster opened to clients. No second cluster may open while such a disk exists.
 bool Founding::is_required_for_safety(const Host& host, std::uint64_t cluster) const {
   const auto initial_members = initial_members_.find(cluster);
   return initial_members != initial_members_.end() && host.disk.cluster == cluster &&
@@ -187,7 +187,7 @@ void Founding::check_nothing_was_open() const {
   for (const auto& [cluster, list] : open_) {
     for (const auto& other : hosts_) {
       require(!holds(*other, cluster), "a cluster was founded although ", list_[other->index],
-              " still has data of an earlier open cluster");
+              " still has data of an earlier cluster that was open to clients");
     }
   }
 }
@@ -200,7 +200,8 @@ void Founding::opened(const Host& host) {
   const auto nodes_of = [](const List& list) { return std::set(list.begin(), list.end()); };
   for (const auto& [other, list] : open_) {
     require(other == cluster || nodes_of(list) != nodes_of(lists_.at(cluster)), "clusters ", other,
-            " and ", cluster, " are both open, although they were founded from the same list");
+            " and ", cluster,
+            " both opened to clients, although they have the same --cluster list");
   }
 }
 
@@ -234,7 +235,7 @@ bool Founding::has_lost_quorum() const {
   });
 }
 
-/// Returns true if all hosts are members of one open cluster that issues numbers.
+/// Returns true if all hosts are voters of the same cluster, and that cluster issues numbers.
 bool Founding::is_healthy() const {
   return std::all_of(hosts_.begin(), hosts_.end(), [this](const auto& host) {
     if (!host->node || host->disk.cluster != hosts_.front()->disk.cluster) return false;

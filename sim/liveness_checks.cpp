@@ -69,9 +69,9 @@ void LivenessChecks::check() {
     probes_ = std::make_unique<Probes>(simulation_, *leader);
   }
   if (probes_->all_done()) return probes_.reset();
-  require(now - asked_at_ <= kAnswerTimeouts * timeout, "process ", leader->index(),
-          " leads, and its majority has been healthy since ", *healthy,
-          " us, but requests do not succeed:", probes_->refusals());
+  require(now - asked_at_ <= kAnswerTimeouts * timeout,
+          "requests do not succeed at the leader (process ", leader->index(),
+          "), although a majority has been healthy since ", *healthy, " us:", probes_->refusals());
 }
 
 /// Cancels the pending probes.

@@ -45,8 +45,8 @@ void LockAudit::not_done(const lock::Request& request) {
   check_count(request, change);
 }
 
-/// Checks how often the request appears in the log. A Commit may take effect only as often as it
-/// was sent. Other requests may appear more often, because members retry them.
+/// Checks how often the request appears in the log. A transaction (lock::Commit) may take effect
+/// only as often as it was sent. Other requests may appear more often, because members retry them.
 void LockAudit::check_count(const lock::Request& request, const Change& change) {
   if (change.outcomes.empty()) return;
   const lock::Outcome& last = change.outcomes.back();
@@ -60,9 +60,8 @@ void LockAudit::check_count(const lock::Request& request, const Change& change) 
 void LockAudit::answered(const lock::Request& request, std::uint64_t committed,
                          const lock::Outcome& outcome) const {
   require(committed <= outcome.index && outcome.index <= reference_.last().value,
-          "a lock request of kind ", request.index(), " is answered as of entry ", outcome.index,
-          ", but the commit index was ", committed, " when the request arrived, and is now ",
-          reference_.last());
+          "the answer to a lock request of kind ", request.index(), " reflects entry ",
+          outcome.index, ", expected an entry from ", committed, " to ", reference_.last());
   for (const lock::View& view : outcome.locks) {
     require(reference_.locks().had(view, outcome.index), "a client sees ", text_of(view),
             " as of entry ", outcome.index, ", expected ",
@@ -99,15 +98,15 @@ void LockAudit::check_read(const lock::Request& request, const lock::Outcome& ou
     });
     const bool more = expected.size() > list->limit;
     if (more) expected.resize(list->limit);
-    require(outcome.locks == expected && outcome.more == more, "a lock listing as of entry ",
-            outcome.index, " does not match the log: it has ", outcome.locks.size(),
-            " locks, and the log has ", expected.size());
+    require(outcome.locks == expected && outcome.more == more,
+            "a lock listing does not match the log at entry ", outcome.index, " (",
+            outcome.locks.size(), " locks listed, ", expected.size(), " expected)");
   } else if (const auto* commit = std::get_if<lock::Commit>(&request)) {
     for (const lock::Step& step : commit->steps) {
       const lock::View view = model.view(step.name, outcome.index);
       require(view.number == step.number && view.expires_us == step.expires_us,
-              "a transaction read lock number ", step.number, " with expiry ", step.expires_us,
-              " us as of entry ", outcome.index, ", expected ", text_of(view));
+              "a transaction read a wrong lock state at entry ", outcome.index, ": number ",
+              step.number, " until ", step.expires_us, " us, expected ", text_of(view));
     }
   }
 }

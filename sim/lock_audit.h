@@ -11,14 +11,14 @@
 
 namespace ticketd::sim {
 
-/// Every function throws a Violation if a check fails. Requests with the same content cannot be
-/// told apart in the log, so they are checked together. Owned by the Oracle.
+/// Every function throws a Violation if a check fails. Identical requests cannot be told apart in
+/// the log, so the audit checks them as a group. Owned by the Oracle.
 class LockAudit {
  public:
   explicit LockAudit(const ReferenceLog& reference) : reference_(reference) {}
 
   /// Checks the lock requests in the newest committed entry. Each must match a request that a
-  /// client sent and that was not reported as having no effect.
+  /// client sent. Requests that were passed to not_done() do not count.
   void committed();
   /// Call this when a member receives the request.
   void sent(const lock::Request& request);

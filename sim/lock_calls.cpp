@@ -12,8 +12,9 @@ namespace ticketd::sim {
 
 namespace {
 
-/// Number of request timeouts that a call may take. A long poll reads from the leader twice, at its
-/// start and at its end. Each read may take two timeouts if it is retried at the last moment.
+/// Time limit for a call, in request timeouts. The slowest call is a long poll, which reads from
+/// the leader twice. Each read may take two timeouts if it is retried just before the first one
+/// ends.
 constexpr Micros kTimeoutsPerCall = 4;
 
 /// Returns how long the call asks to wait.
@@ -67,8 +68,8 @@ void LockCalls::receive(const std::shared_ptr<LockCall>& call) {
   }
 }
 
-/// Runs one attempt of a transaction, and tells the audit that the previous attempt had no effect.
-/// An attempt that returns false must not change any lock.
+/// Runs one attempt of a transaction. A new attempt implies that the previous one had no effect, so
+/// the audit is told that. An attempt that returns false must not change any lock.
 bool LockCalls::run_attempt(LockCall& call, lock::Draft& draft) {
   require(!call.answer, "a transaction is attempted again after it was answered");
   simulation_.oracle.locks.not_done(call.request);

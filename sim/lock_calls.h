@@ -20,8 +20,8 @@ class Simulation;
 struct LockCall {
   /// The request to send. For a transaction, this is the Commit of the latest attempt.
   lock::Request request;
-  /// If not 0, `request` is a long poll that waits up to this long for the lock's number to change
-  /// from `watched_number`.
+  /// If not 0, `request` is a long poll with this timeout. The poll waits until the lock's number
+  /// differs from `watched_number`.
   std::uint64_t watch_ms = 0;
   std::uint64_t watched_number = 0;
   /// Set for a transaction. See lock::Locks::transact().
@@ -47,7 +47,7 @@ class LockCalls {
  public:
   explicit LockCalls(Simulation& simulation) : simulation_(simulation) {}
 
-  /// Time limit for answering a call that asks to wait for `wait`.
+  /// Returns the time limit for answering a call. `wait` is how long the call may wait for a lock.
   static Micros timeout(const Knobs& knobs, Micros wait);
 
   /// Requires a running process.

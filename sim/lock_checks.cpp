@@ -17,8 +17,8 @@ namespace ticketd::sim {
 
 namespace {
 
-/// Time to live of a probe's lock. It is longer than any client's lock lasts, and longer than any
-/// member lags after the faults.
+/// Time to live of a probe's lock. It must exceed the time to live of every client's lock, and the
+/// time that a member needs to catch up after the faults.
 constexpr std::uint64_t kProbeTtlMs = 10'000;
 constexpr Micros kRetryDelay = 100'000;
 /// Time limit for serving all probes. A probe may have to wait for queued requests of stopped
@@ -108,8 +108,8 @@ bool table_equals_records(Process& process) {
     const std::string name = key.substr(lock::kLockPrefix.size());
     expected.update(lock::summary_of(name, lock::decode_lock(value).value()));
   }
-  // Also compare what each table would sweep in the far future: all locks that are free or have an
-  // expiry time.
+  // Also compare the locks that each table would clean up in the far future. These are all locks
+  // that are free or have an expiry time.
   constexpr std::uint64_t kNever = std::numeric_limits<std::int64_t>::max();
   const lock::Table& table = process.locks().table();
   return table.list({}).locks == expected.list({}).locks && table.waiting() == expected.waiting() &&
@@ -151,17 +151,16 @@ void check_locks_after_faults(Simulation& simulation) {
     const auto is_loaded = [&] {
       return !is_healthy(simulation, *process) || table_equals_records(*process);
     };
-    require(simulation.run_until(is_loaded, kLoadedTimeout), "the table of locks of process ",
-            process->index(), " differs from its records");
+    require(simulation.run_until(is_loaded, kLoadedTimeout), "process ", process->index(),
+            ": the in-memory lock table differs from the stored locks");
   }
 }
 
 void check_lock_recovery(services::StateStore& state, const LockModel& model) {
   if (model.last_number() == 0) return;
   const services::Position before = state.position();
-  // Sometimes recover with a wall clock that was never set. Recovery can handle that only if the
-  // state contains a lock number. Otherwise use a correct clock, which is ahead of all lock
-  // numbers.
+  // Sometimes recover with a wall clock of 0, as if it was never set. Recovery supports this only
+  // if the state contains a lock number. In all other runs, the clock is ahead of all lock numbers.
   const bool is_clock_wrong = state.find(lock::kNumberKey) && before.index.value % 2 == 0;
   const std::uint64_t wall_clock_ms = is_clock_wrong ? 0 : model.last_number() / 1'000 + 1;
   const services::Resumed resumed{before.time_us, wall_clock_ms, raft::kNewestLogFormat};
@@ -181,9 +180,8 @@ void check_lock_recovery(services::StateStore& state, const LockModel& model) {
             "recovery would change lock ", text_of(held), " to ", text_of(view));
   }
   const std::uint64_t next = ask(lock::Take{"recovered", "owner", 1}).locks.at(0).number;
-  require(next > model.last_number(), "a cluster recovered from a log that ends at index ",
-          before.index, " would issue lock number ", next,
-          ", which is not above the earlier number ", model.last_number());
+  require(next > model.last_number(), "after recovery at index ", before.index,
+          ", the next lock number would be ", next, ", but it must be above ", model.last_number());
 }
 
 }  // namespace ticketd::sim

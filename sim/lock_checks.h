@@ -21,7 +21,7 @@ void check_lock_table(const Simulation& simulation, Process& process);
 void check_locks_after_faults(Simulation& simulation);
 
 /// Simulates `ticketd recover` for the locks in `state`, which may lag behind `model`. Checks that
-/// no old lock number is confirmed or issued again, and that no old waiter is left.
+/// the recovered cluster never confirms or reissues an old lock number, and has no old waiters.
 void check_lock_recovery(services::StateStore& state, const LockModel& model);
 
 }  // namespace ticketd::sim

@@ -24,7 +24,7 @@ constexpr std::uint64_t kRareLocks = 16;
 /// process.cpp.
 constexpr std::uint64_t kKeys = 4;
 constexpr Micros kRetryDelayMax = 500'000;
-/// Longest pause of a client that holds a lock. Most locks expire sooner.
+/// Maximum time for which a client pauses while it holds a lock. Most locks expire in less time.
 constexpr Micros kPauseMax = 5'000'000;
 
 }  // namespace
@@ -39,8 +39,8 @@ struct LockClients::Client {
   };
   State state = State::kIdle;
   std::string name;
-  /// The client's owner name. Empty if the client must choose a new one, because a delayed release
-  /// with the old name could release the client's next lock.
+  /// The client's owner name. It is cleared if the client gives up on a release. That release may
+  /// still arrive, and would free the client's next lock if the name stayed the same.
   std::string owner;
   std::uint64_t ttl_ms = 0;
   std::uint64_t number = 0;
@@ -135,7 +135,7 @@ void LockClients::choose_lock(Client& client) {
 void LockClients::take(Client& client) {
   LockCall call;
   if (random_.chance(1, 5)) {
-    // Takes the lock only if it and a second lock are both free.
+    // This transaction takes the lock only if a second, random lock is free as well.
     call.attempt = [client, other = draw_name()](lock::Draft& draft) {
       const bool is_free = draft.owner(client.name) == nullptr;
       draft.put(client.name, client.owner, client.ttl_ms);
@@ -149,8 +149,8 @@ void LockClients::take(Client& client) {
   ask_to_hold(client, std::move(call), client.ttl_ms);
 }
 
-/// Leaves the lock's queue. If the lock was granted in the meantime, the client requests it again
-/// later to learn when it expires.
+/// Leaves the lock's queue. If the client was granted the lock in the meantime, it later repeats
+/// its request for the lock, to learn the expiry time.
 void LockClients::leave(Client& client) {
   send(client, {lock::Leave{client.name, client.owner}}, [&client](const Outcome* outcome) {
     if (outcome != nullptr && outcome->verdict == Verdict::kDone) {
@@ -198,7 +198,7 @@ void LockClients::ask_to_hold(Client& client, LockCall call, std::uint64_t ttl_m
     };
   }
   // The client relies on the lock for only 90% of its time to live, to allow for clock drift.
-  // Assume that the client's clock is 5% slow, so divide by 0.95 to get real time.
+  // Simulate the worst case, a client whose clock runs at 95% of real time.
   const Micros until = now() + ttl_ms * 1'000 * 90 / 95;
   const auto answered = [&client, succeeded, is_transaction, until,
                          fence = fences_[client.name]](const Outcome* outcome) {
@@ -212,9 +212,8 @@ void LockClients::ask_to_hold(Client& client, LockCall call, std::uint64_t ttl_m
     }
     const std::uint64_t number =
         std::ranges::find(outcome->locks, client.name, &lock::View::name)->number;
-    require(number >= fence, "the cluster confirms the outdated number ", number, " for lock ",
-            client.name, ": its resource had accepted number ", fence,
-            " before the request was sent");
+    require(number >= fence, "the cluster returned the outdated number ", number, " for lock ",
+            client.name, " (number ", fence, " was already in use when the request was sent)");
     const bool is_same = held && number == client.number;
     client.holds_until = is_same ? std::max(client.holds_until, until) : until;
     client.number = number;
@@ -282,9 +281,9 @@ void LockClients::write(const Client& client) {
     return;
   }
   ++simulation_.statistics.lock_writes_fenced;
-  require(now() >= client.holds_until, "the resource protected by lock ", client.name,
-          " rejects number ", client.number, " because it has seen ", fence,
-          ", but the client relies on the lock for another ", client.holds_until - now(), " us");
+  require(now() >= client.holds_until, "a holder of lock ", client.name, " was fenced off ",
+          client.holds_until - now(), " us too early (it has number ", client.number,
+          ", and the resource has seen number ", fence, ")");
 }
 
 /// Checks that a client relies on a lock only while the committed log shows it as the holder.
@@ -297,9 +296,8 @@ void LockClients::check_holders() {
     if (client.state != Client::State::kHolding || now() >= client.holds_until) continue;
     const lock::View view = reference.locks().view(client.name, checked_.value);
     if (view.number == client.number) continue;
-    fail(client.owner, " relies on lock number ", client.number, " for another ",
-         client.holds_until - now(), " us, but after entry ", checked_, " the lock is ",
-         text_of(view));
+    fail(client.owner, " lost its lock (number ", client.number, ") ", client.holds_until - now(),
+         " us too early; the lock after entry ", checked_, " is ", text_of(view));
   }
 }
 

@@ -38,7 +38,7 @@ class LockClients {
 
  private:
   struct Client;
-  /// Receives the outcome, or null if it is unknown or the request was not done.
+  /// Receives the outcome. Receives null if the request was refused or its outcome is unknown.
   using Answered = std::function<void(const lock::Outcome*)>;
 
   Micros now() const;

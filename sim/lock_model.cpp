@@ -45,7 +45,7 @@ void LockModel::apply(const lock::Request& request, const lock::Outcome& outcome
     } else {
       require(std::holds_alternative<lock::Sweep>(request), "entry ", index_,
               " has a lock request of kind ", request.index(), ", which no leader may write");
-      return Verdict::kDone;  // for a Sweep, compare() expires the locks
+      return Verdict::kDone;  // nothing to do for a Sweep: compare() expires the locks
     }
   };
   const Verdict expected = std::visit(predict_any, request);
@@ -98,7 +98,7 @@ std::vector<lock::View> LockModel::held(std::uint64_t index) const {
 
 // --- Rules ---------------------------------------------------------------------------------------
 
-/// Returns the lock after removing its expired holder and waiters.
+/// Returns the lock. First removes waiters that have timed out, and the holder if it has expired.
 LockModel::Lock& LockModel::find(const std::string& name) {
   Lock& lock = locks_[name];
   std::erase_if(lock.queue, [this](const Waiter& waiter) { return waiter.until_us <= now_us_; });
@@ -143,8 +143,8 @@ Verdict LockModel::predict(const lock::Take& take) {
   if (take.wait_ms == 0) return Verdict::kRefused;
   auto place = std::ranges::find_if(
       lock.queue, [&take](const Waiter& waiter) { return waiter.owner.name == take.owner; });
-  // If an owner has two Takes in one entry, an Abandon must undo neither. It identifies a Take by
-  // log index, so it cannot tell them apart.
+  // A lock::Abandon names the request to undo by its log index. If an owner has two requests in one
+  // entry, that index is ambiguous, so neither request may be undone.
   const bool is_second = std::exchange(lock.queued_at[take.owner], index_) == index_;
   const bool is_repeated = is_second || place != lock.queue.end();
   if (place == lock.queue.end()) place = lock.queue.emplace(place);

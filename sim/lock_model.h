@@ -32,14 +32,14 @@ class LockModel {
   /// Returns the largest number that any holder has received, or 0.
   std::uint64_t last_number() const { return last_number_; }
 
-  /// Number of locks granted, granted to a queued waiter, and expired.
+  /// Number of grants, number of grants to queued waiters, and number of expired locks.
   std::uint64_t granted = 0, served = 0, expired = 0;
 
  private:
   struct Owner {
     std::string name;
     std::string text;
-    /// The index of the Take that an Abandon may undo, or 0.
+    /// Log index of the owner's lock request if a lock::Abandon may still undo it, otherwise 0.
     std::uint64_t only_take = 0;
   };
   struct Waiter {

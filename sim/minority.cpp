@@ -51,8 +51,7 @@ void Minority::begin() {
   }
 }
 
-/// Returns true if the plan enables this kind of fault. A disabled fault must not be used as a
-/// permanent fault either.
+/// Returns true if this permanent fault is possible. The plan must enable that kind of fault.
 bool Minority::is_possible(Trouble trouble, const Process& process) const {
   const FaultSet& faults = simulation_.plan.faults;
   switch (trouble) {

@@ -352,8 +352,8 @@ void Network::greet(SessionId id, Session& session, const net::Hello& hello) {
     send(id, Lane::kAnswers, *refused, false);
     return;
   }
-  // A listener keeps one connection from each member. If the Hello of an older connection arrives
-  // late, it closes the member's current connection, and the member dials again.
+  // A listener keeps only one connection from each member. If the Hello of an older connection
+  // arrives late, the listener closes the member's current connection, and the member dials again.
   close_sessions_to(simulation_.process(session.listener),
                     [&](raft::MemberId member) { return member == hello.from; });
   session.from = hello.from;

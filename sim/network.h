@@ -73,10 +73,9 @@ class Network {
   void closed_at_dialer(SessionId id);
   /// Returns true if the member has an open connection to the process.
   bool has_connection_from(const Process& listener, raft::MemberId member) const;
-  /// Ends all connections of the dead process. Frames that were already sent either arrive before
-  /// the other end sees the close, or are lost. A real kernel does the same: it sends a dead
-  /// process's remaining data, but resets the connection if there is unread input. Client
-  /// connections are always reset.
+  /// Ends all connections of the dead process. Frames in transit are either lost, or arrive before
+  /// the other end sees the close. Both happen with a real kernel: it normally sends the remaining
+  /// data, but resets a connection that has unread input. Client connections are always reset.
   void process_died(const Process& process);
   /// Closes the connections of members for which `unwanted` returns true.
   void close_sessions_to(const Process& listener,

@@ -160,7 +160,7 @@ void Operators::join_refused(Process& joiner) {
   refused_.insert(joiner.index());
   const bool replace = joiner.durable().identity.replace;
   joiner.set_joining(false);
-  // The old release may have been the reason for the refusal.
+  // Upgrade the node, because the cluster may have refused it for running an old release.
   joiner.set_release(raft::kNewestLogFormat);
   if (joiner.durable().identity.incarnation.value != 0) mark_lost(joiner.durable().member());
   joiner.replace_disk();
@@ -175,8 +175,8 @@ bool Operators::is_permanently_refused(const Process& joiner) const {
   const raft::Member* holder =
       reference.configuration(reference.last()).configuration.find_node(joiner.node_id());
   const store::Identity& identity = joiner.durable().identity;
-  // A join token identifies a node, except for token 0. All initial members have token 0, and so do
-  // nodes that are about to retry their join.
+  // Token 0 does not identify a node, because many nodes share it: all initial members, and nodes
+  // that are about to retry their join. Any other join token is unique.
   const bool another =
       holder != nullptr && (identity.join_token == 0 || holder->join_token != identity.join_token);
   return refused_.contains(joiner.index()) && !identity.replace && another;
@@ -266,9 +266,9 @@ void Operators::request_removal(Process& asked, raft::MemberId victim, bool of_a
   simulation_.network.client_call(asked, call, kCallTimeout, [](const auto&) {});
 }
 
-/// Returns true if all members know each other's addresses. A node may change its address only
-/// then. Two nodes that have both moved can find each other only through a third node, and a
-/// lagging node may know only outdated addresses.
+/// Returns true if all members know each other's addresses. Only then may a node change its
+/// address. Otherwise two nodes that have both moved might never find each other, because they need
+/// a third node that knows their current addresses.
 bool Operators::all_reachable() const {
   const ReferenceLog& reference = simulation_.oracle.reference;
   const raft::Configuration& now = reference.configuration(reference.last()).configuration;

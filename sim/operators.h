@@ -43,8 +43,8 @@ class Operators {
   /// Upgrades a process whose release cannot read the cluster's log format. Only a process that was
   /// downgraded may get into this state.
   void upgrade_outdated(Process& process);
-  /// Sends `asked` a request to remove `victim`. With `of_any_incarnation`, the request names only
-  /// the node id, so it may remove a later incarnation.
+  /// Asks the process `asked` to remove `victim`. With `of_any_incarnation`, the request names only
+  /// the node id, so it removes the node even if the node has rejoined in the meantime.
   void request_removal(Process& asked, raft::MemberId victim, bool of_any_incarnation);
   /// Returns true if a removal was requested recently, so that it may still be applied.
   bool is_removing() const;
@@ -81,7 +81,8 @@ class Operators {
   std::set<raft::MemberId> unavailable_;
   /// Processes that the cluster has refused at least once.
   std::set<std::uint32_t> refused_;
-  /// When each node's removal was last requested. The request may remove a later incarnation.
+  /// When each node's removal was last requested. A delayed request may remove the node even after
+  /// it has rejoined.
   std::map<raft::NodeId, Micros> removal_requested_at_;
   std::uint64_t next_node_ = 100;
 };

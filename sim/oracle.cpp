@@ -81,7 +81,7 @@ void Oracle::started(std::uint32_t process, std::uint32_t life, const raft::Node
           view.last, " instead of ", durable.last_index());
   require(view.role != Role::kLeader, durable.member(), " leads right after its start");
   require(view.commit <= reference.last(), durable.member(), " starts with a commit index of ",
-          view.commit, ", but only ", reference.last(), " is committed");
+          view.commit, ", but the last committed index is ", reference.last());
   state = {true,         life,  view,  node.configuration(), durable.applied.position.index,
            std::nullopt, false, Term()};
   on_disk_[process] = configurations_on(durable);
@@ -96,7 +96,7 @@ void Oracle::changed(std::uint32_t process, ProcessState& state, const View& vie
                      const raft::Node& node) {
   const View before = std::exchange(state.view, view);
   const MemberId self = member(process);
-  require(state.running, self, " had an event although it is not running");
+  require(state.running, self, " handled an event while it was down");
   require(before.term <= view.term, self, ": its term decreased from ", before.term, " to ",
           view.term);
   require(before.commit <= view.commit, self, ": its commit index decreased from ", before.commit,
@@ -125,8 +125,8 @@ void Oracle::changed(std::uint32_t process, ProcessState& state, const View& vie
 }
 
 /// Checks that a node uses the newest configuration in its log, committed or not (Raft thesis 4.1).
-/// The oracle sees only what is on disk. It therefore skips a leader whose configuration is
-/// unsaved, and any other node that has unsaved entries.
+/// The oracle sees only what is on disk. It therefore skips a leader until its configuration is
+/// saved, and any other node until all its entries are saved.
 void Oracle::check_configuration(std::uint32_t process, const ProcessState& state,
                                  const View& view) {
   const DurableState& durable = *durable_states_[process];
@@ -174,17 +174,17 @@ void Oracle::elected(std::uint32_t process, ProcessState& state, const View& vie
     const auto vote = votes_.find({voter.id, view.term});
     votes += voter.voter && vote != votes_.end() && vote->second == self;
   }
-  require(votes >= configuration.quorum_size(), self, " leads in term ", view.term, " with ", votes,
-          " durable votes of ", configuration.voter_count(), " voters");
+  require(votes >= configuration.quorum_size(), self, " leads in term ", view.term, ", but only ",
+          votes, " of ", configuration.voter_count(), " voters have saved a vote for it");
   // Check only entries committed before this leader's term. A newer leader may already have
   // committed entries that this leader lacks.
   const Index below = reference.last_before(view.term);
-  require(view.last > below, self, " leads in term ", view.term, " with a log up to ", view.last,
-          " although entry ", below, " is committed");
+  require(view.last > below, self, " leads in term ", view.term, ", but its log ends at ",
+          view.last, " (it must extend past the committed entry ", below, ")");
   // While the log is still being written, only the part on disk can be checked.
   const auto chain = durable_states_[process]->chain_at(below);
   require(!chain || *chain == reference.chain(below), self, " leads in term ", view.term,
-          " without the committed entry ", below);
+          ", but its log lacks the committed entry ", below);
   leaders_.emplace(view.term,
                    Leader{self, process, state.life, view.last, view.last, elapsed_(process), {}});
   ++elections;
@@ -219,7 +219,7 @@ void Oracle::check_durable_majority(std::uint32_t process, const ProcessState& s
                      majority_holds(before->configuration, view.commit, view.term));
   require(held, member(process), " (", to_string(view.role), ") commits index ", view.commit,
           " in term ", view.term,
-          ", but no majority of the voters has that entry on disk with that term");
+          " before a majority of the voters has saved that entry with that term");
 }
 
 /// Appends newly committed entries to the reference log. Copies them from a disk that has them.
@@ -257,20 +257,21 @@ void Oracle::check_stamp(Term term, std::uint64_t before_us) {
   const std::uint64_t stamp_us = reference.written_stamp_us();
   if (term_time_.term != term) {
     const auto leader = leaders_.find(term);
-    require(leader != leaders_.end(), "entry ", reference.last(), " is of term ", term,
-            ", which had no leader");
+    require(leader != leaders_.end(), "entry ", reference.last(), " has term ", term,
+            ", but that term had no leader");
     term_time_ = {term, before_us, &leader->second, 0, std::nullopt};
   }
   const Leader& leader = *term_time_.leader;
   const raft::Micros since_elected = elapsed_(leader.process) - leader.elected_at;
-  require(stamp_us <= term_time_.began_us + since_elected, "entry ", reference.last(), " of ",
-          leader.member, " has timestamp ", stamp_us, " us, but its term began at ",
-          term_time_.began_us, " us, ", since_elected, " us ago on its clock");
+  require(stamp_us <= term_time_.began_us + since_elected, "entry ", reference.last(),
+          " from leader ", leader.member, " has a timestamp in the future: ", stamp_us,
+          " us (start of the term: ", term_time_.began_us,
+          " us; time since the election: ", since_elected, " us)");
   require(stamp_us >= term_time_.last_us, "entry ", reference.last(), " of ", leader.member,
           " has timestamp ", stamp_us, " us, below the previous timestamp of ", term_time_.last_us,
           " us");
-  // A new leader may jump ahead to catch up with the previous term's timestamps. Until it has
-  // caught up, recompute the offset between its timestamps and its clock.
+  // A new leader's timestamps may start below those of the previous term, and then jump ahead.
+  // Until they have caught up, recompute their offset from the leader's clock.
   if (term_time_.last_us < term_time_.began_us) term_time_.ahead_us.reset();
   term_time_.last_us = stamp_us;
   check_clock_rate(stamp_us);
@@ -284,9 +285,9 @@ void Oracle::check_clock_rate(std::uint64_t stamp_us) {
   if (appended.empty()) return;  // the leader died in the event in which it appended the entry
   const std::uint64_t ahead_us = stamp_us - appended.front().second;  // may wrap around
   if (!term_time_.ahead_us) term_time_.ahead_us = ahead_us;
-  require(ahead_us == *term_time_.ahead_us, "entry ", reference.last(), " of ", leader.member,
-          " has timestamp ", stamp_us, " us, which is ", ahead_us - *term_time_.ahead_us,
-          " us more than its clock has advanced since the first entry of its term (modulo 2^64)");
+  require(ahead_us == *term_time_.ahead_us, "the timestamps of leader ", leader.member,
+          " drift from its clock: entry ", reference.last(), " has ", stamp_us,
+          " us, which is off by ", ahead_us - *term_time_.ahead_us, " us (modulo 2^64)");
 }
 
 // --- Messages ------------------------------------------------------------------------------------
@@ -307,10 +308,11 @@ void Oracle::check_sizes(const raft::Envelope& envelope) const {
     std::size_t bytes = 0;
     for (const raft::Entry& entry : append->entries) bytes += entry.payload.size();
     require(append->entries.size() <= 1 || bytes <= limits_.max_append_bytes, envelope.from,
-            " sends ", bytes, " bytes of entries in one message");
+            " exceeds the size limit: it sends ", bytes, " bytes of entries in one message");
   } else if (const auto* snapshot = std::get_if<raft::SnapshotRequest>(&envelope.message)) {
     require(snapshot->chunk.data.size() <= limits_.max_snapshot_chunk_bytes, envelope.from,
-            " sends ", snapshot->chunk.data.size(), " bytes of a snapshot in one message");
+            " exceeds the size limit: it sends a snapshot chunk of ", snapshot->chunk.data.size(),
+            " bytes");
   }
 }
 
@@ -370,8 +372,8 @@ void Oracle::sent(std::uint32_t process, const raft::Envelope& envelope) const {
 }
 
 void Oracle::check_state_digest(std::uint32_t process, Index index, std::uint64_t digest) const {
-  require(index <= reference.last(), member(process), " has applied ", index, ", but only ",
-          reference.last(), " is committed");
+  require(index <= reference.last(), member(process), " has applied index ", index,
+          ", but the last committed index is ", reference.last());
   require(reference.digest(index) == digest, member(process), ": its state at index ", index,
           " differs from the reference state");
 }

@@ -78,17 +78,17 @@ class Oracle {
   // --- Disk --------------------------------------------------------------------------------------
   /// Call this when the save is about to become durable.
   void saving(std::uint32_t process, const raft::Save& save);
-  /// Call this for each entry that is about to become durable. `previous` is the chain of the entry
-  /// before it. Returns the chain of the new entry.
+  /// Call this for each entry that is about to become durable. `previous` is the hash of the log
+  /// before the entry. Returns the hash of the log including the entry.
   std::uint64_t saving_entry(std::uint32_t process, std::uint64_t previous,
                              const raft::Entry& entry);
   void applied(std::uint32_t process, const store::AppliedState& applied);
-  /// Call this when a snapshot is about to replace log and state. Returns its chain.
+  /// Call this when a snapshot is about to replace the log and the state. Returns the hash of the
+  /// log up to the snapshot's last entry.
   std::uint64_t installing(std::uint32_t process, raft::SnapshotId snapshot_id,
                            const SnapshotContent& content);
 
-  /// Call this with `begins` true when the process starts to install a received snapshot, and with
-  /// `begins` false when the installation ends.
+  /// Records whether the process is currently installing a received snapshot.
   void set_replacing_log(std::uint32_t process, bool begins) {
     states_[process].replacing_log = begins;
   }
@@ -127,8 +127,8 @@ class Oracle {
   struct Leader {
     raft::MemberId member;
     std::uint32_t process = 0, life = 0;
-    raft::Index first;  // the first entry that it appended
-    raft::Index last;   // only grows while it leads
+    raft::Index first;            // this leader's first entry
+    raft::Index last;             // never decreases during the term
     raft::Micros elected_at = 0;  // on the leader's clock
     /// One element per append: the log's new last index, and the time on the leader's clock.
     /// Elements are dropped once their entries are committed.

@@ -19,7 +19,7 @@ void Oracle::saving(std::uint32_t process, const raft::Save& save) {
     require(before.current_term <= after.current_term, durable.member(),
             ": the durable term decreases from ", before.current_term, " to ", after.current_term);
     require(after.commit_index <= reference.last(), durable.member(), " saves commit index ",
-            after.commit_index, ", but only ", reference.last(), " is committed");
+            after.commit_index, ", but the last committed index is ", reference.last());
     if (after.has_voted) {
       const auto vote =
           votes_.emplace(std::pair(durable.member(), after.current_term), after.voted_for).first;
@@ -39,8 +39,8 @@ void Oracle::saving(std::uint32_t process, const raft::Save& save) {
           ", which is already applied on its disk");
   if (first <= durable.last_index()) {
     ++truncations;
-    // A lagging node may overwrite a committed entry with entries from a term before the commit.
-    // That is safe, because the node was not part of the majority that committed the entry.
+    // An entry that was committed in term T may still be overwritten on a lagging node, by entries
+    // from a term below T. That is safe, because the node was not part of the committing majority.
     const bool committed =
         first <= reference.last() && durable.chain_at(first) == reference.chain(first);
     require(!committed || save.entries.front().term < reference.committed_in(first),
@@ -60,7 +60,7 @@ std::uint64_t Oracle::saving_entry(std::uint32_t process, std::uint64_t previous
   const std::uint64_t chain = chain_of(previous, entry);
   const auto conflict = [&] {
     fail(member(process), " holds entry ", entry.index, " of term ", entry.term,
-         ", but its content or the log before it differs from other nodes");
+         ", but its log up to that entry differs from another node's log");
   };
   if (entry.type == raft::EntryType::kConfiguration) {
     check_new_configuration(*durable_states_[process], entry);
@@ -84,8 +84,8 @@ std::uint64_t Oracle::saving_entry(std::uint32_t process, std::uint64_t previous
 /// configuration and an entry of its own term (Raft thesis 4.1, and its later correction).
 void Oracle::check_new_configuration(const DurableState& durable, const raft::Entry& entry) const {
   if (entry.index <= reference.last()) return;
-  require(reference.has_term(entry.term), durable.member(), " has a configuration at index ",
-          entry.index, " of term ", entry.term, ", but no entry of that term is committed yet");
+  require(reference.has_term(entry.term), durable.member(), " saves a configuration at index ",
+          entry.index, " before its leader has committed any entry in term ", entry.term);
   for (auto stored = durable.log.rbegin();
        stored != durable.log.rend() && stored->entry.index > reference.last(); ++stored) {
     require(

@@ -11,8 +11,8 @@ namespace ticketd::sim {
 
 /// Returns 0, 1, 2 and so on. No two processes get the same number.
 using NextNumber = std::function<std::uint64_t()>;
-/// Calls `next` for run numbers until no work is left, and adds the statistics of the runs to
-/// `total`. If a run fails, prints the failure and returns false.
+/// Performs runs until no work is left, and gets the number of each run from `next`. Adds their
+/// statistics to `total`. If a run fails, prints the failure and returns false.
 using Work = std::function<bool(const NextNumber& next, Statistics& total)>;
 
 /// Runs `work` in `processes` child processes at the same time, or in the current process if

@@ -18,10 +18,10 @@ using Cuts = std::vector<Cut>;
 Cuts cuts_between(const std::vector<std::uint32_t>& left, const std::vector<std::uint32_t>& right,
                   bool one_way);
 
-/// Returns the cuts that turn the network into a ring. Each node reaches just enough nodes to form
-/// a majority, and neighboring nodes reach different majorities. With 3, 7, 11, ... nodes, the
-/// links cannot be divided evenly, so one node gets an extra link. With 3 nodes, that node is the
-/// bridge between the other two. Returns no cuts for fewer than 3 nodes.
+/// Returns the cuts that turn the network into a ring, or no cuts for fewer than 3 nodes. Each node
+/// reaches just enough nodes to form a majority, and neighboring nodes reach different majorities.
+/// With 3, 7, 11, ... nodes, the links cannot be divided evenly, so one node gets an extra link.
+/// (With 3 nodes, this leaves one node in the middle that reaches both others.)
 Cuts ring(const std::vector<std::uint32_t>& nodes);
 
 /// Draws one of three kinds of partition: the first node is isolated, the nodes are split into two

@@ -59,7 +59,7 @@ Random stream(std::uint64_t seed, std::string_view purpose) {
 /// is always on.
 constexpr std::size_t kFaultGroupSize = 9;
 constexpr Fault kFaultGroups[][kFaultGroupSize] = {
-    // Faults that make snapshots replace logs.
+    // Faults that cause a follower's log to be replaced by a snapshot.
     {Fault::kCompaction, Fault::kUsurpers, Fault::kColdState, Fault::kTinyLimits, Fault::kPauses,
      Fault::kHungDisk, Fault::kBadFiles, Fault::kWipes, Fault::kPartitions},
     // Faults that cause log truncation.
@@ -150,14 +150,14 @@ std::string command_line(const Plan& plan) {
 
 namespace {
 
-/// Number of entries to keep in a long log, which is more than most runs commit. A higher limit
-/// would slow down runs with many membership changes, because a starting node reads every
+/// Number of entries to keep in a long log. Most runs commit fewer entries than this. A higher
+/// limit would slow down runs with many membership changes, because a starting node reads every
 /// configuration in its log.
 constexpr std::uint64_t kLongTail = 2'000;
 
-/// A leader that has lost its majority keeps leading until the maximum election timeout has passed,
-/// but a new leader may be elected after the minimum. The further these two timeouts are apart, the
-/// longer two leaders of different terms coexist.
+/// Draws the timeouts. A leader that has lost its majority steps down after the maximum election
+/// timeout, but a new leader may be elected after the minimum. A wide gap between the two timeouts
+/// therefore lets two leaders coexist for longer.
 void draw_times(const Plan& plan, Knobs& knobs) {
   Random random = stream(plan.seed, "times");
   raft::Options& raft = knobs.raft;
@@ -215,7 +215,7 @@ void draw_disk(const Plan& plan, Knobs& knobs) {
   }
   Random tail = stream(plan.seed, "compaction");
   if (plan.faults.has(Fault::kCompaction)) {
-    // With a very short log, the leader must send a snapshot to overwrite the entries that a
+    // Often keep almost no log. This tests how a snapshot replaces the conflicting entries that a
     // follower got from a deposed leader.
     knobs.log_tail = tail.chance(1, 2) ? tail.below(3) : log_uniform(tail, 1, 500);
     knobs.checkpoint_interval = log_uniform(tail, 20'000, 200'000);

@@ -87,8 +87,8 @@ struct Plan {
   unsigned lock_clients = 0;
   /// The faults end after this many successful requests, or after time_ms.
   std::uint64_t operations = 2'000;
-  /// Time limit for reaching `operations`, in virtual time. Only clusters in which hardly anything
-  /// works exceed it.
+  /// Time limit for reaching `operations`, in virtual time. A run hits this limit only if almost
+  /// all its requests fail.
   std::uint64_t time_ms = 900'000;
   /// For benchmarks: no faults, fixed delays, and a single client that is mostly idle.
   bool calm = false;
@@ -121,8 +121,8 @@ struct Knobs {
   Micros delay_min = 100, delay_max = 100;
   unsigned loss_permille = 0, duplicate_permille = 0, long_delay_permille = 0;
   unsigned damage_permille = 0, break_permille = 0;
-  /// Share of broken connections that still deliver their requests. The dialer may have resent
-  /// these requests in the meantime.
+  /// Share of broken connections whose requests in transit still arrive. The sender may have
+  /// repeated these requests in the meantime.
   unsigned abandon_permille = 0;
   bool ordered = true;
   /// Share of connections that still deliver their frames after the sending process has died.
@@ -169,8 +169,8 @@ struct Knobs {
   bool allow_delete = false;
   unsigned read_permille = 0;
   std::uint64_t count_max = 1;
-  /// Share of requests with a unique count. The answers to these requests cannot be confused with
-  /// any other answer.
+  /// Share of requests that ask for a batch size that no other request uses. Their answers cannot
+  /// be confused with any other answer.
   unsigned distinct_permille = 0;
   /// If true, the cluster starts with a single member, and all other nodes join it.
   bool starts_with_one = false;

@@ -102,7 +102,8 @@ void Process::set_release(raft::LogFormat newest_format) {
 }
 
 void Process::start() {
-  require(state_ != State::kUp && !durable_->lost, "the process is running or has lost its disk");
+  require(state_ != State::kUp && !durable_->lost,
+          "cannot start a process that is already running or has lost its disk");
   if (!recover()) return;
   state_ = State::kUp;
   newest_format_ever_ = std::max(newest_format_ever_, newest_format_);
@@ -223,7 +224,7 @@ void Process::crash(Fate of_writes) {
 }
 
 void Process::cut_power() {
-  require(up(), "a power cut needs a running process");
+  require(up(), "cannot cut the power of a process that is not running");
   note_crash();
   simulation_.log(*this, "loses its unflushed data in a power cut");
   simulation_.record_fault(Fault::kPowerCuts, *this);
@@ -293,8 +294,8 @@ void Process::jump_clock(Micros ahead) {
   simulation_.log(*this, "sees its clock jump ahead by ", ahead, " us");
   clock_.jump(ahead);
   simulation_.lock_clients.clock_jumped(ahead);
-  // Treat the clock jump like a pause, because the process could not handle the skipped timeouts in
-  // time.
+  // Treat the clock jump like a pause. Timeouts that were due during the jump fire late, and the
+  // checks must not blame the node for that.
   resumed_at_ = std::max(resumed_at_, simulation_.events.now());
   if (armed_) arm(clock_.moment_of(wanted_, simulation_.events.now()));
 }

@@ -196,8 +196,8 @@ class Process : public replica::Loop {
   raft::Time wanted_;
 
   std::unique_ptr<DurableState> durable_;
-  /// The disks that this node has lost. They are kept for the oracle, which still counts the
-  /// entries that the node acknowledged from them.
+  /// The disks that this node has lost. They are kept because the oracle still needs to know which
+  /// entries the node acknowledged.
   std::vector<std::unique_ptr<DurableState>> lost_durable_states_;
   std::unique_ptr<SimulatedDisk> disk_;
   std::unique_ptr<SimulatedTransport> transport_;

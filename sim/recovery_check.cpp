@@ -68,8 +68,7 @@ bool check_recovery(const DurableState& durable, const ReferenceLog& reference) 
   require(plan.ok(), durable.member(),
           " could not be recovered: ", plan.ok() ? "" : plan.error().message);
   require(plan->sequences == sequences_at(reference.model(), last), durable.member(),
-          ": `ticketd recover` would produce sequences that do not match its log up to index ",
-          last);
+          ": `ticketd recover` would produce wrong sequences from a log that ends at index ", last);
   services::StateStore recovered(records, {last, plan->last_term, plan->stamp_us});
   check_lock_recovery(recovered, reference.locks());
   return true;

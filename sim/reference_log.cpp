@@ -130,16 +130,15 @@ void ReferenceLog::check_locks(const raft::Entry& entry,
                                const std::vector<lock::Outcome>& outcomes) {
   const raft::LogFormat log_format = configurations_.back().configuration.log_format();
   require(log_format >= lock::StateMachine().first_log_format(), "entry ", entry.index,
-          " belongs to the lock service, but the log has format ", log_format);
+          " belongs to the lock service, but log format ", log_format, " does not support locks");
   lock::Batch batch = lock::decode_batch(entry.payload.view()).value();
   require(outcomes.size() == batch.requests.size(), "entry ", entry.index, " has ",
-          batch.requests.size(), " lock requests and ", outcomes.size(), " outcomes");
+          batch.requests.size(), " lock requests, but ", outcomes.size(), " outcomes");
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     const lock::Outcome& outcome = outcomes[i];
-    require(outcome.index == entry.index.value && outcome.time_us == model_.stamp_us(), "entry ",
-            entry.index, " at ", model_.stamp_us(),
-            " us has a lock outcome that is labeled with entry ", outcome.index, " at ",
-            outcome.time_us, " us");
+    require(outcome.index == entry.index.value && outcome.time_us == model_.stamp_us(),
+            "a lock outcome has index ", outcome.index, " and time ", outcome.time_us,
+            " us, expected index ", entry.index, " and time ", model_.stamp_us(), " us");
     locks_.apply(batch.requests[i], outcome);
     lock_requests_.emplace_back(std::move(batch.requests[i]), outcome);
   }
@@ -158,8 +157,9 @@ void ReferenceLog::check(const raft::Entry& entry, const ticket::BatchCommand& c
       require(next < outcomes.size(), "entry ", entry.index, " has too few outcomes");
       const ticket::Outcome& outcome = outcomes[next++];
       require(outcome == expected, "entry ", entry.index, " has outcome ", text_of(outcome),
-              ", expected ", text_of(expected), " (kind ", static_cast<int>(operation.kind), " of ",
-              value, " on \"", operation.sequence, "\" key \"", operation.key, "\")");
+              ", expected ", text_of(expected), " (kind ", static_cast<int>(operation.kind),
+              ", value ", value, ", sequence \"", operation.sequence, "\", key \"", operation.key,
+              "\")");
       executed_.push_back({entry.index, operation.kind, model_.kept(operation.sequence), value,
                            operation.key, outcome});
     }
@@ -168,9 +168,9 @@ void ReferenceLog::check(const raft::Entry& entry, const ticket::BatchCommand& c
   const services::Position& position = state_store_.position();
   const std::uint64_t keys = ticket::counters_of(position).keys();
   require(position.time_us == model_.stamp_us(), "after entry ", entry.index,
-          " replicated time is ", position.time_us, ", expected ", model_.stamp_us());
-  require(keys == model_.keys(), "after entry ", entry.index, ' ', keys,
-          " keys are remembered, expected ", model_.keys());
+          ", the replicated time is ", position.time_us, ", expected ", model_.stamp_us());
+  require(keys == model_.keys(), "after entry ", entry.index, ", the state has ", keys,
+          " idempotency keys, expected ", model_.keys());
 }
 
 }  // namespace ticketd::sim

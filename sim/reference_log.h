@@ -81,7 +81,7 @@ class ReferenceLog {
     std::uint64_t chain = 0;
     std::uint64_t digest = 0;
   };
-  /// Records in memory.
+  /// An in-memory store of records.
   class Records : public services::Records {
    public:
     std::optional<std::string> find(std::string_view key) override;

@@ -37,7 +37,8 @@ const std::vector<Scenario::Command>& Scenario::table() {
       {"clock N SPAN", "moves N's clock ahead", &Scenario::clock},
       {"hang N SPAN", "makes N's disk hang for this long", &Scenario::hang},
       {"fail-disk N [write|flush]",
-       "makes N's next disk operation fail; for the journal, choose flush (default) or write",
+       "makes N's next disk operation fail; in the journal, the flush fails unless `write` is "
+       "given",
        &Scenario::fail_disk},
       {"space N low|full|enough", "sets how much space N's disk has", &Scenario::space},
       {"keep ENTRIES", "sets how many log entries a checkpoint keeps", &Scenario::keep},
@@ -65,7 +66,7 @@ const std::vector<Scenario::Command>& Scenario::table() {
       {"greet N from=ID [to=ID] [cluster=other]", "prints how N answers a Hello from member ID",
        &Scenario::greet},
       {"stops N COMMAND ...",
-       "checks that the command terminates N's process, in a copy of the cluster",
+       "runs the command in a copy of the cluster, and checks that it terminates N",
        &Scenario::stops},
       {"take [NAME] [count=C] [key=K] [times=T] [direct] at=N",
        "takes numbers at N, and waits for the answer", &Scenario::take},

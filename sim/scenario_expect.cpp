@@ -53,7 +53,7 @@ Scenario::Condition Scenario::condition(Arguments& arguments) {
     std::string wanted;
     for (const std::string& word : arguments.rest()) wanted += (wanted.empty() ? "" : " ") + word;
     if (wanted.empty())
-      arguments.fail("the expected answer is missing (\"none\" if there is none yet)");
+      arguments.fail("the expected answer is missing (write \"none\" for a pending request)");
     return [this, label, wanted] {
       const std::string answer = requests_.at(label).outcome.value_or("none");
       return answer == wanted ? std::string() : label + " has the answer: " + answer;

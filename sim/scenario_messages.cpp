@@ -142,7 +142,7 @@ bool Scenario::intercept(std::uint32_t slot, std::uint32_t from, std::uint32_t t
 
 Scenario::Route Scenario::route(Arguments& arguments) {
   const auto sides = sides_of(arguments.word("A->B"));
-  if (!sides) arguments.fail("sender and receiver must be A->B");
+  if (!sides) arguments.fail("write the sender and the receiver as A->B");
   // "*" also includes nodes that join later.
   Route route;
   if (sides->first != "*") route.from = nodes(arguments, sides->first);
@@ -233,7 +233,7 @@ raft::MemberId Scenario::member(const Arguments& arguments, const std::string& t
 
 void Scenario::inject(Arguments& arguments) {
   const auto sides = sides_of(arguments.word("A->B"));
-  if (!sides) arguments.fail("sender and receiver must be A->B");
+  if (!sides) arguments.fail("write the sender and the receiver as A->B");
   Process& receiver = node(arguments, sides->second);
   if (!receiver.up()) arguments.fail("node " + sides->second + " is down");
   const raft::MemberId from = arguments.has("as")
@@ -249,20 +249,20 @@ void Scenario::inject(Arguments& arguments) {
 
 void Scenario::greet(Arguments& arguments) {
   Process& listener = node(arguments, arguments.word("a node"));
-  if (!listener.up()) arguments.fail("it is down");
+  if (!listener.up()) arguments.fail("the node is down");
   net::Hello hello;
   hello.cluster_id = simulation().cluster_id;
   if (const std::string cluster = arguments.option("cluster", "this"); cluster == "other") {
     ++hello.cluster_id;
   } else if (cluster != "this") {
-    arguments.fail("cluster= must be this or other");
+    arguments.fail("cluster= must be \"this\" or \"other\"");
   }
   hello.from = member(arguments, arguments.option("from"));
   hello.to =
       arguments.has("to") ? member(arguments, arguments.option("to")) : listener.durable().member();
   hello.addresses = {"10.9.9.9:9000", {}};
   hello.newest_format = raft::kNewestLogFormat;
-  if (listener.paused()) arguments.fail("it is paused");
+  if (listener.paused()) arguments.fail("the node is paused");
   listener.on_loop([&] {
     const auto refused = listener.transport().events().check_hello(hello);
     print("greet ", name_of(listener), ": ", refused ? "refused: " + refused->message : "welcome");
@@ -326,9 +326,9 @@ End run_in_child(const std::function<void()>& action) {
 
 }  // namespace
 
-/// Runs the command and requires that it terminates the node. Uses a child process, because a
-/// failed assertion would end the whole simulator, and an unexpected exit of a node would count as
-/// a violation.
+/// Runs the command, and checks that it terminates the node. The command runs in a child process,
+/// because the node may end with a failed assertion, which would abort the simulator. In the parent
+/// process, the node's exit would also count as a violation.
 void Scenario::stops(Arguments& arguments) {
   const std::string name = arguments.word("a node");
   node(arguments, name);

@@ -18,7 +18,8 @@ constexpr Micros kMillisecondsWrap = (Micros{1} << 32) * 1'000;
 /// Timeout for connecting to a peer. It is short, so that the timing of reconnects does not matter,
 /// and the script alone decides which nodes are connected.
 constexpr Micros kDialTimeout = 4'000;
-/// The seed of every scenario. With this seed, the nodes run with --allow-delete.
+/// The seed of every scenario. It is a multiple of 4, because only such seeds enable
+/// --allow-delete.
 constexpr std::uint64_t kSeed = 4;
 
 Knobs knobs_of(Arguments& arguments) {
@@ -153,9 +154,9 @@ void Scenario::stop(Arguments& arguments) {
 
 void Scenario::start(Arguments& arguments) {
   Process& process = node(arguments, arguments.word("a node"));
-  if (process.up()) arguments.fail("it runs");
+  if (process.up()) arguments.fail("the node is already running");
   if (process.durable().member().incarnation == raft::Incarnation()) {
-    arguments.fail("its disk is empty; use join");
+    arguments.fail("the node's disk is empty; use `join` instead");
   }
   process.start();
 }
@@ -181,14 +182,14 @@ void Scenario::clock(Arguments& arguments) {
 
 void Scenario::hang(Arguments& arguments) {
   Process& process = node(arguments, arguments.word("a node"));
-  if (!process.up()) arguments.fail("it is down");
+  if (!process.up()) arguments.fail("the node is down");
   process.disk().hang_until(simulation().events.now() +
                             arguments.as_span(arguments.word("a span")));
 }
 
 void Scenario::fail_disk(Arguments& arguments) {
   Process& process = node(arguments, arguments.word("a node"));
-  if (!process.up()) arguments.fail("it is down");
+  if (!process.up()) arguments.fail("the node is down");
   using Failing = SimulatedFile::Failing;
   const bool writing = arguments.takes("write");
   if (!writing) arguments.takes("flush");
@@ -197,7 +198,7 @@ void Scenario::fail_disk(Arguments& arguments) {
 
 void Scenario::space(Arguments& arguments) {
   Process& process = node(arguments, arguments.word("a node"));
-  if (!process.up()) arguments.fail("it is down");
+  if (!process.up()) arguments.fail("the node is down");
   const std::string how = arguments.word("low, full or enough");
   if (how != "low" && how != "full" && how != "enough")
     arguments.fail("the space must be low, full or enough");
@@ -223,7 +224,7 @@ void Scenario::join(Arguments& arguments) {
     simulation_->add_process(raft::NodeId(arguments.as_number(name)));
   }
   Process& joiner = node(arguments, name);
-  if (joiner.up()) arguments.fail("it runs");
+  if (joiner.up()) arguments.fail("the node is already running");
   store::Identity& identity = joiner.durable().identity;
   if (identity.join_token == 0) identity.join_token = 1 + simulation_->node_random.below(1 << 30);
   identity.replace = arguments.takes("replace");

@@ -14,7 +14,7 @@ constexpr std::string_view kDivider = "----";
 void close_block(Script& script, Block& block, bool divided) {
   if (block.lines.empty()) return;
   if (divided && block.expected.empty()) {
-    throw ScriptError(block.line, "no output follows the ---- of this block");
+    throw ScriptError(block.line, "the expected output is missing after the \"----\" line");
   }
   script.blocks.push_back(std::exchange(block, {}));
 }
@@ -49,7 +49,7 @@ Script parse_script(std::string_view text) {
     } else if (divided) {
       block.expected += line + '\n';
     } else if (line == kDivider) {
-      if (block.lines.empty()) throw ScriptError(i + 1, "---- without a command before it");
+      if (block.lines.empty()) throw ScriptError(i + 1, "a \"----\" line must follow a command");
       divided = true;
     } else {
       in_header = false;

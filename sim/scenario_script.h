@@ -59,7 +59,7 @@ class Arguments {
   const std::string& command() const { return command_; }
   std::size_t line() const { return line_; }
 
-  /// Returns the next word. `what` names it in the error if there is none.
+  /// Returns the next word. Throws if there is none, and uses `what` to describe the missing word.
   std::string word(const char* what);
   bool has_word() const { return next_ < words_.size(); }
   /// If the next word is `word`, consumes it and returns true.

@@ -22,10 +22,10 @@ constexpr std::uint64_t kScanEvery = 65'536;
 /// The simulation is considered stuck in a loop if virtual time does not advance for this many
 /// events.
 constexpr std::uint64_t kMaxEventsPerMoment = 200'000;
-/// If a run has fewer than Statistics::kMinOperations successful requests at its time limit, it may
-/// continue for this multiple of the limit.
+/// A run that hits its time limit with fewer than Statistics::kMinOperations successful requests
+/// gets extra time. The extra time is the limit multiplied by this factor.
 constexpr Micros kExtraTimeFactor = 4;
-/// Maximum time for which faults go on after the clients have reached their target.
+/// Maximum time for which faults continue after the clients have completed the planned requests.
 constexpr Micros kExtraFaultTime = 5'000'000;
 /// Tolerance for a timer that an event loop handles late.
 constexpr Micros kSlack = 100'000;
@@ -157,12 +157,13 @@ void Simulation::check_leader(const Process& process) const {
   // The check below adds timeout / 16 to allow for a slow clock.
   const Micros written_since = std::max(process.disk().writing_since(), process.resumed_at());
   require(!process.disk().writing() || now - written_since <= timeout + timeout / 16 + kSlack,
-          "process ", process.index(), " leads although its disk has been writing for ",
+          "process ", process.index(),
+          " has not stepped down, although a disk write has been pending for ",
           now - process.disk().writing_since(), " us");
 }
 
-/// Checks that a leader whose disk hangs steps down if it cannot commit. Relies only on the commit
-/// index, because the leader may have nothing to write.
+/// Checks that a leader steps down if its disk hangs and it cannot commit. The leader may have no
+/// write in progress, so this check watches the commit index instead of the duration of writes.
 void Simulation::check_hung_leader(const Process& process) {
   const bool leads =
       process.up() && !process.paused() && process.replica().node().role() == raft::Role::kLeader;
@@ -181,7 +182,7 @@ void Simulation::check_hung_leader(const Process& process) {
   // The disk may have recovered and hung again since the last check.
   const Micros since = std::max({stuck.since, process.resumed_at(), process.disk().hung_since()});
   require(now - since <= timeout + timeout / 16 + 2 * kSlack, "process ", process.index(),
-          " leads although its disk hangs and it has committed nothing for ", now - since, " us");
+          " has not stepped down, although its disk hangs (no commit for ", now - since, " us)");
 }
 
 void Simulation::dispatch(const Event& event) {
@@ -287,7 +288,7 @@ void Simulation::heal() {
   knobs.delay_max = std::max<Micros>(knobs.delay_min + 1, std::min<Micros>(knobs.delay_max, 2'000));
   for (const auto& process : processes_) {
     if (process->up()) {
-      process->disk().heal();  // pauses end by themselves
+      process->disk().heal();  // a paused process resumes by itself
     } else {
       events.after(1 + node_random.below(100'000),
                    [this, &process = *process] { operators.restart(process); });

@@ -57,7 +57,7 @@ class Simulation {
   /// Returns true if the newest committed configuration contains the process.
   bool is_member(const Process& process) const;
   /// Returns true if the leader and this running process can find each other, directly or through
-  /// other members. This fails, for example, if the process and all the members that it knows have
+  /// other members. They cannot if, for example, the process and all the members that it knows have
   /// changed their addresses. An operator then has to help.
   bool is_reachable(const Process& process);
   /// Counts one occurrence of this fault in the statistics, along with the process's state.
@@ -72,7 +72,7 @@ class Simulation {
   std::uint64_t steps() const { return steps_; }
   /// Returns a hash of all events so far. Two runs of the same plan have the same hash.
   std::uint64_t trace_hash() const { return trace_ ^ (trace_ >> 32); }
-  /// Returns true if log() writes to standard error, as --trace requests.
+  /// Returns true if log() writes to standard error. The option --trace turns this on.
   bool tells() const { return logs_to_stderr_; }
   void log_to_stderr() { logs_to_stderr_ = true; }
   template <class... Parts>

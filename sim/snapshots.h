@@ -13,9 +13,9 @@ namespace ticketd::sim {
 
 class Simulation;
 
-/// Exists until the process stops or crashes. Snapshots that the node made survive in DurableState,
-/// but received snapshots are lost. Fault::kBadFiles deletes the node's own snapshots, and damages
-/// received ones.
+/// A node's snapshot files while its process runs. After a stop or crash, the node's own snapshots
+/// survive in DurableState, but received snapshots are lost. Fault::kBadFiles deletes the node's
+/// own snapshots, and damages received ones.
 class SimulatedSnapshots final : public store::SnapshotFiles {
  public:
   SimulatedSnapshots(Simulation& simulation, DurableState& durable)

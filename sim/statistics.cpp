@@ -64,17 +64,18 @@ std::string Statistics::describe(double seconds, double processor) const {
             number(operations()), number(changes), number(replayed), number(reads),
             number(refused), number(unknown));
   text.line(
-      "  during faults %llu  runs with too few operations %llu (%llu of them with "
-      "fewer than %llu)",
+      "  operations during faults %llu  runs out of time %llu (%llu with under %llu operations)",
       number(operations_under_faults), number(out_of_time), number(too_few_operations),
       number(kMinOperations));
   text.line(
-      "  retries %llu  forwarded %llu (again %llu)  redirected %llu  given up %llu  never received "
-      "%llu",
+      "  retries %llu  forwarded %llu (resent %llu)  redirected %llu  given up %llu  "
+      "never received %llu",
       number(retries), number(forwarded), number(repeated), number(redirected), number(given_up),
       number(never_received));
-  text.line("idempotency keys reused %llu  refused: parameters differ %llu, table full %llu",
-            number(keys_again), number(keys_reused), number(keys_full));
+  text.line(
+      "idempotency keys reused %llu  refused for changed parameters %llu  refused for a full table "
+      "%llu",
+      number(keys_again), number(keys_reused), number(keys_full));
   text.line("elections %llu  committed %llu  truncations %llu", number(elections), number(commits),
             number(truncations));
   text.line(
@@ -84,11 +85,13 @@ std::string Statistics::describe(double seconds, double processor) const {
       number(cut_off));
   text.line("connections broken %llu  partitions %llu (flaps %llu)  clogs %llu", number(broken),
             number(partitions), number(flaps), number(clogs));
-  text.line("  drained after a crash %llu (%llu frames)  requests delivered after a break %llu",
-            number(drained), number(after_death), number(after_break));
+  text.line(
+      "  still delivering after a crash %llu (%llu frames)  requests delivered on broken "
+      "connections %llu",
+      number(drained), number(after_death), number(after_break));
   text.line("crashes %llu (while saving %llu)  stops %llu  restarts %llu", number(crashes),
             number(crashes_in_writes), number(stops), number(starts));
-  text.line("journal: half switched %llu  saves delayed %llu  saves too large %llu",
+  text.line("journal: switches between halves %llu  saves delayed %llu  saves too large %llu",
             number(journal_turns), number(saves_held_up), number(saves_too_large));
   text.line("  unsynced writes: kept %llu  lost %llu  torn %llu", number(writes_kept),
             number(writes_lost), number(writes_torn));
@@ -101,13 +104,13 @@ std::string Statistics::describe(double seconds, double processor) const {
             number(pauses), number(jumps), number(slow_writes), number(hangs), number(io_errors),
             number(full), number(wipes));
   text.line(
-      "compactions %llu  fetches %llu  snapshots requested %llu  made %llu  installed %llu (over "
-      "a different log %llu)  corrupt %llu",
+      "compactions %llu  fetches %llu  snapshots requested %llu  made %llu  installed %llu "
+      "(replacing a conflicting log %llu)  corrupt %llu",
       number(compactions), number(fetches), number(snapshot_requests), number(snapshots_made),
       number(snapshots_installed), number(branches_replaced), number(bad_snapshots));
   text.line(
-      "joins %llu (permanent learners %llu, of these promoted %llu)  removals requested %llu  "
-      "removed %llu (unaware %llu)  moves %llu  transfers %llu",
+      "joins %llu (as permanent learners %llu, later promoted %llu)  removals requested %llu  "
+      "removed %llu (never notified %llu)  moves %llu  transfers %llu",
       number(joins), number(learners), number(promotions), number(removals), number(removed),
       number(unaware_of_removal), number(moves), number(transfers));
   text.line("writes to the tree %llu  sessions expired %llu", number(tree_writes),
@@ -123,8 +126,8 @@ std::string Statistics::describe(double seconds, double processor) const {
   text.line("liveness checks %llu  recovery checks %llu", number(liveness_checks),
             number(recoveries));
   text.line(
-      "after the faults: permanently faulty nodes %llu  probes %llu  time to elect a leader %.3f s "
-      "per run",
+      "after the faults: permanently faulty nodes %llu  probes %llu  mean time to elect a leader "
+      "%.3f s",
       number(troubled), number(probes),
       static_cast<double>(time_to_leader) / 1e6 / static_cast<double>(std::max(seeds, one)));
   text.line("  drills %llu in %llu runs", number(drills), number(drilled));

@@ -26,8 +26,9 @@ enum class Overlap : unsigned {
 
 struct Statistics {
   std::uint64_t seeds = 0;
-  /// Number of successful requests that a run should reach during its faults. Runs that hit their
-  /// time limit count as out_of_time, and also as too_few_operations if they miss this number.
+  /// Number of successful requests that a run should reach during its faults. A run that hits its
+  /// time limit counts as out_of_time. If it stays below this number, it also counts as
+  /// too_few_operations.
   static constexpr std::uint64_t kMinOperations = 2'000;
   std::uint64_t operations_under_faults = 0, out_of_time = 0, too_few_operations = 0;
   /// Events: frames delivered, disk operations completed, timers fired, and requests sent.
@@ -52,8 +53,8 @@ struct Statistics {
   std::uint64_t flaps = 0;
   std::uint64_t crashes = 0, crashes_in_writes = 0, stops = 0, starts = 0, pauses = 0, jumps = 0,
                 slow_writes = 0, hangs = 0, io_errors = 0, full = 0, wipes = 0;
-  /// Journal statistics: switches between the two halves, delayed and oversized saves, what crashes
-  /// did to unsynced writes, and flipped bits.
+  /// Journal statistics: switches from one half of the journal to the other, delayed saves,
+  /// oversized saves, unsynced writes that crashes kept, lost or tore, and flipped bits.
   std::uint64_t journal_turns = 0, saves_held_up = 0, saves_too_large = 0, writes_kept = 0,
                 writes_lost = 0, writes_torn = 0, rot = 0, rot_in_promises = 0, rot_found = 0;
   /// Power cuts with medium or low durability, and how many of them lost acknowledged data.
@@ -74,7 +75,7 @@ struct Statistics {
   /// Number of log format upgrades, and number of downgraded members that could not read the new
   /// format.
   std::uint64_t upgrades = 0, outdated_nodes = 0;
-  /// Nodes that were given permanent faults (see Minority), and requests sent by Probes.
+  /// Number of permanently faulty nodes (see Minority), and number of probe requests.
   std::uint64_t troubled = 0, probes = 0;
   /// Runs that reached the drills, and the total number of drills started.
   std::uint64_t drilled = 0, drills = 0;

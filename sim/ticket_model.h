@@ -27,7 +27,7 @@ class TicketModel {
   void begin_entry(raft::Index index, std::uint64_t stamp_us, const ticket::KeyLimits& limits);
   /// Call this for entries of other services, which also advance replicated time.
   void advance_time(std::uint64_t stamp_us) { stamp_us_ = std::max(stamp_us_, stamp_us); }
-  /// Returns the expected outcome of the entry's next request.
+  /// Applies the next request of the current log entry, and returns its expected outcome.
   ticket::Outcome apply(ticket::Kind kind, std::string_view sequence, std::uint64_t value,
                         std::string_view key);
 
@@ -69,7 +69,7 @@ class TicketModel {
   /// The current idempotency keys, oldest first, and the number of keys that have been dropped.
   std::deque<Remembered> remembered_;
   std::uint64_t forgotten_ = 0;
-  KeyMap<std::uint64_t> key_positions_;  // for each key, the number of earlier keys
+  KeyMap<std::uint64_t> key_positions_;  // position of each key in order of arrival
 };
 
 /// Formats the outcome for error messages.

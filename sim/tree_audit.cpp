@@ -9,7 +9,7 @@ namespace ticketd::sim {
 void TreeAudit::committed(const tree::BatchCommand& entry) {
   const std::vector<tree::Operation>& operations = entry.batch().operations;
   require(entry.outcomes().size() == operations.size(), "an entry of the tree has ",
-          operations.size(), " operations and ", entry.outcomes().size(), " outcomes");
+          operations.size(), " operations, but ", entry.outcomes().size(), " outcomes");
   for (std::size_t i = 0; i < operations.size(); ++i) {
     const tree::Outcome& outcome = entry.outcomes()[i];
     const Fate expected =
@@ -90,7 +90,7 @@ TreeAudit::Fate TreeAudit::fate_of(const tree::Close& close, const tree::Outcome
 void TreeAudit::answered(const WriteId& id, const tree::Outcome& reported) const {
   const auto found = done_.find(id);
   require(found != done_.end(), "session ", id.session, " got an answer to write ", id.ordinal,
-          " of epoch ", id.epoch, ", which had no effect");
+          " of epoch ", id.epoch, ", but that write was never executed");
   require(found->second == reported, "session ", id.session, " got a wrong answer to write ",
           id.ordinal, " of epoch ", id.epoch);
 }

@@ -48,7 +48,7 @@ class TreeAudit {
   Fate fate_of(const tree::Close& close, const tree::Outcome& outcome);
   Fate fate_of(const tree::Sweep&, const tree::Outcome&) { return Fate::kDone; }
   Fate fate_of(const tree::Skip&, const tree::Outcome&) { return Fate::kDone; }
-  /// Returns the expected fate of a write or of a request to close the session.
+  /// Returns whether a write or a request to close the session should be executed or ignored.
   Fate take_write(const WriteId& id);
 
   std::map<std::uint64_t, Session> sessions_;

@@ -313,7 +313,7 @@ void TreeClients::read_and_watch(const std::shared_ptr<Connection>& connection) 
                 modified);
       } else if (!connection->watch) {
         require(connection->tree()->watches().add(*connection, path, tree::kDataWatch),
-                "a single watch exceeds the limit");
+                "the node refused a connection's only watch");
         connection->watch = {path, modified};
       }
       connection->report_contact();
@@ -335,8 +335,9 @@ void TreeClients::list(const std::shared_ptr<Connection>& connection) {
       for (const services::Record& record : tree.state().list(all)) {
         expected.insert(tree::child_name(record, all.prefix));
       }
-      require(found.names != nullptr && *found.names == expected, "a list of the children of ",
-              path, " does not match the ", expected.size(), " children in the records");
+      require(found.names != nullptr && *found.names == expected,
+              "the node lists the wrong children for ", path, " (expected ", expected.size(),
+              " children)");
     });
   });
 }
@@ -382,7 +383,7 @@ void TreeClients::process_answers() {
     ++simulation_.statistics.tree_expired;
     for (const Client& client : clients_) {
       const Micros now = simulation_.events.now();
-      // take_expired() also returns sessions that clients have closed, which is not a violation.
+      // take_expired() also returns sessions that their clients have closed. Ignore those sessions.
       const bool relies = client.session == session && client.connection != nullptr &&
                           !client.connection->over && !client.connection->closes &&
                           client.session_valid_until > now;

@@ -43,7 +43,7 @@ TreeRecords::TreeRecords(const KeyMap<std::string>& records) {
 
 void check_tree_totals(const KeyMap<std::string>& records, raft::Index index) {
   const auto compare = [index](std::uint64_t kept, std::uint64_t counted, const auto&... what) {
-    require(kept == counted, "after entry ", index, " the tree has ", kept, what...,
+    require(kept == counted, "after entry ", index, ", the tree has ", kept, what...,
             ", but a recount gives ", counted);
   };
   TreeRecords found(records);
@@ -56,8 +56,8 @@ void check_tree_totals(const KeyMap<std::string>& records, raft::Index index) {
     ++children[tree::parent_path(path)];
     if (node.data) data_bytes += node.data->size();
     if (node.kind == tree::Node::Kind::kEphemeral) {
-      require(found.sessions.contains(node.owner), "after entry ", index, ' ', path,
-              " has outlived its session");
+      require(found.sessions.contains(node.owner), "after entry ", index, ", the ephemeral znode ",
+              path, " has outlived its session");
       ++ephemerals;
       ++owners[node.owner].ephemerals;
       owners[node.owner].ephemeral_bytes += path.size();

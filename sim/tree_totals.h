@@ -9,9 +9,9 @@
 
 namespace ticketd::sim {
 
-/// Throws a Violation if a total kept for the tree, a session or a znode does not match the
-/// records. `records` is the state of all services after the entry at `index`. Requires short
-/// paths, because long paths are hashed in record keys.
+/// Recounts the totals of the tree, of each session and of each znode, and throws a Violation if a
+/// stored total differs. `records` is the state of all services after the entry at `index`.
+/// Requires short paths, because long paths are hashed in record keys.
 void check_tree_totals(const KeyMap<std::string>& records, raft::Index index);
 
 }  // namespace ticketd::sim

@@ -13,8 +13,8 @@ class Violation : public std::runtime_error {
   explicit Violation(const std::string& what) : std::runtime_error(what) {}
 };
 
-/// Thrown by store::fatal(), which ends a real process. It is a violation unless the test made the
-/// disk fail.
+/// Thrown where store::fatal() would end a real process. This exception counts as a violation
+/// unless the test made the disk fail.
 class DiskFailed : public Violation {
  public:
   using Violation::Violation;

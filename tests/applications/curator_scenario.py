@@ -1,4 +1,4 @@
-"""Curator's recipes from tests/process/curator, with the Java client's TLS transport."""
+"""Runs the Curator recipes in tests/process/curator over TLS."""
 
 # pylint: disable=import-error  # tests/process is in PYTHONPATH
 import subprocess

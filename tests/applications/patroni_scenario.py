@@ -22,8 +22,8 @@ from pace import wait_until
 TTL_S, RETRY_S = 20, 15
 LEADS = r"no action\. I am \(\w+\), the leader with the lock"
 FOLLOWS = r"no action\. I am \(\w+\), a secondary, and following a leader"
-# Run as nobody, because PostgreSQL refuses to run as root. Switching users clears the parent-death
-# signal, so --pdeathsig restores it.
+# Run as the user "nobody", because PostgreSQL refuses to run as root. Switching users clears the
+# parent-death signal, so --pdeathsig restores it.
 AS_USER = ("setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", "--pdeathsig=KILL",
            "--") if os.getuid() == 0 else ()
 
@@ -94,7 +94,7 @@ def check(ensemble):
         yield "a primary is elected"
 
         second = Database("second", directory, zookeeper, stack)
-        # Wait for PostgreSQL first, because Patroni reports that it follows while PostgreSQL is
+        # Wait for PostgreSQL first. Patroni already calls itself a secondary while PostgreSQL is
         # still starting.
         second.patroni.expect("ready to accept read-only connections", 120)
         second.patroni.expect(FOLLOWS)

@@ -26,7 +26,7 @@ SUITES = {
     "kazoo": Suite("kazoo_suite", ("tcp", "tls"), 217),
     "tooz": Suite("tooz_suite", ("tcp", "tls"), 70),
     "patroni": Suite("patroni_scenario", ("tcp", "tls"), 6),
-    # tests/process/zookeeper_test.py runs the same recipes over TCP.
+    # TLS only, because tests/process/zookeeper_test.py already runs these recipes over TCP.
     "curator": Suite("curator_scenario", ("tls",), 7),
     # Debian builds the C client without TLS.
     "c": Suite("c_scenario", ("tcp",), 5),

@@ -82,8 +82,8 @@ int posix_memalign(void** result, std::size_t alignment, std::size_t size) {
 
 }  // extern "C"
 
-// Some allocators implement operator new without calling malloc. operator delete is not replaced,
-// so the program's allocator still frees the memory.
+// Replace operator new too, because some allocators implement it without calling malloc. operator
+// delete is not replaced, so the program's allocator still frees the memory.
 void* operator new(std::size_t size) { return std::malloc(size); }
 void* operator new[](std::size_t size) { return std::malloc(size); }
 void* operator new(std::size_t size, const std::nothrow_t&) noexcept { return std::malloc(size); }

@@ -1,4 +1,4 @@
-// Appends to the log, in memory and in the journal.
+// Benchmarks for appending to the log, in memory and in the journal.
 #include <benchmark/benchmark.h>
 #include <unistd.h>
 

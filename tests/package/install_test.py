@@ -35,7 +35,7 @@ class Install(unittest.TestCase):
         return {str(path.relative_to(self.directory)) for path in self.directory.rglob("*")
                 if path.is_file()}
 
-    def test_the_configuration_is_installed_in_etc_if_the_prefix_is_usr(self) -> None:
+    def test_a_system_wide_installation_puts_the_configuration_in_the_etc_directory(self) -> None:
         self.install(Path("/usr"), str(self.directory))
         self.assertEqual(
             {f"usr/{path}" for path in COMMON} |
@@ -44,7 +44,7 @@ class Install(unittest.TestCase):
         unit = (self.directory / "usr/lib/systemd/system/ticketd.service").read_text("utf-8")
         self.assertIn("ExecStart=/usr/bin/ticketd --config /etc/ticketd/ticketd.conf\n", unit)
 
-    def test_all_files_are_installed_under_the_prefix_if_it_is_not_usr(self) -> None:
+    def test_an_installation_with_a_custom_prefix_puts_all_files_under_it(self) -> None:
         self.install(self.directory)
         self.assertEqual(
             COMMON | {"share/zsh/site-functions/_ticketd", "etc/ticketd/ticketd.conf",

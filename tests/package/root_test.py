@@ -171,8 +171,8 @@ class Package(unittest.TestCase):
             self.assertEqual(0, container.wait(20), container.stderr.read())
 
     def install_clone(self) -> None:
-        """Installs the clone. The package's user still exists, because a purge keeps the account
-        that owns the data."""
+        """Installs the build of the cloned repository. The service account already exists, because
+        purging the package does not delete it."""
         subprocess.run(["cmake", "--install", self.clone / "build/release", "--prefix", "/usr",
                         "--strip"], check=True, stdout=subprocess.DEVNULL,
                        env={**os.environ, "DESTDIR": str(self.debian.root)})

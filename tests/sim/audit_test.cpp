@@ -84,24 +84,24 @@ TEST_CASE_FIXTURE(History,
   const SentRequest early = asked(Kind::kTake, "s", 1);
   commit(Kind::kTake, "s", 1);
   const SentRequest late = asked(Kind::kTake, "s", 1);
-  SUBCASE("a change is accepted if its request was sent earlier") {
+  SUBCASE("a log entry is valid if its request was sent before the commit") {
     audit.answered(early, ticket::Unknown{""});
     CHECK_NOTHROW(audit.finish());
   }
-  SUBCASE("a change that precedes its request is a violation") {
+  SUBCASE("an entry that is committed before its request is sent is a violation") {
     audit.answered(late, ticket::Unknown{""});
     CHECK_THROWS_AS(audit.finish(), Violation);
   }
-  SUBCASE("a change whose count differs from the request is a violation") {
+  SUBCASE("an entry that issues fewer numbers than requested is a violation") {
     audit.answered({{Kind::kTake, "s", 2, ""}, early.committed}, ticket::Unknown{""});
     CHECK_THROWS_AS(audit.finish(), Violation);
   }
-  SUBCASE("two changes for one request are a violation") {
+  SUBCASE("executing one request twice is a violation") {
     commit(Kind::kTake, "s", 1);
     audit.answered(early, ticket::Unknown{""});
     CHECK_THROWS_AS(audit.finish(), Violation);
   }
-  SUBCASE("there may be more unanswered requests than changes") {
+  SUBCASE("an unanswered request need not appear in the log") {
     audit.answered(early, ticket::Unknown{""});
     audit.answered(late, ticket::Unknown{""});
     CHECK_NOTHROW(audit.finish());
@@ -122,18 +122,18 @@ TEST_CASE_FIXTURE(History,
   SUBCASE("an answer with a wrong number is a violation") {
     CHECK_THROWS_AS(audit.answered(take, ticket::Done{2, 2, false}), Violation);
   }
-  SUBCASE("a refusal that is not in the log is a violation") {
+  SUBCASE("reporting an error for a request that succeeded is a violation") {
     CHECK_THROWS_AS(audit.answered(take, ticket::NotDone{ticket::NotDone::Why::kBehind, "", false}),
                     Violation);
   }
-  SUBCASE("marking neither answer as replayed is a violation") {
+  SUBCASE("two original answers for the same key are a violation") {
     audit.answered(take, ticket::Done{0, 2, false});
     CHECK_THROWS_AS(audit.answered(again, ticket::Done{0, 2, false}), Violation);
   }
-  SUBCASE("a replay that is not marked as replayed is a violation") {
+  SUBCASE("the answer to a repeated request must be marked as replayed") {
     CHECK_THROWS_AS(audit.answered(again, ticket::Done{0, 2, false}), Violation);
   }
-  SUBCASE("marking both answers as replayed is a violation") {
+  SUBCASE("marking the first request's answer as replayed is a violation") {
     audit.answered(again, ticket::Done{0, 2, true});
     CHECK_THROWS_AS(audit.answered(take, ticket::Done{0, 2, true}), Violation);
   }
@@ -142,7 +142,7 @@ TEST_CASE_FIXTURE(History,
     audit.answered(again, ticket::Done{0, 2, true});
     CHECK_THROWS_AS(audit.finish(), Violation);
   }
-  SUBCASE("refusing a replay that is in the log is a violation") {
+  SUBCASE("refusing a repeated request that is in the log is a violation") {
     audit.answered(take, ticket::Done{0, 2, false});
     audit.answered(again, ticket::NotDone{ticket::NotDone::Why::kBusy, "", false});
     CHECK_THROWS_AS(audit.finish(), Violation);
@@ -165,10 +165,10 @@ TEST_CASE_FIXTURE(History, "reusing a key with different parameters fails and ch
   CHECK_THROWS_AS(audit.answered(other, reused), Violation);
   commit(Kind::kTake, "s", 3, "key");
   CHECK(reference.model().value("s") == 1);
-  SUBCASE("a refusal for reusing the key is accepted") {
+  SUBCASE("a request that reuses a key with other parameters is refused") {
     CHECK_NOTHROW(audit.answered(other, reused));
   }
-  SUBCASE("replaying the first request's answer is a violation") {
+  SUBCASE("replaying an answer for a request with other parameters is a violation") {
     CHECK_THROWS_AS(audit.answered(other, ticket::Done{0, 2, true}), Violation);
   }
   SUBCASE("a refusal for the wrong reason is a violation") {
@@ -178,8 +178,7 @@ TEST_CASE_FIXTURE(History, "reusing a key with different parameters fails and ch
   }
 }
 
-TEST_CASE_FIXTURE(History,
-                  "a read must return committed data, including everything committed before it") {
+TEST_CASE_FIXTURE(History, "a read must see all earlier commits and no uncommitted data") {
   commit(Kind::kTake, "s", 1);
   commit(Kind::kTake, "s", 1);
   const auto result = [](std::uint64_t last, std::uint64_t index) {
@@ -187,19 +186,19 @@ TEST_CASE_FIXTURE(History,
   };
   CHECK_NOTHROW(audit.answered(lookup(raft::Index(2)), result(1, 2)));
   CHECK_NOTHROW(audit.answered(lookup(raft::Index(1)), result(0, 1)));
-  SUBCASE("a result that misses an earlier commit is a violation") {
+  SUBCASE("a read that misses an earlier commit is a violation") {
     CHECK_THROWS_AS(audit.answered(lookup(raft::Index(2)), result(0, 1)), Violation);
   }
   SUBCASE("a stale read may return an older result") {
     CHECK_NOTHROW(audit.answered(lookup(raft::Index(2), true), result(0, 1)));
   }
-  SUBCASE("a result from an uncommitted state is a violation") {
+  SUBCASE("a read that returns uncommitted data is a violation") {
     CHECK_THROWS_AS(audit.answered(lookup(raft::Index(2)), result(2, 3)), Violation);
   }
-  SUBCASE("a result with an outdated number is a violation") {
+  SUBCASE("a read that returns an outdated number is a violation") {
     CHECK_THROWS_AS(audit.answered(lookup(raft::Index(2)), result(0, 2)), Violation);
   }
-  SUBCASE("a result that omits an existing sequence's number is a violation") {
+  SUBCASE("a read that reports an existing sequence as missing is a violation") {
     const ticket::QueryResult nothing{{{"s", std::nullopt}}, false, 2};
     CHECK_THROWS_AS(audit.answered(lookup(raft::Index(2)), nothing), Violation);
   }
@@ -220,7 +219,7 @@ TEST_CASE_FIXTURE(History, "state machine and model agree on the first number of
   commit(Kind::kRaiseBeginning, "", 1'000);
   commit(Kind::kRaiseBeginning, "", 999);
   commit(Kind::kTake, "a", 2);
-  commit(Kind::kAdvance, "b", 998);  // refused: below the start of new sequences
+  commit(Kind::kAdvance, "b", 998);  // refused, because new sequences now start at 1'000
   CHECK(reference.model().value("a") == 1'001);
   CHECK(reference.model().value("b") == std::nullopt);
   commit(Kind::kAdvance, "b", 999);

@@ -51,7 +51,7 @@ raft::Entry configuration_at(std::uint64_t index) {
 
 }  // namespace
 
-TEST_CASE("a restart skips configurations older than the last applied one") {
+TEST_CASE("a restart does not load configurations that are already superseded") {
   DurableState durable;
   durable.bootstrap(configuration_at(1));
   for (std::uint64_t index = 2; index <= 7; ++index) {

@@ -94,7 +94,7 @@ TEST_CASE("with Fate::kTorn, a write loses only the last sector that it changed"
   CHECK(after.substr(2 * kSector) == std::string(2 * kSector, 'b'));
 }
 
-TEST_CASE("an injected I/O error fails one operation, which changes nothing") {
+TEST_CASE("an injected I/O error fails one operation and leaves the file unchanged") {
   SimulatedFile file = file_of("a");
   file.fail(SimulatedFile::Failing::kWrite);
   CHECK_FALSE(file.write(0, "X").ok());
@@ -125,7 +125,7 @@ TEST_CASE("unaligned writes are torn at sector boundaries") {
   }
 }
 
-TEST_CASE("between lose_power() and crash(), a sync has no effect") {
+TEST_CASE("a sync has no effect after the power is lost") {
   std::set<char> seen;
   for (std::uint64_t seed = 0; seed < 50; ++seed) {
     Random random(seed);

@@ -34,13 +34,13 @@ struct QueuedLock {
 };
 
 TEST_CASE_FIXTURE(QueuedLock, "an expired lock must go to the first waiter, with a larger number") {
-  SUBCASE("granting the lock to the first waiter is accepted") {
+  SUBCASE("an expired lock may be granted to the first waiter") {
     CHECK_NOTHROW(sweep(5'000, "bob", 8));
   }
-  SUBCASE("granting the lock before it expires is a violation") {
+  SUBCASE("granting a lock that is still held is a violation") {
     CHECK_THROWS_AS(sweep(4'999, "bob", 8), Violation);
   }
-  SUBCASE("granting the lock to the second waiter is a violation") {
+  SUBCASE("skipping the first waiter in the queue is a violation") {
     CHECK_THROWS_AS(sweep(5'000, "cy", 8), Violation);
   }
   SUBCASE("reusing the previous lock number is a violation") {
@@ -83,11 +83,11 @@ TEST_CASE_FIXTURE(LockHistory, "the answer to a lock request must match its log 
 
 TEST_CASE_FIXTURE(LockHistory, "a refused lock request must not be in the log") {
   audit.sent(take);
-  SUBCASE("the request is committed, and then refused") {
+  SUBCASE("refusing a request that is already committed is a violation") {
     commit(take);
     CHECK_THROWS_AS(audit.not_done(take), Violation);
   }
-  SUBCASE("the request is refused, and then committed") {
+  SUBCASE("committing a request that was already refused is a violation") {
     audit.not_done(take);
     CHECK_THROWS_AS(commit(take), Violation);
   }
@@ -103,7 +103,7 @@ TEST_CASE_FIXTURE(LockHistory, "a lock read must see every entry committed befor
   CHECK_THROWS_AS(audit.answered(lock::List{}, 2, {Verdict::kDone, {}, false, 2}), Violation);
 }
 
-TEST_CASE("a lock entry is a violation if the log format predates locks") {
+TEST_CASE("a log in a format without locks must not contain lock entries") {
   LockHistory history(raft::kOldestLogFormat);
   history.audit.sent(history.take);
   CHECK_THROWS_AS(history.commit(history.take), Violation);

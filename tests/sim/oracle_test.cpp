@@ -98,7 +98,7 @@ TEST_CASE_FIXTURE(Fixture, "index and term identify an entry and the whole log b
   CHECK_NOTHROW(oracle.saving_entry(1, chain, entry(2, 2, "a")));
   CHECK_THROWS_AS(oracle.saving_entry(1, chain, entry(2, 2, "b")), Violation);
   CHECK_NOTHROW(oracle.saving_entry(1, chain, entry(2, 3, "b")));
-  // Saving a known entry after a different log prefix is a violation.
+  // Two logs that contain the same entry must also have the same entries before it.
   CHECK_THROWS_AS(oracle.saving_entry(2, chain + 1, entry(2, 3, "b")), Violation);
   // The oracle also remembers entries of older terms.
   CHECK_THROWS_AS(oracle.saving_entry(2, chain, entry(2, 2, "c")), Violation);
@@ -118,11 +118,11 @@ TEST_CASE_FIXTURE(Fixture, "a node uses the newest configuration on its disk") {
   raft::Restored from = restored(0);
   CHECK_NOTHROW(start(0, from));
   oracle.stopped(0);
-  SUBCASE("using the previous configuration is a violation") {
+  SUBCASE("starting with an outdated configuration is a violation") {
     from.configurations.pop_back();
     CHECK_THROWS_AS(start(0, from), Violation);
   }
-  SUBCASE("using a different configuration is a violation") {
+  SUBCASE("starting with other members than those on disk is a violation") {
     from.configurations.back().configuration = first;
     CHECK_THROWS_AS(start(0, from), Violation);
   }
@@ -172,7 +172,7 @@ TEST_CASE_FIXTURE(Fixture, "a vote or an acknowledgment must not be sent before 
   SUBCASE("a message carries a new term only after the term is durable") {
     CHECK_THROWS_AS(sent(raft::HeartbeatResponse{raft::Term(2), 1}), Violation);
   }
-  SUBCASE("sending in the name of another member is a violation") {
+  SUBCASE("a message with a forged sender is a violation") {
     const raft::Envelope forged{member(1), member(2), raft::HeartbeatResponse{raft::Term(1), 1}};
     CHECK_THROWS_AS(oracle.sent(0, forged), Violation);
   }

@@ -85,7 +85,7 @@ TEST_CASE("the permanent loss of a majority is a violation") {
   CHECK_THROWS_AS(simulation.run(), Violation);
 }
 
-TEST_CASE("a third of the runs have three to eight related faults") {
+TEST_CASE("a third of the runs enable only three to eight kinds of faults") {
   unsigned few = 0;
   for (std::uint64_t seed = 1; seed <= 3'000; ++seed) {
     const FaultSet faults = draw_plan(seed).faults;
@@ -97,7 +97,7 @@ TEST_CASE("a third of the runs have three to eight related faults") {
   CHECK(few < 1'200);
 }
 
-TEST_CASE("a fault can last longer than the time limit of any check") {
+TEST_CASE("the longest fault outlasts the time limits of the checks") {
   for (std::uint64_t seed = 1; seed <= 1'000; ++seed) {
     const Plan plan = draw_plan(seed);
     const Knobs knobs = draw_knobs(plan);
@@ -180,7 +180,7 @@ TEST_CASE("a member without a running process is a violation") {
   CHECK_THROWS_AS(simulation.run(), Violation);
 }
 
-TEST_CASE("pending removals limit which disks the simulator may destroy") {
+TEST_CASE("the simulator does not destroy a disk that a pending removal makes essential") {
   Simulation simulation(calm_plan(5, 1));
   simulation.run_for(3'000'000);
   Process& replaced = simulation.process(4);
@@ -212,7 +212,7 @@ TEST_CASE("the recovery check detects wrong sequence numbers on a disk") {
 
 // --- Processes that die, and connections that break ----------------------------------------------
 
-TEST_CASE("a leader survives broken connections, and is replaced immediately when it dies") {
+TEST_CASE("a leader's death triggers an immediate election, but a broken connection does not") {
   Simulation simulation(calm_plan(3, 1));
   const auto serves = [&] {
     return simulation.leader() != nullptr && simulation.leader()->replica().node().ready_to_serve();
@@ -258,7 +258,7 @@ Statistics with_dying_leaders(unsigned drain_permille) {
 
 }  // namespace
 
-TEST_CASE("frames sent by a dead process still arrive unless its connections are reset") {
+TEST_CASE("frames in transit may still arrive after their sender has died") {
   const Statistics drained = with_dying_leaders(1'000);
   CHECK(drained.drained > 0);
   CHECK(drained.after_death > 0);
@@ -321,7 +321,7 @@ TEST_CASE("a node with a corrupt journal rejoins with an empty disk") {
   CHECK(simulation->statistics.joins == 1);
 }
 
-TEST_CASE("rejecting an intact journal or accepting a corrupt one is a violation") {
+TEST_CASE("a node must reject its journal if and only if the journal is corrupt") {
   CHECK_THROWS_AS(crashed([](DurableState& durable) {
                     durable.rot(kFileHeader, 3);
                     durable.rotten = false;

@@ -55,7 +55,7 @@ TEST_CASE("a parsed scenario is written back unchanged") {
 
 TEST_CASE("a 1 MiB entry survives restarts, replication and snapshots") {
   std::string commands = "cluster voters=3\nelect 1\ncrash 3\n";
-  for (int i = 0; i < 4'096; ++i) {  // the first request gets its own entry, all others share one
+  for (int i = 0; i < 4'096; ++i) {  // all requests but the first are batched into one entry
     const std::string number = std::to_string(i);
     commands +=
         "begin t" + number + " take " + std::string(250 - number.size(), 'x') + number + " at=1\n";
@@ -69,8 +69,9 @@ TEST_CASE("a 1 MiB entry survives restarts, replication and snapshots") {
 }
 
 TEST_CASE("errors in a scenario name the line and the reason") {
-  CHECK(error_of("\n----\n") == "line 2: ---- without a command before it");
-  CHECK(error_of("\nrun 1s\n----\n") == "line 2: no output follows the ---- of this block");
+  CHECK(error_of("\n----\n") == "line 2: a \"----\" line must follow a command");
+  CHECK(error_of("\nrun 1s\n----\n") ==
+        "line 2: the expected output is missing after the \"----\" line");
   const std::string one = "cluster voters=1\n";
   CHECK(error_of(one + "jump 1\n") == "line 2: unknown command \"jump\"");
   CHECK(error_of(one + "run 5\n") ==

@@ -57,7 +57,7 @@ def run(executable, *arguments):
 
 
 def check_lint(files, document, usage):
-    """Checks that faults() detects errors."""
+    """Checks that mistakes in the scenarios or in their documentation are detected."""
     first = sorted(files)[0]
     fewer = {name: text for name, text in files.items() if name != first}
     assert faults(fewer, document, usage), "a missing scenario is not detected"

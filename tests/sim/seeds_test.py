@@ -29,7 +29,7 @@ def fresh(executable, count, minutes, after, *options):
     print(ran.stdout, flush=True)
     if ran.returncode == 0:
         runs = int(re.search(r"^runs (\d+) ", ran.stdout, re.M).group(1))
-        few = int(re.search(r"\((\d+) of them with fewer than 2000\)", ran.stdout).group(1))
+        few = int(re.search(r"\((\d+) with under 2000 operations\)", ran.stdout).group(1))
         assert few <= 1 + runs // 100, f"{few} of {runs} runs had too few operations"
     return ran.returncode
 

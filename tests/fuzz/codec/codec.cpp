@@ -14,7 +14,7 @@
 namespace ticketd::net {
 namespace {
 
-/// Returns the version if it is supported, otherwise the newest one.
+/// Returns `version` if it is supported, otherwise the newest supported version.
 std::uint8_t supported(std::uint8_t version) {
   const bool known = version >= kOldestProtocolVersion && version <= kProtocolVersion;
   return known ? version : kProtocolVersion;
@@ -27,7 +27,7 @@ void read(std::uint8_t version, FrameType type, std::string_view payload) {
     return;
   }
   ENSURE(type_of(*frame) == type);
-  // Encoding an accepted frame again must not change its content.
+  // An accepted frame must survive a round trip through the encoder and the decoder.
   std::string written;
   encode(*frame, written, version);
   const std::string_view bytes(written);

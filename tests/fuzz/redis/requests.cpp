@@ -217,8 +217,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto whole = read_in_pieces(bytes, 0, 0);
   ENSURE(read_in_pieces(bytes, 1, 0) == whole);
   ENSURE(read_in_pieces(bytes, 2 + data[0], 0) == whole);
-  // The result must be the same if identical requests are consumed together: all at once, in pairs,
-  // or in pairs with the input split into pieces.
+  // Consuming several identical requests in one step must not change the result.
   ENSURE(read_in_pieces(bytes, 0, bytes.size()) == whole);
   ENSURE(read_in_pieces(bytes, 0, 2) == whole);
   ENSURE(read_in_pieces(bytes, 2 + data[0], 2) == whole);
