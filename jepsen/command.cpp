@@ -125,8 +125,8 @@ int run_cross_check(const Arguments& arguments) {
   const auto began = SteadyClock::now();
   const CrossCheck result = cross_check(arguments.seed, arguments.sequences);
   std::printf(
-      "%llu random histories from seed %llu: %llu valid, %llu violated, %llu of them left to"
-      " the general checker; %.0f per second\n",
+      "%llu random histories from seed %llu: %llu valid, %llu violated; %llu needed the"
+      " general checker; %.0f histories per second\n",
       static_cast<unsigned long long>(result.sequences),
       static_cast<unsigned long long>(arguments.seed),
       static_cast<unsigned long long>(result.valid),
@@ -341,12 +341,12 @@ int execute_run(RunArguments& arguments) {
 void describe_run(CLI::App& command, RunArguments& arguments) {
   command.add_option(
       "--nemesis", arguments.nemeses,
-      "Faults to inject, separated by commas, or all, or none (default kill,pause,partition; on "
-      "the loopback kill,pause): " +
+      "Faults to inject, separated by commas; also accepts all or none. The default is "
+      "kill,pause,partition, or kill,pause with --network loopback. Available faults: " +
           nemesis_names());
   command.add_flag("--in-turn", arguments.options.in_turn,
-                   "Inject the faults in the given order instead of at random, and each at least "
-                   "once, even if that takes longer than --time");
+                   "Inject the faults in the given order instead of at random. Runs past --time if "
+                   "necessary, until each fault has been injected");
   command.add_option(
       "--workload", arguments.workloads,
       std::string("Workloads, separated by commas (default all: ") + kAllWorkloads + ")");
@@ -376,7 +376,7 @@ void describe_run(CLI::App& command, RunArguments& arguments) {
                      "hosts (default) runs each node on its own virtual host; loopback runs all "
                      "nodes on the loopback interface, without network faults");
   command.add_flag("--tls", arguments.options.tls,
-                   "Members have a cluster key, and clients use TLS; requires openssl");
+                   "Use TLS between nodes and for clients (requires openssl)");
   command.add_flag("--access", arguments.options.access,
                    "Nodes have an access file, and clients use a token");
   command.add_option("--ticketd", arguments.options.program,

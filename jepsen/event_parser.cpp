@@ -136,7 +136,7 @@ Event composed(const Scanner& in, Fields& fields) {
   event.process = *fields.process;
   event.type = *fields.type;
   if (event.process == kNemesis) {
-    require(in, event.type == EventType::kInfo, "events of the nemesis must have the :type :info");
+    require(in, event.type == EventType::kInfo, "the :type of a fault must be :info");
     require(in, !fields.pair, "the value of a fault must be a string");
     event.function = Function::kFault;
     event.fault = fields.function;

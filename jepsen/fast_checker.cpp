@@ -22,7 +22,7 @@ struct Placed {
   bool read() const { return begin == end; }
 };
 
-/// Orders requests by number. A read that returned n comes after the take that issued n. Reads of
+/// Orders requests by number. A read that returned n comes after the request that took n. Reads of
 /// the same number are sorted by invocation, so that their order agrees with real time.
 bool precedes(const Placed& a, const Placed& b) {
   if (a.end != b.end) return a.end < b.end;
@@ -98,7 +98,8 @@ class Check {
     if (before == nullptr) {
       found("the sequence starts at " + std::to_string(start_), {here.operation});
     } else if (before->read()) {
-      found("a read returned a number inside a range", {before->operation, here.operation});
+      found("a read returned a number from inside a range that was issued atomically",
+            {before->operation, here.operation});
     } else {
       found(numbers(std::max(here.begin, before->begin), reached) + " issued twice",
             {before->operation, here.operation});
@@ -111,7 +112,7 @@ class Check {
     const Placed* latest = nullptr;
     for (const Placed& here : placed_) {
       if (latest != nullptr && latest->invoked_ns > here.returned_ns) {
-        found("a request got a lower number than one that had returned before it began",
+        found("request A returned before request B began, but B got a lower number",
               {latest->operation, here.operation});
       }
       if (latest == nullptr || here.invoked_ns > latest->invoked_ns) latest = &here;
@@ -132,15 +133,15 @@ class Check {
       const std::uint64_t missing = gap.end - gap.begin;
       if (missing % unknown_count_ != 0) {
         found(numbers(gap.begin, gap.end) +
-                  " skipped, but the size of this gap is not a multiple of " +
-                  std::to_string(unknown_count_) + ", the size of all unknown requests",
+                  " skipped, and unanswered requests cannot fill this gap: each of them takes " +
+                  std::to_string(unknown_count_) + " numbers",
               {placed_[gap.above].operation});
       }
       units += missing / unknown_count_;  // cannot overflow, because gaps do not overlap
     }
     if (units > unknown_.size()) {
       found("filling the gaps (first gap: " + numbers(gaps_.front().begin, gaps_.front().end) +
-                ") needs " + std::to_string(units) + " unknown requests of size " +
+                ") needs " + std::to_string(units) + " unanswered requests of size " +
                 std::to_string(unknown_count_) + ", but the history has only " +
                 std::to_string(unknown_.size()),
             {placed_[gaps_.front().above].operation});
@@ -165,8 +166,8 @@ class Check {
       for (std::uint64_t unit = gap.begin; unit < gap.end; unit += unknown_count_, ++next) {
         if (unknown_[next].invoked_ns <= first_above.returned_ns) continue;
         found(numbers(unit, unit + unknown_count_) +
-                  " skipped: the only unknown requests left to fill this gap were invoked after a"
-                  " higher number was returned",
+                  " skipped, and no unanswered request can fill this gap: the remaining ones were"
+                  " invoked after a higher number was returned",
               {unknown_[next].operation, first_above.operation});
         return;
       }

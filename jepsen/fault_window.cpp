@@ -91,12 +91,12 @@ std::optional<std::string> slow_recovery(const std::vector<FaultWindow>& windows
   if (std::isinf(p99_ms)) {
     std::snprintf(text, sizeof text, "service never recovered");
   } else {
-    std::snprintf(text, sizeof text, "service recovered %.0f ms after healing (p99 of %zu)", p99_ms,
+    std::snprintf(text, sizeof text, "service took %.0f ms to recover (p99 of %zu faults)", p99_ms,
                   recoveries.size());
   }
   std::string result = text;
   std::snprintf(text, sizeof text,
-                "; the limit is %.0f ms, two election timeouts; slowest: ", allowed_ms);
+                "; the limit is %.0f ms (two election timeouts); slowest: ", allowed_ms);
   result += text + worst.fault + " of " + worst.what + " at ";
   std::snprintf(text, sizeof text, "%.3f s", static_cast<double>(worst.begin_ns) / 1e9);
   return result + text;

@@ -11,8 +11,8 @@
 
 namespace ticketd::jepsen {
 
-/// Each fault records four events, such as begin-kill, kill, healed-kill and end-kill. The event
-/// without a prefix says what the fault affected.
+/// Prefixes of event names. For example, the fault "kill" records the events begin-kill, kill,
+/// healed-kill and end-kill. The plain "kill" event says what the fault affected.
 inline constexpr std::string_view kBeginFault = "begin-", kHealedFault = "healed-",
                                   kEndFault = "end-";
 

@@ -68,10 +68,10 @@ class Search {
   }
 
   Finding explain(Decision decision) const {
-    const std::string where = "the best attempt placed " + std::to_string(best_count_) + " of " +
-                              std::to_string(known_.size()) + " known requests, up to number " +
+    const std::string where = "the search could order " + std::to_string(best_count_) + " of " +
+                              std::to_string(known_.size()) + " answered requests, up to number " +
                               std::to_string(best_number_) +
-                              "; none of these requests can come next";
+                              "; none of the requests below can come next";
     if (decision == Decision::kUndecided) {
       return {"undecided after " + std::to_string(states_at_end_) + " states: " + where,
               best_left_};
@@ -80,8 +80,8 @@ class Search {
   }
 
  private:
-  /// One state on the search path. `by` is the step that led to it. `first` and `next` are indices
-  /// in steps_: the state's first possible step, and its first untried step.
+  /// One state on the search path, reached by the step `by`. The state's possible next steps start
+  /// at steps_[first], and steps_[next] is the first one that has not been tried.
   struct Frame {
     Step by;
     std::size_t first, next;
@@ -115,8 +115,8 @@ class Search {
     if (!path_.empty()) undo(left.by);
   }
 
-  /// Appends the possible next steps to steps_. Returns the index in known_ of the first request
-  /// that was invoked too late to come next. That request and all later ones are still unplaced.
+  /// Appends the possible next steps to steps_. Returns the index in known_ at which the candidates
+  /// end. The requests from that index on are all unplaced, and were invoked too late to come next.
   std::size_t list_steps() {
     const std::size_t first = steps_.size();
     std::int64_t first_return_ns = kNever;

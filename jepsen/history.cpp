@@ -79,8 +79,8 @@ Status HistoryBuilder::invoke(const Event& event) {
   if (current.operation_plus_one != 0) {
     const Operation& last = history_.operations[current.operation_plus_one - 1];
     return Error{"process " + std::to_string(event.process) +
-                 " starts an operation, but the one on line " + std::to_string(last.line) +
-                 " has not completed"};
+                 " starts a new operation before completing its operation on line " +
+                 std::to_string(last.line)};
   }
   current.operation_plus_one = history_.operations.size() + 1;
   Operation operation;

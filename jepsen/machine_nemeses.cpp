@@ -221,8 +221,8 @@ Status recover_failing(FaultContext& context, std::vector<std::string>& failures
     NodeShim& node_shim = *cluster.shim(node);
     const bool low_durability = context.low_durability.erase(node) > 0;
     if (node_shim.failed() == failed_before) {
-      // Restore the node's usual durability. Otherwise the next fault could make the node lose more
-      // data than is allowed.
+      // Restore the node's usual durability. With low durability, a later power cut could lose
+      // acknowledged writes.
       if (low_durability && stop_cleanly(context, node)) {
         if (Status started = cluster.start(node); !started.ok()) return started;
       }

@@ -295,8 +295,8 @@ bool needs_only_restart(const FaultContext& context, std::uint32_t node) {
          !context.failing.contains(node) && !context.deleted.contains(node);
 }
 
-/// Rejoins the nodes whose files were deleted. Adds a failure if such a node kept running after the
-/// deletion, or exited for another reason.
+/// Lets the nodes whose files were deleted join again. Each such node must have noticed the
+/// deletion and exited. Adds a failure if it did not.
 Status replace_deleted(FaultContext& context, std::vector<std::string>& failures) {
   constexpr std::chrono::seconds kExitTimeout(10);
   Cluster& cluster = context.cluster;

@@ -39,8 +39,8 @@ struct FaultContext {
   /// Nodes whose logging blocks, because the log is a full pipe. The descriptor keeps that pipe
   /// open.
   std::map<std::uint32_t, Descriptor> stalled_logs = {};
-  /// Maps each node that leave_behind() killed to a log index that the other nodes have compacted.
-  /// The node needs a snapshot to get past that index.
+  /// The nodes that leave_behind() killed, each with a log index that the other nodes have
+  /// compacted. The killed node can get past that index only by installing a snapshot.
   std::map<std::uint32_t, std::uint64_t> left_behind = {};
   /// Failures that were noticed during a fault. heal() returns them.
   std::vector<std::string> failures = {};

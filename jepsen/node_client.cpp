@@ -27,9 +27,10 @@ struct NodeClient::Attempt {
   int redirects = 0;
   /// Number of requests whose reply was reported.
   std::size_t reported_count = 0;
-  /// Unreported replies to requests that had no effect because they were redirected or invalid.
+  /// Replies that are held back, because their requests may be sent again. These requests were
+  /// redirected or invalid, so they had no effect.
   std::vector<Reply> unchanged;
-  /// Target of the first redirect among the unreported replies. Empty if none is a redirect.
+  /// Target of the first redirect among the held-back replies, or empty if there is no redirect.
   std::string redirect;
 };
 

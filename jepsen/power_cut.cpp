@@ -32,8 +32,7 @@ template <class Value>
 struct OldValue {
   std::uint64_t until;
   Value value;
-  /// True if the sync after this value was overwritten failed. Later syncs do not make the new
-  /// value durable.
+  /// True if the new value was written but its sync failed. Later syncs do not make it durable.
   bool sync_failed = false;
 };
 

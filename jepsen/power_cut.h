@@ -16,8 +16,8 @@ struct Lost {
   std::uint64_t sectors = 0, sectors_at_risk = 0;
   /// Number of files whose size was reverted.
   std::uint64_t sizes = 0;
-  /// Number of directory changes (creating, renaming or removing a file) that were undone, and
-  /// number of directory changes that were at risk.
+  /// Number of directory changes that were undone, and number that could have been undone. A
+  /// directory change creates, renames or removes a file.
   std::uint64_t names = 0, names_at_risk = 0;
 
   bool operator==(const Lost&) const = default;

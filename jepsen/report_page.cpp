@@ -65,8 +65,8 @@ std::string verdict_box(const Verdict& verdict, const RunFacts& facts) {
     result += "<li>" + escaped_html(failure) + "</li>";
   }
   if (facts.failures.empty()) {
-    result += facts.parameters.empty() ? "<li>Recovery, replicas and nodes: not recorded</li>"
-                                       : "<li>Recovery, replicas and nodes: no failures</li>";
+    result += facts.parameters.empty() ? "<li>Recovery, replica and node checks: not recorded</li>"
+                                       : "<li>Recovery, replica and node checks: no failures</li>";
   }
   return result + "</ul></div>\n";
 }

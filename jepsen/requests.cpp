@@ -49,9 +49,9 @@ class Grouping {
 
  private:
   struct Key {
-    /// 1 + the index of the first operation with this idempotency key, or 0 if there is none yet.
+    /// Index of the first operation with this idempotency key, plus one. 0 if there is none yet.
     std::uint32_t operation_plus_one = 0;
-    /// 1 + the index of the key's request within its sequence, or 0 if there is none yet.
+    /// Index of this key's request within its sequence, plus one. 0 if there is none yet.
     std::uint32_t request_plus_one = 0;
   };
 

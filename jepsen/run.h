@@ -67,8 +67,8 @@ struct RunResult {
   }
 };
 
-/// Prints a progress line every second. Returns an error if the run could not be completed. Call
-/// this on the main thread, before starting any other.
+/// Performs a run, and prints a progress line every second. Returns an error if the run could not
+/// be completed. Call this on the main thread, before starting other threads.
 Result<RunResult> run(const RunOptions& options);
 
 }  // namespace ticketd::jepsen

@@ -23,7 +23,7 @@ using std::chrono::milliseconds;
 // kInstallTimeout is long because the leader waits 20 s before resending a snapshot chunk if the
 // receiver's disk was full.
 constexpr std::chrono::seconds kCompactTimeout(120), kInstallTimeout(60);
-constexpr const char *kExited = "exited by itself", *kNoSnapshot = "receives no snapshot";
+constexpr const char *kExited = "exited by itself", *kNoSnapshot = "did not receive a snapshot";
 
 constexpr int kPipelines = 20;
 constexpr std::size_t kRequests = 1000, kNames = 100, kNameBytes = 200;
@@ -100,7 +100,7 @@ SnapshotFiles snapshot_files(const Cluster& cluster, std::uint32_t node) {
 }
 
 /// Waits until the node receives a snapshot. Returns false if none arrives, or if the node exits.
-/// `left` are the snapshot files that existed before the node started.
+/// `left` lists leftover snapshot files from before the node started.
 bool wait_snapshot(Cluster& cluster, std::uint32_t node, const SnapshotFiles& left) {
   constexpr std::chrono::seconds kStartTimeout(5);
   const auto deadline = Cluster::Clock::now() + kStartTimeout;
@@ -172,8 +172,8 @@ void check_left_behind(FaultContext& context, std::vector<std::string>& failures
     bool installed = false;
     while (!installed && Cluster::Clock::now() < deadline) {
       const auto answer = context.cluster.status(node);
-      // The node's own log ended at or before `last`. If its compacted index is now higher, it must
-      // have installed a snapshot.
+      // The node's log ended at or before index `last` when it was killed. So a higher compacted
+      // index means that it has installed a snapshot.
       installed = answer && answer->compacted_index > last;
     }
     if (!installed) {

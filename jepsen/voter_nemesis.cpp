@@ -13,8 +13,8 @@ using std::chrono::milliseconds;
 
 struct Halves {
   std::uint32_t voter;
-  /// The two halves of the cluster. The `early` nodes campaign first, because the `late` nodes are
-  /// held up by hanging disks.
+  /// The two halves of the cluster. The `early` nodes campaign first. The `late` nodes campaign
+  /// later, because the harness makes their disks hang.
   Nodes early, late;
 };
 
@@ -78,8 +78,8 @@ void start_late_candidates(FaultContext& context, const Halves& parts) {
   links.wait_for_packet(parts.voter, accepts_connection, context.election_timeout);
   std::this_thread::sleep_for(context.election_timeout / 40);
   for (const std::uint32_t node : parts.late) context.cluster.shim(node)->heal();
-  // Give the voter time to cast a second vote, which would be a bug. Then restore the links from
-  // `early`, before the leader in that half steps down for lack of a majority.
+  // Give the voter time to cast a second vote, which would be a bug. Do not wait long: the leader
+  // of the `early` half steps down unless its links to the voter are restored soon.
   links.wait_for_packet(parts.voter, grants_vote, context.election_timeout / 3);
   set_links(context, parts.early, parts.voter, {});
 }

@@ -105,8 +105,8 @@ class Workload::Client {
     wait_then([this] { next(); });
   }
 
-  /// Retries a request of unknown outcome, or ends the client if no such request is left. Call this
-  /// while no request is pending.
+  /// Retries one request whose outcome is unknown. If none is left, the client is finished. Call
+  /// this while no request is pending.
   void resolve() {
     if (all_.unresolved_.empty() || Clock::now() >= all_.resolve_until_) {
       if (--all_.busy_ == 0) all_.finished_.set_value(all_.unresolved_.size());
@@ -176,7 +176,7 @@ class Workload::Client {
     all_.recorder_.report(completion);
     all_.count(completion.type);
     if (completion.type == EventType::kInfo) processes_[which] = all_.new_process();
-    // If this attempt failed, an earlier one may still have taken effect, so leave `open` as it is.
+    // A failed attempt says nothing about earlier attempts, which may still have taken effect.
     if (completion.type != EventType::kFail) open = completion.type == EventType::kInfo;
     ask_again(asked_[which], open, completion.type);
     return open;

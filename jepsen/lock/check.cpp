@@ -145,8 +145,8 @@ class LockChecker {
     }
   }
 
-  /// Checks that some client gets the lock after the last fault. No time limit is needed, because
-  /// each client takes its lock once more at the end of the run.
+  /// Checks that some client gets the lock after the last fault. A correct run always passes,
+  /// because each client takes its lock once more at the end.
   void check_service(const std::vector<std::uint32_t>& steps) {
     const std::int64_t calm_ns = history_.faults.empty() ? 0 : history_.faults.back().time_ns;
     const bool served = std::ranges::any_of(steps, [&](std::uint32_t at) {
@@ -160,8 +160,8 @@ class LockChecker {
   const tree::FaultTimes& clock_faults_;
   Verdict& verdict_;
   std::map<std::int64_t, Hold> holds_;
-  /// For each n, the first step which shows that all fencing numbers below n are outdated. The
-  /// larger n is, the later the step.
+  /// Maps n to the first step that proves that all fencing numbers below n are outdated. Larger
+  /// keys map to later steps.
   std::map<std::int64_t, std::uint32_t> outdated_;
 };
 
@@ -192,8 +192,8 @@ Verdict check(const History& history) {
     if (was_not_done(step)) ++verdict.failed;
     if (step.type == EventType::kInfo) ++verdict.unknown;
   }
-  // An "unsupported" answer may come from a joining node that does not know the log format yet. So
-  // skip the checks only if, in addition, no lock was ever granted.
+  // Skip the checks only if a node answered "unsupported" and no lock was ever granted. That answer
+  // alone proves nothing, because a joining node gives it until it learns the log format.
   verdict.is_supported =
       std::ranges::any_of(history.steps, confirms) ||
       std::ranges::none_of(history.steps, [](const Step& s) { return s.error == kUnsupported; });

@@ -114,8 +114,8 @@ class Workload::Client {
   Step ask(Function function, std::int64_t number) {
     const bool waits = function == Function::kTake && random_.chance(3, 4);
     const milliseconds wait(waits ? random_.between(50, 3000) : 0);
-    // If the timeout is short, the client may give up and send its next request while this one is
-    // still in flight.
+    // Vary the timeout, so that the client sometimes gives up and sends its next request while this
+    // one is still in flight.
     const milliseconds timeout(random_.between(200, 3000));
     Step step = make_step(function, number);
     step.type = EventType::kInvoke;

@@ -129,7 +129,7 @@ int posix_fallocate(int descriptor, off_t offset, off_t size) {
   return ::syscall(SYS_fallocate, descriptor, 0, offset, size) == 0 ? 0 : errno;
 }
 
-/// The kernel guarantees no durability here, so a power cut may still lose the data.
+/// sync_file_range() does not guarantee durability, so the shim does not count it as a sync.
 int sync_file_range(int descriptor, off_t offset, off_t size, unsigned flags) {
   return static_cast<int>(::syscall(SYS_sync_file_range, descriptor, offset, size, flags));
 }

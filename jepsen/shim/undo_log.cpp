@@ -57,7 +57,7 @@ void UndoLog::close() {
 char* UndoLog::reserve(std::uint64_t payload_bytes) {
   const std::uint64_t at = header_->used.load();
   if (at + sizeof(UndoRecord) + padded(payload_bytes) > kLogBytesMax) {
-    give_up("too much unsynced data", "the log is full");
+    give_up("too much unsynced data", "the undo log is full");
   }
   return bytes_of(header_) + at + sizeof(UndoRecord);
 }

@@ -19,7 +19,7 @@ asio::awaitable<bool> ensure_exists(ClientContext& context, Session& session, st
   while (co_await session.ready()) {
     const Step create = request(context, Function::kCreate, path);
     const Step made = co_await session.ask(create);
-    // A refused create also counts as success, because the znode already exists.
+    // If the server refused the create, the znode already exists, which is just as good.
     if (made.type != EventType::kInfo && session.connected()) co_return true;
   }
   co_return false;

@@ -41,7 +41,7 @@ asio::awaitable<void> run_lock_client(ClientContext& context, Resources& resourc
 
 // --- Watches: one client writes, the others keep copies ------------------------------------------
 inline constexpr std::uint32_t kCopyClients = 3;
-/// Tells the clients that copy the subtree when the client that changes it has finished.
+/// Lets the copying clients see whether the writing client has finished.
 struct WriterState {
   bool finished = false;
 };
@@ -51,8 +51,8 @@ asio::awaitable<void> run_copy_client(ClientContext& context, const WriterState&
 // --- Sessions: clients that create ephemeral nodes, and then close their session or leave --------
 inline constexpr std::uint32_t kSessionClients = 4;
 asio::awaitable<void> run_session_client(ClientContext& context);
-/// Repeatedly lists the ephemeral znodes of the sessions workload. Stops once the run has ended and
-/// all these znodes are gone.
+/// Repeatedly lists the ephemeral znodes that the session clients create. Stops once the run has
+/// ended and all these znodes are gone.
 asio::awaitable<void> run_session_observer(ClientContext& context);
 
 }  // namespace ticketd::jepsen::tree

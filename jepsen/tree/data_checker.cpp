@@ -48,8 +48,8 @@ class Contents {
     }
   }
 
-  /// Checks for znode versions that no client observed. Each one needs its own unanswered write
-  /// that could have produced it. Writes with the earliest deadline are matched first.
+  /// Checks that a write accounts for each znode version that no client observed. Each such version
+  /// is matched with a different unanswered write, earliest deadline first.
   void check_versions() {
     for (const auto& [path, all] : versions_) {
       const std::vector<std::uint32_t> lost = unseen_writes(path);
@@ -70,7 +70,7 @@ class Contents {
         const std::int64_t after = same ? all[at - 1].zxid : all[at].created;
         latest.erase(latest.begin(), latest.upper_bound(after));
         for (; missing > 0 && !latest.empty(); --missing) latest.erase(latest.begin());
-        if (missing > 0) find("no write explains a znode's version", {all[at].step});
+        if (missing > 0) find("a znode has more versions than writes", {all[at].step});
       }
     }
   }
@@ -86,7 +86,7 @@ class Contents {
       const bool reads = step.function == Function::kGet || step.function == Function::kExists;
       if (reads && step.type == EventType::kOk) {
         const auto [now, next] = around(step.path, step.modified);
-        if (next && next->zxid <= step.zxid) find("a read returned an old state", {next->step, at});
+        if (next && next->zxid <= step.zxid) find("a read returned stale data", {next->step, at});
       }
       if (step.error == kBadVersion && step.expected != kNone) {
         const auto [now, next] = around(step.path, step.zxid);

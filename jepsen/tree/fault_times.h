@@ -13,8 +13,8 @@ namespace ticketd::jepsen::tree {
 class FaultTimes {
  public:
   enum class Which {
-    /// All faults, and all periods of a second or more in which no write or sync succeeded. A busy
-    /// machine can cause such periods as well.
+    /// All faults. A period of a second or more without a successful write or sync also counts as a
+    /// fault, because the machine may have been overloaded.
     kAll,
     /// Faults that can make a client rely on an expired session although ticketd works correctly:
     /// clocks that drift or jump, and links that delay answers to clients. For example, a leader

@@ -63,7 +63,8 @@ class Presences {
     if (owned) nodes_of_[step.session].emplace_back(step.path, step.created);
   }
 
-  /// Extends the Presence of each of a session's znodes up to the session's last answer.
+  /// Records that the session's ephemeral znodes must have existed until its last answer, or
+  /// until a client asked to delete them.
   void extend(std::int64_t session, const std::vector<std::uint32_t>& answers) {
     const auto nodes = nodes_of_.find(session);
     if (nodes == nodes_of_.end()) return;
@@ -117,8 +118,8 @@ void check_presence(const History& history, std::vector<Finding>& findings) {
     std::vector<Observation>& here = observations[folder];
     std::ranges::sort(here, {}, &Observation::zxid);
     std::ranges::sort(nodes, {}, &Presence::created);
-    // The znodes that must exist at the current observation, keyed by the last zxid at which each
-    // was seen.
+    // The znodes that must exist at the current observation. The key is the last zxid at which the
+    // znode is known to exist.
     std::multimap<std::int64_t, const Presence*> there;
     auto next = nodes.begin();
     for (const Observation& observation : here) {

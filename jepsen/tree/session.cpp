@@ -122,7 +122,7 @@ void Session::lose_stream(const std::string& why) {
   }
 }
 
-/// Checks the time periodically until the session is over.
+/// Checks for timeouts periodically until the session is over.
 void Session::check_timeouts() {
   clock_.expires_after(kCheckInterval);
   clock_.async_wait([self = shared_from_this(), this](std::error_code /*error*/) {

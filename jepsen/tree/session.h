@@ -142,7 +142,7 @@ class Session : public std::enable_shared_from_this<Session> {
   Stage stage_ = Stage::kConnecting;
   /// Null before the first connection.
   std::shared_ptr<Stream> stream_;
-  /// Never expires. Cancelling it wakes the waiting coroutines.
+  /// A timer that never expires. Canceling it wakes the coroutines that wait on it.
   asio::steady_timer changed_;
   asio::steady_timer clock_;
   /// Counts connections, so that handlers left over from an earlier connection can be ignored.

@@ -11,9 +11,9 @@ namespace ticketd::jepsen::tree {
 namespace {
 
 constexpr std::int64_t kTimeoutNs = std::chrono::nanoseconds(kTimeout).count();
-/// Minimum time that a session must stay alive after its client receives an answer. The leader has
-/// heard from the client shortly before: clients ping every quarter of the session timeout, and a
-/// server answers only if it reached the leader within the last quarter.
+/// Minimum time that a session must stay alive after its client receives an answer. An answer
+/// implies that the leader heard from the client recently. Clients ping every quarter of the
+/// session timeout, and a server answers only if it reached the leader within the last quarter.
 constexpr std::int64_t kAliveNs = kTimeoutNs / 3;
 constexpr std::int64_t kExpiryNs = kTimeoutNs * 3 / 2;
 /// Electing a new leader after a fault takes a while. The new leader then gives each session its
@@ -76,7 +76,7 @@ void check_sessions(const History& history, std::vector<Finding>& findings) {
                               {client.last_answer_step, at}});
         }
         client.session = step.session;
-        client.closes = false;  // the close did not take effect, and never will
+        client.closes = false;  // a close sent before the reconnect can no longer take effect
         break;
       case Function::kExpired:
         if (!client.closes && step.time_ns - client.last_answer_ns < kAliveNs &&

@@ -118,7 +118,7 @@ Result<Step> parse_step(std::string_view line) {
     }
     if (!is_request(step.function) && step.function != Function::kUses &&
         step.type != EventType::kInfo) {
-      in.fail("only requests and uses of a lock may have a :type other than :info");
+      in.fail(":type must be :info, unless :f is a request or :uses");
     }
     return step;
   } catch (const Malformed& malformed) {

@@ -61,8 +61,8 @@ enum class Function : std::uint8_t {
   kUses,      ///< the client uses a resource that rejects outdated fencing tokens
   kReleased,  ///< the client stopped using the lock, or relying on it, at `until`
   // The znodes that a client knows at the end of the run.
-  kCopied,  ///< from watches alone
-  kFound,   ///< from reading all znodes after a sync
+  kCopied,  ///< the znodes that the client learned of through watches
+  kFound,   ///< the znodes that the client read after a sync
 };
 
 constexpr bool is_request(Function function) { return function <= Function::kRelease; }
@@ -70,7 +70,7 @@ constexpr bool is_request(Function function) { return function <= Function::kRel
 /// Marks a missing value. Valid values are never negative.
 inline constexpr std::int64_t kNone = -1;
 
-/// Errors that the checkers use.
+/// Names of the ZooKeeper errors that the checkers look for.
 inline constexpr std::string_view kNoNode = "NoNode", kBadVersion = "BadVersion";
 
 struct Step {
@@ -102,7 +102,8 @@ struct Step {
   std::int64_t until_ns = kNone;
   std::string error;
 
-  // The fields below are not part of the line. They are set when a history is read.
+  // The fields below are not stored in the history file. They are computed when it is read.
+
   /// Time when the request was sent.
   std::int64_t invoked_ns = 0;
   std::uint32_t line = 0;

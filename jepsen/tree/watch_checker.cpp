@@ -82,8 +82,8 @@ class Watcher {
   void on_answer(const Step& answer, std::uint32_t at, std::vector<Finding>& findings) {
     while (!due_.empty() && std::get<0>(*due_.begin()) <= answer.zxid) {
       const auto [due, children, path] = *due_.begin();
-      findings.push_back({"a client sees change " + std::to_string(due) + " of " + path +
-                              ", which it watches, before it is notified",
+      findings.push_back({"a client watches " + path + ", but sees change " + std::to_string(due) +
+                              " before it is notified",
                           {watches_.at({children, path}).step, at}});
       forget(children, path);
     }

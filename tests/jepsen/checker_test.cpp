@@ -156,14 +156,14 @@ TEST_CASE("the checker catches a failed request that took effect") {
   CHECK_VIOLATED(one_by_one().failed(80, 85, 2).took(90, 95, 12), "numbers 10-11 skipped");
 }
 
-TEST_CASE("the checker catches a gap that an unanswered request began too late to fill") {
+TEST_CASE("the checker catches a gap if the unanswered request was sent too late to fill it") {
   CHECK_VIOLATED(Histories().took(0, 1, 0).took(2, 3, 2).unknown(4),
                  "invoked after a higher number");
   CHECK_VALID(Histories().took(0, 1, 0).took(2, 3, 2).unknown(3));
 }
 
 TEST_CASE("the checker catches a gap of 3 numbers that requests for 2 numbers cannot fill") {
-  CHECK_VIOLATED(Histories().unknown(0, 2).unknown(0, 2).took(2, 3, 3), "not a multiple of 2");
+  CHECK_VIOLATED(Histories().unknown(0, 2).unknown(0, 2).took(2, 3, 3), "takes 2 numbers");
 }
 
 TEST_CASE("the checker catches a history with more gaps than unanswered requests") {
@@ -212,8 +212,8 @@ TEST_CASE("requests of different pipelines may take effect in any order") {
                   .took(60, 94, 8)
                   .pipeline(0)
                   .took(0, 92, 5));
-  // A retry repeats the first answer, so its number may be lower than that of an earlier request in
-  // the pipeline.
+  // A retry gets its original number again, which may be lower than the numbers that earlier
+  // requests in the pipeline got.
   CHECK_VALID(Histories().took(0, 1, 0, 0, "k").pipeline(7).took(2, 9, 1).took(3, 9, 0, 0, "k"));
 }
 
@@ -227,7 +227,7 @@ TEST_CASE("a finding of the checker describes the operations involved") {
 
 // --- What must be accepted -----------------------------------------------------------------------
 
-TEST_CASE("a valid history stays valid if an operation takes longer") {
+TEST_CASE("a valid history stays valid if an operation starts earlier and ends later") {
   for (std::size_t victim = 0; victim < 8; ++victim) {
     auto history = one_by_one();
     history[victim].invoked_ns -= 25;
@@ -267,13 +267,13 @@ TEST_CASE("attempts with the same key count as one request that starts at the fi
   CHECK_VALID(Histories().unknown(0, 1, "k").took(1, 2, 1).took(10, 11, 0, 0, "k"));
   CHECK_VIOLATED(Histories().unknown(3, 1, "k").took(1, 2, 1).took(10, 11, 0, 0, "k"),
                  "returned before");
-  // A keyed request counts as finished at its first answer. Retries only repeat that answer.
+  // A request with an idempotency key ends at its first answer. Retries only repeat that answer.
   CHECK_VALID(Histories().took(0, 1, 0, 0, "k").took(2, 3, 1).took(4, 5, 0, 0, "k"));
   CHECK_VIOLATED(Histories().took(2, 3, 0).took(0, 1, 1, 1, "k").took(4, 5, 1, 1, "k"),
                  "returned before");
 }
 
-TEST_CASE("the checker ignores failed attempts when it determines the start of a request") {
+TEST_CASE("a retried request starts at its first attempt that may have taken effect") {
   CHECK_VIOLATED(Histories().failed(0, 1, 1, "k").took(2, 3, 1).took(10, 11, 0, 0, "k"),
                  "returned before");
   CHECK_VALID(Histories()

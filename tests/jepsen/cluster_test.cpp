@@ -1,4 +1,4 @@
-// Real nodes, on virtual hosts and on the loopback.
+// Tests the Cluster class with real nodes, on virtual hosts and on the loopback interface.
 #include "jepsen/cluster.h"
 
 #include <doctest/doctest.h>
@@ -26,7 +26,7 @@ ClusterOptions options_in(const Scratch& scratch) {
   ClusterOptions options;
   options.program = TICKETD_PROGRAM;
   options.directory = scratch.path;
-  // Long enough that load on a slow machine does not depose leaders.
+  // Use a long election timeout, so that load on a slow machine does not cause elections.
   options.options = {"--election-timeout", "1000", "--heartbeat", "100"};
   return options;
 }
@@ -176,7 +176,7 @@ TEST_CASE("a test can recognize a vote in the traffic between real nodes") {
   CHECK(heard);
 }
 
-TEST_CASE("the harness returns the output of a command, and kills a command that takes too long") {
+TEST_CASE("the harness runs a command, and returns its output or kills it on timeout") {
   const Scratch scratch;
   Cluster cluster(options_in(scratch), nullptr);
   const auto version = cluster.command({"--version"}, kTimeout);

@@ -119,7 +119,7 @@ class Command(unittest.TestCase):
                 self.assertEqual(2, run(*arguments)[0])
         self.assertEqual(0, run("--help")[0])
 
-    def test_cross_check_compares_both_checkers_on_random_histories(self):
+    def test_the_cross_check_command_compares_the_two_checkers_on_random_histories(self):
         code, out, _ = run("cross-check", "--histories", 20_000, "--seed", 2)
         self.assertEqual(0, code, out)
         self.assertIn("20000 random histories from seed 2", out)

@@ -77,8 +77,8 @@ TEST_CASE("a recovery that takes longer than two election timeouts is reported")
   const auto slow = slow_recovery(windows, milliseconds(49));
   REQUIRE(slow.has_value());
   CHECK(*slow ==
-        "service recovered 100 ms after healing (p99 of 1); the limit is 98 ms, two election "
-        "timeouts; slowest: kill of node 1 at 0.005 s");
+        "service took 100 ms to recover (p99 of 1 faults); the limit is 98 ms (two election "
+        "timeouts); slowest: kill of node 1 at 0.005 s");
   CHECK_FALSE(slow_recovery({}, milliseconds(1)).has_value());
 }
 

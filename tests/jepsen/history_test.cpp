@@ -161,7 +161,7 @@ TEST_CASE("a malformed history is rejected with its line number") {
   CHECK(error_of(invoke + "{:process 0") ==
         "h:2: the last line is incomplete; the file was truncated");
   CHECK(error_of(invoke + invoke) ==
-        "h:2: process 0 starts an operation, but the one on line 1 has not completed");
+        "h:2: process 0 starts a new operation before completing its operation on line 1");
   CHECK(error_of("\n") == "h:1: byte 1: expected {");
   CHECK(error_of(
             "{:process 1, :type :ok, :f :take, :value [\"s\" {:first 1, :last 1}], :time 5}\n") ==
@@ -176,7 +176,7 @@ TEST_CASE("a malformed history is rejected with its line number") {
         "h:3: process 0 completes an operation that it did not start");
   CHECK(error_of(invoke + info +
                  "{:process 0, :type :invoke, :f :take, :value [\"s\" {}], :time 7}\n") ==
-        "h:3: process 0 starts an operation, but the one on line 1 has not completed");
+        "h:3: process 0 starts a new operation before completing its operation on line 1");
 }
 
 TEST_CASE("malformed lines of a history are rejected") {
@@ -255,7 +255,7 @@ TEST_CASE("a long history can be written to a file and read back") {
           rate(read - written));
 }
 
-TEST_CASE("an error contains the path of the history that cannot be written or read") {
+TEST_CASE("an error is returned if a history file cannot be written or read") {
   HistoryWriter writer("/nowhere/history.edn");
   CHECK(writer.append(Event{}).error().message.find("/nowhere/history.edn") != std::string::npos);
   CHECK(writer.close().error().message.find("cannot create") != std::string::npos);

@@ -69,7 +69,7 @@ TEST_CASE("HTTP answers are interpreted as docs/http-api.md specifies") {
   CHECK_FALSE(unknown.malformed);
 }
 
-TEST_CASE("the answer to an invalid HTTP request is malformed unless it is the expected error") {
+TEST_CASE("the client accepts only the expected error as the answer to an invalid HTTP request") {
   TicketRequest unknown = take();
   unknown.unsupported = true;
   CHECK(request_text(unknown).starts_with("POST /nowhere/seq/s HTTP/1.1\r\n"));

@@ -1,4 +1,4 @@
-// A single link, without a network.
+// Tests the faults of a single simulated link, without a real network.
 #include "jepsen/link.h"
 
 #include <doctest/doctest.h>

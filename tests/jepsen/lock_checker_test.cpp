@@ -68,7 +68,7 @@ void fail(Step& step, std::string_view error) {
 
 // --- Numbers -------------------------------------------------------------------------------------
 
-TEST_CASE("the lock checker accepts holders that take turns, and counts their requests") {
+TEST_CASE("the lock checker accepts clients that hold a lock one after the other") {
   LockHistory history;
   history.take(kAlice, 5, 0);
   history.take(kAlice, 5, 20);  // a retry gets the same number
@@ -94,7 +94,7 @@ TEST_CASE("the lock checker catches a decreasing fencing number, even if clocks 
   CHECK(history.findings() == "fencing numbers do not increase");
 }
 
-TEST_CASE("the lock checker finds a number that is granted again after its release") {
+TEST_CASE("the lock checker catches a fencing number that is granted again after its release") {
   LockHistory history;
   history.take(kBob, 4, 0);
   history.take(kAlice, 5, 3000);
@@ -114,17 +114,23 @@ TEST_CASE("the lock checker catches a fencing number that is granted to two owne
   LockHistory history;
   history.take(kAlice, 5, 0);
   history.take(kBob, 7, 3000);
-  SUBCASE("both owners took the same lock") { history.take(2, 7, 6000); }
-  SUBCASE("the owners took different locks") { history.take(2, 7, 6000).path = "other"; }
+  SUBCASE("two owners must not get the same fencing number for the same lock") {
+    history.take(2, 7, 6000);
+  }
+  SUBCASE("two owners must not get the same fencing number for different locks") {
+    history.take(2, 7, 6000).path = "other";
+  }
   CHECK(history.findings() == "one number has two owners");
 }
 
-TEST_CASE("the lock checker finds a renewal that succeeds after the lock was lost") {
+TEST_CASE("the lock checker catches a renewal that succeeds after the lock was lost") {
   LockHistory history;
   history.take(kAlice, 5, 0);
   history.renew(kAlice, 5, 4000);
-  SUBCASE("another client has taken the lock") { history.take(kBob, 7, 3000); }
-  SUBCASE("an earlier renewal was refused") {
+  SUBCASE("a renewal must not succeed after another client has taken the lock") {
+    history.take(kBob, 7, 3000);
+  }
+  SUBCASE("a renewal must not succeed after an earlier renewal was refused") {
     fail(history.renew(kAlice, 5, 3000), kRefused);
     history.take(kBob, 7, 9000);
   }
@@ -138,10 +144,10 @@ TEST_CASE("the lock checker accepts a release with an outdated number only if it
   history.release(kAlice, 5, 4000);
   std::string expected = "a release succeeds with an outdated number";
   SUBCASE("the first attempt to release with an outdated number must not succeed") {}
-  SUBCASE("an outdated release must not succeed if its first attempt certainly failed") {
+  SUBCASE("retrying a failed release must not succeed once the lock has a new holder") {
     fail(history.release(kAlice, 5, 100), "503");
   }
-  SUBCASE("an outdated release may succeed if its first attempt got no answer") {
+  SUBCASE("retrying an unanswered release may succeed even if the lock has a new holder") {
     history.release(kAlice, 5, 100).type = EventType::kInfo;
     expected = "";
   }
@@ -155,34 +161,36 @@ TEST_CASE("the lock checker counts the time to live from a renewal's send time")
   history.take(kAlice, 5, 0);
   history.renew(kAlice, 5, 1000).time_ns = 2500 * kMs;
   const std::int64_t trusted_ms = 1000 + kTrustTime.count();
-  SUBCASE("a grant to Bob is a violation while Alice may still rely on the lock") {
+  SUBCASE("Bob must not get the lock while Alice may still rely on it") {
     history.take(kBob, 7, trusted_ms - 11);
     CHECK(history.findings() == "two clients hold a lock at the same time");
   }
-  SUBCASE("a grant to Bob is valid once Alice may no longer rely on the lock") {
+  SUBCASE("Bob may get the lock once Alice can no longer rely on it") {
     history.take(kBob, 7, trusted_ms - 10);
     CHECK(history.findings() == "");
   }
 }
 
-TEST_CASE("the lock checker allows two holders only if a clock was wrong since the last renewal") {
+TEST_CASE("the lock checker allows a lock to expire early only after a clock fault") {
   LockHistory history;
   history.take(kAlice, 5, 0);
   history.renew(kAlice, 5, 1000);
   history.take(kBob, 7, 1500);
   std::string expected = "two clients hold a lock at the same time";
-  SUBCASE("slow links do not excuse two holders") { history.fault("slow-links", 1100, 1200); }
-  SUBCASE("a clock fault before the renewal does not excuse two holders") {
+  SUBCASE("a lock must not have two holders even if links are slow") {
+    history.fault("slow-links", 1100, 1200);
+  }
+  SUBCASE("a lock must not have two holders if it was renewed after the clock fault") {
     history.fault("clock-drift", 100, 900);
   }
-  SUBCASE("a clock fault after the renewal excuses two holders") {
+  SUBCASE("a lock may have two holders if a clock was wrong after the last renewal") {
     history.fault("clock-drift", 1100, 1200);
     expected = "";
   }
   CHECK(history.findings() == expected);
 }
 
-TEST_CASE("the lock checker finds a renewal that is refused within the time to live") {
+TEST_CASE("the lock checker catches a renewal that is refused before the lock expires") {
   LockHistory history;
   history.take(kAlice, 5, 0);
   fail(history.renew(kAlice, 5, 500), kRefused);
@@ -190,7 +198,7 @@ TEST_CASE("the lock checker finds a renewal that is refused within the time to l
   CHECK(history.findings() == "a lock is lost before its time to live is over");
 }
 
-TEST_CASE("the lock checker reports a fenced-off write unless the holder had stalled") {
+TEST_CASE("the lock checker catches a resource that rejects a write from the valid holder") {
   LockHistory history;
   history.take(kAlice, 5, 0);
   history.take(kBob, 7, 3000);
@@ -244,7 +252,7 @@ std::string outcome(Function function, unsigned status, std::string_view body) {
   return (step.type == EventType::kFail ? "fail " : "unknown ") + step.error;
 }
 
-TEST_CASE("a lock client distinguishes success, refusal, failure and an unknown outcome") {
+TEST_CASE("a lock client maps each HTTP status to the outcome of its request") {
   CHECK(outcome(Function::kTake, 200, "1798224000123001") == "ok 1798224000123001");
   CHECK(outcome(Function::kRenew, 200, "5") == "ok 5");
   CHECK(outcome(Function::kRelease, 200, "Done: lock is free\n") == "ok 5");

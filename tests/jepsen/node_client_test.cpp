@@ -1,4 +1,4 @@
-// The client, against scripted servers on the loopback.
+// Tests the ticket client against scripted servers on the loopback interface.
 #include "jepsen/node_client.h"
 
 #include <doctest/doctest.h>
@@ -240,7 +240,7 @@ TEST_CASE("a client sends its token with each HTTP request, but once per Redis c
   }
 }
 
-TEST_CASE("an error in reply to the AUTH command counts as the answer to the first request") {
+TEST_CASE("if AUTH fails, the client reports the error for its first request") {
   asio::io_context loop;
   Server server;
   server.serve({"-CLUSTERDOWN No Raft leader\r\n"}, "TICKET\r\n");
@@ -342,7 +342,7 @@ TEST_CASE("a pipeline with an invalid request is still redirected") {
   CHECK(replies[2].begin == 5);
 }
 
-TEST_CASE("a pipeline can pause between requests, and a premature answer is malformed") {
+TEST_CASE("a pipeline with pauses accepts an answer only after its request was sent") {
   asio::io_context loop;
   auto requests = three();
   requests[1].pause = requests[2].pause = std::chrono::milliseconds(1);

@@ -69,7 +69,7 @@ TEST_CASE("Redis replies are interpreted as docs/redis-api.md specifies") {
   CHECK(answer_to(take(), "-MOVED 16383 10.77.0.3:7000\r\n").redirect == "10.77.0.3:7000");
 }
 
-TEST_CASE("the reply to an invalid Redis command is malformed unless it is the expected error") {
+TEST_CASE("the client accepts only the expected error as the reply to an invalid Redis command") {
   TicketRequest unknown = take();
   unknown.unsupported = true;
   CHECK(redis_request(unknown) == "*1\r\n$7\r\nNOWHERE\r\n");

@@ -1,4 +1,4 @@
-// The charts of a history, and the page around them.
+// Tests the HTML report of a run and its charts.
 #include <doctest/doctest.h>
 #include <unistd.h>
 
@@ -51,7 +51,7 @@ Histories many(std::uint64_t count) {
   return histories;
 }
 
-TEST_CASE("throughput counts an operation at its end, or at its start if the outcome is unknown") {
+TEST_CASE("the throughput chart counts each operation in the right time bucket") {
   Histories histories;
   histories.took(0, 250 * kMillisecond, 0).took(0, 90 * kMillisecond, 1);
   histories.failed(10, 20).unknown(310 * kMillisecond);
@@ -76,7 +76,7 @@ TEST_CASE("throughput buckets get wider for long histories, and still count ever
   CHECK(throughput(History()).buckets.size() == 1);
 }
 
-TEST_CASE("the latency chart has logarithmic rows, and its first and last rows include outliers") {
+TEST_CASE("the latency chart has a logarithmic scale that clamps outliers") {
   CHECK(latency_row(0) == 0);
   CHECK(latency_row(0.1) == 0);
   CHECK(latency_row(1.0001) == Latencies::kRowsPerDecade);
@@ -85,7 +85,7 @@ TEST_CASE("the latency chart has logarithmic rows, and its first and last rows i
   CHECK(latency_row(std::numeric_limits<double>::infinity()) == Latencies::kRows - 1);
 }
 
-TEST_CASE("the latency chart counts every operation, and has unknown outcomes in its top row") {
+TEST_CASE("the latency chart counts every operation, including those of unknown outcome") {
   Histories histories = many(3000);
   histories.unknown(3000 * kMillisecond);
   histories.failed(1, 2);

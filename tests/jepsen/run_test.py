@@ -81,7 +81,7 @@ class Run(RunTest):
             self.skipTest(err)
         self.check_run(code, out, err, ["partition-leader"])
 
-    def test_a_run_on_the_loopback_passes(self):
+    def test_a_run_on_the_loopback_interface_passes(self):
         code, out, err = self.run_program("--time", 1, "--in-turn", "--nemesis",
                                           "left-behind,power-cut", "--rate", 200, "--network",
                                           "loopback", "--seed", 2)
@@ -116,7 +116,7 @@ class Run(RunTest):
 class InTurn(RunTest):
     """A separate class, so that this long test can run in parallel with all the others."""
 
-    def test_the_in_turn_flag_injects_every_fault_even_after_the_time_limit(self):
+    def test_a_run_that_injects_faults_in_order_continues_until_all_are_injected(self):
         faults = ["cut-clients", "delete-data", "leave", "rolling-restart", "stalled-log",
                   "transfer"]
         code, out, err = self.run_program("--time", 1, "--in-turn", "--nemesis", ",".join(faults),

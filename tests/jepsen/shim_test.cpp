@@ -146,7 +146,7 @@ std::optional<std::string> first_loss(const std::string& kind, std::uint64_t cut
     if (failing_syncs > 0) fixture.shim().fail(shim::kSync, EIO, 5, failing_syncs);
     fixture.start();
     REQUIRE(fixture.wait_number(random.between(1, 20)));
-    // Time half of the power cuts to hit during a sync. The `in_place` program syncs right after
+    // Let half of the power cuts happen during a sync. The `in_place` program syncs right after
     // each write, so a cut at a random moment would rarely find unsynced data.
     if (ever_syncs(kind) && random.chance(1, 2)) fixture.wait_in_sync();
     const std::uint64_t reported = fixture.kill();
@@ -168,7 +168,7 @@ TEST_CASE("a power cut loses no data of programs that sync before they report a 
   }
 }
 
-TEST_CASE("a power cut makes every program that syncs incorrectly lose data") {
+TEST_CASE("every program that syncs incorrectly can lose data in a power cut") {
   for (const char* kind : {"unsynced", "no_directory", "in_place", "renamed_unsynced",
                            "renamed_no_directory", "lmdb_nosync", "lmdb_nometasync"}) {
     CAPTURE(std::string(kind));

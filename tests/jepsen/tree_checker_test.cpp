@@ -172,7 +172,7 @@ TEST_CASE("the tree checker catches a read that returns overwritten data") {
   history.create(0, "/a", 0, 1, 1);
   history.set(0, 2, 3, 2, 1);
   history.get(1, 4, 5, 2, 1, 0);
-  CHECK(history.findings() == "a read returned an old state; ");
+  CHECK(history.findings() == "a read returned stale data; ");
 }
 
 TEST_CASE("the tree checker catches a read of data that was never successfully written") {
@@ -198,7 +198,7 @@ TEST_CASE("the tree checker catches a write that takes effect twice") {
     counted.create(0, "/a", 0, 1, 1);
     if (lost) counted.lost(1, Function::kSet, "/a", 2, 3, 99);
     counted.set(0, 4, 5, 3, 2);
-    CHECK(counted.findings() == (lost ? "" : "no write explains a znode's version; "));
+    CHECK(counted.findings() == (lost ? "" : "a znode has more versions than writes; "));
   }
 }
 
@@ -219,7 +219,7 @@ TEST_CASE("the tree checker catches conditional writes that ignore the version")
   CHECK(has(refused.findings(), "a write was refused although its version was correct"));
 }
 
-TEST_CASE("the tree checker catches an unanswered write that applies after a reconnect") {
+TEST_CASE("the tree checker catches an unanswered write that takes effect after a reconnect") {
   for (const bool late : {false, true}) {
     TreeHistory history;
     history.create(0, "/a", 0, 1, 1);
@@ -230,7 +230,8 @@ TEST_CASE("the tree checker catches an unanswered write that applies after a rec
     history.get(1, 7, 8, 2, 2, 1).data = 50;
     CHECK(has(history.findings(), "took effect after its client had reconnected") == late);
   }
-  // No client reads the unanswered write's data. Only the znode's version reveals that write.
+  // Here no client reads the data of the unanswered write. The write shows up only as a higher
+  // znode version.
   for (const bool late : {false, true}) {
     TreeHistory history;
     history.create(0, "/a", 0, 1, 1);
@@ -240,7 +241,7 @@ TEST_CASE("the tree checker catches an unanswered write that applies after a rec
     history.answer(1, Function::kSync, "/", 5, 6, 1);
     if (late) history.set(0, 7, 8, 2, 1);
     history.set(0, 9, 10, 4, late ? 3 : 1);
-    CHECK(history.findings() == (late ? "no write explains a znode's version; " : ""));
+    CHECK(history.findings() == (late ? "a znode has more versions than writes; " : ""));
   }
   // An unanswered create of a sequential znode must also take effect before the reconnect.
   TreeHistory history;
@@ -304,7 +305,7 @@ TEST_CASE("the tree checker catches a client that reconnects and gets the wrong 
   }
 }
 
-TEST_CASE("the tree checker catches a session that expires early, unless clocks are wrong") {
+TEST_CASE("the tree checker allows a session to expire early only if clocks are wrong") {
   for (const std::int64_t expired_ms : {1000, 4500}) {
     for (const char* const fault : {"kill", "clock-drift"}) {
       TreeHistory history = with_ephemeral();
@@ -429,7 +430,7 @@ TEST_CASE("the tree checker catches decreasing fencing tokens, even if clocks ar
   CHECK(history.findings() == "fencing numbers do not increase; ");
 }
 
-TEST_CASE("the tree checker catches a lock holder whose fencing token is rejected") {
+TEST_CASE("the tree checker catches a resource that rejects the lock holder's fencing token") {
   TreeHistory history;
   history.hold(0, 11, 12, 100, 200);
   history.add(0, Function::kUses, "/lock", 150, 150).type = EventType::kFail;

@@ -1,4 +1,4 @@
-// The clients, against a fake cluster that may have a bug.
+// Runs the workloads against a fake cluster, with and without planted bugs.
 #include "jepsen/workload.h"
 
 #include <doctest/doctest.h>
@@ -142,7 +142,7 @@ const std::vector<WorkloadKind> kAll = {WorkloadKind::kTickets, WorkloadKind::kS
                                         WorkloadKind::kRanges, WorkloadKind::kRetries,
                                         WorkloadKind::kPipelines};
 
-TEST_CASE("a correct server passes all workloads, and every keyed request gets a known outcome") {
+TEST_CASE("a correct server passes all workloads") {
   const Outcomes outcomes = run_against(Bug::kNone, kAll);
   CHECK_MESSAGE(outcomes.verdict.decision == Decision::kValid, outcomes.summary);
   CHECK(outcomes.left == 0);

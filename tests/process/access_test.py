@@ -34,7 +34,7 @@ except ImportError:
 
 
 class Clients(ProcessTest):
-    """Common clients against three nodes."""
+    """Tests access control with common client programs on a three-node cluster."""
 
     @classmethod
     def setUpClass(cls):
@@ -60,7 +60,7 @@ class Clients(ProcessTest):
         # Unauthorized clients are not redirected to the leader either.
         self.assertEqual(401, curl("-d", "", self.cluster[2].url).status)
 
-    def test_redis_cli_logs_in_as_a_user(self):
+    def test_the_redis_cli_tool_can_log_in_as_a_user(self):
         leader, secret = self.cluster[1], self.users.secrets["web"]
         self.assertRegex(redis_cli(leader, "TICKET", "orders"), r"\A\(error\) NOAUTH ")
         login = ["--no-auth-warning", "--user", "web", "--pass", secret]
@@ -70,7 +70,7 @@ class Clients(ProcessTest):
         self.assertRegex(redis_cli(leader, *login, "TICKET", "x"), r"\A\(error\) NOPERM ")
 
     @unittest.skipIf(NO_REDIS_PY, NO_REDIS_PY)
-    def test_redis_py_logs_in_as_a_user(self):
+    def test_the_python_redis_client_can_log_in_as_a_user(self):
         node, secret = self.cluster[1], self.users.secrets["web"]
         address = {"host": node.host, "port": node.redis_port}
         with Redis(**address) as client:
@@ -143,13 +143,13 @@ class ClientCertificates(ProcessTest):
         # If a request has a secret, its certificate is ignored.
         self.assertEqual(401, take("a", *self.proof, "-H", "Authorization: Bearer x").status)
 
-    def test_redis_cli_is_identified_by_its_certificate(self):
+    def test_the_redis_cli_tool_is_identified_by_its_certificate(self):
         trust = ("--tls", "--cacert", str(self.server.file))
         self.assertRegex(redis_cli(self.node, *trust, *self.proof, "TICKET", "a"),
                          r"\A\(integer\) \d+\Z")
         self.assertRegex(redis_cli(self.node, *trust, "TICKET", "a"), r"\A\(error\) NOAUTH ")
 
-    def test_a_client_with_a_server_certificate_is_refused(self):
+    def test_a_client_is_refused_if_its_certificate_is_only_valid_for_servers(self):
         with self.assertRaisesRegex(NotConnected, "alert unsupported certificate"):
             curl("--cacert", self.server.file, "--cert", self.for_servers.file, "--key",
                  self.for_servers.key, f"https://{self.node.http}/seq/a")

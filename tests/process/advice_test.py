@@ -58,12 +58,12 @@ class ClosedDirectory(ProcessTest):
         self.assert_exit(0, ticketd("status", "--live", "--path", self.node.directory,
                                     "--raft-port", self.node.raft_port, under=AS_NOBODY, cwd="/"))
 
-    def test_the_error_names_an_unreadable_file(self):
+    def test_the_error_message_says_which_file_is_unreadable(self):
         self.give_to_nobody()
         os.chown(self.node.directory / "journal", 0, 0)
         self.assert_closed(rf"may not read and write {self.node.directory}/journal, .*chown")
 
-    def test_the_error_names_an_inaccessible_parent_directory(self):
+    def test_the_error_message_says_which_parent_directory_is_inaccessible(self):
         self.cluster.directory.chmod(0o700)
         self.assert_closed(rf"may not enter {self.cluster.directory}, .*{self.node.directory}")
 
@@ -84,7 +84,7 @@ class SmallVolume(ProcessTest):
         self.addCleanup(isolation.unmount, disk)
         return self.new_cluster().add(1, directory=disk / "node")
 
-    def test_a_node_on_a_small_disk_suggests_a_database_size_that_works(self):
+    def test_a_node_on_a_small_disk_suggests_a_database_size_that_fits(self):
         node = self.node_on_disk_of(120).start()
         size = node.wait_line(r"issuing no tickets: the disk has .*--db-size (\d+)")[1]
         refusal = curl("-X", "POST", node.url)
@@ -160,7 +160,7 @@ class CopiedDirectory(ProcessTest):
         self.node.join(member, "--replace")
         self.cluster.wait_voters(1, 2, 3)
 
-    def test_if_two_nodes_run_with_copies_of_the_same_data_one_of_them_exits(self):
+    def test_one_node_exits_if_two_nodes_run_with_copies_of_the_same_data(self):
         clone = self.cluster.add(4, directory=self.copy)
         both = self.node, clone
         for node in both:
@@ -175,7 +175,7 @@ class CopiedDirectory(ProcessTest):
 
 
 class LostMajority(ProcessTest):
-    def test_the_remove_command_suggests_recover_if_the_majority_is_lost(self):
+    def test_removing_a_member_without_a_majority_suggests_the_recover_command(self):
         cluster = self.new_cluster(2)
         cluster[2].kill()
         self.assert_exit(1, cluster[1].ticketd("remove", 2, "--request-timeout", 500),

@@ -104,7 +104,7 @@ class Backups(ProcessTest):
         refused = self.restore(cluster, backup, "--forward", 1000)[1]
         self.assert_exit(1, refused, "node 1 of cluster .* answers at .*ticketd recover")
 
-    def test_a_restored_node_issues_no_numbers_while_the_old_one_runs(self):
+    def test_a_restored_node_issues_no_numbers_while_the_original_node_is_running(self):
         cluster = self.new_cluster(1)
         old, backup = cluster[1], cluster.directory / "backup"
         self.assertEqual(1, ticket(old))
@@ -181,7 +181,7 @@ class Backups(ProcessTest):
         self.assert_exit(0, cluster[1].ticketd("backup", cluster.directory / "backup"))
 
     @unittest.skipIf(NO_NAMESPACES, NO_NAMESPACES)
-    def test_a_format_1_backup_can_be_restored_with_the_floor_option(self):
+    def test_a_backup_in_the_oldest_format_can_be_restored_with_raised_sequences(self):
         cluster = self.new_cluster()
         path = cluster.directory / "list"
         path.write_text("orders\t500\n", encoding="ascii")

@@ -67,7 +67,7 @@ class Loads(ProcessTest):
         self.assertEqual((500, 500), (found["rate"], found["operations"]))
         self.assertGreaterEqual(found["seconds"], 499 / 500)
 
-    def test_bench_measures_any_http_request_and_checks_its_response(self):
+    def test_bench_can_measure_an_arbitrary_http_request(self):
         node = self.cluster[2]
         found = self.measure("--http", node.http, "--target", "/openapi.json", "--requests", 100,
                              "--expect", '"openapi"')
@@ -158,7 +158,7 @@ class FaultyLocks(ProcessTest):
         self.assert_exit(1, bench("--http", server, "--locks", 1, "--clients", 4, "--time", 50),
                          "two clients held the lock bench-")
 
-    def test_bench_fails_if_the_numbers_of_a_lock_decrease(self):
+    def test_bench_fails_if_the_fencing_numbers_of_a_lock_decrease(self):
         server = self.serve(itertools.count(9, -1), itertools.repeat(200))
         self.assert_exit(1, bench("--http", server, "--locks", 1), "8 came after 9")
 
@@ -171,7 +171,7 @@ class FaultyLocks(ProcessTest):
 
 @unittest.skipUnless(shutil.which("redis-server"), "redis-server is not installed")
 class RedisServer(ProcessTest):
-    def test_bench_sends_exactly_the_requested_commands_to_a_redis_server(self):
+    def test_bench_can_send_a_given_command_to_a_real_redis_server(self):
         port = isolation.free_port()
         with tempfile.TemporaryDirectory(prefix="ticketd-test-") as directory:
             server = subprocess.Popen(

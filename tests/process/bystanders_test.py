@@ -111,7 +111,7 @@ class Neighbor:
 
 
 class Bystanders(ProcessTest):
-    def test_other_clients_are_still_served_whatever_one_client_does(self):
+    def test_a_misbehaving_client_does_not_disturb_other_clients(self):
         random = seeded_random()
         cluster = self.new_cluster(3, "--election-timeout", 3000, redis=True, zookeeper=True)
         wait_until(lambda: all(serves((node.host, node.zookeeper_port))

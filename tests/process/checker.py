@@ -52,8 +52,8 @@ def _too_small(done, first):
 
 
 def _out_of_order(done):
-    """Yields a violation for each operation that got a lower ticket than one that had already been
-    returned before the operation began."""
+    """Yields a violation for each operation that began after another one had returned, but got a
+    lower ticket."""
     by_return = sorted(done, key=lambda o: o.returned)
     returns = [o.returned for o in by_return]
     highest = list(accumulate(by_return, lambda a, b: a if a.value > b.value else b))

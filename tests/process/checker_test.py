@@ -79,7 +79,7 @@ class Checker(unittest.TestCase):
     def test_the_checker_catches_a_ticket_that_was_issued_twice(self):
         self.assert_caught("twice", done(1, 2, 1), done(3, 4, 2), done(3, 5, 2))
 
-    def test_the_checker_catches_a_smaller_ticket_after_a_larger_one(self):
+    def test_the_checker_catches_tickets_that_decrease_over_time(self):
         self.assert_caught("requested after", done(1, 2, 2), done(3, 4, 1))
 
     def test_the_checker_catches_a_skipped_ticket(self):
@@ -96,16 +96,16 @@ class Checker(unittest.TestCase):
         self.assert_caught("twice", *(done(2 * n, 2 * n + 1, n) for n in range(1, 10)),
                            *(done(100 + n, 100 + n, n) for n in range(7, 12)))
 
-    def test_a_request_of_unknown_outcome_explains_a_gap(self):
+    def test_a_ticket_may_be_missing_if_an_unanswered_request_could_have_taken_it(self):
         self.assert_sound(done(1, 2, 1), unknown(3), done(5, 6, 3))
 
-    def test_a_request_of_unknown_outcome_does_not_explain_an_earlier_gap(self):
+    def test_the_checker_catches_a_gap_that_appeared_before_the_unanswered_request(self):
         self.assert_caught("too late", done(1, 2, 1), done(3, 4, 3), unknown(5))
 
-    def test_a_refused_request_does_not_explain_a_gap(self):
+    def test_the_checker_does_not_attribute_a_missing_ticket_to_a_refused_request(self):
         self.assert_caught("missing", done(1, 2, 1), refused(3, 4), done(5, 6, 3))
 
-    def test_a_request_of_unknown_outcome_explains_only_one_missing_ticket(self):
+    def test_one_unanswered_request_cannot_account_for_two_missing_tickets(self):
         self.assert_caught("missing", unknown(0), done(1, 2, 2), done(3, 4, 4))
 
     def test_a_request_of_unknown_outcome_need_not_have_taken_a_ticket(self):

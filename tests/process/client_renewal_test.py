@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Certificates for clients are renewed while the node runs."""
+"""The TLS certificate of the client ports can be renewed while the node runs."""
 
 import os
 import shutil
@@ -70,7 +70,7 @@ class Renewal(ProcessTest):
         node.terminate(signal.SIGHUP)
         wait_until(lambda: speaks_tls(node, self.new), "the new certificate")
 
-    def test_the_log_warns_before_a_certificate_expires(self):
+    def test_a_node_logs_a_warning_before_its_certificate_expires(self):
         self.old = Certificate(self.directory, "ending", days=2)
         replace_file(self.old.file, self.file)
         replace_file(self.old.key, self.key)

@@ -127,7 +127,7 @@ class Clients(ProcessTest):
         self.assertEqual("0\n", done.stdout)
 
     @unittest.skipIf(NO_REDIS, NO_REDIS)
-    def test_redis_py_takes_tickets_over_tls(self):
+    def test_the_python_redis_client_takes_tickets_over_tls(self):
         leader = self.cluster.leader()
         client = redis.Redis(host=leader.host, port=leader.redis_port, ssl=True,
                              ssl_ca_certs=self.certificate.file)
@@ -156,8 +156,8 @@ class Clients(ProcessTest):
         def take(count):
             numbers.extend(int(connection.response().body) for _ in range(count))
 
-        # Each round leaves ten more responses unread. Send and receive in the same thread, because
-        # Python's TLS sockets are not thread-safe.
+        # Each round sends 100 requests but reads only 90 responses, so a backlog builds up. Use a
+        # single thread, because Python's TLS sockets are not thread-safe.
         for _ in range(rounds):
             connection.send(request_bytes("POST", "/seq/pipeline") * 100)
             take(90)

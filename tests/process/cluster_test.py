@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""The same command with a --cluster list bootstraps a cluster and restarts its nodes."""
+"""Nodes that are started with a --cluster list. One command line serves both for bootstrapping and
+for restarts."""
 
 import json
 import re
@@ -57,7 +58,7 @@ class OneCommand(ProcessTest):
             node.kill()
         shutil.rmtree(node.directory)
 
-    def test_three_nodes_bootstrap_one_cluster_when_all_of_them_run(self):
+    def test_bootstrapping_waits_until_all_three_nodes_are_running(self):
         cluster = self.new_list()
         self.run_nodes(cluster, 1, 2)
         for node_id in (1, 2):
@@ -78,7 +79,7 @@ class OneCommand(ProcessTest):
         self.run_nodes(cluster)
         self.wait_open(cluster)
         self.assertEqual(1, ticket(cluster[1]))
-        # Include node 1: it is first on the list, so it could wrongly bootstrap a new cluster.
+        # Also wipe node 1. As the first node in --cluster, it might wrongly start a new cluster.
         for number, node_id in enumerate((1, 3), start=2):
             before = cluster.members()[node_id]["incarnation"]
             self.lose_disk(cluster[node_id])
@@ -135,7 +136,7 @@ class OneCommand(ProcessTest):
         self.wait_open(cluster)
         cluster.wait_voters(1, 2)
 
-    def test_a_node_that_cannot_reach_its_own_address_needs_the_advertise_peer_option(self):
+    def test_a_node_that_cannot_reach_its_listed_address_suggests_advertising_it(self):
         cluster = self.new_list(1)
         mapped = f"127.0.0.2:{cluster[1].raft_port}"  # where nobody listens
         cluster[1].rejoin("--cluster", mapped, wait=False)
@@ -146,7 +147,7 @@ class OneCommand(ProcessTest):
             self.wait_open(cluster)
             self.assertEqual(number, ticket(cluster[1]))
 
-    def test_two_nodes_whose_disks_were_swapped_rejoin(self):
+    def test_two_nodes_rejoin_after_their_disks_are_swapped(self):
         cluster = self.new_list()
         self.run_nodes(cluster)
         self.wait_open(cluster)
@@ -163,7 +164,7 @@ class OneCommand(ProcessTest):
         self.assertEqual(2, ticket(cluster[1]))
         wait_until(lambda: cluster.members()[2]["peer"] == cluster[1].peer, "the new addresses")
 
-    def test_wiped_nodes_join_the_last_survivor_after_it_is_recovered(self):
+    def test_wiped_nodes_rejoin_after_the_only_node_with_data_is_recovered(self):
         cluster = self.new_list()
         self.run_nodes(cluster)
         self.wait_open(cluster)
@@ -223,13 +224,13 @@ class OneCommand(ProcessTest):
         self.assertIn(f"--cluster-key={key}", options)
         self.assert_exit(0, ticketd(*options, "--check-config"))
 
-    def test_nodes_without_data_do_not_bootstrap_a_cluster_if_founding_is_disabled(self):
+    def test_nodes_without_data_keep_waiting_if_bootstrapping_is_disabled(self):
         cluster = self.new_list(2)
         self.run_nodes(cluster, options=["--found", "no"])
         cluster[1].wait_line("waiting for a member with data: .*--found no")
         cluster[2].wait_line("waiting for a member with data: .*--found no")
 
-    def test_bootstrapping_an_unprotected_cluster_requires_the_open_access_flag(self):
+    def test_an_unprotected_cluster_is_bootstrapped_only_if_open_access_is_allowed(self):
         cluster = self.new_list(1, host="0.0.0.0", advertise="127.0.0.1")
         self.run_nodes(cluster)
         self.assertEqual(1, cluster[1].wait_exit())
@@ -294,8 +295,8 @@ class HealthCheckOfTheImage(ProcessTest):
         self.assertEqual("ticketd", program)
 
     def test_the_health_check_passes_if_the_node_answers(self):
-        """The health check is given only TICKETD_PATH, not the node's other options. It passes
-        although the node is still waiting for a peer."""
+        """The check needs only TICKETD_PATH to find the node. It passes even while the node is
+        still waiting for a peer."""
         check, cluster = self.check, self.new_cluster()
         node, other, directory = cluster.add(1), cluster.add(2), cluster.directory
         environment = {"TICKETD_PATH": str(node.directory)}
@@ -326,7 +327,7 @@ class HealthCheckOfTheImage(ProcessTest):
         self.assert_exit(1, ticketd(*self.check, env=environment),
                          f"no node answers at {node.peer}")
 
-    def test_the_health_check_passes_while_a_node_joins_and_fails_if_it_hangs(self):
+    def test_the_health_check_passes_for_a_joining_node_but_fails_for_a_hung_node(self):
         cluster = self.new_cluster()
         node, absent = cluster.add(1), cluster.add(2)
         node.join(absent, wait=False)

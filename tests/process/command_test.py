@@ -68,7 +68,7 @@ class ClientCommands(ProcessTest):
                          env={"TICKETD_CLUSTER": listed})
         self.assertEqual(3, len(json.loads(self.assert_exit(0, answer).out)["members"]))
 
-    def test_the_next_command_takes_tickets_from_any_member(self):
+    def test_ticketd_next_takes_tickets_from_any_member(self):
         last = ticket(self.cluster[1])
         for more, node in enumerate(self.cluster.nodes.values(), start=1):
             answer = self.assert_exit(0, node.ticketd("next"))
@@ -81,7 +81,7 @@ class ClientCommands(ProcessTest):
         for count in ("0", "-1", "x", "1000001"):
             self.assert_exit(2, self.cluster[1].ticketd("next", "--count", count))
 
-    def test_the_next_command_tries_another_member_if_one_is_down(self):
+    def test_ticketd_next_tries_another_member_if_one_is_down(self):
         dead = f"127.0.0.1:{isolation.free_port()}"
         self.assert_exit(0, ticketd("next", "--peer", dead, "--peer", self.cluster[1].peer))
         self.assert_exit(0, ticketd("next", "--peer", f"{dead},{self.cluster[1].peer}"))
@@ -103,7 +103,7 @@ class ClientCommands(ProcessTest):
 
 
 class Usage(ProcessTest):
-    def test_version_and_help_exit_with_0(self):
+    def test_the_version_and_help_options_exit_with_0(self):
         for option in ("-v", "--version"):
             self.assertRegex(self.assert_exit(0, ticketd(option)).out, r"^ticketd \d+\.\d+\.\d+")
         for arguments in (["-h"], ["--help"], ["start", "--help"], ["next", "-h"]):
@@ -246,7 +246,7 @@ class Daemons(ProcessTest):
         self.assertEqual(2, len(self.cluster.members()))
         self.assertEqual(1, ticket(self.cluster.nodes[2]))
 
-    def test_the_daemonize_flag_passes_on_the_exit_code_of_a_daemon_that_fails(self):
+    def test_starting_a_daemon_returns_its_exit_code_if_it_fails(self):
         first = self.cluster.add(1).start()
         node = self.cluster.add(2)
         # Three failures: the port is in use, there is no data to restart from, and the id is taken.

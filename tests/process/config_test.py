@@ -41,7 +41,7 @@ class Reload(ProcessTest):
         self.assert_exit(0, self.cluster.add(2).join(node).ticketd("transfer", 2))
         node.wait_line(r" debug ")
 
-    def test_a_reload_reports_options_that_need_a_restart_and_ignores_invalid_files(self) -> None:
+    def test_a_reload_reports_changes_that_it_cannot_apply(self) -> None:
         node = self.start("")
         self.change(node, "db_size = 64\n", "db_size = 64 .*restart the node to apply it")
         self.change(node, "db_sise = 64\n", "ticketd.conf:1: unknown option 'db_sise'; did")
@@ -81,7 +81,7 @@ class Environment(ProcessTest):
         environment = {"TICKETD_CONFIG": str(file)}
         self.assertEqual("2\n", self.assert_exit(0, ticketd("next", env=environment)).out)
 
-    def test_service_variables_of_kubernetes_are_not_mistaken_for_options(self) -> None:
+    def test_environment_variables_set_by_kubernetes_are_not_mistaken_for_options(self) -> None:
         node = self.new_cluster().add(1, under=["env", "TICKETD_REDIS_PORT=tcp://10.3.1.7:7000"])
         node.start()
         node.wait_line("ignored in the environment: .*TICKETD_REDIS_PORT is set by Kubernetes")

@@ -145,7 +145,7 @@ class ZooKeeper(Conversation):
 
 
 class Upload:  # pylint: disable=too-few-public-methods
-    """Sends a stream of requests such that the node always has a partly received request."""
+    """Sends requests in pieces, so that the node is always in the middle of receiving one."""
 
     def __init__(self, conversation, random):
         self.conversation, self.random = conversation, random
@@ -185,7 +185,7 @@ class Download:
         self.received += self.conversation.read(self.random.randrange(50_000, 60_000))
 
     def finish(self):
-        """Reads and checks the remaining replies. Their headers may differ."""
+        """Reads the remaining replies, and compares them with the sample, ignoring headers."""
         size = len(self.sample)
         self.received += self.conversation.read(size * self.count - len(self.received))
         for start in range(0, len(self.received), size):

@@ -175,7 +175,7 @@ class CopyTree(ProcessTest):
         self.assertEqual(f"{self.top}/emptied/job-0000000001",
                          self.target.create(f"{self.top}/emptied/job-", sequence=True))
 
-    def test_the_copy_tree_command_can_limit_deletions_to_the_znodes_that_it_copied(self):
+    def test_a_copy_can_be_limited_to_deleting_only_znodes_that_it_created(self):
         record = self.directory / "record"
         self.source.create(f"{self.top}/gone/below", makepath=True)
         self.source.create(f"{self.top}/stays")
@@ -194,7 +194,7 @@ class CopyTree(ProcessTest):
         self.copy("--delete", "all", code=1)
         self.assertIsNotNone(self.target.exists(f"{self.top}/stays"))
 
-    def test_copy_tree_records_its_deletions_even_if_it_is_killed_later(self):
+    def test_a_running_copy_records_its_deletions_even_if_it_is_killed_later(self):
         record = self.directory / "record"
         self.source.create(f"{self.top}/a")
         self.source.create(f"{self.top}/stays")
@@ -209,7 +209,7 @@ class CopyTree(ProcessTest):
         self.target.create(f"{self.top}/a", b"own")
         self.assertEqual(0, self.copy("--record", record, "--delete", "copied")["deleted"])
 
-    def test_credentials_allow_copying_znodes_that_acls_protect(self):
+    def test_znodes_with_restrictive_acls_can_be_copied_with_credentials(self):
         acl = [make_digest_acl("ann", "secret", all=True)]
         ann = self.client("from", auth_data=[("digest", "ann:secret")])
         ann.create(f"{self.top}/hers/below", b"data", acl=acl, makepath=True)
@@ -237,7 +237,7 @@ class CopyTree(ProcessTest):
         self.assertGreater(after[0], before[0])
         self.assertEqual(after[1], before[1])
 
-    def test_source_and_target_may_use_tls(self):
+    def test_a_tree_can_be_copied_to_and_from_a_server_that_uses_tls(self):
         certificate = Certificate(self.directory, "own")
         node = self.new_cluster().add(1, "--tls-cert", certificate.file, "--tls-key",
                                       certificate.key, zookeeper=True)

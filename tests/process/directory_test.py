@@ -25,13 +25,13 @@ class ExistingData(ProcessTest):
         self.node = self.cluster[1]
         self.assertEqual(1, ticket(self.node))
 
-    def test_the_start_command_with_the_same_id_resumes_the_node(self):
+    def test_repeating_the_start_command_reuses_the_existing_data(self):
         self.node.stop()
         self.node.start()
         self.node.wait_line("already contains node 1: resuming it")
         self.assertEqual(2, ticket(self.node))
 
-    def test_the_join_command_with_the_same_id_resumes_the_node(self):
+    def test_repeating_the_join_command_reuses_the_existing_data(self):
         second = self.cluster.add(2).join(self.node)
         second.stop()
         second.join(self.node)
@@ -68,7 +68,7 @@ class ExistingData(ProcessTest):
             self.assert_exit(1, ticketd("--path", path),
                              r"No database available\. Please start or join a cluster\.")
 
-    def test_a_node_with_data_restarts_without_a_command(self):
+    def test_a_node_with_data_restarts_without_the_start_or_join_command(self):
         for end in (self.node.stop, self.node.kill):
             end()
             self.node.rejoin()
@@ -187,7 +187,7 @@ class LostVolume(ProcessTest):
         lost.start(wait=False)
         self.assertEqual(1, lost.wait_exit())
         lost.wait_line("join .*--replace")
-        # The command that the message suggests works.
+        # Follow the advice in the error message, and check that it works.
         self.assert_exit(0, ticketd("drop", "--yes", "--path", lost.directory))
         lost.join(cluster.leader(), "--replace")
         cluster.wait_voters(1, 2, 3)
@@ -231,7 +231,7 @@ class FullDisk(ProcessTest):
         self.assertEqual(self.highest + 1, ticket(leader))
         cluster.wait_equal()
 
-    def test_a_node_killed_on_a_full_disk_restarts_when_there_is_space(self):
+    def test_a_node_that_was_killed_while_its_disk_was_full_restarts_once_space_is_freed(self):
         node = self.new_cluster(0, *SMALL).add(1, directory=self.disk / "node")
         node.start()
         filler = self.fill_disk()

@@ -90,7 +90,8 @@ class Disks(ProcessTest):
                 while b"STOPPING=1" not in manager.recv(4096):
                     pass
                 # The node must keep asking systemd for more time while it closes its storage. Wait
-                # for four requests, which is more than the event loop can send before it exits.
+                # for four such messages, because the first few may have been sent before it began
+                # closing.
                 for _ in range(4):
                     self.assertIn(b"EXTEND_TIMEOUT_USEC=", manager.recv(4096))
                 self.assertTrue(node.running)

@@ -91,7 +91,7 @@ class Levels(DurabilityTest):
         cluster = self.begin(3, "--durability", "medium")
         cut = cluster.followers()[0]
         self.cut_power(cluster, cut)
-        # Advertise a dead address, so that the node is admitted but receives no log entries.
+        # Advertise an unreachable address. The node is then admitted, but gets no log entries.
         cut.advertise = "127.0.0.77"
         cut.rejoin(wait=False)
         cut.wait_line("waiting for the leader to connect")
@@ -167,7 +167,7 @@ class Levels(DurabilityTest):
         cluster.wait_equal()
         self.assertEqual(505, ticket(cluster[3]))
 
-    def test_a_single_node_suggests_the_recover_command_after_a_power_cut(self):
+    def test_the_only_node_of_a_cluster_suggests_the_recover_command_after_a_power_cut(self):
         cluster = self.begin(1, "--durability", "low")
         self.assertEqual(1, ticket(cluster[1]))
         self.cut_power(cluster, cluster[1])
@@ -187,14 +187,14 @@ class Levels(DurabilityTest):
         cut.wait_line(VOTER)
         cluster.wait_voters(1, 2, 3)
 
-    def test_the_recover_command_skips_ahead_even_if_no_ticket_was_ever_issued(self):
+    def test_a_recovery_advances_the_ticket_counter_even_if_no_ticket_was_ever_issued(self):
         cluster = self.begin(1, "--durability", "low")
         self.cut_power(cluster, cluster[1])
         self.assert_exit(0, self.recover(cluster[1], "--forward", 9, "--yes"))
         cluster[1].rejoin()
         self.assertEqual(10, ticket(cluster[1]))
 
-    def test_a_lost_sequence_does_not_repeat_its_numbers_after_a_recovery(self):
+    def test_sequences_that_a_recovered_node_does_not_know_start_at_a_safe_number(self):
         cluster = self.begin(1, "--durability", "low")
         node = cluster[1]
 
@@ -205,7 +205,8 @@ class Levels(DurabilityTest):
         node.stop()
         self.assert_exit(0, self.recover(node, "--forward", 1000, "--yes"))
         node.rejoin()
-        # The log has no record of "lost", so any number below 1000 may already have been issued.
+        # The log has no record of the sequence "lost". It might have been used before the recovery,
+        # so it must start at 1000.
         self.assertEqual([1000, 1001, 1001], [take("lost"), take("lost"), take("known")])
         new = node.url + "seq/new"
         self.assertEqual("-1", curl(new).text)
@@ -228,7 +229,7 @@ class Levels(DurabilityTest):
         cluster = self.new_cluster(0)
         self.assert_exit(1, self.recover(cluster.add(1), "--yes"), "nothing to recover")
 
-    def test_nodes_warn_if_their_durability_levels_differ_and_status_shows_the_levels(self):
+    def test_nodes_warn_if_their_durability_levels_differ(self):
         cluster = self.begin(1, "--durability", "medium")
         cluster.add(2)
         cluster[2].options = ["--durability", "high"]
@@ -242,9 +243,9 @@ class Levels(DurabilityTest):
         wait_until(lambda: levels() == ["medium", "high"], "the levels in the status")
 
 
-# Paths of the unnamed sequence and of four named ones. The test copies three data directories in
-# turn. OLD is created before the first copy, BETWEEN between two copies, and NEW after the last
-# copy. GONE is deleted after the last copy.
+# Paths of the unnamed sequence and of four named sequences. The names refer to the time when the
+# test copies the data directories, one after the other: OLD is created before the first copy,
+# BETWEEN between two copies, and NEW after the last copy. GONE is deleted after the last copy.
 TICKETS, OLD, BETWEEN, GONE, NEW = "/", "/seq/old", "/seq/between", "/seq/gone", "/seq/new"
 EVERY = (TICKETS, OLD, BETWEEN, GONE, NEW)
 FORWARD = 1000  # more than is lost
@@ -352,9 +353,9 @@ class LostNumbers(DurabilityTest):
                 for name, number in re.findall(r"^ +(\S+)  (\d+) -> \d+$", printed, re.MULTILINE)}
         return (int(term), int(index)), last
 
-    def test_numbers_are_not_issued_again_even_if_every_disk_has_lost_them(self):
-        # Avoid elections, because voting flushes the disk. Slow builds already have long election
-        # timeouts. A small --db-size keeps the journals quick to copy.
+    def test_no_number_is_issued_twice_even_if_all_nodes_lose_their_latest_writes(self):
+        # Avoid elections with a long timeout (the default in slow builds), because voting flushes
+        # the disk. A small --db-size keeps the journals quick to copy.
         patient = ("--election-timeout", 3000) if TIMING else ()
         cluster = self.begin(3, "--durability", "low", "--allow-delete", "--redirect", "proxy",
                              "--db-size", 16, *patient)

@@ -32,7 +32,7 @@ class Limits(ProcessTest):
 
 
 class Signals(ProcessTest):
-    def test_a_node_stops_on_signals_that_its_parent_blocked_or_ignored(self):
+    def test_stop_signals_work_even_if_the_parent_process_blocked_or_ignored_them(self):
         with_signals = ["env", "--block-signal=TERM", "--ignore-signal=INT"]
         node = self.new_cluster().add(1, under=with_signals)
         node.start()

@@ -23,8 +23,8 @@ def target(sequence):
 
 
 class Client(threading.Thread):
-    """Takes one number for each of its keys. Sometimes repeats a request that was already
-    answered."""
+    """A client that takes one number per idempotency key. It sometimes repeats a request that was
+    already answered."""
 
     def __init__(self, number, nodes, keys):
         super().__init__(daemon=True)

@@ -61,7 +61,7 @@ class Failover(ProcessTest):
         self.assertEqual(2, ticket(cluster.running[0]))
         self.assertLess(time.monotonic() - killed, timeout_s / 2)
 
-    def test_requests_fail_fast_once_a_node_has_long_been_without_a_leader(self):
+    def test_requests_fail_fast_if_a_node_has_had_no_leader_for_a_long_time(self):
         timeout_s = 5
         # A request waits for a leader for at most half of --request-timeout.
         cluster = self.new_cluster(3, "--election-timeout", timeout_s * 1000,
@@ -191,7 +191,7 @@ class Failover(ProcessTest):
             client.retry(client.delete, "/once")
         return change
 
-    def test_tickets_taken_from_different_nodes_in_turn_are_consecutive(self):
+    def test_tickets_are_consecutive_if_a_client_alternates_between_nodes(self):
         cluster = self.new_cluster(3)
         nodes = list(cluster.nodes.values())
         operations = [take(nodes[i % 3]) for i in range(60)]

@@ -11,7 +11,7 @@ PIPELINE = [request("TICKET", "a"), request("TICKET", "a", "COUNT", 1)] * 20
 
 
 class Forwarding(ProcessTest):
-    def test_a_follower_serves_a_client_that_follows_no_redirects(self):
+    def test_a_follower_serves_a_client_that_does_not_follow_redirects(self):
         cluster = self.new_cluster(3, "--redis-forward", redis=True)
         follower = cluster.followers()[0]
         self.assertEqual("(integer) 0", redis_cli(follower, "TICKET", "a"))

@@ -32,7 +32,7 @@ class Cluster:
     def __init__(self, *options):
         isolation.adopt_daemons()
         self.directory = Path(tempfile.mkdtemp(prefix="ticketd-test-"))
-        # Slow builds get longer election timeouts, because their own load would depose leaders.
+        # Use longer election timeouts in slow builds, where load alone would cause elections.
         as_usual = TIMING or not {"--election_timeout", "--election-timeout"}.isdisjoint(options)
         self.options = [*(() if as_usual else ("--election_timeout", 1000, "--heartbeat", 100)),
                         *options]
@@ -68,8 +68,8 @@ class Cluster:
     # --- Leadership -------------------------------------------------------------------------------
 
     def leader(self, timeout_s=20):
-        """Waits for a leader and returns its node. If several nodes claim to lead, the newest term
-        counts."""
+        """Waits for a leader and returns its node. If several nodes claim to lead, returns the one
+        with the highest term."""
         def find():
             leaders = [s for s in self.statuses().values() if s["role"] == "leader"]
             return max(leaders, key=lambda status: status["term"], default=None)

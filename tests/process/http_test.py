@@ -280,7 +280,8 @@ class Descriptors(ProcessTest):
         began_s, cpu_s = time.monotonic(), node.cpu_s()
         tickets = 0
         while time.monotonic() - began_s < 1:
-            # Existing connections are still served. Pause between requests to keep CPU time low.
+            # The node must still serve existing connections. The pause keeps these requests from
+            # adding much to the measured CPU time.
             self.assertEqual(200, first.post().status)
             tickets += 1
             wait_for_nothing(first, 0.05)
@@ -303,7 +304,7 @@ class WithoutLeader(ProcessTest):
                                       response.headers["retry-after"]))
         self.assertNotEqual("close", response.headers.get("connection", "").lower())
 
-    def test_a_node_without_a_leader_returns_503_and_keeps_the_connection(self):
+    def test_a_node_without_a_leader_returns_503_and_keeps_the_connection_open(self):
         cluster = self.new_cluster(3)
         leader, (one, two) = cluster.leader(), cluster.followers()
         with Connection(leader.http_endpoint) as at_leader, Connection(one.http_endpoint) as at_one:
@@ -325,7 +326,7 @@ class WithoutLeader(ProcessTest):
         leader.rejoin()
         ticket(one)
 
-    def test_a_leader_without_a_quorum_returns_504_for_an_unknown_outcome(self):
+    def test_a_leader_returns_504_if_it_loses_its_quorum_during_a_request(self):
         cluster = self.new_cluster(3)
         leader, followers = cluster.leader(), cluster.followers()
         self.assertEqual(b"1", curl("-X", "POST", leader.url).body)
@@ -341,7 +342,7 @@ class WithoutLeader(ProcessTest):
         # The request may have taken ticket 2, which must then not be issued again.
         self.assertIn(ticket(leader), (2, 3))
 
-    def test_a_forwarded_request_without_a_response_returns_504(self):
+    def test_a_follower_returns_504_if_the_leader_does_not_answer_a_forwarded_request(self):
         cluster = self.new_cluster(3, "--redirect", "proxy")
         leader, (follower, _) = cluster.leader(), cluster.followers()
         self.assertEqual(b"1", curl("-X", "POST", follower.url).body)

@@ -155,7 +155,7 @@ class _Client(threading.Thread):
 
 
 def take(node):
-    """Takes one ticket from this node, or from where it redirects to. Returns the operation."""
+    """Takes one ticket from this node, following redirects. Returns the operation."""
     client = _Client(Load([node], clients=0), 0)
     try:
         return client._take(node.http_endpoint)

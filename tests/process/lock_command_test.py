@@ -163,7 +163,7 @@ class OneNode(ProcessTest):
             self.assert_exit(code, self.run_locked("--", *command), message)
             self.assertFalse(self.shown()["held"])
 
-    def test_the_command_starts_with_a_new_fencing_number_and_an_empty_signal_mask(self):
+    def test_ticketd_lock_gives_its_child_a_new_fencing_number_and_an_empty_signal_mask(self):
         first, second = (self.run_locked("--", "printenv", "TICKETD_LOCK_NUMBER",
                                          "TICKETD_LOCK_NAME", env={"TICKETD_LOCK_NUMBER": "1"})
                          .out.split() for _ in range(2))
@@ -171,7 +171,7 @@ class OneNode(ProcessTest):
         self.assertLess(int(first[0]), int(second[0]))
         self.assertRegex(self.run_locked("--", "cat", "/proc/self/status").out, r"SigBlk:\s0+\n")
 
-    def test_ticketd_lock_gives_up_on_a_held_lock_immediately_or_after_the_given_wait(self):
+    def test_ticketd_lock_waits_for_a_held_lock_only_as_long_as_requested(self):
         holder = self.contend("--text", "on\x1bcall").started()
         self.assert_exit(NOT_TAKEN, self.run_locked("--no-wait", "--", "true"),
                          rf"not taken: \w+ is held by \S+:{holder.process.pid}:.*on\\x1bcall")
@@ -193,7 +193,7 @@ class OneNode(ProcessTest):
             self.assertEqual(0, previous.finish())
             self.assertLess(previous.number, following.started().number)
 
-    def test_the_cron_line_of_the_readme_runs_a_short_job_only_once(self):
+    def test_the_cron_example_in_the_readme_keeps_a_short_job_from_running_twice(self):
         line = re.search(r"\* root ticketd lock \S+ (.*) -- ",
                          (ROOT / "README.md").read_text("utf-8"))
         answers = [self.run_locked(*line[1].split(), "--", "echo", "sent") for _ in range(2)]
@@ -230,7 +230,7 @@ class OneNode(ProcessTest):
         self.assertEqual(LOST, holder.wait())
         holder.expect("lost the lock .* refused to renew")
 
-    def test_if_ticketd_lock_is_suspended_its_command_is_killed_before_the_lock_expires(self):
+    def test_the_child_of_a_suspended_ticketd_lock_is_killed_before_the_lock_expires(self):
         holder = self.contend(*SHORT_TTL, command=STUBBORN).started()
         (child,) = children_of(holder.command)
         os.killpg(holder.process.pid, signal.SIGSTOP)
@@ -240,7 +240,7 @@ class OneNode(ProcessTest):
         holder.process.send_signal(signal.SIGCONT)
         self.assertEqual(LOST, holder.wait())
 
-    def test_the_command_is_killed_if_ticketd_lock_or_its_watchdog_dies(self):
+    def test_the_child_process_is_killed_if_ticketd_lock_or_its_watchdog_dies(self):
         for victim, code in ((Contender.watchdog, LOST), (lambda each: each.process.pid, -9)):
             holder = self.contend(command=STUBBORN).started()
             (child,) = children_of(holder.command)
@@ -248,7 +248,7 @@ class OneNode(ProcessTest):
             self.assertEqual(code, holder.wait())
             wait_until(lambda pid=child: not state_of(pid), "the command's child to end", 10)
 
-    def test_the_command_can_use_the_terminal_with_job_control(self):
+    def test_the_child_of_ticketd_lock_can_use_the_terminal_with_job_control(self):
         terminal = Terminal(self)
         locked = shlex.join([str(TICKETD), "lock", *self.lock, "--", "sed", "-u", "s/^/got-/"])
         for pipe in ("", " | cat"):
@@ -320,7 +320,7 @@ class ThreeNodes(ProcessTest):
         self.assertEqual(LOST, holder.wait())
         holder.expect("lost the lock nightly, and ended the command: no leader")
 
-    def test_a_nightly_job_on_three_machines_survives_a_killed_leader_and_a_paused_holder(self):
+    def test_a_lock_protects_a_job_even_if_the_leader_is_killed_and_the_holder_is_paused(self):
         began = time.monotonic()
         def say(text):
             print(f"{time.monotonic() - began:5.2f} s  {text}", flush=True)

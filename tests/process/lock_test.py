@@ -68,7 +68,7 @@ class SharedCluster(LockTest):
         cls.cluster.begin(3)
         cls.nodes = list(cls.cluster.nodes.values())
 
-    def test_a_lock_is_taken_renewed_and_released_at_different_nodes(self):
+    def test_each_operation_on_a_lock_may_be_sent_to_a_different_node(self):
         one, two, three = self.cluster[1], self.cluster[2], self.cluster[3]
         taken = curl("-d", "owner=ann", "-d", "text=10.0.0.7:80", f"{one.url}lock/{self.name}")
         self.assert_answer(200, r"^\d{16}$", taken)
@@ -86,7 +86,7 @@ class SharedCluster(LockTest):
         self.assert_answer(404, "is free", self.ask("GET", one))
         self.assertGreater(self.take(one, "ann"), number)
 
-    def test_a_waiting_client_gets_the_lock_when_it_expires(self):
+    def test_a_waiting_client_gets_the_lock_when_the_holder_lets_it_expire(self):
         number = self.take(self.nodes[0], "ann", ttl_ms=300)
         self.assertGreater(self.take(self.nodes[1], "bob", wait_ms=LONG_MS), number)
         self.assert_answer(409, "held by bob", self.ask("PUT", self.nodes[2], owner="ann",
@@ -176,7 +176,7 @@ class OwnCluster(LockTest):
             number = self.take(node, "ann")
             self.assertGreater(number, later)
 
-    def test_a_lock_permission_covers_only_the_locks_that_match_its_pattern(self):
+    def test_a_user_can_take_only_the_locks_that_match_the_permitted_pattern(self):
         cluster = self.new_cluster()
         users = Users(cluster.directory / "access", jobs="lock:job-*")
         node = cluster.add(1, "--access", users.file).start()

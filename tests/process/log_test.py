@@ -208,7 +208,7 @@ class ClosedStreams(ProcessTest):
                 self.assertEqual(f"{node.process.pid}\n", pid_file.read_text("ascii"))
                 self.assertEqual(0, node.stop())
 
-    def test_a_command_that_cannot_write_its_output_fails(self):
+    def test_a_command_fails_if_it_cannot_write_its_output(self):
         self.assert_exit(1, ticketd("--version", under=self.under(">&-")), "standard output")
 
 
@@ -245,7 +245,7 @@ class Programs(ProcessTest):
 
     @unittest.skipIf(NO_KAZOO, NO_KAZOO)
     def test_slow_requests_of_every_protocol_are_logged_with_the_cause_of_the_delay(self):
-        """Requests are slow because node 2, which the majority needs, is paused."""
+        """Slows requests down by pausing node 2. The leader cannot commit without it."""
         cluster = self.new_cluster(2, "--log-format", "json", "--slow-request", 1,
                                    "--election-timeout", 10000, redis=True, zookeeper=True)
         leader = cluster.lead(cluster[1])

@@ -78,7 +78,7 @@ class MappedPorts(ProcessTest):
         self.assertEqual("(integer) 0", redis_cli(follower, "TICKET", "a", follow=True)
                          .splitlines()[-1])
 
-    def test_a_member_that_restarts_with_a_new_port_mapping_is_found(self):
+    def test_the_cluster_reaches_a_member_that_restarts_with_a_new_port_mapping(self):
         node = self.cluster.followers()[0]
         node.stop()
         self.mappings[node.id].close()

@@ -62,7 +62,7 @@ class Joining(ProcessTest):
         self.assertEqual(2, ticket(joiner))
         cluster.wait_equal()
 
-    def test_a_node_that_is_killed_after_its_admission_joins_when_restarted(self):
+    def test_a_node_that_is_killed_after_being_admitted_finishes_joining_on_restart(self):
         cluster = self.new_cluster(1)
         joiner = cluster.add(2).join(cluster[1], wait=False)
         wait_until(lambda: 2 in cluster.members(), "the admission")
@@ -96,7 +96,7 @@ class Joining(ProcessTest):
         self.assertGreater(cluster.members()[3]["incarnation"], before)
         cluster.wait_equal()
 
-    def test_a_member_that_restarts_with_new_addresses_is_found(self):
+    def test_the_cluster_learns_the_new_addresses_of_a_restarted_member(self):
         cluster = self.new_cluster(3)
         moved = cluster.followers()[0]
         moved.stop()
@@ -181,7 +181,7 @@ class Leaving(ProcessTest):
         cluster.wait_voters(last.id)
         self.assertEqual(1, ticket(last))
 
-    def test_a_stopped_node_leaves_the_cluster(self):
+    def test_the_leave_command_works_for_a_node_that_is_not_running(self):
         cluster = self.new_cluster(3)
         node = cluster.followers()[0]
         node.kill()

@@ -241,7 +241,7 @@ class Prometheus:
 
 @unittest.skipIf(NO_PROMETHEUS, NO_PROMETHEUS)
 class Scraped(ProcessTest):
-    def test_prometheus_shows_the_load_and_alerts_when_the_majority_is_lost(self):
+    def test_a_real_prometheus_records_the_load_and_raises_an_alert_on_quorum_loss(self):
         cluster = self.new_cluster(3)
         prometheus = Prometheus(cluster.directory, cluster.running)
         self.addCleanup(prometheus.close)
@@ -265,7 +265,7 @@ class Probes(ProcessTest):
         response = curl(node.url + "readyz" + query)
         return response.status, response.text
 
-    def test_a_node_without_a_majority_is_live_but_not_ready(self):
+    def test_a_node_without_a_majority_passes_liveness_but_fails_readiness_checks(self):
         cluster = self.new_cluster(3)
         left = cluster.followers()[0]
         wait_until(lambda: self.ready(left) == (200, "ok\n"), "a ready follower")
@@ -296,7 +296,7 @@ class Probes(ProcessTest):
         away.rejoin()
         wait_until(lambda: leader.ticketd("status", "--check").out == well, "a healthy cluster")
 
-    def test_a_joining_node_is_live_before_it_is_ready(self):
+    def test_a_joining_node_passes_liveness_but_fails_readiness_checks(self):
         cluster = self.new_cluster(1)
         cluster[1].pause()
         joiner = cluster.add(2).join(cluster[1], wait=False)

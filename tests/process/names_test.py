@@ -58,7 +58,7 @@ class Names(ProcessTest):
         self.last_ticket += 1
         self.assertEqual(self.last_ticket, ticket(node))
 
-    def test_a_moved_member_is_found_even_if_its_old_address_is_in_use(self):
+    def test_a_member_is_reached_at_its_new_address_even_if_the_old_one_is_in_use(self):
         first, second, third = (self.cluster[node_id] for node_id in (1, 2, 3))
         third.stop()
         self.move(third, "127.0.0.13")
@@ -79,7 +79,7 @@ class Names(ProcessTest):
         first.wait_line("member 3.* refused the connection")
         self.assert_found(third)
 
-    def test_a_moved_member_is_found_if_another_cluster_uses_its_old_address(self):
+    def test_a_member_is_reached_at_its_new_address_if_another_cluster_has_the_old_one(self):
         first, third = self.cluster[1], self.cluster[3]
         third.stop()
         outsider = self.add(self.new_cluster(), 7, host=third.host).start()

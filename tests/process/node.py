@@ -19,7 +19,7 @@ from pace import SLOWDOWN
 ROOT = Path(__file__).resolve().parents[2]
 TICKETD = Path(os.environ.get("TICKETD", ROOT / "build/release/ticketd")).resolve()
 
-# Patterns for the log lines that say that a node serves, leads, is a voter, or is a learner.
+# Patterns for the log lines in which a node announces its state.
 SERVING = r"serving: http (\S+) peer (\S+)"
 LEADING = r"leader in term"
 VOTER = r"this node is a voter"
@@ -139,9 +139,9 @@ class Node:
         self.options = list(options)
         # TLS options for the peer port. Client commands for this node also need them.
         self.security = []
-        # Whether it serves the Redis protocol.
+        # Whether the node serves the Redis protocol.
         self.redis = redis
-        # Whether it serves ZooKeeper's protocol.
+        # Whether the node serves the ZooKeeper protocol.
         self.zookeeper = zookeeper
         # Command prefix for starting the node, for example to set a resource limit.
         self.under = list(under)

@@ -21,7 +21,7 @@ REFUSED = {"key": ["%FF", "%2", "n" * 256], "prefix": ["p" * 256], "after": ["%8
 
 
 def values(parameter, schema):
-    """Returns the values that are accepted, and those that are refused."""
+    """Returns two lists of test values for a parameter: valid ones and invalid ones."""
     name = parameter["name"]
     if name in VALUES:
         return VALUES[name], REFUSED[name]
@@ -155,7 +155,7 @@ class OpenApi(ProcessTest):
             parameters = self.parameters(operation)
             tried = [taken for taken, _ in self.values(parameters)]
             for node, body in itertools.product((self.leader, self.follower), self.bodies(operation)):
-                # Varies one parameter at a time. The others have their first value.
+                # Vary one parameter at a time, and keep the others at their first valid value.
                 for varied, taken in enumerate(tried or [["-"]]):
                     for value in taken:
                         chosen = [each[0] for each in tried]

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Applies administrative changes to one long-lived cluster, each twice and in random order. After
-each change, every kind of client tries its credentials at every port of every member."""
+"""Applies administrative changes to one long-lived cluster in random order. Each change is made
+twice. After each change, all kinds of clients try their credentials at every port."""
 
 import contextlib
 import functools
@@ -233,9 +233,9 @@ class Survey(contextlib.ExitStack):
                    functools.partial(self.commands, node, *options))
 
     def check(self):
-        """Retries each client until it is served or refused as expected, because nodes reload in
-        the background. Checks refusals last, because a node that is not serving yet refuses
-        everyone. To save time, checks refusals at only one member."""
+        """Checks that each client is served or refused as expected. Retries, because nodes reload
+        in the background. Refusals come last, because a node that is still starting refuses
+        everyone. To save time, refusals are checked at only one member."""
         refusing = self.site.any_node()
         questions = [(allowed, f"{name} at node {node.id}", ask)
                      for node in self.site.cluster.nodes.values()

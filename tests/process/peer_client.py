@@ -130,7 +130,7 @@ class Pump:
             self._stopping.wait(0.02)
 
     def _converse(self, connection):
-        """Sends requests until this node refuses one or closes the connection."""
+        """Sends requests until the server refuses one or closes the connection."""
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         connection.sendall(frame(_CLIENT_HELLO, b""))
         buffer, under_way, position, welcome = bytearray(), 0, 0, False

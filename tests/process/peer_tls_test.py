@@ -26,7 +26,7 @@ def secret(line):
 
 
 def identity(line):
-    """Returns the name that messages use for the key."""
+    """Returns the id of a cluster key, as it appears in logs and errors."""
     return f"ticketd-{hashlib.sha256(secret(line)).hexdigest()[:8]}"
 
 
@@ -181,7 +181,7 @@ class ClusterKey(PeerTls):
         self.assertEqual([], load.violations())
         self.assertLess(seconds, 2)
 
-    def test_the_peer_port_accepts_only_tls_1_3_with_the_cluster_key(self):
+    def test_the_peer_port_requires_the_cluster_key_and_the_latest_tls_version(self):
         line = new_key()
         key = self.key_file(line)
         node = self.new_nodes(1, lambda _: ("--cluster-key", key))[1]
@@ -224,7 +224,8 @@ class Certificates(PeerTls):
     @contextlib.contextmanager
     def logged(self, cluster, pattern):
         """After a `with` block that changes files, waits until all nodes have logged `pattern`."""
-        # Note the log positions first, because nodes may notice the change without a signal.
+        # Note the log positions before the files change, because a node may reload them on its own
+        # before it gets SIGHUP.
         since = {node: len(node.log.lines) for node in cluster.running}
         yield
 

@@ -125,7 +125,7 @@ class Blocks(unittest.TestCase):
                           ([("node program.mjs", ["2 to 3"])], "f(); // prints 2 to 3\n")],
                          list(blocks(text)))
 
-    def test_the_comparison_ignores_only_values_that_may_differ(self):
+    def test_comparing_example_output_ignores_only_values_that_vary_between_runs(self):
         self.assertEqual(shape("curl", "Date: Sun, 22 Nov 2026 12:00:00 GMT"),
                          shape("curl", "Date: Mon, 23 Nov 2026 13:00:01 GMT"))
         self.assertEqual(shape("curl", "Server: ticketd/0.1.0"),
@@ -136,7 +136,7 @@ class Blocks(unittest.TestCase):
         self.assertEqual(shape(table, "1  leader    0 ms"), shape(table, "12 follower  31 ms"))
         self.assertNotEqual(shape(table, "1 voter"), shape(table, "1 learner"))
 
-    def test_the_comparison_ignores_terminal_escape_sequences(self):
+    def test_comparing_example_output_ignores_terminal_escape_sequences(self):
         self.assertEqual("Location: x", without_escapes(
             "\x1b[1mLocation\x1b[0m: \x1b]8;;http://x/\x1b\\x\x1b]8;;\x1b\\"))
 

@@ -46,7 +46,7 @@ class RedisLocks(ProcessTest):
     def follower(self):
         return self.cluster.followers()[0]
 
-    def test_redis_py_takes_extends_and_releases_a_lock_at_every_node(self):
+    def test_the_lock_class_of_the_python_redis_client_works_at_every_node(self):
         for node in self.cluster.nodes.values():
             client = self.client(node)
             with client.lock("job", timeout=1000) as lock:

@@ -153,7 +153,7 @@ class ThreeNodes(ProcessTest):
             self.assertEqual(sorted(numbers), numbers)
         self.assertEqual(list(range(first, first + clients * each)), sorted(sum(taken, [])))
 
-    def test_redis_benchmark_takes_exactly_the_requested_tickets(self):
+    def test_the_redis_benchmark_tool_takes_exactly_one_ticket_per_request(self):
         leader, _ = self.leader_and_follower()
         for arguments in (["-c", 16], ["-c", 16, "-P", 16]):
             # Use a multiple of the pipeline length, because redis-benchmark sends only full
@@ -192,7 +192,7 @@ class ThreeNodes(ProcessTest):
         self.assertEqual(str(first + 1), redis_cli(leader, "TICKET"))
 
     @unittest.skipIf(NO_REDIS_PY, NO_REDIS_PY)
-    def test_redis_py_runs_its_pipelines_as_transactions(self):
+    def test_the_python_redis_client_can_run_a_pipeline_as_a_transaction(self):
         leader, follower = self.leader_and_follower()
         first = int(redis_cli(leader, "TICKET"))
         with Redis(leader.host, leader.redis_port) as client:
@@ -223,7 +223,7 @@ class ThreeNodes(ProcessTest):
             self.assertEqual(f"(error) MOVED {expected} {leader.redis_address}",
                              redis_cli(follower, *command))
 
-    def test_redis_cli_follows_redirects(self):
+    def test_the_redis_cli_tool_follows_redirects(self):
         _, follower = self.leader_and_follower()
         first = int(redis_cli(follower, "TICKET", follow=True))
         self.assertEqual(first + 1, int(redis_cli(follower, "TICKET", follow=True)))
@@ -272,7 +272,7 @@ class ThreeNodes(ProcessTest):
         self.assertEqual([[b"id", str(node.id).encode(), b"address", node.peer.encode(),
                            b"suffrage", b"Voter"] for node in self.cluster.nodes.values()], found)
 
-    def test_the_raft_snapshot_command_fails_if_there_is_nothing_new(self):
+    def test_the_raft_snapshot_command_fails_if_nothing_changed_since_the_last_snapshot(self):
         for node in self.leader_and_follower():
             redis_cli(node, "TICKET", follow=True)
             self.cluster.wait_equal()
@@ -284,7 +284,7 @@ class ThreeNodes(ProcessTest):
             self.assertEqual("(error) ERR nothing new to snapshot",
                              redis_cli(node, "RAFT.SNAPSHOT"))
 
-    def test_the_addvoter_and_removeserver_commands_check_their_arguments(self):
+    def test_the_redis_commands_that_add_and_remove_members_check_their_arguments(self):
         leader, follower = self.leader_and_follower()
         self.assertEqual("OK", redis_cli(leader, "RAFT.ADDVOTER", follower.id, follower.peer))
         self.assertRegex(redis_cli(leader, "RAFT.ADDVOTER", 9, "127.0.0.1:1"),
@@ -307,7 +307,7 @@ class RedisPy(ProcessTest):
         self.addCleanup(client.close)
         return client
 
-    def test_redis_py_finds_each_new_leader(self):
+    def test_the_python_redis_client_finds_each_new_leader(self):
         cluster = self.new_cluster(3, redis=True)
         client = self.client(cluster)
         self.assertEqual([0, 1, 2], [client.execute_command("TICKET", "key") for _ in range(3)])
@@ -322,7 +322,7 @@ class RedisPy(ProcessTest):
         self.assertEqual(number + 1, client.execute_command("TICKET", "key"))
         cluster[2].rejoin()
 
-    def test_redis_py_works_if_it_reads_from_replicas(self):
+    def test_the_python_redis_client_works_if_it_reads_from_replicas(self):
         cluster = self.new_cluster(3, redis=True)
         client = self.client(cluster, read_from_replicas=True)
         self.assertEqual(0, client.execute_command("TICKET", "key"))
@@ -336,7 +336,7 @@ class RedisPy(ProcessTest):
 
 
 class Changes(ProcessTest):
-    def test_the_removeserver_command_removes_a_member(self):
+    def test_a_member_can_be_removed_over_the_redis_protocol(self):
         cluster = self.new_cluster(3, redis=True)
         leader = cluster.lead(cluster[1])
         self.assertEqual("OK", redis_cli(leader, "RAFT.REMOVESERVER", 3, cluster[3].peer))
@@ -360,7 +360,7 @@ class Changes(ProcessTest):
         shown = {member["id"]: member["redis"] for member in cluster[1].status()["members"]}
         self.assertEqual(node.redis_address, shown[2])
 
-    def test_clients_are_redirected_to_an_ipv6_address(self):
+    def test_redirects_work_with_ipv6_addresses(self):
         cluster = self.new_cluster()
         cluster.add(1, host="::1", redis=True).start()
         cluster.add(2, host="::1", redis=True).join(cluster[1])
@@ -417,7 +417,7 @@ class Departures(ProcessTest):
 
 
 class WithoutMajority(ProcessTest):
-    def test_a_leader_that_loses_its_majority_answers_unknown_and_then_clusterdown(self):
+    def test_a_leader_that_loses_its_majority_reports_an_unknown_outcome_and_then_refuses(self):
         cluster = self.new_cluster(3, redis=True)
         leader, followers = cluster.leader(), cluster.followers()
         self.assertEqual("1", redis_cli(leader, "TICKET"))

@@ -1,6 +1,6 @@
-"""Binaries of earlier releases, and data that they wrote, in released/NAME/.
+"""Manages released/NAME/, which holds the binary of an earlier release and data that it wrote.
 
-  tests/process/releases.py PROGRAM NAME     adds a release
+To add a release, run: tests/process/releases.py PROGRAM NAME
 """
 
 import json
@@ -16,7 +16,7 @@ from http_client import Connection
 from node import ticketd
 
 FOLDER = Path(__file__).parent / "released"
-# Oldest first.
+# Names of the earlier releases, oldest first.
 NAMES = ("47ce03f", "173d1f1")
 
 FORWARD = 1000

@@ -88,7 +88,7 @@ class EveryRequest(ProcessTest):
                  if ask(request, user) != may(user, needed)]
         self.assertEqual([], wrong)
 
-    def test_http_routes_require_their_permission(self):
+    def test_each_http_route_requires_the_right_permission(self):
         document = json.loads(curl(self.node.url + "openapi.json").text)
         described = {f"{method.upper()} {path}" for path, methods in document["paths"].items()
                      for method in methods}
@@ -105,7 +105,7 @@ class EveryRequest(ProcessTest):
         with Connection(self.node.http_endpoint) as connection:
             self.check(ROUTES, ask)
 
-    def test_redis_commands_require_their_permission(self):
+    def test_each_redis_command_requires_the_right_permission(self):
         endpoint = (self.node.host, self.node.redis_port)
         with redis_client.Connection(endpoint) as connection:
             known = {name.decode().upper() for name in connection.ask("COMMAND", "LIST")}
@@ -134,7 +134,7 @@ class EveryRequest(ProcessTest):
 
         self.check(COMMANDS, ask)
 
-    def test_redis_commands_and_scripts_require_the_permission_for_each_lock(self):
+    def test_redis_commands_and_scripts_need_permission_for_every_lock_that_they_use(self):
         take = "for _, name in ipairs(ARGV) do redis.call('set', name, 'x') end return 1"
         with redis_client.Connection((self.node.host, self.node.redis_port)) as connection:
             self.assertRegex(str(connection.ask("EVAL", "return 1", 0)), "^NOAUTH ")
@@ -145,7 +145,7 @@ class EveryRequest(ProcessTest):
                 self.assertEqual("NOPERM user jobs may not lock other", str(connection.ask(*words)))
             self.assertEqual([b"x", None], [connection.ask("GET", f"job{i}") for i in (1, 2)])
 
-    def test_zookeeper_requests_require_their_permission(self):
+    def test_each_zookeeper_request_requires_the_right_permission(self):
         source = (ROOT / "zookeeper/jute/op.h").read_text("utf-8")
         numbers = {name: int(number) for name, number in re.findall(r"k(\w+) = (-?\d+)", source)}
         self.assertEqual(set(numbers), set(TREE))

@@ -172,7 +172,7 @@ class Sequences(ProcessTest):
 
     # --- Idempotency keys -------------------------------------------------------------------------
 
-    def test_a_retry_returns_the_first_response(self):
+    def test_a_retry_with_the_same_idempotency_key_gets_the_original_response(self):
         key = ("-H", "Idempotency-Key: " + self.name)
         first = self.post(self.follower, "?count=3", *key)
         self.assert_answer(200, "0-2", first)
@@ -258,7 +258,7 @@ class Sequences(ProcessTest):
                 self.assertEqual(405, response.status, path)
                 self.assertEqual(allowed, set(re.split(", *", response.headers["allow"])))
 
-    def test_client_commands_work_with_sequences(self):
+    def test_the_command_line_client_supports_named_sequences(self):
         for node in self.both:
             name = f"{self.name}-{node.id}"
             self.assertEqual("0\n", self.ticketd(node, "next", name))
@@ -286,7 +286,7 @@ class Options(ProcessTest):
                              (response.status, response.headers.get("location")))
         self.assertEqual("0", curl("-L", "-X", "POST", f"{follower.url}seq/a").text)
 
-    def test_the_allow_delete_flag_lets_clients_delete_sequences(self):
+    def test_clients_can_delete_sequences_if_deleting_is_enabled(self):
         cluster = self.new_cluster(3, "--allow_delete")
         leader, follower = cluster.leader(), cluster.followers()[0]
         for node in (leader, follower):
@@ -306,7 +306,7 @@ class Options(ProcessTest):
         self.assertEqual("1", curl(url).text)
         self.assertEqual("2", curl("-X", "POST", url).text)  # requests without a key still work
 
-    def test_without_a_quorum_only_stale_reads_are_answered(self):
+    def test_a_node_without_a_quorum_answers_only_stale_reads(self):
         cluster = self.new_cluster(3)
         leader, followers = cluster.leader(), cluster.followers()
         curl("-X", "POST", f"{leader.url}seq/a?count=5")

@@ -72,7 +72,7 @@ class ServiceManager(ProcessTest):
         cluster[1].rejoin()
         self.assertIn("READY=1\nSTATUS=no leader", self.receive(manager, "READY=1")[0])
 
-    def test_a_watchdog_gets_keep_alive_messages_until_the_node_hangs(self):
+    def test_a_node_pings_the_systemd_watchdog_unless_the_node_is_hung(self):
         name = f"@ticketd-test-watchdog-{os.getpid()}"
         manager = self.listen(name)
         node = self.node(self.new_cluster(), 1, name, "WATCHDOG_USEC=200000").start()

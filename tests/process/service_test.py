@@ -114,7 +114,7 @@ class Service(ProcessTest):
         refused = self.command("verify", under=AS_USER)
         self.assert_exit(2, refused, f"cannot open '{self.configuration}'.*sudo.*--path")
 
-    def test_destructive_commands_affect_the_service_only_if_given_its_config_file(self) -> None:
+    def test_destructive_commands_do_not_default_to_the_installed_service(self) -> None:
         self.node.start()
         self.node.stop()
         for command in (("drop", "--yes"), ("leave",), ("recover", "--yes")):
@@ -144,7 +144,7 @@ class Service(ProcessTest):
         self.node.rejoin()
         self.assertEqual("1001\n", self.assert_exit(0, self.command("next")).out)
 
-    def test_a_configuration_check_by_root_reports_files_that_the_service_cannot_read(self) -> None:
+    def test_checking_the_config_as_root_reports_files_that_the_service_cannot_read(self) -> None:
         key = self.cluster.directory / "keys/cluster.key"
         key.parent.mkdir(mode=0o700)
         key.write_text(self.command("key").out, "ascii")

@@ -15,7 +15,7 @@ LIBRARY = TICKETD.parent / "libticketd-shim.so"
 
 
 class Control(ctypes.Structure):  # pylint: disable=too-few-public-methods
-    """The layout of jepsen/shim/control.h."""
+    """Mirrors the struct Control in jepsen/shim/control.h."""
     _fields_ = [("failing", c_uint32), ("error", c_int32), ("passes", c_int64),
                 ("failures", c_int64), ("hung", c_uint32), ("sync_delay_us", c_uint32),
                 ("failed", c_uint64), ("synced", c_uint64), ("hanging", c_uint64),
@@ -23,7 +23,7 @@ class Control(ctypes.Structure):  # pylint: disable=too-few-public-methods
 
 
 class Shim:  # pylint: disable=too-few-public-methods
-    """Makes a node preload the shim library from its next start on."""
+    """Makes a node preload the shim library whenever it starts."""
 
     def __init__(self, node):
         assert LIBRARY.exists(), f"{LIBRARY} does not exist: build the target ticketd-shim"

@@ -33,7 +33,7 @@ class Start(ProcessTest):
 
 
 class Running(ProcessTest):
-    def test_signals_that_do_not_stop_a_node_are_logged_and_ignored(self):
+    def test_a_node_logs_and_ignores_sighup_sigusr1_and_sigusr2(self):
         node = self.new_cluster(1)[1]
         for number in (signal.SIGUSR1, signal.SIGUSR2, signal.SIGHUP):
             node.terminate(number)
@@ -54,7 +54,7 @@ class Stop(ProcessTest):
         leader.wait_line("signal 15: stopping")
         return leader, pid
 
-    def test_during_the_shutdown_delay_a_node_serves_but_is_not_ready(self):
+    def test_a_node_keeps_serving_during_the_shutdown_delay_but_reports_not_ready(self):
         node = self.new_cluster(1, "--shutdown-delay", f"{2 * SLOWDOWN}s")[1]
         node.terminate()
         node.wait_line("no longer reporting ready")
@@ -68,7 +68,7 @@ class Stop(ProcessTest):
             leader.process.send_signal(number)
             self.assertEqual(-number, leader.wait_exit())
 
-    def test_a_second_signal_ends_a_node_that_is_process_1(self):
+    def test_a_second_signal_ends_a_node_even_if_it_runs_as_pid_1(self):
         if subprocess.run([*AS_PROCESS_1, "true"], check=False, capture_output=True).returncode:
             self.skipTest("cannot create process namespaces")
 

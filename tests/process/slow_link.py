@@ -70,7 +70,7 @@ class SlowLink:
             end.close()
 
     def _refill(self, elapsed_s):
-        """Refills the allowance. Returns True if data may be sent."""
+        """Adds the elapsed time's share to the byte budget. Returns True if data may be sent."""
         if self.bytes_per_s is None:
             return True
         self._allowance = min(self._allowance + elapsed_s * self.bytes_per_s,

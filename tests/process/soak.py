@@ -3,16 +3,16 @@
 
     tests/process/soak.py log [--entries N] [--bytes N] [--kills N] [--db_size MB]
 
-Kills the leader repeatedly, then sends much data through the log while a follower is down for a
-while. Prints recovery times, the size of the data directories, and the size of checkpoints. Exits
-with 1 if one exceeds its limit or if tickets are lost or repeated. A million entries and 1 GiB take
-about half an hour on two cores.
+Kills the leader repeatedly, then writes a large log. A follower is down for part of that time.
+Prints recovery times, the size of the data directories, and the size of checkpoints. Exits with 1
+if any of these exceeds its limit, or if tickets are lost or repeated. A million entries and 1 GiB
+take about half an hour on two cores.
 
     tests/process/soak.py state [--sequences N] [--keys N] [--db_size MB]
 
 Creates N sequences, then N idempotency keys. Prints their size on disk and in memory, the latency
 of requests for random sequences, and the time until a new member has the state. The member gets a
-snapshot if the log that is kept, an eighth of --db_size, does not reach back to the beginning.
+snapshot if the log has been compacted. Nodes keep a log of an eighth of --db_size.
 """
 
 import argparse
@@ -101,7 +101,7 @@ def run_through_the_log(cluster, arguments, bounds):
     wait_until(lambda: away.status()["commit_index"] >= after["commit_index"], "the catch-up", 600)
     cluster.wait_equal(120)
     say(f"node {away.id} installed {away.status()['disk']['snapshots_installed']} snapshots")
-    # Skips the first tenth, in which the log is not compacted yet.
+    # Ignore the first tenth of the run, because log compaction has not started yet.
     tenth = steps // 10
     return (checkpoint_pages(statuses[tenth], statuses[2 * tenth]),
             checkpoint_pages(statuses[-1 - tenth], statuses[-1]))
@@ -158,8 +158,8 @@ FILL_WINDOW = 500
 
 
 def fill(endpoint, count, request):
-    """Sends request(number) for each number below `count`, all of which must succeed. Returns the
-    seconds that it takes."""
+    """Sends request(number) for each number below `count`. All requests must succeed. Returns the
+    elapsed time in seconds."""
     def run(first):
         numbers = range(first, count, FILLERS)
         with Connection(endpoint, 60) as connection:

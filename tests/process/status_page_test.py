@@ -88,7 +88,7 @@ class StatusPage(ProcessTest):
                                   if name.startswith("on")], query)
         self.assertIn(HOSTILE, page(self.follower).texts["rows"])
 
-    def test_sequences_are_searched_and_shown_in_pages(self):
+    def test_the_status_page_can_filter_and_paginate_sequences(self):
         for number in range(3):
             curl("-X", "POST", f"{self.follower.url}seq/order%20{number}?count=7")
         def first():
@@ -130,7 +130,7 @@ class InABrowser(ProcessTest):
         wait_until(lambda: text in self.browser.text(element),
                    lambda: f"{text!r} in {self.browser.text(element)!r}")
 
-    def test_the_page_works_under_its_content_security_policy(self):
+    def test_the_status_page_works_under_its_content_security_policy(self):
         self.browser.open(self.leader.url)
         self.assertTrue(self.browser.run("location.href").endswith("/status"))
         self.assertEqual("grid", self.browser.run(
@@ -141,7 +141,7 @@ class InABrowser(ProcessTest):
         before = self.browser.text("time")
         wait_until(lambda: self.browser.text("time") != before, "the script to show a newer state")
 
-    def test_the_page_fits_phone_and_desktop_screens(self):
+    def test_the_status_page_fits_phone_and_desktop_screens(self):
         self.browser.open(self.follower.url)
         for width in (360, 1400):
             for scheme in ("light", "dark"):
@@ -176,7 +176,7 @@ class InABrowser(ProcessTest):
 
 
 class Certificates(ProcessTest):
-    def test_the_page_warns_if_a_certificate_is_for_another_host(self):
+    def test_the_status_page_warns_if_a_certificate_is_for_another_host(self):
         cluster = self.new_cluster()
         right = Certificate(cluster.directory, "right")
         wrong = Certificate(cluster.directory, "wrong", names="subjectAltName=DNS:other.example")
@@ -191,7 +191,7 @@ class Certificates(ProcessTest):
 
 
 class LostLeader(ProcessTest):
-    def test_the_page_shows_a_lost_leader_and_a_lost_majority(self):
+    def test_the_status_page_shows_when_the_leader_or_the_majority_is_lost(self):
         cluster = self.new_cluster(3)
         survivor, other = cluster.followers()
         leader = cluster.leader()

@@ -31,7 +31,8 @@ class TimeoutTest(ProcessTest):
 
 class Streams(TimeoutTest):
     def test_no_timeout_closes_a_connection_that_keeps_transferring_data(self):
-        # A step is shorter than any timeout (10 s or more). The total exceeds them all (60 s).
+        # Each clock step is below the shortest timeout (10 s). The total is above the longest
+        # timeout (60 s).
         step_s, total_s = 6, 180
         random = seeded_random()
         clock, context = self.start("--http-idle-timeout", 20, "--redis-idle-timeout", 20)
@@ -67,7 +68,7 @@ class Silence:  # pylint: disable=too-few-public-methods
 
 
 class Holder(Silence):  # pylint: disable=too-few-public-methods
-    """A client that renews its lock at each step."""
+    """A client that renews its lock on each call of step()."""
 
     def __init__(self, conversation, random):
         self.lock = f"/lock/{conversation.name}?owner=a&ttl_ms=10000"
@@ -84,8 +85,8 @@ class Holder(Silence):  # pylint: disable=too-few-public-methods
 
 
 class Spells(TimeoutTest):
-    """A spell is a period in which a client or peer stalls. One long spell must trigger the
-    timeout. Two short spells with progress in between must not, even if they add up to more."""
+    """Stalls a client or peer for a while (a "spell"). One long stall must trigger the timeout. Two
+    short stalls with progress in between must not, even if their sum exceeds the timeout."""
 
     def setUp(self):
         self.random = seeded_random()
@@ -131,13 +132,13 @@ class Spells(TimeoutTest):
             ("a silent session", 13, self.beginning(clock, Silence, ZooKeeper, 8000)),
             ("a lock that is not renewed", 13, self.beginning(clock, Holder, Http))])
 
-    def test_a_connection_is_closed_only_after_one_long_idle_period(self):
+    def test_a_connection_is_closed_after_one_long_idle_period_but_not_two_short_ones(self):
         clock, _ = self.start("--http-idle-timeout", 10, "--redis-idle-timeout", 10)
         self.check_spells(clock, [
             (f"an idle {each.__name__} connection", 13, self.beginning(clock, Silence, each))
             for each in (Http, Redis)])
 
-    def test_a_duplicate_node_on_the_cluster_list_is_fatal_only_if_it_persists(self):
+    def test_a_node_exits_only_if_two_listed_addresses_keep_leading_to_the_same_node(self):
         cluster = self.new_cluster()
         node, other = cluster.add(1), ("127.0.0.1", isolation.free_port())
         clock, wrong = Clock(node), "waiting for a list of distinct nodes"
@@ -161,7 +162,8 @@ class Spells(TimeoutTest):
                 node.wait_line("waiting for")  # repeated every 10 s
         with SlowLink(other, (node.host, node.raft_port), None):
             wait_for_list(is_wrong=True)
-            # Retry, because a clock jump can abort a running probe, which restarts the 15 s limit.
+            # The node exits once it has seen the duplicate for 15 s. Jump repeatedly, because a
+            # jump can abort the node's probe of the addresses, which restarts the 15 s.
             for _ in range(10):
                 clock.jump(16)
                 if node.log.wait(lambda: not node.running, 1):

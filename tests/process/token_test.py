@@ -58,7 +58,7 @@ class Commands(ProcessTest):
                        self.certificate.file, "--token-file", user, *options,
                        cwd=self.cluster.directory)
 
-    def test_each_command_requires_its_permission(self):
+    def test_each_command_requires_the_right_permission(self):
         words = re.findall(r"(?m)^  ticketd ([a-z-]+)", ticketd("--help").out.split("\n\n")[1])
         accepting = {word for word in words if "--token-file" in ticketd(word, "--help").out}
         self.assertEqual(accepting, {command.split()[0] for command in COMMANDS} | TESTED_ELSEWHERE)
@@ -72,7 +72,7 @@ class Commands(ProcessTest):
                     wrong.append((command, user, answer))
         self.assertEqual([], wrong)
 
-    def test_a_refused_command_suggests_what_to_do(self):
+    def test_a_command_suggests_a_fix_if_its_token_is_refused(self):
         self.assert_exit(1, self.ask("next a", "read"),
                          r"user read may not take a: see the nodes' --access file\n\Z")
         unknown = self.cluster.directory / "unknown"
@@ -100,7 +100,7 @@ class Commands(ProcessTest):
         # With the cluster key, the token's permissions do not limit the command.
         self.assert_exit(0, self.cluster[3].ticketd("status", env=environment))
 
-    def test_the_recover_command_stops_if_a_live_member_denies_access(self):
+    def test_the_recover_command_fails_if_a_running_member_denies_access(self):
         node = self.cluster.followers()[0]
         self.assertEqual(0, node.stop())
         environment = {"TICKETD_TLS_CA": str(self.certificate.file)}

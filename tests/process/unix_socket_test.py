@@ -106,7 +106,8 @@ class Clients(ProcessTest):
     def test_unix_sockets_handle_malformed_requests_and_long_pipelines(self):
         cluster = self.new_cluster()
         node = add_with_sockets(cluster, 1).start()
-        # Bind the client's socket to a path that is longer than any IP address.
+        # Give the client a socket path that is longer than any IP address. The node must cope with
+        # such a long peer address.
         with connect(node, "http", own_name=cluster.directory / ("c" * 20)) as connection:
             connection.sendall(b"nonsense\r\n\r\n")
             self.assertRegex(read_to_end(connection), b"^HTTP/1.1 400 ")
@@ -123,7 +124,7 @@ class Clients(ProcessTest):
             connection.shutdown(socket.SHUT_WR)
             self.assertEqual(100, read_to_end(connection).count(b"HTTP/1.1 200 OK\r\n"))
 
-    def test_a_stalled_half_closed_client_is_disconnected_without_busy_waiting(self):
+    def test_a_node_does_not_spin_if_a_client_half_closes_and_stops_reading(self):
         node = add_with_sockets(self.new_cluster(), 1).start()
         with connect(node, "http") as connection:
             connection.sendall(b"GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n" * 100)

@@ -96,7 +96,8 @@ class Cluster(ProcessTest):
             node.rejoin()
         # Make the upgraded node 1 the leader, because the old binary cannot activate a new format.
         wait_until(lambda: cluster[1].ticketd("transfer", 1).code == 0, "node 1 leads", 20)
-        # A new leader may not know the formats of all members yet.
+        # Wait for this refusal, because the new leader must first learn which log formats the
+        # members support.
         self.wait_refused(cluster[1], "which only reads log formats up to 4, not 5")
         self.wait_formats(cluster[1], 4, [5, 5, 4])
         self.assertEqual(0, cluster[3].stop())

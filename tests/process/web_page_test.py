@@ -47,7 +47,7 @@ class WebPage(ProcessTest):
         lines = curl(self.node.url + "metrics").text.splitlines()
         return int(next(line for line in lines if line.startswith(name))[len(name):])
 
-    def test_a_page_of_another_site_cannot_take_numbers(self):
+    def test_a_web_page_from_another_site_cannot_take_numbers(self):
         port = self.site()
         for count, host in enumerate(("127.0.0.1", "localhost", "shop.example"), 1):
             self.browser.open(f"http://{host}:{port}/")

@@ -39,7 +39,7 @@ class OneNode(ProcessTest):
         _, _, code, rest = client.reply()
         return code, rest
 
-    def test_large_replies_do_not_wait_for_the_next_request(self):
+    def test_large_replies_are_sent_without_waiting_for_another_request(self):
         client = self.client()
         data = b"x" * 1_000_000
         self.assertEqual(0, self.ask(client, CREATE, create("/large", data))[0])
@@ -108,7 +108,7 @@ class Sessions(ProcessTest):
         self.addCleanup(again.close)
         self.assertEqual(client.session, again.session)
 
-    def test_a_session_without_the_tree_permission_ends_soon_after_its_client_disconnects(self):
+    def test_the_session_of_an_unauthorized_client_ends_soon_after_it_disconnects(self):
         began = time.monotonic()
         user, late = self.begin("web"), self.begin()
         user.close()
@@ -137,7 +137,7 @@ class Sessions(ProcessTest):
         wait_until(lambda: self.count() == before + 1, lambda: f"{self.count()} sessions to be one")
         self.assertLess(time.monotonic() - began, self.TIMEOUT / 1000)
 
-    def test_long_requests_require_the_tree_permission(self):
+    def test_a_large_request_from_an_unauthorized_client_closes_the_connection(self):
         anonymous = self.begin()
         anonymous.socket.sendall(i32(100_000))
         self.assertRaisesRegex(Closed, "closed", anonymous.frame)

@@ -97,7 +97,8 @@ class ThreeNodes(ProcessTest):
                 leader.kill()
                 leader.rejoin()
                 self.assertEqual(f"{recipe}\n", recipes.stdout.readline())
-            # Kill no leader here. These recipes fail on a lost reply, even with a real ZooKeeper.
+            # Do not kill the leader for these recipes. They fail if a reply is lost, even with a
+            # real ZooKeeper.
             for recipe in "barriers", "transactions":
                 print(recipe, file=recipes.stdin, flush=True)
                 self.assertEqual(f"{recipe}\n", recipes.stdout.readline())
