@@ -151,8 +151,9 @@ class File {
     name.text.remove_prefix(kCertificate.size());
     name.column += kCertificate.size();
     if (!is_certified_name(name.text)) {
-      return wrong(name, "expected a host name or address from a client's certificate, such as " +
-                             std::string(kCertificate) + "ops.example");
+      return wrong(name,
+                   "expected a host name or address that identifies a client certificate, as in " +
+                       std::string(kCertificate) + "ops.example");
     }
     const auto [known, added] =
         rules_.certificates.emplace(in_small_letters(name.text), rules_.users.size() - 1);
@@ -175,7 +176,8 @@ class File {
         may.add(*permission);
       } else if (!takes_names(*permission)) {
         return wrong(patterns,
-                     std::string(name.text) + " does not apply to sequences: leave out the names");
+                     std::string(name.text) +
+                         " cannot be limited to particular names: remove the list of names");
       } else if (Status read = read_patterns(patterns, *permission, may); !read) {
         return read;
       }

@@ -25,8 +25,8 @@ class Patterns {
   bool empty() const { return names_.empty() && beginnings_.empty(); }
   /// Returns true if the set contains every name that `subject` refers to.
   bool cover(const Subject& subject) const;
-  /// Returns a prefix in the set that extends `beginning`, such as "orders-" for "ord". Returns
-  /// nullopt if there is none.
+  /// Returns a prefix from this set that starts with `beginning`, or nullopt if there is none. For
+  /// example, if the set contains "orders-", then "ord" gives "orders-".
   std::optional<std::string> narrower(std::string_view beginning) const;
 
  private:

@@ -138,9 +138,9 @@ std::string Principal::reason(Permission permission, const Subject& subject) {
     return "user " + known->name + " may not " + action + (narrower ? ": add " + prefix : "");
   }
   const std::string certificate =
-      certified_.empty() ? "" : "no user has the certificate for " + certified_.front() + "; ";
+      certified_.empty() ? "" : "the certificate for " + certified_.front() + " matches no user; ";
   return certificate + "a token is required to " + action +
-         (narrower ? " (no token is needed with " + prefix + ")" : "");
+         (narrower ? " (or add " + prefix + " to the request)" : "");
 }
 
 }  // namespace ticketd::access

@@ -8,12 +8,13 @@ namespace ticketd {
 /// Determines when a node may acknowledge log entries. Terms, votes and configurations are always
 /// flushed to disk first, whatever the level.
 enum class Durability : std::uint8_t {
-  /// After the entry was flushed to disk.
+  /// Acknowledges an entry once it is flushed to disk.
   kHigh = 0,
-  /// After the entry was written to the operating system. The node flushes it to disk within 200
-  /// ms.
+  /// Acknowledges an entry once it is written to the operating system. The node flushes the entry
+  /// to disk within 200 ms.
   kMedium = 1,
-  /// After the entry was written to the operating system. The next checkpoint makes it durable.
+  /// Acknowledges an entry once it is written to the operating system. The entry becomes durable
+  /// with the next checkpoint.
   kLow = 2,
 };
 

@@ -88,7 +88,8 @@ Result<store::SnapshotReader> BackupReader::snapshot() const {
 
 Error BackupReader::unusable(const Error& reason) const {
   return Error{reason.message + ". Use another backup. This one was written by ticketd " +
-               escaped(preface().program) + ": if your ticketd is older, use that version"};
+               escaped(preface().program) +
+               "; if you are running an older ticketd, try that version"};
 }
 
 std::string summary(const store::SnapshotHeader& header) {

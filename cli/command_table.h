@@ -47,8 +47,8 @@ inline constexpr CommandSet kClientCommands =
          CommandName::kRemove, CommandName::kTransfer, CommandName::kUpgrade, CommandName::kBackup,
          CommandName::kExport, CommandName::kImport, CommandName::kLock);
 
-/// These commands act on the installed service's node unless an option selects another node.
-/// `leave` is excluded, because it destroys data without asking for confirmation.
+/// Commands that default to the node of the installed service. `leave` is not one of them, because
+/// it destroys data without asking for confirmation.
 inline constexpr CommandSet kFindingCommands =
     kClientCommands |
     only(CommandName::kDrop, CommandName::kRecover, CommandName::kVerify, CommandName::kRestore);

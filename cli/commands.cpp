@@ -142,8 +142,8 @@ struct Runner {
 std::string describe(const std::exception& fault) {
   const auto* const error = dynamic_cast<const std::system_error*>(&fault);
   if (error != nullptr && error->code() == std::errc::resource_unavailable_try_again) {
-    return "cannot start a thread: raise the limit (`ulimit -u`, TasksMax= of a service, or the "
-           "pids limit of a container)";
+    return "cannot start a thread: raise the thread limit (`ulimit -u`, systemd's TasksMax=, or "
+           "the container's pids limit)";
   }
   return std::string("unexpected: ") + fault.what();
 }

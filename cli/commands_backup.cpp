@@ -60,7 +60,7 @@ int backup(const BackupCommand& command, RpcClient& rpc) {
   const Result<std::string> written = write_backup(**member, preface, *output);
   if (!written) return fail(Error{"no backup was made: " + written.error().message});
   if (Status noted = (*member)->note_kept(); !noted) {
-    print_note("the backup is complete, but the member could not record that it was made: " +
+    print_note("the backup is complete, but the cluster could not be notified of it: " +
                noted.error().message);
   }
   const std::string done =

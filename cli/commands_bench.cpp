@@ -1,4 +1,4 @@
-// bench: measures a cluster, or any server.
+// bench: measures the throughput and latency of a cluster, or of any other server.
 #include <unistd.h>
 
 #include "cli/bench_view.h"

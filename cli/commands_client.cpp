@@ -32,8 +32,8 @@ std::optional<net::StatusReply> leader_status(RpcClient& rpc, const net::StatusR
   return *std::move(reply);
 }
 
-/// A member that a command is about to change. `contacts` has the addresses of all members, because
-/// a removed member can no longer confirm the change.
+/// The member that a command is about to remove or make the leader. `contacts` lists all members,
+/// so that the command can still reach the cluster after this member has shut down.
 struct FoundMember {
   raft::Member member;
   /// The node's incarnations, newest first. There are two while the node is being replaced.
@@ -74,8 +74,8 @@ Result<std::string> address_to_check(const LiveCommand& command) {
     return Error{"no node is running in the data directory '" + path +
                  "'; choose another directory with --path, or a node with --peer HOST:PORT"};
   }
-  // Fall back to the port. The node may run with a different --path, or this user may lack
-  // permission to open its lock file.
+  // No running node was found in the directory, so try --raft-port on this machine. The node may
+  // use a different --path, or this user may not be allowed to open its lock file.
   return address_by_port(target);
 }
 

@@ -63,8 +63,8 @@ std::string copy_text(const copy::Options& options, const copy::Report& report) 
   out += report_line("skipped", report.ephemeral,
                      std::string("ephemeral nodes") + (whole ? ", and /zookeeper" : ""));
   if (report.only_there > 0) {
-    out +=
-        report_line("only there", report.only_there, "nodes that only the target has (--delete)");
+    out += report_line("only there", report.only_there,
+                       "nodes that exist only at the target; see --delete");
   }
   return out + report_line("failed", report.failed);
 }
@@ -89,7 +89,7 @@ std::string copy_json(const copy::Options& options, const copy::Report& report) 
 }
 
 std::string copy_progress(const copy::Report& report) {
-  return std::to_string(report.compared) + " nodes compared, created " +
+  return "compared " + std::to_string(report.compared) + " nodes, created " +
          std::to_string(report.created) + ", changed " + std::to_string(report.changed) +
          (report.failed > 0 ? ", failed " + std::to_string(report.failed) : "");
 }
@@ -108,7 +108,7 @@ class CopyProgress {
     if (begins_to_follow) {
       told_ = true;
       end();
-      print_note("everything is copied; following changes until SIGINT or SIGTERM");
+      print_note("everything is copied; now copying new changes until SIGINT or SIGTERM");
     }
     const std::string line = copy_progress(report);
     if (line == last_) return;

@@ -41,8 +41,8 @@ Error last_voter(raft::NodeId node, const Directory& directory) {
       directory.commands.stop_first() + ", then run " + drop_advice(directory)};
 }
 
-/// Checks that the node at `address` is really the one that is leaving. Two nodes may advertise the
-/// same address by mistake.
+/// Checks that the node that answered at `address` owns the data directory `path`. A different node
+/// may answer if two nodes advertise the same address by mistake.
 Status check_answering(const net::StatusReply& node, const std::string& address,
                        const std::string& path) {
   const Result<store::Identity> own = read_identity(path);
@@ -68,8 +68,8 @@ Result<Leaver> running_leaver(const store::Holder& holder, const std::string& pa
       expect<net::StatusReply>(rpc.call(holder.peer_address, net::StatusCall{}, 2));
   if (!node) {
     return Error{process + " is running, but does not respond: " + node.error().message +
-                 ". Nothing was changed. If it is still waiting to join, stop it, and run the "
-                 "command again"};
+                 ". Nothing was changed. If the node is still waiting to join a cluster, stop it "
+                 "and run this command again"};
   }
   if (Status same = check_answering(*node, holder.peer_address, path); !same) return same.error();
   Leaver leaver{node->self, node->cluster_id, {}, holder.peer_address};
@@ -85,8 +85,8 @@ Result<Leaver> running_leaver(const store::Holder& holder, const std::string& pa
 Result<Leaver> stopped_leaver(const StoredNode& stored, const Directory& directory) {
   if (!stored.identity || stored.identity->incarnation.value == 0) {
     return Error{"the node in " + directory.in_words() +
-                 " never finished joining. If `ticketd status` on a member lists it, run `ticketd "
-                 "remove ID` there. Then run " +
+                 " never finished joining. If the cluster lists this node in `ticketd status`, "
+                 "remove it with `ticketd remove ID`. Then run " +
                  drop_advice(directory)};
   }
   const raft::MemberId self{stored.identity->node, stored.identity->incarnation};
@@ -115,14 +115,14 @@ Result<Leaver> find_leaver(const LeaveCommand& command, RpcClient& rpc) {
   return Error{"the data directory '" + path + "' is in use; try again"};
 }
 
-/// Tells the running node to expect its removal, so that its process exits with code 0 instead of
-/// 3. The process exits in any case, so a failed call does not matter.
+/// Tells the running node to expect its removal, so that it exits with code 0 instead of 3. If this
+/// call fails, the removal still works, and only the exit code differs.
 void announce_leaving(const Leaver& leaver, RpcClient& rpc) {
   if (leaver.running_at.empty()) return;
   const auto marked = expect<net::DoneReply>(rpc.call(leaver.running_at, net::LeaveCall{}, 2));
   if (!marked) {
-    print_note("the running node could not be notified (" + marked.error().message +
-               "); it will exit with code 3");
+    print_note("the running node could not be notified of its removal (" + marked.error().message +
+               "), so it will exit with code 3 instead of 0");
   }
 }
 
@@ -172,7 +172,7 @@ Status destroy_data(const LeaveCommand& command, const Leaver& leaver, RpcClient
   }
   const auto holder = store::DirectoryLock::holder(path);
   return Error{"process " + (holder ? std::to_string(holder->pid) : std::string("(unknown)")) +
-               " is still running there: " + command.directory.commands.stop_first() +
+               " is still running in that directory: " + command.directory.commands.stop_first() +
                ", then run " + drop_advice(command.directory)};
 }
 

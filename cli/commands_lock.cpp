@@ -39,9 +39,9 @@ struct Lease {
   BootClock::duration interval() const {
     return std::min<BootClock::duration>(ttl / 6, kRenewalIntervalMax);
   }
-  /// Returns when to stop the job if no further renewal succeeds. `sent` is when the last
-  /// successful renewal was sent. SIGKILL comes at 90% of the time to live, in case the leader's
-  /// clock is fast.
+  /// Returns the deadlines for sending SIGTERM and SIGKILL to the job. `sent` is when the last
+  /// successful renewal was sent. SIGKILL comes at 90% of the time to live, because a leader with a
+  /// fast clock expires the lock early.
   Watchdog::Deadlines deadlines(BootClock::time_point sent) const {
     return {sent + ttl / 3 * 2, sent + ttl / 10 * 9};
   }
@@ -51,7 +51,8 @@ std::uint64_t whole_ms(BootClock::duration time) {
   return static_cast<std::uint64_t>(time / std::chrono::milliseconds(1));
 }
 
-/// Returns HOST:PID:RANDOM. Containers may have the same host name and process id.
+/// Returns a unique owner id, HOST:PID:RANDOM. The random part is needed because processes in
+/// different containers may have the same host name and process id.
 std::string new_owner() {
   std::array<char, HOST_NAME_MAX + 1> host{};
   ::gethostname(host.data(), HOST_NAME_MAX);
@@ -110,7 +111,7 @@ class Renewer {
         continue;
       }
       if (answer->verdict != Verdict::kDone) {
-        failure_ = "the cluster refused to renew it, and " + holder_text(answer->view);
+        failure_ = "the cluster refused to renew the lock; " + holder_text(answer->view);
         return watchdog_.set({now, std::min(deadlines.kill, now + lease_.interval())});
       }
       if (watchdog_.has_fired()) return;
@@ -151,10 +152,10 @@ class LockedRun {
       return kExitLockError;
     }
     if (answer->verdict == Verdict::kQueueFull) {
-      print_error("not taken: the queue of " + escaped(command_.name) +
+      print_error("lock not taken: the wait queue for " + escaped(command_.name) +
                   " is full (limit: " + std::to_string(lock::kQueueMax) + ")");
     } else if (!command_.quiet) {
-      print_error("not taken: " + holder_text(answer->view));
+      print_error("lock not taken: " + holder_text(answer->view));
     }
     return kExitNotTaken;
   }
@@ -175,8 +176,8 @@ class LockedRun {
   Result<LockClient::Answer> acquire() {
     const BootClock::time_point began = BootClock::now();
     const auto end = command_.wait ? began + *command_.wait : BootClock::time_point::max();
-    // Limit each request's wait to the time to live. If this process dies while waiting, its place
-    // in the queue then expires.
+    // Each request waits no longer than the lock's time to live. This way, a process that dies
+    // while waiting soon loses its place in the queue.
     const std::uint64_t wait_ms =
         end == began ? 0 : std::min(whole_ms(lease_.ttl), lock::kWaitMsMax);
     const lock::Take take{command_.name, owner_, whole_ms(lease_.ttl), wait_ms, command_.text};
@@ -260,12 +261,14 @@ class LockedRun {
                   std::strerror(exec_error));
     } else if (is_lost) {
       print_error("lost the lock " + escaped(command_.name) + ", and ended the command: " +
-                  (failure.empty() ? "this process was paused for too long, or its watchdog died"
-                                   : failure));
+                  (failure.empty()
+                       ? "ticketd was suspended for too long, or its watchdog process died"
+                       : failure));
     }
     if (!has_run || BootClock::now() >= held.sent + command_.hold) release(number);
     if (is_lost) return kExitLockLost;
-    // Ctrl-C reached only the command, so forward SIGINT to the script that started this process.
+    // Ctrl-C reached only the child's process group. Send SIGINT to our own group too, so that a
+    // script that started `ticketd lock` is also interrupted.
     if (ending.by_keyboard) ::kill(0, SIGINT);
     if (ending.died_of_sigint) Interrupts::die_of(SIGINT);
     return ending.code;

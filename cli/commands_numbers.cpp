@@ -84,8 +84,8 @@ Result<std::uint64_t> move_all(const Numbers& numbers, const Target& target,
     }
     const Result<ticket::Imported> moved = move_some(moves, target, contacts, rpc);
     if (!moved) {
-      return Error{std::to_string(done) + " of " + std::to_string(numbers.size()) +
-                   " sequences were imported: " + moved.error().message +
+      return Error{"the import stopped after " + std::to_string(done) + " of " +
+                   std::to_string(numbers.size()) + " sequences: " + moved.error().message +
                    ". Run the same command again to continue"};
     }
     done += moves.size();
@@ -117,8 +117,8 @@ int export_numbers(const ExportCommand& command, RpcClient& rpc) {
   const auto member = MemberSnapshot::take(rpc, *contacts);
   if (!member && rpc.has_token()) {
     rpc.renew();
-    // Find out whether the snapshot failed for lack of permission. Listing the members is forbidden
-    // in that case too.
+    // The token may lack the permission to read a snapshot. Test this by asking for the member
+    // list, which such a token may not read either.
     if (is_forbidden(rpc.call_leader(*contacts, net::MembersCall{}))) {
       return export_pages(command, *contacts, rpc);
     }
@@ -136,8 +136,9 @@ int import_numbers(const ImportCommand& command, RpcClient& rpc) {
   if (!contacts) return fail(contacts.error());
   const Result<std::uint64_t> left_alone = move_all(*numbers, command.target, *contacts, rpc);
   if (!left_alone) return fail(left_alone.error());
-  return print("now at the listed number: " + std::to_string(numbers->size() - *left_alone) +
-               "\nalready higher, unchanged: " + std::to_string(*left_alone) + "\n");
+  return print(
+      "sequences now at the listed number: " + std::to_string(numbers->size() - *left_alone) +
+      "\nsequences that were already higher: " + std::to_string(*left_alone) + "\n");
 }
 
 }  // namespace ticketd::cli

@@ -48,8 +48,8 @@ Status check_others(const replica::RecoveryPlan& plan, const net::Security& secu
   const Result<net::Reply> reply = client.call_leader(addresses, net::MembersCall{});
   if (reply && std::holds_alternative<net::MembersReply>(*reply)) {
     return Error{
-        "the other members still have a leader, and a second cluster would issue the same numbers. "
-        "Just start this node, and it will rejoin the cluster"};
+        "the other members still have a leader, so recovering would create a second cluster that "
+        "issues the same numbers. Start this node normally instead, and it will rejoin"};
   }
   const bool is_refused = reply ? is_forbidden(reply) : client.was_barred();
   if (is_refused) {
@@ -61,23 +61,23 @@ Status check_others(const replica::RecoveryPlan& plan, const net::Security& secu
 }
 
 std::string described(const replica::RecoveryPlan& plan, const Directory& directory) {
-  std::string text = "Node " + std::to_string(plan.before.node.value) + " in " +
-                     directory.in_words() + " has a log up to index " +
-                     std::to_string(plan.last_index.value) + " of term " +
-                     std::to_string(plan.last_term.value) + ", committed at least up to " +
-                     std::to_string(plan.commit_index.value) +
-                     (plan.must_rejoin ? ", and may have lost later entries.\n" : ".\n");
+  std::string text =
+      "Node " + std::to_string(plan.before.node.value) + " in " + directory.in_words() +
+      " has a log up to index " + std::to_string(plan.last_index.value) + " of term " +
+      std::to_string(plan.last_term.value) + ". Entries are known to be committed up to index " +
+      std::to_string(plan.commit_index.value) +
+      (plan.must_rejoin ? ". The node may have lost later entries.\n" : ".\n");
   text += "Other members: " + others(plan) + ".\n\n";
   text +=
       "recover makes this node the only member of a new cluster, and ignores the others' data.\n"
-      "If another member is ahead by more than --forward (" +
+      "Numbers will repeat if another member is ahead by more than --forward (" +
       std::to_string(plan.forward) +
-      "), numbers are issued again,\n"
-      "so recover the node with the highest term and index. This node may not know all\n"
-      "named sequences, so all new ones will start at " +
+      "),\n"
+      "so recover the node with the highest term and index.\n"
+      "This node may not know all named sequences, so all new ones will start at " +
       std::to_string(plan.beginning) +
-      ". The node's whole log counts\n"
-      "as committed, and every known sequence moves forward (" +
+      ".\nThe node's whole log is treated as committed.\n"
+      "Every known sequence moves forward (" +
       std::to_string(plan.sequences.size()) + " in total):\n";
   return text + movements(plan);
 }
@@ -97,7 +97,8 @@ int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command,
   const raft::Member* self = plan->members.find_node(plan->before.node);
   print_note(command.directory.commands.new_cluster(self->addresses.peer,
                                                     ids_besides(plan->members, plan->before.node)));
-  return print("recovered: start the node; it is a new cluster, which the others can join\n");
+  return print(
+      "recovered: this node is now a new cluster; start it, then let the other nodes join\n");
 }
 
 }  // namespace

@@ -59,19 +59,21 @@ Result<Forward> forward_of(const RestoreCommand& command, const store::BackupPre
   if (preface.counted_s < kDayS) {
     return Error{"--forward auto needs a full day of statistics, and this backup has only " +
                  span(preface.counted_s) +
-                 ": give --forward N, where N exceeds the count of numbers that any one sequence "
-                 "has issued since the backup"};
+                 ": give --forward N, with N high enough to skip all numbers issued since the "
+                 "backup"};
   }
   const std::uint64_t now = now_s();
   if (now + kClockSkewS < preface.time_s) {
-    return Error{"the backup is from " + utc(preface.time_s) + ", but on this machine it is " +
-                 utc(now) + ": set the clock, or give --forward N instead of auto"};
+    return Error{"the backup is from " + utc(preface.time_s) + ", but this machine's clock says " +
+                 utc(now) + ": correct the clock, or give --forward N instead of auto"};
   }
   const std::uint64_t age = now - std::min(now, preface.time_s);
-  return Forward{replica::forward_after(age, preface.busiest_minute),
-                 "This assumes that every minute since the backup was twice as busy as\n"
-                 "the busiest minute before it (" +
-                     std::to_string(preface.busiest_minute) + " numbers), and adds a margin.\n"};
+  return Forward{
+      replica::forward_after(age, preface.busiest_minute),
+      "This estimate assumes that since the backup, traffic has been twice as high as in\n"
+      "the busiest recorded minute (" +
+          std::to_string(preface.busiest_minute) +
+          " numbers). It also includes a safety margin.\n"};
 }
 
 net::Outcome ask_for_status(const std::string& address, const net::Security& security) {
@@ -86,24 +88,25 @@ Error alive(const std::string& address, const Result<net::Reply>& reply,
   const auto* status = reply ? std::get_if<net::StatusReply>(&*reply) : nullptr;
   if (status == nullptr) {
     return Error{"nothing was changed: something listens at " + at +
-                 ", the address of a member of the old cluster, and cannot be identified" +
+                 ", an address of the old cluster. That process cannot be identified" +
                  (reply ? "" : " (" + escaped(reply.error().message) + ")") + ". Stop it first"};
   }
   const std::string node = "nothing was changed: " + node_name(status->self.node) + " of ";
   if (status->cluster_id != old_cluster) {
     return Error{node + "cluster " + hex(status->cluster_id) + " answers at " + at +
-                 ", the address of a member of the old cluster. If that cluster is the result of "
-                 "`ticketd recover` or an earlier restore, use it; otherwise stop the node first"};
+                 ", an address of the old cluster. If `ticketd recover` or an earlier restore "
+                 "created the running cluster, keep using it. Otherwise stop that node first"};
   }
   if (status->leader) {
     return Error{node + "the old cluster answers at " + at +
-                 ", and has a leader. Do not restore: bring back a member that lost its data with "
-                 "`ticketd join " +
+                 ", and has a leader. No restore is needed. To replace a member that lost its "
+                 "data, run `ticketd join " +
                  at + " --id ID --replace`"};
   }
-  return Error{node + "the old cluster answers at " + at +
-               ", without a leader. Its data is newer than the backup: start the other members or, "
-               "if they are lost for good, stop this one and run `ticketd recover` on its data"};
+  return Error{
+      node + "the old cluster answers at " + at +
+      ", without a leader. Its data is newer than the backup, so start the other members instead. "
+      "If they are lost for good, stop that node and run `ticketd recover` on its data"};
 }
 
 /// Checks all members in parallel. A member counts as gone only if it accepts no connection.
@@ -213,7 +216,7 @@ int restore(const RestoreCommand& command, const net::Security& security) {
   print_note(commands.new_cluster(self_of(command).addresses.peer,
                                   ids_besides(plan->members, command.id)));
   return print("restored: start the node with `" + commands.start() +
-               "`; it is a new cluster, which the others can join\n");
+               "`, then let the other nodes join this new cluster\n");
 }
 
 }  // namespace ticketd::cli

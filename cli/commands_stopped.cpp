@@ -54,7 +54,7 @@ int drop(const DropCommand& command) {
                 ": add --yes to confirm");
   } else if (!agrees("Destroy all data of the node in " + command.directory.in_words() +
                      "? Its cluster will still count this node as a member;\n"
-                     "to remove the node from the cluster first, use `ticketd leave`. Destroy?")) {
+                     "to remove the node from the cluster first, use `ticketd leave`. Continue?")) {
     return fail("nothing was destroyed");
   }
   const store::AsOwner as_owner(path);

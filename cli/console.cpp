@@ -28,7 +28,7 @@ void to_stderr(const std::string& line) {
 void open_missing_streams() {
   for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
     if (::fcntl(stream, F_GETFD) < 0 && errno == EBADF) {
-      // This reopens `stream`, because open() always picks the lowest free descriptor.
+      // The new descriptor has the number `stream`, because open() picks the lowest free number.
       ::open("/dev/null", stream == STDIN_FILENO ? O_WRONLY : O_RDONLY);
     }
   }

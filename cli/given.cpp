@@ -42,8 +42,8 @@ class Reader {
         break;
       }
       if (argument == "--") {
-        // "--" ends the options. Exception: before the command name, it protects only the next
-        // argument from being read as an option.
+        // After the command name, "--" ends the options. Before the command name, "--" only means
+        // that the next argument is not an option.
         const std::size_t end = words_.empty() ? at_ + 2 : arguments_.size();
         while (at_ + 1 < std::min(end, arguments_.size())) words_.push_back(arguments_[++at_]);
         continue;
@@ -164,7 +164,7 @@ Status check_uses(const Given& given) {
   return {};
 }
 
-/// A suggestion tolerates one typo per this many letters.
+/// A "did you mean" suggestion allows one typo for every kLettersForSlip letters.
 constexpr std::size_t kLettersForSlip = 3;
 
 /// Returns the number of typos between `a` and `b` (the optimal string alignment distance).

@@ -62,7 +62,8 @@ std::string mended(const std::string& path, const User& user, bool is_file) {
       ::stat(path.c_str(), &status) == 0 && status.st_gid != 0 && (status.st_mode & right) != 0
           ? ::getgrgid(status.st_gid)
           : nullptr;
-  // Prefer adding the user to the file's group. Changing the file's group could lock out others.
+  // If possible, suggest adding the user to the file's group. Suggesting chgrp is worse, because
+  // the members of the old group would lose access.
   if (owners != nullptr) return "usermod -a -G " + std::string(owners->gr_name) + " " + user.name;
   const std::string word = for_shell(path);
   return is_file ? "chgrp " + user.group_name() + " " + word + "; chmod 640 " + word

@@ -200,8 +200,8 @@ void Job::on_stop(int signal) {
   ::kill(0, SIGTSTP);
   mask_signals(SIG_UNBLOCK, {SIGTSTP});  // the process stops here
   mask_signals(SIG_BLOCK, {SIGTSTP});
-  // Resume the command without waiting for SIGCONT, which never arrives if this process has no
-  // shell. Skip this if the command needs the terminal, because it would only stop again.
+  // Resume the command now, because without a parent shell nobody would send us SIGCONT. But leave
+  // it stopped if it is waiting for the terminal, because it would just stop again.
   if (!needs_terminal) resume();
 }
 

@@ -64,8 +64,8 @@ StoredNode stored_node(const store::Opened& opened) {
   node.identity = opened.identity;
   std::vector<raft::ConfigurationAt> configurations = opened.restored.configurations;
   configurations.insert(configurations.begin(), opened.applied.configuration);
-  // Include older configurations too. If the newest one was never committed, the members that it
-  // removes may still be running the cluster.
+  // Also collect the members of older configurations. The newest configuration may never have been
+  // committed, so a member that is missing from it may still be in the cluster.
   for (auto at = configurations.rbegin(); at != configurations.rend(); ++at) {
     for (const raft::Member& member : at->configuration.members()) {
       if (node.identity && member.id.node == node.identity->node) {
@@ -142,7 +142,8 @@ Result<Addresses> contacts_of(const Target& target) {
   if (access && store::holds_data(path)) {
     const Result<std::optional<StoredNode>> stored = read_stored_node(target.directory);
     if (!stored) {
-      print_note("'" + path + "' contains no address of a member: " + stored.error().message);
+      print_note("cannot read the members' addresses from '" + path +
+                 "': " + stored.error().message);
     } else if (*stored) {
       Addresses contacts = (*stored)->others;
       add(contacts, (*stored)->own);

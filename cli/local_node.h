@@ -15,14 +15,14 @@
 
 namespace ticketd::cli {
 
-/// Returns the node that is running in that directory, if there is one. If the node is still
+/// Returns the node that is running in the directory `path`, if there is one. If the node is still
 /// starting, waits up to `timeout` for its address. The address is empty if the node has not
 /// published it by then.
 std::optional<store::Holder> running_node(const std::string& path,
                                           std::chrono::milliseconds timeout);
 
-/// Reads the identity of the node in that directory. This also works while the node is running. The
-/// error names the directory.
+/// Reads the identity of the node in the directory `path`, even if the node is running. Errors
+/// contain the path.
 Result<store::Identity> read_identity(const std::string& path);
 
 /// The identity and the addresses that are stored in the directory of a stopped node.

@@ -47,8 +47,8 @@ LockClient::LockClient(std::vector<std::string> members, net::Security security,
     : members_(std::move(members)),
       security_(std::move(security)),
       patience_(patience),
-      // With a token, ask for the member list only if we know a single member. The token may lack
-      // the permission, and each attempt would then count as a denied request.
+      // A token may lack the permission to list the members, and the server counts each such
+      // attempt as a denied request. So with a token, ask only if we know just one member.
       learns_members_(security_.token.empty() || members_.size() == 1) {}
 
 Result<LockClient::Answer> LockClient::ask(const lock::Request& request,

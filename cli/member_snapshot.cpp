@@ -104,7 +104,7 @@ Status MemberSnapshot::read(std::uint64_t offset, std::span<char> out) const {
   while (next_.offset < offset + out.size()) {
     if (Status fetched = fetch(); !fetched) return fetched;
   }
-  // Drop old data only occasionally, because erasing it moves the rest of the window.
+  // Erase consumed data in large batches, because each erase has to move the remaining bytes.
   if (offset - window_begin_ > net::kBackupPieceBytesMax) {
     window_.erase(0, static_cast<std::size_t>(offset - window_begin_));
     window_begin_ = offset;

@@ -34,7 +34,7 @@ Result<raft::Configuration> read_members(RpcClient& rpc, const Addresses& contac
 }
 
 Error without_leader(const RpcClient& rpc, const Error& reason) {
-  // Give no advice to a caller with a token, whose real problem may be a missing permission.
+  // With a token, the cause may be a missing permission, so advice about leaders could mislead.
   if (rpc.has_token()) return reason;
   return Error{reason.message +
                ". Only a leader can change the membership, and electing one takes a majority of "
@@ -90,11 +90,11 @@ Result<std::string> transfer_leadership(RpcClient& rpc, const Addresses& contact
   }
   if (!done) return done.error();
   if (elsewhere) {
-    // This command cannot reach the new leader, so rely on the old leader's answer.
+    // We cannot reach the new leader to confirm the transfer, so trust the old leader's answer.
     return done->message;
   }
   return Error{node_name(target.id.node) + " is not the leader (reply of the old leader: " +
-               done->message + "); `ticketd status` shows the current one"};
+               done->message + "); `ticketd status` shows the current leader"};
 }
 
 }  // namespace ticketd::cli

@@ -45,7 +45,7 @@ std::string movements(const replica::RecoveryPlan& plan) {
   return movements(plan, false) +
          (used_up.empty()
               ? ""
-              : "These sequences are too close to the last number, 2^64 - 1, to move that far:\n" +
+              : "These sequences would run out of numbers, because the maximum is 2^64 - 1:\n" +
                     used_up);
 }
 
@@ -55,8 +55,7 @@ Status check_floors(const replica::RecoveryPlan& plan) {
     if (!found.last || floor == plan.floors.end() || floor->second >= *found.last) continue;
     return Error{"--floor has " + std::to_string(floor->second) + " for " + name_of(found) +
                  ", but the backup already has " + std::to_string(*found.last) +
-                 ". Put the sequence's latest number into the list, or delete its line so that "
-                 "--forward applies"};
+                 ". Correct the number in the list, or delete that line to use --forward instead"};
   }
   return {};
 }

@@ -73,7 +73,7 @@ std::string NodeCommands::join(const std::string& contact, const std::string& id
 
 std::string NodeCommands::beginning() const {
   if (is_service_) {
-    return " To let the service do this, list all nodes in " + service_file_ +
+    return " To let the service create or join a cluster, list all nodes in " + service_file_ +
            " on every node: cluster = HOST:PORT,HOST:PORT,HOST:PORT";
   }
   return service_file_.empty()
@@ -87,12 +87,12 @@ std::string NodeCommands::new_cluster(const std::string& address,
   if (others.empty()) return text;
   if (has_list_) {
     return text +
-           "Then start the others. A node joins by itself if it is empty or its log says that it\n"
-           "must rejoin. On all other nodes, destroy the old data first:\n  " +
+           "Then start the other nodes. Empty nodes join automatically, and so do nodes that log\n"
+           "that they must rejoin. On the remaining nodes, destroy the old data first:\n  " +
            with_options("ticketd drop") + "\n  " + start() + "\n";
   }
   text +=
-      "Then start the others. A node joins by itself if its log says that it must rejoin.\n"
+      "Then start the other nodes. Nodes that log that they must rejoin do so automatically.\n"
       "Start each remaining node with its command below, plus its usual options:\n";
   for (const std::uint64_t id : others) {
     // Omit this node's options, because the other nodes have their own paths and ports.
@@ -101,14 +101,14 @@ std::string NodeCommands::new_cluster(const std::string& address,
             "\n";
   }
   return text + (is_service_
-                     ? "Once it is a voter, stop it with Ctrl-C and run\n  " + start() + "\n"
+                     ? "Once a node is a voter, stop it with Ctrl-C and run\n  " + start() + "\n"
                      : "");
 }
 
 std::string NodeCommands::after_joining() const {
-  return is_service_ ? "from now on, the service runs this node: stop this process, then run `" +
-                           start() + "`"
-                     : "from now on, start this node with `" + start() + "`";
+  return is_service_
+             ? "to hand this node over to the service, stop this process and run `" + start() + "`"
+             : "from now on, start this node with `" + start() + "`";
 }
 
 std::string NodeCommands::after_drop() const {
@@ -118,7 +118,7 @@ std::string NodeCommands::after_drop() const {
 
 std::string NodeCommands::after_leaving() const {
   if (!has_list_) return "";
-  return "The node has a --cluster list, so it would join again at its next start: " +
+  return "The node has a --cluster list, so it would rejoin the cluster if it were restarted: " +
          std::string(is_service_ ? "run `systemctl disable ticketd`" : "do not start it");
 }
 

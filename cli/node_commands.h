@@ -9,8 +9,9 @@ namespace ticketd::cli {
 
 struct Given;
 
-/// Builds the shell commands that messages suggest for the selected node. A suggestion repeats the
-/// user's options. If the installed service runs the node, the suggestion uses the service instead.
+/// Builds the shell commands that ticketd suggests in its messages. Each command includes the
+/// options that the user gave. For the node of the installed service, the commands use systemctl
+/// and the service's configuration file instead.
 class NodeCommands {
  public:
   NodeCommands() = default;
@@ -48,7 +49,7 @@ class NodeCommands {
   std::string options_;
   /// Configuration file of the installed service. Empty if no service is installed.
   std::string service_file_;
-  /// True if the node uses that file.
+  /// True if the node's configuration file is service_file_.
   bool is_service_ = false;
   /// True if the node has a --cluster list.
   bool has_list_ = false;

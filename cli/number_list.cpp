@@ -26,14 +26,14 @@ Result<std::pair<std::string, std::uint64_t>> parse_line(std::string_view line) 
   const std::string_view written = line.substr(0, tab);
   Result<std::string> key = unescaped(written);
   if (!key) return key.error();
-  // Reject bytes that should have been escaped, since number_line() never writes them. To find
-  // them, escape the text again: valid text grows only by its backslashes, which become \x5c.
+  // Reject raw bytes that number_line() would have escaped. We detect them by escaping the text
+  // again. In valid text, that changes only the backslashes, each of which grows by 3 bytes.
   constexpr std::size_t kAddedByEscape = 3;
   const auto escapes = static_cast<std::size_t>(std::count(written.begin(), written.end(), '\\'));
   if (escaped(written).size() != written.size() + kAddedByEscape * escapes) {
     return Error{"the key '" + escaped(*key).substr(0, kFaultBytesMax) +
                  "' contains control characters or bytes that are not UTF-8: save the list as "
-                 "UTF-8. If the bytes are intended, escape them as in this message"};
+                 "UTF-8. If the bytes are intended, write each of them as \\xHH"};
   }
   if (key->size() > ticket::kMaxNameBytes) {
     return Error{"the key is longer than " + std::to_string(ticket::kMaxNameBytes) + " bytes"};
@@ -78,8 +78,8 @@ Result<Numbers> parse_numbers(std::string_view text) {
 Result<Numbers> parse_floors(std::string_view text) {
   if (!text.empty() && !text.ends_with('\n') && !text.ends_with('\r')) {
     return Error{
-        "the last line does not end with a newline, so the list may be truncated: add one if it is "
-        "complete"};
+        "the last line does not end with a newline, so the list may be truncated. If the list is "
+        "complete, add the newline"};
   }
   return parse_numbers(text);
 }

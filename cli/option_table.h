@@ -60,13 +60,14 @@ inline constexpr OptionRow kOptions[] = {
      "name or address to listen on. With --cluster the default is 0.0.0.0, or 127.0.0.1 if all "
      "nodes are on this machine"},
     {kNode, "advertise", 0, "HOST", nullptr, FIELD(node.advertise),
-     "address that members and redirected clients use instead of --host"},
+     "address at which other members and clients can reach this node, if it differs from --host"},
     {kNode, "advertise_peer", 0, "HOST[:PORT]", nullptr, FIELD(node.advertise_peer),
-     "address that members use instead of --advertise and --raft-port, if the port is mapped"},
+     "address at which other members can reach this node, such as a mapped port; overrides "
+     "--advertise and --raft-port"},
     {kNode, "advertise_http", 0, "HOST[:PORT]", nullptr, FIELD(node.advertise_http),
-     "address that redirected HTTP clients use instead of --advertise and --http-port"},
+     "address to use in HTTP redirects to this node; overrides --advertise and --http-port"},
     {kNode, "advertise_redis", 0, "HOST[:PORT]", nullptr, FIELD(node.advertise_redis),
-     "address that redirected Redis clients use instead of --advertise and --redis-port"},
+     "address to use in Redis redirects to this node; overrides --advertise and --redis-port"},
     {kNode, "raft_port", 'p', "PORT", "9000", FIELD(node.raft_port),
      "port for other members and for commands; 0 means any free one"},
     {kNode, "http_port", 't', "PORT", "8000", FIELD(node.http_port),
@@ -124,8 +125,8 @@ inline constexpr OptionRow kOptions[] = {
      FIELD(node.request_timeout, .least = 10, .most = 3'600'000, .unit = 1'000),
      "time limit for each request and each client command"},
     {kNode, "redirect", 0, "HOW", nullptr, FIELD(node.redirect, .choices = "301 307 308 proxy"),
-     "how a follower handles a request for the leader: redirect with 301, 307 or 308, or proxy it "
-     "[301 for /, proxy for /seq]"},
+     "how a follower handles requests that need the leader: 301, 307 or 308 to redirect, or proxy "
+     "to forward [301 for /, proxy for /seq]"},
     {kReloadedNode, "idempotency_age", 0, "TIME", "1h",
      FIELD(node.idempotency_age, .least = 1, .unit = 1'000'000),
      "minimum time to remember an idempotency key: seconds, or a number with s, m, h or d"},
@@ -137,8 +138,8 @@ inline constexpr OptionRow kOptions[] = {
     {kNode, "hold_format", 0, nullptr, nullptr, FIELD(node.hold_format),
      "never switch to a newer log format automatically; wait for `ticketd upgrade`"},
     {kNode, "cluster", 0, "HOST:PORT", nullptr, FIELD(node.cluster, .repeats = true),
-     "peer addresses of all nodes, including this one, separated by commas; the same on each node. "
-     "A node without data starts the cluster with the others, or joins it"},
+     "peer addresses of all nodes, including this one, separated by commas. Use the same list on "
+     "every node. Nodes without data create the cluster, or join it if it exists"},
     {kNode, "found", 0, "ANSWER", "yes", FIELD(node.found, .choices = "yes no"),
      "whether nodes without data may create a new cluster from --cluster: yes or no. Set this to "
      "no after the first start, so that numbers cannot start over if all disks are lost"},
@@ -147,14 +148,14 @@ inline constexpr OptionRow kOptions[] = {
      "first"},
     {kSecurity, "cluster_key", 0, "FILE", nullptr, FIELD(node.security.cluster_key),
      "file with the key that all members and their operators share (see `ticketd key`). Turns on "
-     "TLS for the peer port, and keeps everyone else out"},
+     "TLS for the peer port, which then requires this key"},
     {kSecurity, "peer_cert", 0, "FILE", nullptr, FIELD(node.security.peer_certificate.certificate),
      "certificate of this node for other members, instead of --cluster-key (PEM, followed by "
      "intermediate certificates)"},
     {kSecurity, "peer_key", 0, "FILE", nullptr, FIELD(node.security.peer_certificate.key),
-     "private key of --peer-cert [in the same file]"},
+     "private key of --peer-cert [read from the --peer-cert file]"},
     {kSecurity, "peer_ca", 0, "FILE", nullptr, FIELD(node.security.peer_certificate.ca),
-     "authorities that sign members' certificates"},
+     "CA certificates for verifying other members"},
     {kSecurity, "peer_names", 0, "PATTERN", nullptr,
      FIELD(node.security.peer_names, .repeats = true),
      "hosts that may be members, such as *.tickets.example; may be repeated, or a list separated "
@@ -167,7 +168,7 @@ inline constexpr OptionRow kOptions[] = {
      "certificate of this node for clients of all protocols (PEM, followed by intermediate "
      "certificates)"},
     {kSecurity, "tls_key", 0, "FILE", nullptr, FIELD(node.security.client_certificate.key),
-     "private key of --tls-cert [in the same file]"},
+     "private key of --tls-cert [read from the --tls-cert file]"},
     {kSecurity, "client_ca", 0, "FILE", nullptr, FIELD(node.security.client_certificate.ca),
      "CA certificates for verifying clients that authenticate with a certificate"},
     {kSecurity, "client_tls", 0, "MODE", nullptr,
@@ -179,9 +180,9 @@ inline constexpr OptionRow kOptions[] = {
     {kSecurity, "open_access", 0, nullptr, nullptr, FIELD(node.security.open_access),
      "give full access to everyone who can reach a port"},
     {kProcess, "daemonize", 'd', nullptr, nullptr, FIELD(run.daemonize),
-     "run in the background once the node serves, and log to DIR/ticketd.log"},
+     "run in the background once the node is ready, and log to DIR/ticketd.log"},
     {kProcess, "pid_file", 'i', "FILE", nullptr, FIELD(run.pid_file),
-     "file that contains the process id while the node serves"},
+     "write the process id to this file while the node is running"},
     {membership(only(kStart, kJoin)), "force", 0, nullptr, nullptr, FIELD(begin.force),
      "destroy the data in the directory first"},
     {membership(only(kJoin)), "replace", 0, nullptr, nullptr, FIELD(begin.replace),
@@ -191,11 +192,11 @@ inline constexpr OptionRow kOptions[] = {
     {membership(only(kDrop, kRecover, kRestore)), "yes", 0, nullptr, nullptr, kNoField,
      "do not ask for confirmation"},
     {membership(only(kRecover, kRestore)), "forward", 0, "N", "1000000", kNoField,
-     "how far to advance every sequence; must exceed the count of numbers that may have been lost. "
-     "`restore` has no default, and accepts auto"},
+     "how far to advance every sequence; must be far enough to skip all numbers that were already "
+     "issued. `restore` requires this option, and also accepts auto"},
     {membership(only(kRestore)), "floor", 0, "LIST", nullptr, FIELD(restore.floor),
-     "file with the true last numbers of some sequences, as written by `ticketd export`; these "
-     "sequences continue from there, and ignore --forward"},
+     "file with the last issued numbers of some sequences, in the format of `ticketd export`. "
+     "These sequences continue after those numbers instead of using --forward"},
     {client(only(kBackup)), "verify", 0, nullptr, nullptr, kNoField,
      "check an existing backup instead of making one"},
     {client(kClientCommands), "peer", 0, "HOST:PORT", nullptr, FIELD(peers, .repeats = true),
@@ -226,13 +227,15 @@ inline constexpr OptionRow kOptions[] = {
     {client(only(kStatus)), "check", 0, nullptr, nullptr, kNoField,
      "print only whether the cluster is healthy, and exit with 1 if not"},
     {client(only(kStatus)), "live", 0, nullptr, nullptr, kNoField,
-     "check only that the node responds, like GET /livez, and exit with 1 if not. Needs no key"},
-    {kLocking, "no_wait", 0, nullptr, nullptr, kNoField, "exit with 75 if the lock is held"},
+     "check only that the node responds, like GET /livez, and exit with 1 if not. Works without "
+     "the cluster key"},
+    {kLocking, "no_wait", 0, nullptr, nullptr, kNoField,
+     "do not wait: exit with code 75 if someone else holds the lock"},
     {kLocking, "wait", 0, "TIME", nullptr, kNoField,
-     "exit with 75 if the lock is still held after this time [no limit]"},
+     "exit with code 75 if the lock cannot be taken within this time [no limit]"},
     {kLocking, "hold", 0, "TIME", "0", FIELD(lock.hold),
-     "keep the lock for at least this long, even if the command ends sooner, so that a machine "
-     "whose clock is late does not run the same job again"},
+     "keep the lock for at least this long, even if the command ends sooner. This keeps a machine "
+     "with a slow clock from repeating a scheduled job"},
     {kLocking, "time_to_live", 0, "TIME", "30s", FIELD(lock.ttl, .least = 1),
      "the lock expires this long after its last renewal. The command keeps running through a "
      "cluster outage of up to half this time"},
@@ -246,8 +249,8 @@ inline constexpr OptionRow kOptions[] = {
     {kBenchmark, "redis", 0, "ADDRESS", nullptr, FIELD(bench.load.nodes, .repeats = true),
      "like --http, for the Redis protocol"},
     {kBenchmark, "zookeeper", 0, "ADDRESS", nullptr, FIELD(bench.load.nodes, .repeats = true),
-     "like --http, for ZooKeeper's protocol, with --command \"create PATH\", which creates "
-     "sequential nodes, or \"get PATH\" [create /t-]"},
+     "like --http, for ZooKeeper's protocol. Use --command \"create PATH\" to create sequential "
+     "nodes, or \"get PATH\" to read a node [create /t-]"},
     {kBenchmark, "tls", 0, nullptr, nullptr, FIELD(bench.tls), "use TLS [plain text]"},
     {kBenchmark, "clients", 0, "N", "1",
      FIELD(bench.load.clients, .least = 1, .most = load::kClientsMax),
@@ -293,7 +296,7 @@ inline constexpr OptionRow kOptions[] = {
      "file with USER:PASSWORD on each line: credentials for the source. Reading its ACLs requires "
      "ADMIN permission"},
     {kCopying, "to_auth", 0, "FILE", nullptr, FIELD(copy.to_auth),
-     "credentials for the target, such as its super user's"},
+     "like --from-auth, but with credentials for the target"},
     {kCopying, "from_tls_ca", 0, "FILE", nullptr, FIELD(copy.from_tls.ca),
      "connect to the source with TLS, and verify it with these CA certificates. For the target, "
      "use --tls-ca"},
@@ -309,8 +312,8 @@ inline constexpr OptionRow kOptions[] = {
      "PATTERN",
      nullptr,
      {.repeats = true},
-     "create nodes that match PATTERN as containers (ZooKeeper does not report the type); * "
-     "matches any part of a name; may be repeated"},
+     "create nodes that match PATTERN as containers, since ZooKeeper does not report which nodes "
+     "are containers. * matches any part of a name. May be repeated"},
     {kCopying,
      "ttl",
      0,
@@ -324,10 +327,10 @@ inline constexpr OptionRow kOptions[] = {
      "WHICH",
      nullptr,
      {.choices = "copied all"},
-     "delete nodes that exist only at the target: all, or copied (only nodes that an earlier run "
-     "with the same --record saw at the source)"},
+     "delete nodes that exist only at the target. `all` deletes every such node; `copied` deletes "
+     "only nodes that are listed in the --record file"},
     {kCopying, "record", 0, "FILE", nullptr, FIELD(copy.copy.record),
-     "file that remembers the nodes of the source, for --delete copied"},
+     "file in which to list the nodes seen at the source, as needed by `--delete copied`"},
     {kCopying, "follow", 0, nullptr, nullptr, FIELD(copy.copy.follow),
      "keep copying changes until SIGINT or SIGTERM"},
     {kCopying, "dry_run", 0, nullptr, nullptr, FIELD(copy.copy.dry_run),

@@ -75,8 +75,8 @@ void Values::read(Option option, Address& to) {
 }
 
 void Values::read(Option option, server::Tls& to) {
-  // Look the value up in the full list of TLS modes. The option's own list may be shorter, so its
-  // indexes do not match the enum.
+  // Convert the value with the full list of TLS modes, whose order matches the enum. The option's
+  // own list of choices may omit some modes.
   if (choice(option); !fault_) {
     to = static_cast<server::Tls>(parse_choice(text(option), "off accept prefer require").value());
   }

@@ -45,12 +45,12 @@ void check_cluster(const std::vector<std::string>& cluster, Values& values) {
       values.wrong(name + ": " + address + " is listed twice; each node needs its own address");
     }
     if (is_any_address(parse_address(address).value().host)) {
-      values.wrong(name + ": nobody can reach " + address +
-                   "; use addresses that other machines can reach");
+      values.wrong(name + ": " + address +
+                   " is a wildcard address; use addresses that other machines can reach");
     }
   }
   if (was_typed(values.given, "cluster") && values.given.command != CommandName::kRejoin) {
-    values.wrong("--cluster starts or joins a cluster by itself: leave out the command " +
+    values.wrong("--cluster starts or joins a cluster automatically, so omit the command " +
                  std::string(row_of(values.given.command).word));
   }
 }
@@ -129,12 +129,12 @@ RestoreCommand restore_command(Values& values) {
   command.id = values.fields.begin.node;
   command.yes = given.flag("yes");
   if (!given.has("id")) {
-    values.wrong("restore needs --id ID: the id of the new cluster's first node");
+    values.wrong("restore needs --id ID, the id to give to the restored node");
   }
   if (!given.has("forward")) {
     values.wrong(
-        "restore needs --forward N, where N exceeds the count of numbers that any one sequence has "
-        "issued since the backup. To estimate N from the backup's age, use --forward auto");
+        "restore needs --forward N, with N high enough to skip all numbers issued since the "
+        "backup. To estimate N from the backup's age, use --forward auto");
   } else if (values.text("forward") != "auto") {
     command.forward = values.number("forward");
   }
@@ -238,8 +238,8 @@ Command command_of(Values& values) {
   UNREACHABLE("unknown command");
 }
 
-/// Returns the files that the node reads. Includes the configuration file only for the installed
-/// service, because any other one may be just a draft that is being checked.
+/// Returns the files that the node must be able to read. The installed service's configuration file
+/// is one of them. Any other configuration file is left out, because it may be just a draft.
 std::vector<std::string> files_of(const Given& given) {
   std::vector<std::string> files;
   for (const OptionRow& row : kOptions) {

@@ -168,8 +168,8 @@ struct StatusCommand {
 /// The command `status --live`.
 struct LiveCommand {
   Target target;
-  /// True if --path was given on the command line. The check then fails if no node is running in
-  /// that directory.
+  /// True if --path was given on the command line. In that case, `status --live` fails unless a
+  /// node is running in that directory.
   bool path_typed = false;
 };
 
@@ -266,8 +266,9 @@ struct Invocation {
   /// Credentials of client commands for the peer port.
   server::SecurityOptions security{};
   TokenOptions token{};
-  /// The installed service's configuration file, to suggest if a member demands a cluster key.
-  /// Empty if the user already gave a key or a configuration file.
+  /// Path of the installed service's configuration file. If a member requires a cluster key, the
+  /// error message suggests this file. Empty if the user already gave a key or a configuration
+  /// file.
   std::string keyed_file{};
 };
 

@@ -73,7 +73,7 @@ void check_work(const load::Work& work, Values& values) {
   // Refuse HEAD and CONNECT. The response parser does not know the method, and would wait for a
   // body that never comes.
   if (!upper || work.method == "HEAD" || work.method == "CONNECT") {
-    values.wrong("--method: must be a method in capital letters, and not HEAD or CONNECT");
+    values.wrong("--method: must be an uppercase HTTP method other than HEAD or CONNECT");
   }
 }
 

@@ -22,7 +22,7 @@ void check_subtree(const std::string& path, Values& values) {
     values.wrong("--subtree: must be a path such as /app/config, not '" + path + "'");
   }
   if (path == "/zookeeper" || path.starts_with("/zookeeper/")) {
-    values.wrong("--subtree: /zookeeper belongs to the servers and is not copied");
+    values.wrong("--subtree: /zookeeper is reserved for the servers and cannot be copied");
   }
 }
 
@@ -49,7 +49,8 @@ copy::Removal removal(Values& values) {
   if (!values.given.has("delete")) return copy::Removal::kNothing;
   if (values.choice("delete") == 1) return copy::Removal::kAll;
   if (!values.given.has("record") && !values.given.flag("follow")) {
-    values.wrong("--delete copied needs --record FILE, written by an earlier run");
+    values.wrong(
+        "--delete copied needs --record FILE, which lists the nodes that earlier runs copied");
   }
   return copy::Removal::kCopied;
 }
@@ -76,8 +77,7 @@ CopyTreeCommand copy_tree_command(Values& values) {
   command.to_tls.ca = values.fields.token.authorities;
   check_tls("from_tls_ca", "from_tls_cert", command.from_tls, values);
   check_tls("tls_ca", "to_tls_cert", command.to_tls, values);
-  // Ignore TICKETD_TLS_CA if this command does not use TLS, because it may be meant for other
-  // commands.
+  // TICKETD_TLS_CA may be meant for other commands, so the variable alone does not turn on TLS.
   const bool is_typed = values.given.origin("tls_ca").source == Origin::Source::kCommandLine;
   if (!is_typed && command.to_tls.certificate.empty()) command.to_tls = {};
   command.json = values.is_json();

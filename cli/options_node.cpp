@@ -19,7 +19,8 @@ bool is_on_this_machine(const std::vector<std::string>& cluster) {
   });
 }
 
-/// Sets the default TLS mode: require if there is a key or certificate, otherwise off.
+/// If `option` was not given, sets `mode` to "require" when there is a key or certificate, and to
+/// "off" when there is none. Also reports an error if the given mode needs a missing key.
 void complete_mode(Option option, bool possible, const char* needs, server::Tls& mode,
                    Values& values) {
   if (!values.given.has(option)) {
@@ -35,8 +36,8 @@ void check_times(const server::NodeOptions& node, Values& values) {
                  " ms is more than a third of --election-timeout (" +
                  std::to_string(node.election_timeout / 1000) + " ms)");
   }
-  // Members report active sessions every 200 ms, and a session must survive more than four such
-  // intervals.
+  // Members report their active sessions to the leader every 200 ms. The session timeout must be
+  // longer than four of these intervals.
   constexpr std::chrono::seconds kSessionMin{2};
   constexpr std::chrono::seconds kSessionMax{3'600};
   if (node.zookeeper_timeout_min < kSessionMin ||
@@ -45,7 +46,7 @@ void check_times(const server::NodeOptions& node, Values& values) {
     values.wrong("--zookeeper-min-timeout and --zookeeper-max-timeout must be from " +
                  std::to_string(kSessionMin.count()) + "s to " +
                  std::to_string(kSessionMax.count()) +
-                 "s, and the first must not be longer than the second");
+                 "s, and the minimum must not exceed the maximum");
   }
 }
 
@@ -93,7 +94,7 @@ void check_advertised(const server::NodeOptions& node, Values& values) {
       {Option("advertise_redis"), host(node.advertise_redis)}};
   for (const auto& [option, told] : hosts) {
     if (is_any_address(told)) {
-      values.wrong(spelled(option) + ": nobody can reach " + told +
+      values.wrong(spelled(option) + ": cannot advertise the wildcard address " + told +
                    "; use an address that members and clients can reach");
     }
   }
@@ -107,12 +108,12 @@ void check_security(const server::SecurityOptions& security, Values& values) {
   const tls::CertificateFiles& client = security.client_certificate;
   const bool any_of_peer = peer != tls::CertificateFiles{};
   if (!security.cluster_key.empty() && any_of_peer) {
-    values.wrong("--cluster-key and --peer-cert are alternatives: leave one out");
+    values.wrong("--cluster-key and --peer-cert cannot be combined: use only one of them");
   }
   if (any_of_peer && (peer.certificate.empty() || peer.ca.empty())) {
     values.wrong(
-        "--peer-cert and --peer-ca require each other: each member shows its certificate and "
-        "checks the others'");
+        "--peer-cert and --peer-ca require each other: a member presents its own certificate, and "
+        "uses the CA to verify the other members");
   }
   if (!security.peer_names.empty() && !any_of_peer) {
     values.wrong("--peer-names requires --peer-cert");
@@ -122,7 +123,7 @@ void check_security(const server::SecurityOptions& security, Values& values) {
   }
   if (security.open_access && !security.access.empty()) {
     values.wrong(
-        "--open-access gives everyone full access, while --access sets permissions: leave one out");
+        "--open-access cannot be combined with --access, because it gives everyone full access");
   }
 }
 
@@ -155,8 +156,8 @@ void check_node(Values& values) {
   check_sockets(values);
   if (node.redis_admin && !node.security.access.empty()) {
     values.wrong(
-        "--redis-admin lets every Redis client change the cluster, while --access sets "
-        "permissions: leave one out");
+        "--redis-admin cannot be combined with --access, because it lets every Redis client change "
+        "the cluster");
   }
   check_advertised(node, values);
   check_security(node.security, values);

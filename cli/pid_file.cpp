@@ -77,8 +77,8 @@ int lock_unpublished(const std::string& path, const std::string& unpublished,
 }  // namespace
 
 Result<PidFile> PidFile::reserve(std::string path) {
-  // Lock first, and only then check for an existing pid file. In this order, a competing process
-  // has either published its pid file or given up by the time we check.
+  // Take the lock before checking for an existing pid file. Once we have the lock, any competing
+  // process has either published its pid file or given up.
   std::optional<Error> error;
   const int descriptor = lock_unpublished(path, path + ".starting", error);
   if (descriptor < 0) return *error;

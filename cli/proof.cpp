@@ -33,7 +33,7 @@ Result<std::string> read_token(const TokenOptions& options) {
   std::string token = first_word(*text);
   if (access::digest_of(token)) return token;
   return Error{(options.file.empty() ? std::string(kTokenVariable) : options.file) +
-               " does not contain a token: `ticketd token NAME` prints one on its first line"};
+               " does not contain a token: create one with `ticketd token NAME`"};
 }
 
 }  // namespace

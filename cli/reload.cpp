@@ -84,10 +84,11 @@ std::optional<server::NodeOptions> Configuration::reload() {
     const std::string name = change.now.option->name;
     const std::string what = name + " = " + value_of(change.now) + " (" + change.now.origin + ")";
     if (!change.at_once) {
-      spdlog::warn("{}, was {}: restart the node to apply it", what, value_of(change.before));
+      spdlog::warn("{}, previously {}: restart the node to apply it", what,
+                   value_of(change.before));
       continue;
     }
-    spdlog::info("{}, was {}: applied", what, value_of(change.before));
+    spdlog::info("{}, previously {}: applied", what, value_of(change.before));
     any_at_once = true;
     for (Setting& setting : settings_) {
       if (setting.option == change.now.option) setting = change.now;

@@ -63,7 +63,7 @@ std::string words(const net::ErrorReply& error) {
     case Code::kUnknown:
       return "outcome unknown: " + said;
     case Code::kKeysFull:
-      return said + "; nothing was done, try again when older keys have expired";
+      return said + "; nothing was done. Try again when older idempotency keys have expired";
     case Code::kRefused:
     case Code::kNoSpace:
     case Code::kOverflow:

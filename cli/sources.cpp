@@ -62,8 +62,8 @@ std::vector<std::string> add_environment(Given& given,
   return ignored;
 }
 
-/// Returns true if the command should default to the installed service's node. With --yes it never
-/// does, so that a script cannot destroy that node by accident.
+/// Returns true if the command should act on the node of the installed service by default. Always
+/// false with --yes, so that a script cannot destroy that node by accident.
 bool means_service(const Given& given, const Surroundings& surroundings) {
   constexpr Option kTelling[] = {"config", "path", "peer", "raft_port", "cluster", "verify", "yes"};
   const bool checks = given.command == CommandName::kRejoin && given.flag("check_config");

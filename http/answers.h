@@ -54,8 +54,8 @@ Response too_many_connections(std::size_t limit);
 Response not_yet_admitted();
 /// Returns the 400 response to plain HTTP on a TLS port. `host` is the request's Host header.
 Response https_only(std::string_view host);
-/// Returns the 400 response to a TLS handshake on a plain HTTP port, although a TLS client cannot
-/// read it.
+/// Returns the 400 response for a client that starts a TLS handshake on a plain HTTP port. The
+/// response is plain text, so a TLS client cannot read it.
 Response http_only();
 
 }  // namespace ticketd::http

@@ -48,8 +48,8 @@ class Exchange {
   const Request& request() const { return request_; }
   /// Returns the path segment at "{key}" in the route, still percent-encoded.
   std::string_view key() const { return key_segment(route_, request_.path()); }
-  /// Returns true if the client can follow a redirect to another node. Returns false on a Unix
-  /// socket. Also returns false for pages in --web-pages, because browsers drop the origin on a
+  /// Returns true if the client can follow a redirect to another node. Clients on a Unix socket
+  /// cannot. Neither can web pages that --web-pages allows, because browsers drop the origin on a
   /// redirect.
   bool may_redirect() const;
 

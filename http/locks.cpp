@@ -146,7 +146,8 @@ Response described(Status status, const Outcome& outcome, bool as_json, std::str
   return {.status = status, .body = line(preface.append(text_of(view, outcome.time_us)))};
 }
 
-/// Returns the response to a Take or a Renew. On success, plain text has only the fencing number.
+/// Returns the response to a Take or Renew request. A successful plain-text response contains only
+/// the fencing number.
 Response held(const Outcome& outcome, bool as_json, std::string refused) {
   if (outcome.verdict == Verdict::kQueueFull) {
     return nothing_done(
@@ -170,13 +171,14 @@ Response renewed(const Outcome& outcome, bool as_json) {
 Response released(const Outcome& outcome, bool as_json) {
   if (outcome.verdict == Verdict::kDone) return described(Status::kOk, outcome, as_json, "Done: ");
   return described(Status::kConflict, outcome, as_json,
-                   "Not released, because owner and number must both match: ");
+                   "Not released, because your owner or number does not match the lock: ");
 }
 
 Response dequeued(const Outcome& outcome, bool as_json) {
   if (outcome.verdict == Verdict::kDone) return released(outcome, as_json);
-  return described(Status::kConflict, outcome, as_json,
-                   "Not released: you hold the lock, so add its number to the request: ");
+  return described(
+      Status::kConflict, outcome, as_json,
+      "Not released: you hold the lock, so the request must include its fencing number: ");
 }
 
 Response shown(const Outcome& outcome, bool as_json) {
@@ -248,7 +250,7 @@ void renew_lock(const Exchange& exchange, lock::Locks& locks) {
   Parameters given(exchange);
   lock::Renew renew{given.name(), given.owner(),
                     given.number("number", 1, kFencingNumberMax).value_or(0), given.ttl_ms()};
-  if (renew.number == 0) given.fail("number is missing: add the number that came with the lock");
+  if (renew.number == 0) given.fail("number is missing: add number=N, your lock's fencing number");
   if (given.refuse({renew.name})) return;
   locks.ask(std::move(renew), Responder(exchange, renewed));
 }
@@ -270,7 +272,9 @@ void show_lock(const Exchange& exchange, lock::Locks& locks) {
   const auto number = given.number("number", 0, kFencingNumberMax);
   const std::uint64_t wait_ms = given.wait_ms();
   if (wait_ms != 0 && !number) {
-    given.fail("wait_ms needs number: add the last lock number that you saw, or 0 if it was free");
+    given.fail(
+        "wait_ms requires number=N, where N is the lock's last known fencing number (0 for a free "
+        "lock)");
   }
   if (given.refuse({name})) return;
   const Responder responder(exchange, shown);

@@ -31,8 +31,8 @@ struct MessageLimits {
 /// its way, and the load balancer would return an error to its client.
 inline constexpr std::chrono::milliseconds kIdleTime{620'000};
 
-/// How a follower answers a request that the leader must handle. Redirects of GET and HEAD always
-/// use 307. Mode k301 applies only to POST, and uses 307 for other methods.
+/// How a follower answers a request that the leader must handle. The status in the mode's name has
+/// two exceptions: GET and HEAD are always redirected with 307, and 301 is used only for POST.
 enum class RedirectMode {
   k301,
   k307,
@@ -46,9 +46,9 @@ struct Options {
   std::string host = "127.0.0.1";
   /// 0 chooses a free port.
   std::uint16_t port = 0;
-  /// How requests to "/" reach the leader.
+  /// Whether a follower redirects or forwards requests for "/".
   RedirectMode redirect = RedirectMode::k301;
-  /// How requests below "/seq" reach the leader.
+  /// Whether a follower redirects or forwards requests for paths below "/seq".
   RedirectMode redirect_sequences = RedirectMode::kProxy;
   /// Allows DELETE /seq/KEY on this node. The leader may still refuse it.
   bool allow_delete = false;

@@ -51,7 +51,7 @@ class Pipeline {
 
   bool empty() const { return ring_.empty(); }
   std::size_t size() const { return ring_.size(); }
-  /// Size of the stored targets and responses, plus the upper bounds for pending requests.
+  /// Size of the stored targets and responses, plus the memory reserved for pending requests.
   std::size_t held_bytes() const { return held_bytes_; }
 
  private:

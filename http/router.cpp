@@ -72,7 +72,7 @@ std::string_view method_name(Method method) {
     case Method::kOther:
       break;
   }
-  UNREACHABLE("a route for a method without a name");
+  UNREACHABLE("method_name() was called for Method::kOther");
 }
 
 std::variant<const Route*, Response> find_route(std::span<const Route> routes,

@@ -8,8 +8,8 @@
 
 namespace ticketd::http {
 
-/// 200 with the numbers, or 404 if the sequence to delete does not exist. In JSON, numbers that may
-/// exceed 2^53 are written as strings.
+/// Returns 200 with the ticket numbers, or 404 after an attempt to delete an unknown sequence. In
+/// JSON, numbers that may exceed 2^53 are written as strings.
 Response done(Shape shape, const ticket::Done& answer);
 /// 200 with the result, and the log index of the state that was read. Names created through other
 /// protocols may contain invalid UTF-8, which JSON responses replace with U+FFFD.

@@ -83,8 +83,9 @@ class Handler {
 
  private:
   void ask(const Exchange& exchange, ParsedRequest asked) const {
-    // Decide now whether to redirect. If this node is the leader but loses leadership before it
-    // answers, it forwards the request instead, because its client may not expect a redirect.
+    // Redirect only if this node is a follower when the request arrives. If it is the leader and
+    // loses leadership later, forward the request, because a client that chose the leader may not
+    // expect a redirect.
     const bool redirects =
         mode_ != RedirectMode::kProxy && !service_.leads() && exchange.may_redirect();
     const auto elsewhere = redirects ? ticket::Elsewhere::kRefuse : ticket::Elsewhere::kForward;

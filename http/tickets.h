@@ -45,8 +45,9 @@ inline constexpr TicketRoute kTicketRoutes[] = {
 /// Returns the routes in the order of kTicketRoutes. `service` must outlive them.
 std::vector<Route> ticket_routes(ticket::Service& service, const Options& options);
 
-/// Returns the status for redirects to the leader. GET always gets 307, so that clients do not
-/// cache the redirect. Only POST can get 301, because clients may change the method after a 301.
+/// Returns the status for redirects to the leader. GET always gets 307, which clients do not cache.
+/// 301 is used only for POST, because after a 301 some clients would turn a PUT or DELETE into a
+/// GET.
 Status redirect_status(Method method, RedirectMode mode);
 
 }  // namespace ticketd::http

@@ -16,7 +16,7 @@ using Steps = std::array<std::uint32_t, 13>;
 inline constexpr Steps kRequestSteps{500,       1'000,     2'500,    5'000,   10'000,
                                      25'000,    50'000,    100'000,  250'000, 500'000,
                                      1'000'000, 2'500'000, 5'000'000};
-/// Buckets for operations inside a node, which are shorter.
+/// Finer buckets, for the durations of a node's internal operations.
 inline constexpr Steps kFineSteps{100,    250,    500,     1'000,   2'500,   5'000,    10'000,
                                   25'000, 50'000, 100'000, 250'000, 500'000, 1'000'000};
 

@@ -122,7 +122,7 @@ std::optional<Copier::Node> Copier::compare(const std::string& path, const Answe
   if (to.code != kOk) return refuse(at_target(to.code));
   node.to = read_acl(to.body);
   if (!node.to) return refuse("malformed reply from the target");
-  if (node.to->stat.owner != 0) return refuse("it is an ephemeral node at the target");
+  if (node.to->stat.owner != 0) return refuse("the target has an ephemeral node at this path");
   return node;
 }
 
@@ -133,7 +133,7 @@ Result<std::string> Copier::objection_to(const Node& node) {
                                      static_cast<std::size_t>(stat.data_bytes));
     if (!taken) return taken.error();
     if (!*taken) {
-      return "it has " + std::to_string(stat.data_bytes) +
+      return "the node has " + std::to_string(stat.data_bytes) +
              " bytes of data, more than the target accepts in a request";
     }
   }
@@ -176,8 +176,8 @@ Status Copier::copy_nodes(std::span<Node> all) {
       continue;
     }
     nodes.push_back(&node);
-    // A dry run only needs to know that a new node is readable. So list its children, which needs
-    // the same permission as reading its data but does not transfer the data.
+    // For a new node, a dry run only checks that the node is readable. Listing the children is
+    // enough: it needs the same permission as reading the data, but transfers no data.
     const bool is_planned = options_.dry_run && !node.to;
     from.push_back(is_planned ? get_children(node.path) : get_data(node.path));
     if (node.to) to.push_back(from.back());

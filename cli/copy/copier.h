@@ -37,7 +37,7 @@ class Copier {
   /// Which descendants of a node to copy.
   enum class Reach : std::uint8_t {
     kNone,
-    /// Only nodes that the target does not have.
+    /// Copy only the descendants that are missing at the target.
     kNew,
     kAll,
   };
@@ -127,7 +127,7 @@ class Copier {
   /// refused.
   std::size_t taken_bytes_ = kRequestBytesMax;
   std::size_t refused_bytes_ = std::numeric_limits<std::size_t>::max();
-  /// Caches whether the target refuses each ACL tested so far. Used only in a dry run.
+  /// The results of earlier ACL tests: true if the target refused the ACL. Used only in a dry run.
   std::map<Acl, bool> refused_acls_;
   /// True if the target is a ticketd, which can advance counters directly. Unset if not known yet.
   std::optional<bool> advances_;

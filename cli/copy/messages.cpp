@@ -151,7 +151,7 @@ std::optional<Stat> read_stat(std::string_view body) {
 }
 
 bool is_done(std::string_view multi_body) {
-  // A failed transaction returns an error for each part.
+  // If a transaction fails, all of its results are errors, so checking the first one is enough.
   return Op{jute::Reader(multi_body).i32()} != Op::kError || multi_body.size() <= 9;
 }
 

@@ -95,7 +95,7 @@ std::optional<NodeAcl> read_acl(std::string_view body);
 std::optional<NodeData> read_data(std::string_view body);
 std::optional<std::vector<std::string>> read_children(std::string_view body);
 std::optional<Stat> read_stat(std::string_view body);
-/// Returns true if a transaction such as use_up() has succeeded.
+/// Returns true if `multi_body` is the reply to a successful transaction.
 bool is_done(std::string_view multi_body);
 /// Returns true if try_acl() has failed because of the ACL.
 bool is_acl_refused(std::string_view multi_body);

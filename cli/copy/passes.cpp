@@ -1,4 +1,5 @@
-// The passes of a copy, and the work at the end of each: counters and deletions.
+// Runs the passes over the source's tree. Each pass ends by advancing the counters for sequential
+// names, and by deleting extra nodes at the target.
 #include <algorithm>
 #include <iterator>
 #include <thread>
@@ -14,11 +15,12 @@ namespace {
 /// that may be busy.
 constexpr std::size_t kAtOnce = 5'000;
 constexpr std::chrono::milliseconds kNap{100};
-/// Minimum pause between passes, used if the source has no persistent watches. After a slow pass,
-/// the pause grows to kPauses times the duration of that pass.
+/// Minimum pause between two scans of a source that has no persistent watches. After a slow scan,
+/// the pause is kPauses times as long as the scan.
 constexpr std::chrono::seconds kBetweenPasses{1};
 constexpr int kPauses = 3;
-/// The minimum delay between two saves of the record, as a multiple of the last save's duration.
+/// After saving the list of copied nodes, wait this many times as long as the save took before
+/// saving again.
 constexpr int kSavePauses = 100;
 /// Maximum size of a use_up() request, which advances a counter by creating and deleting children.
 constexpr std::size_t kRequestBytes = 800'000;
@@ -92,9 +94,9 @@ Status Copier::work_off(Reach reach) {
   }
   if (reach == Reach::kAll && found_ == 0 && !extras_.empty() &&
       options_.removal != Removal::kNothing) {
-    return Error{
-        "the source has no node below " + options_.top +
-        ", but the target has some: nothing was deleted. Check that the source is correct"};
+    return Error{"the source has no node below " + options_.top +
+                 ", so nothing was deleted at the target, as a precaution. Check that the source "
+                 "is correct"};
   }
   if (Status advanced = advance_counters(); !advanced) return advanced;
   return remove_extras();
@@ -118,12 +120,12 @@ Status Copier::advance_counters() {
       const Answer& answer = (*answers)[i - begin];
       const std::optional<Stat> stat = answer.code == kOk ? read_stat(answer.body) : std::nullopt;
       if (!stat || creations(*stat) >= behind[i].number) continue;
-      // Skip empty containers. Servers delete an empty container once it has had a child, and a
-      // nonzero counter would look as if it had.
+      // Leave the counter of an empty container at 0. With a higher counter, the server would
+      // assume that the container's last child was removed, and would delete the container.
       if (stat->children == 0 && kind_of(behind[i].path, options_.kinds).container) continue;
       if (!advances_) {
-        // Probe whether the target can advance counters directly, as only ticketd can. A permission
-        // error also counts as support.
+        // Test whether the target supports the Advance request, a ticketd extension. A permission
+        // error also shows that the target knows the request.
         const Result<Answer> tried = to_.ask(copy::advance("/", 0));
         if (!tried) return tried.error();
         advances_ = tried->code == kOk || tried->code == kNoAuth;
@@ -143,7 +145,7 @@ Status Copier::advance_counters() {
         ++report_.advanced;
       else
         fail(asked[i]->path,
-             "cannot advance its counter for sequential names: the target returned " +
+             "cannot advance the counter for sequential names: the target returned " +
                  explained(code));
     }
   }
@@ -161,7 +163,7 @@ Status Copier::use_up_names(const Behind& behind, std::uint32_t known) {
     if (!answer) return answer.error();
     if (answer->code != kOk || !is_done(answer->body)) {
       fail(behind.path,
-           "cannot advance its counter for sequential names: the target does not allow creating "
+           "cannot advance the counter for sequential names: the target does not allow creating "
            "and deleting a child");
       return {};
     }
@@ -257,9 +259,9 @@ Status Copier::follow() {
   return copy_all();
 }
 
-/// Saves the record soon after deletions, in case this process is killed. A stale record is
-/// dangerous: if somebody reuses a deleted path at the target, the next run with `--delete copied`
-/// would delete their node.
+/// Saves the list of copied nodes soon after deletions, in case this process is killed. A deleted
+/// path must not stay in the list: if somebody creates a new node there, the next run with
+/// `--delete copied` would delete it.
 Status Copier::save_deletions() {
   const auto began = Clock::now();
   if (!record_is_old_ || began < next_save_) return {};

@@ -23,7 +23,7 @@ constexpr std::size_t kUnsentBytes = 1 << 20;
 /// After a connection breaks, the limit on pending requests is divided by this factor. Sending
 /// fewer requests at a time isolates the request that makes the server disconnect.
 constexpr std::size_t kFewer = 8;
-/// Give up on a request that has broken this many connections.
+/// A request fails once the connection has broken this many times while sending it.
 constexpr int kBreaksMax = 3;
 
 /// Returns false if there was no event before `until`.
@@ -102,7 +102,7 @@ Status Session::enter(const std::string& server) {
     const char* const advice =
         connection_.is_tls_fault()
             ? ""
-            : ". If it requires a client certificate, add --from-tls-cert or --to-tls-cert";
+            : ". If the server requires a client certificate, add --from-tls-cert or --to-tls-cert";
     return Error{"no TLS: " + why + advice};
   }
   const std::optional<client::ConnectResponse> response = client::read_connect_response(*answer);

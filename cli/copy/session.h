@@ -37,9 +37,9 @@ class Session {
     std::shared_ptr<const tls::Context> tls{};
     /// Give up on a server that has sent nothing for this long.
     std::chrono::milliseconds silence{5'000};
-    /// Time limit for finding a working server, once the first connection has succeeded.
+    /// Time limit for reconnecting to any of the servers. Does not apply to the first connection.
     std::chrono::milliseconds timeout{60'000};
-    /// Once this flag is set, the search for a server gives up after `silence` instead of
+    /// Set this flag to stop early: reconnecting then times out after `silence` instead of
     /// `timeout`. May be null.
     const std::atomic<bool>* stop = nullptr;
     /// Called once per outage, when no server is available. Optional.

@@ -89,8 +89,9 @@ void Generator::note_no_connection(const Client& client, const Error& why) {
 
 void Generator::lose_broken(Client& client, const Error& why, Nanos at) {
   const std::string& name = nodes_.at(client.node).name;
-  tally_.note_failure(client.connection.is_tls_fault() ? "no TLS with " + name + ": " + why.message
-                                                       : "the connection to " + name + " broke");
+  tally_.note_failure(client.connection.is_tls_fault()
+                          ? "the TLS connection to " + name + " failed: " + why.message
+                          : "the connection to " + name + " broke");
   lose(client, Outcome::kBroken, at);
 }
 
@@ -141,7 +142,7 @@ std::uint64_t Generator::allowed(const Client& client) const {
   return options_.pipeline - client.waiting.size();
 }
 
-/// Sends as many requests as the client may send now. Used only in a closed loop.
+/// Sends new requests until the client's pipeline is full. Not used for runs at a fixed rate.
 void Generator::fill(Client& client, Nanos at) {
   std::uint64_t count = 0;
   if (phase_ == Phase::kFinding) {
@@ -286,9 +287,9 @@ void Generator::take_reply(Client& client, const Reply& reply, Nanos at) {
   }
 }
 
-/// Handles the reply to one of a connection's initial requests (opening_). If the node answers or
-/// refuses instead of redirecting, it is the leader. This does not hold for Redis, where followers
-/// also answer AUTH.
+/// Handles the reply to one of a connection's initial requests (opening_). Any reply other than a
+/// redirect normally comes from the leader. Redis AUTH is the exception, because followers answer
+/// it too.
 void Generator::take_opening_reply(Client& client, const Reply& reply, Nanos at) {
   --client.opening;
   if (reply.outcome == Outcome::kDone || reply.outcome == Outcome::kRefused) {

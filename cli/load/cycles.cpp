@@ -8,7 +8,7 @@
 namespace ticketd::load {
 namespace {
 
-/// Returns 32 random hexadecimal digits, which is the length of a UUID in lock libraries.
+/// Returns 32 random hexadecimal digits, to match the size of the UUIDs that lock libraries use.
 std::string random_name(std::random_device& random) {
   std::string bytes(16, '\0');
   for (char& byte : bytes) byte = static_cast<char>(random());
@@ -32,7 +32,8 @@ void Generator::assign_locks() {
   }
 }
 
-/// Returns true if the cycle continues. Otherwise stores the cycle's outcome in `reply`.
+/// Handles a reply during a lock cycle (take, then release). Returns true if more replies are
+/// needed. Otherwise the cycle has ended, and its outcome is stored in `reply`.
 bool Generator::continue_cycle(Client& client, Reply& reply) {
   switch (client.locker->on_reply(reply, client.connection.unsent())) {
     case Locker::Step::kPending:
@@ -66,8 +67,8 @@ void Generator::hold(Client& client) {
   holders_.push_back(&client);
 }
 
-/// Releases the locks once all replies of this event loop iteration have been read. The delay lets
-/// hold() detect a lock that was granted to two clients.
+/// Releases the locks that were granted in this iteration of the event loop. All replies are read
+/// first, so that hold() notices if two clients were granted the same lock.
 void Generator::release_locks() {
   for (Client* client : holders_) {
     client->lock->is_held = false;
@@ -79,9 +80,9 @@ void Generator::release_locks() {
   holders_.clear();
 }
 
-/// Retries a busy lock. Runs only once per tick, so that waiters do not slow down the holder. When
-/// a timed run ends, the attempt is dropped uncounted, because draining the waiters one per tick
-/// would lower the measured rate.
+/// Retries a busy lock. Called only once per tick, so that waiting clients do not slow down the
+/// holder. At the end of a timed run, waiting clients give up instead, and are not counted. Letting
+/// them finish one per tick would lower the measured rate.
 void Generator::resume(Client& client, Nanos at) {
   client.is_paused = false;
   if (phase_ == Phase::kEnding && options_.requests == 0) {

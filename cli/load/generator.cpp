@@ -18,7 +18,7 @@ namespace {
 
 /// Interval between checks for overdue answers.
 constexpr Nanos kTick = 10 * kMillisecond;
-/// Time to wait for the first answer of a node before trying the next one.
+/// During the search for the leader, a node has this long to answer before the next node is tried.
 constexpr Nanos kSearchTimeout = kSecond;
 constexpr std::size_t kEventsMax = 256;
 /// Number of descriptors that are not connections, such as the standard streams and epoll.

@@ -140,7 +140,7 @@ class RedisLocker final : public Locker {
       take(out);
       return Step::kPending;
     }
-    release_.clear();  // the next leader may not have the script
+    release_.clear();  // load the script again, because a new leader may not have it
     return Step::kFailed;
   }
 

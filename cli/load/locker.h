@@ -1,4 +1,4 @@
-// The requests with which a client takes and releases a lock, for each kind of server.
+// Encodes the requests that take and release a lock on ticketd, etcd, Redis and ZooKeeper.
 #pragma once
 
 #include <cstdint>

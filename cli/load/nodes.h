@@ -29,8 +29,8 @@ class Nodes {
   /// Call this when the node did not answer or knows no leader. If it is the current node, the next
   /// node becomes current.
   void failed(std::size_t place);
-  /// Call this when a node has named HOST:PORT as the leader. Returns false if `name` is not an
-  /// address.
+  /// Call this after a redirect. `name` is the leader's HOST:PORT. Returns false if `name` is not a
+  /// valid address.
   bool leads(std::string_view name);
 
  private:

@@ -14,8 +14,8 @@
 namespace ticketd::load {
 namespace {
 
-/// Returns the sequence name with a placeholder for the key index, such as "orders-00000000" for
-/// the digit '0'.
+/// Returns the sequence name. If there are several keys, appends `digit` kKeyDigits times as a
+/// placeholder for the key index, as in "orders-00000000".
 std::string name_with(const Work& work, char digit) {
   return work.keys == 1 ? work.sequence : work.sequence + "-" + std::string(kKeyDigits, digit);
 }
@@ -108,9 +108,9 @@ void RequestWriter::append_to(std::string& out) {
 std::string leader_probe(const Work& work, std::string_view host) {
   constexpr std::int32_t kSessionTimeoutMs = 30'000;
   if (work.protocol == Protocol::kZookeeper) return client::greeting({}, 0, kSessionTimeoutMs);
-  // Followers forward requests for /seq, so those requests do not reveal the leader. Probe with a
-  // PUT to /, which followers redirect. The PUT is harmless, because advancing a sequence to 0
-  // changes nothing.
+  // Followers forward /seq requests instead of redirecting them, so the client would never find the
+  // leader. Send a PUT to / first, which followers do redirect. This PUT is harmless, because
+  // advancing a sequence to 0 changes nothing.
   const bool needed =
       work.protocol == Protocol::kHttp && work.takes_tickets() && !work.sequence.empty();
   if (!needed) return "";

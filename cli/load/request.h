@@ -32,9 +32,9 @@ class RequestWriter {
   std::size_t digits_at_ = 0;
 };
 
-/// Returns a harmless request for finding the leader: followers answer it with a redirect. Returns
-/// an empty string if the benchmark's own requests are redirected, or if the server may not be
-/// ticketd.
+/// Returns a harmless request that makes a follower redirect to the leader. Returns an empty string
+/// if no probe is needed, because followers redirect the benchmark's requests anyway. Also returns
+/// an empty string if the server may not be ticketd.
 std::string leader_probe(const Work& work, std::string_view host);
 
 /// Returns the requests that a new connection must send first, one after the other.

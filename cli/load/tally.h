@@ -14,7 +14,7 @@ namespace ticketd::load {
 
 /// The results of a benchmark. Requests that were due during the warm-up are not counted.
 struct Report {
-  /// From the end of the warm-up to the last request or answer, whichever is later.
+  /// Length of the measurement: from the end of the warm-up until the last request or answer.
   Nanos duration = 0;
   /// Number of requests by Outcome.
   std::array<std::uint64_t, kOutcomes> outcomes{};

@@ -97,7 +97,7 @@ TEST_CASE("an error names the line and the column") {
   CHECK(fault_of(good + "app " + kOne + " take")
             .starts_with("f:2:5: this token already belongs to web"));
   CHECK(fault_of("* - tke").starts_with("f:1:5: unknown permission"));
-  CHECK(fault_of("* - take observe:a").starts_with("f:1:18: observe does not apply to sequences"));
+  CHECK(fault_of("* - take observe:a").starts_with("f:1:18: observe cannot be limited"));
   CHECK(fault_of("* - take:").starts_with("f:1:10: a name is missing"));
   CHECK(fault_of("* - take:a,").starts_with("f:1:12: a name is missing"));
   CHECK(fault_of("* - take:a*b").starts_with("f:1:11: * is only allowed at the end"));

@@ -43,7 +43,7 @@ TEST_CASE("wrong tokens are logged at most once per minute for each address") {
   CHECK(guard.denied(Denial::kWrongToken) == 6);
 }
 
-TEST_CASE("wrong tokens from all addresses are counted, but only some are logged") {
+TEST_CASE("a flood of wrong tokens from many addresses is counted, but logging is limited") {
   const Logged logged;
   Guard guard;
   const Guard::Clock::time_point start = Guard::Clock::now();

@@ -49,7 +49,7 @@ TEST_CASE_FIXTURE(Fixture, "a token identifies the user") {
   CHECK(answer(principal.authorize(Permission::kTake, {"a b"})) ==
         "a token is required to take a%20b");
   CHECK(answer(principal.authorize(Permission::kRead, {"", true})) ==
-        "a token is required to read all sequences (no token is needed with prefix=public)");
+        "a token is required to read all sequences (or add prefix=public to the request)");
   principal.set_token("", token);
   CHECK(answer(principal.authorize(Permission::kTake, {"a"})) == "may");
   CHECK(answer(principal.authorize(Permission::kAdvance, {""})) ==
@@ -109,7 +109,7 @@ TEST_CASE_FIXTURE(Fixture, "a certificate identifies the user, unless there is a
   CHECK(principal.may(Permission::kObserve));
   guard.install(rules_of(file));
   CHECK(answer(principal.authorize(Permission::kObserve)) ==
-        "no user has the certificate for other.example; a token is required to observe this "
+        "the certificate for other.example matches no user; a token is required to observe this "
         "node");
 }
 

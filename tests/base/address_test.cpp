@@ -36,7 +36,7 @@ TEST_CASE("an error explains what is wrong with an address") {
   }
 }
 
-TEST_CASE("a host is accepted with and without brackets, but not with a port") {
+TEST_CASE("parse_host() accepts names and IP addresses, but refuses a host with a port") {
   CHECK(*parse_host("localhost") == "localhost");
   CHECK(*parse_host("10.0.0.1") == "10.0.0.1");
   CHECK(*parse_host("::") == "::");
@@ -46,7 +46,7 @@ TEST_CASE("a host is accepted with and without brackets, but not with a port") {
   }
 }
 
-TEST_CASE("an address is printed in the form in which it is parsed") {
+TEST_CASE("parsing an address and printing it gives the original text") {
   for (const char* text : {"localhost:9000", "127.0.0.1:1", "[::1]:65535"}) {
     CHECK(to_string(*parse_address(text)) == text);
   }

@@ -25,7 +25,7 @@ TEST_CASE("bytes survive encoding and decoding") {
   CHECK(base64url("\xfb\xff") == "-_8");
 }
 
-TEST_CASE("malformed text is refused") {
+TEST_CASE("malformed base64 and hexadecimal text is refused") {
   for (const char* text : {"a", "ab", "abc", "YQ", "YQ=", "YR==", "=", "====", "YQ==\n",
                            " YQ==", "YQ==YQ==", "Y-==", "a:b="}) {
     CAPTURE(text);

@@ -63,7 +63,7 @@ TEST_CASE("log lines are written in order, and flushed by the destructor") {
   CHECK(pipe.read_until("three\n") == "one\ntwo\nthree\n");
 }
 
-TEST_CASE("a stalled reader does not block writers, and the dropped lines are counted") {
+TEST_CASE("if the log's reader stalls, lines are dropped and counted instead of blocking") {
   const Pipe pipe;
   LogWriter log(pipe.writing(), note);
   const std::string line = std::string(1023, 'x') + "\n";
@@ -103,7 +103,7 @@ TEST_CASE("write_and_flush() delivers its line even if the queue is full") {
   CHECK(pipe.read_until("the end\n").ends_with("x\nthe end\n"));
 }
 
-TEST_CASE("if a reader exits, only the lines that it missed are lost") {
+TEST_CASE("logging resumes when a new reader replaces one that has exited") {
   Pipe pipe;
   LogWriter log(pipe.writing(), note);
   pipe.stop_reading();

@@ -6,7 +6,7 @@
 namespace ticketd::cli {
 namespace {
 
-TEST_CASE("the bench command builds its load from the given options and the defaults") {
+TEST_CASE("the options of the bench command are parsed, and missing ones get defaults") {
   const auto bare = parsed<BenchCommand>("bench");
   CHECK(bare.load.nodes == std::vector<std::string>{"127.0.0.1:8000"});
   CHECK(bare.load.work.protocol == load::Protocol::kHttp);

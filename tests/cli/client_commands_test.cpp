@@ -35,7 +35,7 @@ TEST_CASE("the status command gets each member's progress from the leader") {
   CHECK_FALSE(contains(answer.out, "not shown"));
 }
 
-TEST_CASE("the status command tries the next peer if one is down, and works without a leader") {
+TEST_CASE("the status command skips a peer that is down, even in a cluster without a leader") {
   ScriptedCluster cluster(kTwo);
   Target two = target();
   two.peers = {"127.0.0.1:1", "127.0.0.1:9002"};
@@ -65,7 +65,7 @@ TEST_CASE("'status --check' prints the cluster's health, and fails if the cluste
   CHECK(contains(json.out, "\"healthy\": false"));
 }
 
-TEST_CASE("the remove command removes a member's current incarnation, and checks that it is gone") {
+TEST_CASE("the remove command removes a member, and then checks that it is gone") {
   ScriptedCluster cluster(kTwo);
   const Answer answer = run_remove(cluster, 2);
   CHECK(answer.code == 0);
@@ -73,7 +73,7 @@ TEST_CASE("the remove command removes a member's current incarnation, and checks
   CHECK(cluster.calls == Calls{"members", "remove 2.3", "members"});
 }
 
-TEST_CASE("the remove command removes both incarnations of a node that is being replaced") {
+TEST_CASE("removing a node during its replacement removes both the old and the new member") {
   raft::Member joining = voter(2, 5);
   joining.voter = false;
   ScriptedCluster cluster({voter(1, 1), voter(2, 3), joining});

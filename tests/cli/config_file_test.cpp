@@ -69,7 +69,7 @@ TEST_CASE("an error in a configuration file is reported with its line number") {
   }
 }
 
-TEST_CASE("a value that a configuration file cannot represent is written as a comment") {
+TEST_CASE("config_line() comments out a value if the file format cannot represent it") {
   const OptionRow& path = *find_option("path");
   CHECK(config_line(path, "a b#c") == "path = a b#c");
   CHECK(config_line(path, "#a") == "path =#a");

@@ -6,7 +6,7 @@
 namespace ticketd::cli {
 namespace {
 
-TEST_CASE("copy-tree needs the addresses of both clusters, and deletes nothing by default") {
+TEST_CASE("the options of copy-tree are parsed, and missing ones get defaults") {
   const auto plain = parsed<CopyTreeCommand>("copy-tree --from a:1,b:2 --from c:3 --to d:4").copy;
   CHECK(plain.from.servers == std::vector<std::string>{"a:1", "b:2", "c:3"});
   CHECK(plain.to.servers == std::vector<std::string>{"d:4"});
@@ -34,7 +34,7 @@ TEST_CASE("copy-tree needs the addresses of both clusters, and deletes nothing b
   CHECK(std::get<CopyTreeCommand>(inherited.value().command).to_tls.ca.empty());
   CHECK(fault(both + "--from-tls-cert me").find("add --from-tls-ca FILE") != std::string::npos);
   CHECK(fault("copy-tree --to d:4").find("--from HOST:PORT") != std::string::npos);
-  CHECK(fault(both + "--subtree /zookeeper/x").find("not copied") != std::string::npos);
+  CHECK(fault(both + "--subtree /zookeeper/x").find("reserved") != std::string::npos);
   CHECK(fault(both + "--subtree app").find("must be a path") != std::string::npos);
   CHECK(fault(both + "--delete copied").find("--record FILE") != std::string::npos);
   CHECK(fault(both + "--delete none").find("copied or all") != std::string::npos);

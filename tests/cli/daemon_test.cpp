@@ -96,14 +96,14 @@ TEST_CASE("if a daemon fails to start, the parent prints its errors and returns 
   CHECK(read_file(directory / "log") == "from an earlier time\nthe port is taken\n");
 }
 
-TEST_CASE("starting a daemon fails if the daemon exits before it serves, even with code 0") {
+TEST_CASE("the parent reports failure if the daemon exits with code 0 before it is ready") {
   const TemporaryDirectory directory;
   const Outcome outcome = started(directory, [](const Serving&) { return 0; });
   CHECK(outcome.code == 1);
   CHECK(outcome.standard_error.find("stopped before it was ready") != std::string::npos);
 }
 
-TEST_CASE("starting a daemon fails if the daemon is killed before it serves") {
+TEST_CASE("the parent reports failure if the daemon is killed before it is ready") {
   const TemporaryDirectory directory;
   const Outcome outcome = started(directory, [](const Serving&) {
     ::raise(SIGKILL);
@@ -113,7 +113,7 @@ TEST_CASE("starting a daemon fails if the daemon is killed before it serves") {
   CHECK(outcome.standard_error.find("killed by signal 9") != std::string::npos);
 }
 
-TEST_CASE("a daemon has its own session and no input, and keeps its working directory") {
+TEST_CASE("a daemon detaches from the terminal, but keeps its working directory") {
   const TemporaryDirectory directory;
   const std::string here = std::filesystem::current_path().string();
   const Outcome outcome = started(directory, [&](const Serving&) {

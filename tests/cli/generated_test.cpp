@@ -14,7 +14,7 @@
 namespace ticketd::cli {
 namespace {
 
-TEST_CASE("the --print option generates the files of a package, and refuses unknown names") {
+TEST_CASE("the --print option outputs manual pages, a sample configuration and completions") {
   for (const std::string name : {"man", "man5", "conf", "bash", "zsh", "fish"}) {
     CHECK(parsed<HelpCommand>("--print " + name).text == *generated(name));
   }

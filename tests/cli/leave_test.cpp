@@ -203,7 +203,7 @@ TEST_CASE("the leave command keeps the data if the removal is refused") {
   CHECK(data.is_there());
 }
 
-TEST_CASE("the leave command succeeds despite a lost reply if the node is no longer a member") {
+TEST_CASE("the leave command succeeds if the node was removed but the reply was lost") {
   const NodeData data(kThree);
   ScriptedCluster cluster(kThree);
   cluster.removal_answer = Result<net::Reply>(Error{"no reply; it may have been done"});
@@ -237,7 +237,7 @@ TEST_CASE("the leave command deletes the data of a node that was already removed
 
 TEST_CASE("the last voter cannot leave its cluster, and the error suggests 'ticketd drop'") {
   const std::vector<raft::Member> one = {voter(2, 3)};
-  SUBCASE("a stopped node learns from its own data that it is the last voter") {
+  SUBCASE("if the last voter is stopped, 'leave' fails without contacting the cluster") {
     const NodeData data(one);
     ScriptedCluster cluster(one);
     const Answer answer = data.leave(cluster);
@@ -246,7 +246,7 @@ TEST_CASE("the last voter cannot leave its cluster, and the error suggests 'tick
     CHECK(cluster.calls.empty());
     CHECK(data.is_there());
   }
-  SUBCASE("a running node learns from the leader that it is the last voter") {
+  SUBCASE("if the last voter is running, 'leave' fails after reading the member list") {
     const NodeData data(one);
     const store::DirectoryLock process = data.run();
     ScriptedCluster cluster(one);
@@ -292,7 +292,7 @@ TEST_CASE("the commands 'leave' and 'drop' fail if there is no data") {
   CHECK_FALSE(std::filesystem::exists(directory / "none"));
 }
 
-TEST_CASE("the drop command needs --yes if there is no terminal, and fails while the node runs") {
+TEST_CASE("the drop command destroys data only after confirmation, and only of a stopped node") {
   const NodeData data(kThree);
   const Answer unasked = captured([&] { return drop({{data.path()}, false}); });
   CHECK(unasked.code == 1);

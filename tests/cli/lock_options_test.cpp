@@ -8,7 +8,7 @@ namespace {
 
 using std::chrono::seconds;
 
-TEST_CASE("all words after '--' belong to the command that runs with the lock") {
+TEST_CASE("'ticketd lock' passes all words after '--' to the program that it runs") {
   const auto command = parsed<LockCommand>("--peer a:1 lock nightly -- ls --help -- -v");
   CHECK(command.name == "nightly");
   CHECK(command.words == std::vector<std::string>{"ls", "--help", "--", "-v"});

@@ -53,7 +53,7 @@ TEST_CASE("a log line in JSON format contains the details of its event as fields
                                {"file", "a\"b"}});
 }
 
-TEST_CASE("a log line in JSON format has no event field if it belongs to no event") {
+TEST_CASE("a JSON log line omits the event field when no event is active") {
   CHECK_FALSE(nlohmann::json::parse(line(Format::kJson, "m")).contains("event"));
 }
 
@@ -70,7 +70,7 @@ TEST_CASE("log lines for the systemd journal start with a priority") {
   CHECK(line(Format::kJson, "m").starts_with("<4>{\"ts\":"));
 }
 
-TEST_CASE("the variable JOURNAL_STREAM is ignored if it describes a different stream") {
+TEST_CASE("JOURNAL_STREAM is ignored if standard error is not the stream that it names") {
   ::setenv("JOURNAL_STREAM", "1:2", 1);
   CHECK(line(Format::kText, "m").ends_with(" warning m\n"));
   ::unsetenv("JOURNAL_STREAM");

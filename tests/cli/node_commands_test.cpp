@@ -38,7 +38,7 @@ TEST_CASE("the suggested command to start a node repeats the given options, quot
   CHECK(commands.stop_first() == "stop it first");
 }
 
-TEST_CASE("a suggested command passes TICKETD_PATH as --path, because sudo clears variables") {
+TEST_CASE("suggested commands use --path instead of TICKETD_PATH, which sudo would clear") {
   Surroundings surroundings;
   surroundings.environment = {"TICKETD_PATH=store2", "TICKETD_HTTP_PORT=8001"};
   Result<Given> given = read_arguments({"recover"});
@@ -59,7 +59,7 @@ TEST_CASE("for the installed service, the suggested start command uses systemctl
         "ticketd --path p --config /etc/ticketd/ticketd.conf");
 }
 
-TEST_CASE("'recover' prints how the other nodes rejoin, with or without a --cluster list") {
+TEST_CASE("'recover' prints the commands that make the other nodes join the new cluster") {
   const std::string listed = commands_of({"recover"}, kList).new_cluster("a:1", {2, 3});
   CHECK(contains(listed, "\n  ticketd drop\n  systemctl start ticketd\n"));
   const std::string served = commands_of({"recover"}, kPath).new_cluster("a:1", {2});
@@ -80,10 +80,10 @@ TEST_CASE("the join command suggests how to restart the node later, without join
       "`ticketd --path p --raft-port 9001`"));
   CHECK(contains(
       commands_of({"join", "a:1", "--id=2", "--config", kServiceFile}, kPath).after_joining(),
-      "stop this process, then run `systemctl start ticketd`"));
+      "stop this process and run `systemctl start ticketd`"));
 }
 
-TEST_CASE("'drop' prints how to join again, and 'leave' prints how to disable the service") {
+TEST_CASE("'drop' and 'leave' each suggest the command to run next") {
   CHECK(commands_of({"drop"}, kList).after_drop().ends_with("\n  systemctl start ticketd"));
   CHECK(commands_of({"drop", "-P", "p"})
             .after_drop()

@@ -7,7 +7,7 @@
 namespace ticketd::cli {
 namespace {
 
-TEST_CASE("without arguments, a node rejoins its cluster with the default options") {
+TEST_CASE("ticketd without arguments restarts the existing node with the default options") {
   const auto run = parsed<RunCommand>("");
   const server::NodeOptions defaults;
   CHECK(run.begin.how == server::Begin::How::kRejoin);
@@ -157,14 +157,14 @@ TEST_CASE("durability is high by default") {
   }
 }
 
-TEST_CASE("the peer port and the HTTP port may be 0, and a node may listen on all interfaces") {
+TEST_CASE("unusual but valid node options are accepted, such as port 0 or host 0.0.0.0") {
   parsed<RunCommand>("-p 0 -t 0");
   parsed<RunCommand>("-H 0.0.0.0 --advertise tickets.example");
   parsed<RunCommand>("-H :: --advertise 10.0.0.1");
   parsed<RunCommand>("--election-timeout 99 --heartbeat 33");
 }
 
-TEST_CASE("'status --cluster' sets may_found, except with '--found no'") {
+TEST_CASE("'status --cluster' assumes that nodes may create a cluster, unless --found is no") {
   CHECK_FALSE(parsed<StatusCommand>("status --check").may_found);
   CHECK(parsed<StatusCommand>("status --check --cluster a:1,b:1").may_found);
   CHECK_FALSE(parsed<StatusCommand>("status --check --cluster a:1,b:1 --found no").may_found);

@@ -30,7 +30,7 @@ TEST_CASE("a pid file exists from publish() until its PidFile object is destroye
   CHECK(std::filesystem::is_empty(directory / ""));
 }
 
-TEST_CASE("the pid file of a running process is refused, and the error contains the pid") {
+TEST_CASE("reserving the pid file of a running process fails, and the error names that process") {
   const TemporaryDirectory directory;
   const std::string path = directory / "pid";
   auto file = PidFile::reserve(path);
@@ -58,7 +58,7 @@ TEST_CASE("two nodes cannot start with the same pid file") {
   CHECK(std::filesystem::is_empty(directory / ""));
 }
 
-TEST_CASE("a pid file can be used again after a process died while it was starting") {
+TEST_CASE("a crash during startup does not keep the next process from using the pid file") {
   const TemporaryDirectory directory;
   const std::string path = directory / "pid";
   const pid_t child = ::fork();

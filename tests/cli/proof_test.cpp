@@ -46,7 +46,7 @@ TEST_CASE_FIXTURE(Files, "an invalid token is refused without printing it") {
   const auto refused = read_security({}, {file, "", ""});
   REQUIRE_FALSE(refused.ok());
   CHECK(refused.error().message ==
-        file + " does not contain a token: `ticketd token NAME` prints one on its first line");
+        file + " does not contain a token: create one with `ticketd token NAME`");
   CHECK(read_security({}, {"", "password", ""})
             .error()
             .message.starts_with("TICKETD_TOKEN does not contain"));

@@ -50,8 +50,8 @@ TEST_CASE("a reload applies the options that a running node can change, and logs
   REQUIRE(options);
   CHECK(options->idempotency_age == 120'000'000);
   CHECK(options->idempotency_keys == 5);
-  CHECK(contains(node.log, "idempotency_age = 2m (no/such/file:1), was 1m: applied"));
-  CHECK(contains(node.log, "idempotency_keys = 5 (no/such/file:2), was 1000000: applied"));
+  CHECK(contains(node.log, "idempotency_age = 2m (no/such/file:1), previously 1m: applied"));
+  CHECK(contains(node.log, "idempotency_keys = 5 (no/such/file:2), previously 1000000: applied"));
   CHECK_FALSE(node.change("idempotency_age = 2m\nidempotency_keys = 5\n"));
   CHECK(contains(node.log, "no option has changed"));
 }
@@ -70,8 +70,8 @@ TEST_CASE("every reload logs the changed options that need a restart") {
   Running node("");
   for (int i = 0; i < 2; ++i) {
     CHECK_FALSE(node.change("http_port = 1\n"));
-    CHECK(contains(node.log,
-                   "http_port = 1 (no/such/file:1), was 8000: restart the node to apply it"));
+    CHECK(contains(
+        node.log, "http_port = 1 (no/such/file:1), previously 8000: restart the node to apply it"));
   }
   // The command line takes precedence over the file, so nothing changes.
   CHECK_FALSE(node.change("raft_port = 1\n"));

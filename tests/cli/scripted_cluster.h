@@ -24,13 +24,13 @@ class ScriptedCluster : public RpcClient {
 
   /// Every call in order, as "members", "remove 2.3", "leave 127.0.0.1:9002", ...
   std::vector<std::string> calls;
-  /// The addresses that were passed to the last call to the leader.
+  /// The contact addresses of the most recent call_leader().
   std::vector<std::string> contacts;
   int pauses = 0;
 
   // Tests set the following fields to control how the cluster behaves.
   bool leader_reachable = true;
-  /// True if a removal changes the membership.
+  /// If false, a request to remove a member leaves the membership unchanged.
   bool removes = true;
   /// Replaces the reply to a removal.
   std::optional<Result<net::Reply>> removal_answer;

@@ -39,11 +39,11 @@ TEST_CASE("inconsistent security options are refused with advice") {
   CHECK(fault_of("--client-tls require") == "--client-tls: require needs --tls-cert");
   CHECK(fault_of("--client-tls prefer --tls-cert c").starts_with("--client-tls: must be"));
   CHECK(fault_of("--cluster-key k --peer-cert c --peer-ca a") ==
-        "--cluster-key and --peer-cert are alternatives: leave one out");
+        "--cluster-key and --peer-cert cannot be combined: use only one of them");
   CHECK(fault_of("--peer-cert c").starts_with("--peer-cert and --peer-ca require each other"));
   CHECK(fault_of("--peer-names x").starts_with("--peer-names requires"));
   CHECK(fault_of("--tls-key k").starts_with("--tls-key and --client-ca require"));
-  CHECK(fault_of("--access a --open-access").starts_with("--open-access gives everyone"));
+  CHECK(fault_of("--access a --open-access").starts_with("--open-access cannot be"));
 }
 
 TEST_CASE("a token is read from a file or the environment, never from the command line") {

@@ -184,7 +184,7 @@ TEST_CASE("the list command prints one line per sequence, and fetches the sequen
   CHECK(cluster.renewals == 3);  // the timeout applies to each page
 }
 
-TEST_CASE("the list command prints and requests no more sequences than its limit") {
+TEST_CASE("the list command fetches and prints at most --limit sequences") {
   ScriptedCluster cluster(kTwo);
   const Sequences sequences(cluster, 2500);
   ListCommand command;

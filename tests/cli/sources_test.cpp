@@ -93,7 +93,7 @@ TEST_CASE("spaces around the commas of a list option are ignored") {
         std::string::npos);
 }
 
-TEST_CASE("node options work equally on the command line, in the environment and in a file") {
+TEST_CASE("each node option can be set on the command line, in the environment or in a file") {
   const std::string line = "--config ticketd.conf ";
   std::size_t settings = 0;
   for (const OptionRow& row : kOptions) {
@@ -181,7 +181,7 @@ TEST_CASE("the --config option overrides the variable TICKETD_CONFIG") {
   CHECK(fault_with("--config x", {}, "") == "--config: there is no x");
 }
 
-TEST_CASE("client commands also read the node's options from the environment and the file") {
+TEST_CASE("client commands also read node options from the environment and a config file") {
   const auto invocation =
       parse_with("status", {"TICKETD_PATH=a", "TICKETD_CONFIG=ticketd.conf"}, "raft_port = 3");
   REQUIRE(invocation.ok());
@@ -230,7 +230,7 @@ TEST_CASE("commands use the installed service's data directory by default") {
         "'/var/lib/ticketd' (/etc/ticketd/ticketd.conf:1)");
 }
 
-TEST_CASE("commands that start or name a node do not default to the installed service") {
+TEST_CASE("the service's data directory is not used if the arguments select another node") {
   for (const char* line :
        {"", "start --id 1", "join a:1 --id 1", "next --peer a:1", "drop -P store", "next -p 9001",
         "drop --yes", "leave", "status --cluster a:1", "status --config other"}) {
@@ -245,7 +245,7 @@ TEST_CASE("commands that start or name a node do not default to the installed se
   CHECK(directory_of(parse_arguments({"drop"}, with_store)) == "store");
 }
 
-TEST_CASE("client commands ignore the service's configuration if its cluster key is unreadable") {
+TEST_CASE("client commands ignore the service's config file if they cannot read the key it names") {
   Surroundings closed;
   closed.service_file = kServiceFile;
   closed.read_file = [](const std::string& path) -> Result<std::string> {
@@ -256,7 +256,7 @@ TEST_CASE("client commands ignore the service's configuration if its cluster key
   CHECK(directory_of(parse_arguments({"drop"}, closed)) == "/var/lib/ticketd");
 }
 
-TEST_CASE("commands that do not need the service's configuration work if it is unreadable") {
+TEST_CASE("an unreadable service configuration affects only the commands that need it") {
   Surroundings closed;
   closed.service_file = kServiceFile;
   const auto drop = parse_arguments({"drop"}, closed);

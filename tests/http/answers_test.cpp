@@ -34,7 +34,7 @@ TEST_CASE("the error for a wrong method on / contains the right curl command") {
   CHECK(method_not_allowed("/seq", "GET, HEAD", "h").body.find("GET, HEAD") != std::string::npos);
 }
 
-TEST_CASE("origin() adds the scheme, and replaces an unknown host with a placeholder") {
+TEST_CASE("origin() builds a URL, with HOST:PORT as a placeholder if the host is unknown") {
   CHECK(origin("there:80", false) == "http://there:80");
   CHECK(origin("there:80", true) == "https://there:80");
   CHECK(https_only("").body == "this port speaks HTTPS: https://HOST:PORT/\n");

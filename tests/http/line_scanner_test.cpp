@@ -42,7 +42,7 @@ TEST_CASE("lines end with CR LF, however the bytes are split") {
   check_all_pieces("\r\n\r\na\tb \xff\r\n", {Found::kEmptyLine, Found::kEmptyLine, Found::kLine});
 }
 
-TEST_CASE("characters that other parsers might take for a line end are refused") {
+TEST_CASE("control characters are refused, because other parsers may treat them as line ends") {
   check_all_pieces("a\nb\r\n", {Found::kRefused});
   check_all_pieces("a\rb\r\n", {Found::kRefused});
   check_all_pieces("a\r\r\n", {Found::kRefused});

@@ -144,8 +144,7 @@ TEST_CASE_FIXTURE(ServerFixture, "requests for sequences are counted by outcome"
   CHECK(requests.durations(Operation::kTake).count() == 3);
 }
 
-TEST_CASE_FIXTURE(ServerFixture,
-                  "the measured duration of a request ends when its response is written") {
+TEST_CASE_FIXTURE(ServerFixture, "a request's duration is measured until its response is written") {
   start();
   service.hold = true;
   auto client = connect();

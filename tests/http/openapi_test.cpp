@@ -141,7 +141,7 @@ void check_operation(const Route& route, Method method, std::set<std::string>& n
   }
 }
 
-TEST_CASE("every OpenAPI operation has a unique name, and lists the responses of its route") {
+TEST_CASE("every OpenAPI operation has a unique name and lists its possible responses") {
   std::set<std::string> names;
   for (const Route& route : all_routes()) {
     for (const Method method : methods_of(route)) check_operation(route, method, names);

@@ -33,9 +33,9 @@ inline std::string describe(const Request& request) {
          (request.body.empty() ? "" : " body '" + std::string(request.body) + "'");
 }
 
-/// Returns a description for each request, "400 REASON" for an error, and "..." if the last request
-/// is incomplete. `with_continue` adds "continue" for ExpectsContinue, which depends on how the
-/// bytes are split.
+/// Parses the bytes, and returns one string per result: a description of the request, "400 REASON"
+/// for an error, or "..." for an incomplete last request. If `with_continue` is set,
+/// ExpectsContinue adds "continue". Whether that result occurs depends on how the bytes are split.
 inline std::vector<std::string> parse_all(std::string_view bytes, std::size_t first_piece,
                                           std::size_t piece, const MessageLimits& limits = {},
                                           bool with_continue = false) {
@@ -43,7 +43,7 @@ inline std::vector<std::string> parse_all(std::string_view bytes, std::size_t fi
   std::vector<std::string> result;
   std::size_t size = first_piece;
   while (!bytes.empty()) {
-    // Copied, so that AddressSanitizer detects reads beyond the piece.
+    // Copy each piece into its own buffer, so that AddressSanitizer detects reads past its end.
     const std::vector<char> copy(
         bytes.begin(), bytes.begin() + static_cast<std::ptrdiff_t>(std::min(size, bytes.size())));
     bytes.remove_prefix(copy.size());

@@ -189,7 +189,7 @@ TEST_CASE("chunk extensions and trailers have the same limit as a request head")
   check_refused(post(chunked, "0\r\nA: " + std::string(200, 'a')), "431", limits);
 }
 
-TEST_CASE("a TLS handshake is refused at its first control character") {
+TEST_CASE("the parser refuses a TLS handshake without waiting for the end of a line") {
   CHECK(parse_whole("\x16\x03\x01\x02").at(0).substr(0, 3) == "400");
 }
 

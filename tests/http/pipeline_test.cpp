@@ -71,7 +71,7 @@ TEST_CASE_FIXTURE(Fixture, "close_after_last() closes the connection after the l
   CHECK(out.ends_with("\r\n\r\n7"));
 }
 
-TEST_CASE_FIXTURE(Fixture, "the pipeline can grow while it is in use") {
+TEST_CASE_FIXTURE(Fixture, "responses stay in order while the pipeline's queue grows") {
   std::uint64_t pushed = 0;
   std::uint64_t answered = 0;
   std::string out;

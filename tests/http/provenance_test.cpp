@@ -36,11 +36,11 @@ TEST_CASE("Sec-Fetch-Site is trusted unless the page was loaded over plain HTTP"
       CHECK(is_foreign({{"origin", origin}, {"Sec-Fetch-Site", relation}}, kHost));
     }
   }
-  // A browser extension may access any site that its user has allowed.
+  // Requests from browser extensions are trusted, because the user has granted them access.
   CHECK_FALSE(is_foreign({{"Origin", "chrome-extension://id"}, {"Sec-Fetch-Site", "none"}}, kHost));
 }
 
-TEST_CASE("over plain HTTP a host name in Origin is not trusted (DNS rebinding)") {
+TEST_CASE("to prevent DNS rebinding, a plain HTTP origin with a host name is not trusted") {
   for (const std::string_view host : {"rebound.example:8000", "tickets", "127.0.0.1.example",
                                       "localhost.example", "notlocalhost", "1.2.3.4x"}) {
     const std::string origin = "http://" + std::string(host);

@@ -54,8 +54,7 @@ TEST_CASE_FIXTURE(Fixture,
   CHECK(out.ends_with("\r\n\r\n"));
 }
 
-TEST_CASE_FIXTURE(Fixture,
-                  "without a leader the response has a special reason phrase and no body") {
+TEST_CASE_FIXTURE(Fixture, "the response '503 Leader unavailable' has no body") {
   CHECK(write(leader_unavailable()) == "HTTP/1.1 503 Leader unavailable\r\n" + kCommon +
                                            "Retry-After: 1\r\nCache-Control: no-store\r\n"
                                            "Content-Length: 0\r\n\r\n");

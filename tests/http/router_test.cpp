@@ -81,7 +81,7 @@ TEST_CASE("the response to OPTIONS * lists each supported method once") {
   CHECK(found(kTestRoutes, Method::kPost, "/numbers") == "route 2");
 }
 
-TEST_CASE("the key is the text after the last slash, and is not decoded") {
+TEST_CASE("key_segment() returns the last segment of the path without decoding it") {
   for (const Route& route : all_routes()) {
     const bool has_key = route.path.ends_with("{key}");
     const std::string fixed(route.path.substr(0, route.path.find('{')));

@@ -40,7 +40,7 @@ TEST_CASE_FIXTURE(ServerFixture,
   CHECK(client->starts_with("HTTP/1.1 200 OK\r\n"));
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "HTTP/1.0 is answered with and without keep-alive") {
+TEST_CASE_FIXTURE(ServerFixture, "HTTP/1.0 requests work with and without keep-alive") {
   start();
   CHECK(body_of(exchange("POST / HTTP/1.0\r\n\r\n")) == "1");
   auto client = connect();
@@ -76,7 +76,7 @@ TEST_CASE_FIXTURE(ServerFixture, "a follower in proxy mode forwards the request 
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "without a leader the response is 503, and the connection stays open") {
+                  "if there is no leader, the server returns 503 and keeps the connection open") {
   service.leader = services::NoLeader{};
   start();
   auto client = connect();
@@ -128,7 +128,7 @@ TEST_CASE_FIXTURE(ServerFixture, "a request with an unknown outcome gets 504") {
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "every node refuses wrong paths and methods without asking the leader") {
+                  "a follower refuses an invalid path or method without asking the leader") {
   service.leader = services::LeaderThere{{"", {{"http", "10.0.0.1:8080"}}}};
   start();
   const std::string rest = " HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n";

@@ -59,7 +59,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "a client in the backlog is still answered while the server closes") {
+                  "close() still answers a client that is waiting in the listen backlog") {
   start();
   auto client = connect();
   client->send(kPost);
@@ -138,7 +138,7 @@ TEST_CASE_FIXTURE(ServerFixture, "answers are dropped if the client or the serve
   auto client = connect();
   client->send(kPost + kPost);
   REQUIRE(until([&] { return service.waiting.size() == 2; }));
-  SUBCASE("the client disconnects before the service answers") {
+  SUBCASE("an answer is dropped if its client has already disconnected") {
     client.reset();
     loop.run_for(10ms);
     service.waiting[0](ticket::Done{1, 1});
@@ -146,7 +146,7 @@ TEST_CASE_FIXTURE(ServerFixture, "answers are dropped if the client or the serve
     service.waiting[1](ticket::Done{2, 1});
     CHECK(until([&] { return server->connections() == 0; }));
   }
-  SUBCASE("the server is destroyed before the service answers") {
+  SUBCASE("an answer is dropped if the server has already been destroyed") {
     server.reset();
     service.waiting[1](ticket::Done{2, 1});
     service.waiting[0](ticket::Done{1, 1});

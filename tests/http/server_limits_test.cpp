@@ -31,7 +31,7 @@ TEST_CASE_FIXTURE(ServerFixture, "a request that does not arrive in time gets 40
     CHECK(exchange("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 5\r\n\r\nabc")
               .starts_with("HTTP/1.1 408 Request Timeout\r\n"));
   }
-  SUBCASE("an incomplete request times out after a complete one was answered") {
+  SUBCASE("the second request on a connection also times out if it is incomplete") {
     const std::string answer = exchange(kPost + "P");
     CHECK(answer.find("\r\n\r\n1HTTP/1.1 408 Request Timeout\r\n") != std::string::npos);
   }
@@ -226,7 +226,7 @@ TEST_CASE("the output buffer stays small if a client reads steadily but never ca
   CHECK(most < 4 * kOutput);
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "a client that reads late still gets everything") {
+TEST_CASE_FIXTURE(ServerFixture, "a client that delays reading still gets all responses") {
   start({.limits = {.output_bytes = 4096, .stalled_time = 20s}});
   auto client = connect(false);
   std::string many;

@@ -66,7 +66,7 @@ TEST_CASE_FIXTURE(ServerFixture, "pipelined requests run concurrently, and are a
   CHECK(tickets(client->received, 1000) == numbers_to(1000));
 }
 
-TEST_CASE_FIXTURE(ServerFixture, "pipelined requests can all wait for a leader") {
+TEST_CASE_FIXTURE(ServerFixture, "several pipelined requests can wait for an election at once") {
   service.leader = services::NoLeader{};
   service.hold_leader = true;
   start({.redirect = RedirectMode::k307});
@@ -81,7 +81,7 @@ TEST_CASE_FIXTURE(ServerFixture, "pipelined requests can all wait for a leader")
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "the number of pending requests is limited, and all are answered") {
+                  "requests beyond the pipeline limit are delayed, but still answered") {
   service.hold = true;
   start({.limits = {.pipeline = 3}});
   auto client = connect();

@@ -17,8 +17,8 @@ const std::string kHidden = "PUT /seq/hidden HTTP/1.1\r\nHost: h\r\nContent-Leng
 struct Robustness : ServerFixture {
   Robustness() { start(); }
 
-  /// Checks that the request gets a single response with this status, and that the connection ends
-  /// before the hidden request.
+  /// Sends `bytes` followed by kHidden. Checks that the server sends one response with `status`,
+  /// and closes the connection without executing kHidden.
   void check_refused(const std::string& bytes, const std::string& status = "400 Bad Request") {
     CAPTURE(bytes);
     auto client = connect();
@@ -46,7 +46,7 @@ TEST_CASE_FIXTURE(Robustness, "Content-Length and Transfer-Encoding together are
   }
 }
 
-TEST_CASE_FIXTURE(Robustness, "conflicting and repeated lengths are refused") {
+TEST_CASE_FIXTURE(Robustness, "a repeated or malformed Content-Length is refused") {
   const std::string head = "PUT /seq/a HTTP/1.1\r\nHost: h\r\n";
   check_refused(head + "Content-Length: 1\r\nContent-Length: 2\r\n\r\n12");
   check_refused(head + "Content-Length: 1\r\nContent-Length: 1\r\n\r\n1");
@@ -112,7 +112,7 @@ TEST_CASE_FIXTURE(Robustness, "an absolute target is reduced to its path") {
 }
 
 TEST_CASE_FIXTURE(Robustness,
-                  "the redirect for an absolute target contains only the path of the target") {
+                  "a redirect does not include the host from an absolute request target") {
   service.leader = services::LeaderThere{{"", {{"http", "leader:1"}}}};
   CHECK(header(exchange(last_request("POST http://other:1/?a=b")), "Location") ==
         "http://leader:1/?a=b");

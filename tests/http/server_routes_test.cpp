@@ -239,7 +239,7 @@ TEST_CASE_FIXTURE(
   }
 }
 
-TEST_CASE_FIXTURE(Routes, "a follower redirects as configured, with path and query") {
+TEST_CASE_FIXTURE(Routes, "a follower's redirect keeps the path and the query") {
   service.leader = kThere;
   start({.redirect_sequences = RedirectMode::k301, .allow_delete = true});
   for (const Sample& sample : kSamples) {
@@ -259,7 +259,7 @@ TEST_CASE_FIXTURE(Routes, "a follower redirects as configured, with path and que
   CHECK_FALSE(service.changed);
 }
 
-TEST_CASE_FIXTURE(Routes, "without a leader every request gets 503 and has no effect") {
+TEST_CASE_FIXTURE(Routes, "if there is no leader, every request gets 503 and has no effect") {
   service.leader = services::NoLeader{};
   start({.allow_delete = true});
   for (const Sample& sample : kSamples) {

@@ -17,7 +17,7 @@ std::string decoded(std::string_view text, Plus plus = Plus::kPlus) {
   return result ? *result : "! " + result.error().message;
 }
 
-TEST_CASE("percent encoding is decoded once, in upper and lower case") {
+TEST_CASE("%XX escapes are decoded exactly once, and their digits may be upper or lower case") {
   CHECK(decoded("") == "");
   CHECK(decoded("plain-~.") == "plain-~.");
   CHECK(decoded("a%2Fb%2fc") == "a/b/c");
@@ -38,7 +38,7 @@ TEST_CASE("malformed percent encoding is refused") {
   }
 }
 
-TEST_CASE("invalid UTF-8 is refused: overlong, incomplete, surrogates and beyond Unicode") {
+TEST_CASE("percent-decoding refuses every kind of invalid UTF-8") {
   for (const char* text :
        {"%80",       "%bf",          "%c0%80",       "%c1%bf",    "%c2",          "%c2a",
         "%c2%c2",    "%e0%80%80",    "%e0%9f%bf",    "%e2%82",    "%e2%82a",      "%ed%a0%80",
@@ -129,7 +129,7 @@ TEST_CASE("the name of a parameter is decoded before it is compared") {
   CHECK_FALSE(Parameter{"count%ff", ""}.is("count"));
 }
 
-TEST_CASE("a number has only digits and fits into 64 bits") {
+TEST_CASE("number() accepts only digits, and only values that fit into 64 bits") {
   CHECK(number("0") == 0);
   CHECK(number("007") == 7);
   CHECK(number("18446744073709551615") == 18446744073709551615u);

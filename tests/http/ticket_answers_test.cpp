@@ -37,7 +37,7 @@ TEST_CASE("a ticket is written correctly in every format") {
   CHECK(done(Shape::kRemoved, {0, 0, false}).status == Status::kNotFound);
 }
 
-TEST_CASE("both successes and refusals are marked when they are replayed") {
+TEST_CASE("a replayed response is marked as such, whether it is a success or a refusal") {
   CHECK(done(Shape::kNumber, {7, 1, true}).replayed);
   CHECK_FALSE(done(Shape::kNumber, {7, 1, false}).replayed);
   CHECK(not_done({Why::kOverflow, "x", true}).replayed);

@@ -110,7 +110,7 @@ TEST_CASE("the answer is a range if, and only if, a count is given") {
   }
 }
 
-TEST_CASE("a key has 1 to 255 bytes after decoding") {
+TEST_CASE("a sequence name in a URL must be 1 to 255 bytes long after decoding") {
   const std::string longest(255, 'k');
   CHECK(parsed(kPost, "/seq/" + longest) == "take '" + longest + "' 1 as number");
   std::string encoded;
@@ -124,7 +124,7 @@ TEST_CASE("a key has 1 to 255 bytes after decoding") {
   check_bad(kGet, "/seq/?key=" + longest + "k", "256 bytes");
 }
 
-TEST_CASE("an idempotency key is checked for POST and PUT, and otherwise ignored") {
+TEST_CASE("the Idempotency-Key header is validated for POST and PUT, and ignored otherwise") {
   const std::string longest(64, '!');
   CHECK(parsed(kPost, "/", {.keys = {longest}}) == "take '' 1 key=" + longest + " as number");
   CHECK(parsed(kPut, "/seq/a", {.body = "5", .keys = {"k"}}) == "advance 'a' 5 key=k as number");
@@ -229,7 +229,7 @@ TEST_CASE("a lookup without keys, or with malformed ones, is refused") {
   check_bad(kPost, "/seq/", "76500 bytes in total", {.body = many});
 }
 
-TEST_CASE("sequences are listed page by page") {
+TEST_CASE("a list request selects its page with query parameters") {
   CHECK(parsed(kGet, "/seq") == "list '' '' 100 as page");
   CHECK(parsed(kGet, "/seq?prefix=a+b&after=a%20b") == "list 'a b' 'a b' 100 as page");
   CHECK(parsed(kGet, "/seq?limit=1000&prefix=&after=&consistency=stale") ==

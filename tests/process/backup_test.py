@@ -134,7 +134,7 @@ class Backups(ProcessTest):
                          "run `ticketd restore` again")
         again = ticketd(*node.command_line("restore", OLD_BACKUP, "--id", 1, "--yes",
                                            "--forward", "auto"))
-        self.assert_exit(0, again, "twice as busy as\nthe busiest minute before it .42 numbers")
+        self.assert_exit(0, again, "twice as high as in\nthe busiest recorded minute .42 numbers")
         node.rejoin()
 
     def test_exported_sequences_can_be_imported(self):
@@ -147,7 +147,7 @@ class Backups(ProcessTest):
                       self.assert_exit(0, node.ticketd("import", path)).out)
         self.assertEqual(42, ticket(node))
         self.assertRegex(self.assert_exit(0, node.ticketd("import", path)).out,
-                         "listed number: 3\nalready higher, unchanged: 1\n")
+                         "listed number: 3\nsequences that were already higher: 1\n")
         exported = self.assert_exit(0, node.ticketd("export")).out
         self.assertEqual({"": 42, "orders": 7, 'a\\x09b "c" \\xff\\x0a': 0, "\u00e9": 9},
                          numbers(exported))

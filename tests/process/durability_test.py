@@ -347,7 +347,7 @@ class LostNumbers(DurabilityTest):
         """Returns the node's last log position and its last known numbers, as `ticketd recover`
         prints them."""
         printed = self.assert_exit(1, self.recover(node), "nothing was changed: add --yes").err
-        self.assertIn("and may have lost later entries", printed)
+        self.assertIn("may have lost later entries", printed)
         index, term = re.search(r"log up to index (\d+) of term (\d+)", printed).groups()
         last = {TICKETS if name == "(unnamed)" else f"/seq/{name}": int(number)
                 for name, number in re.findall(r"^ +(\S+)  (\d+) -> \d+$", printed, re.MULTILINE)}

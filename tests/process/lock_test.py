@@ -80,7 +80,7 @@ class SharedCluster(LockTest):
         for wrong in ({"owner": "bob", "number": number}, {"owner": "ann", "number": number - 1}):
             self.assert_answer(409, "^Not renewed", self.ask("PUT", three, **wrong))
             self.assert_answer(409, "^Not released", self.ask("DELETE", three, **wrong))
-        self.assert_answer(409, "add its number", self.ask("DELETE", three, owner="ann"))
+        self.assert_answer(409, "fencing number", self.ask("DELETE", three, owner="ann"))
         for node in self.nodes:
             self.assert_answer(200, "is free", self.ask("DELETE", node, owner="ann", number=number))
         self.assert_answer(404, "is free", self.ask("GET", one))
@@ -129,7 +129,7 @@ class SharedCluster(LockTest):
         self.assert_answer(400, "more than once",
                            self.ask("POST", node, "-d", "owner=b", owner="a"))
         self.assert_answer(400, "number is missing", self.ask("PUT", node, owner="a"))
-        self.assert_answer(400, "wait_ms needs number", self.ask("GET", node, wait_ms=1))
+        self.assert_answer(400, "wait_ms requires number", self.ask("GET", node, wait_ms=1))
         self.assert_answer(415, "form", self.ask("POST", node, "--json", '{"owner":"a"}'))
         self.assert_answer(404, "%2F", curl("-d", "owner=a", node.url + "lock/a/b"))
         self.assertFalse(self.show(node)["held"])

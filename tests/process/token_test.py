@@ -82,7 +82,7 @@ class Commands(ProcessTest):
                          "--access file")
         unknown.write_text("password", "ascii")
         self.assert_exit(1, self.ask("next a", "unknown"),
-                         "unknown does not contain a token: `ticketd token NAME` prints one")
+                         "unknown does not contain a token: create one with")
         peer = self.cluster[1].peer
         self.assert_exit(1, ticketd("next", "--peer", peer),
                          "pass the key file with --cluster-key, or a token with --token-file")

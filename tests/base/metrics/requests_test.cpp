@@ -30,7 +30,7 @@ TEST_CASE_FIXTURE(Fixture, "redirects are counted, but not included in the respo
   CHECK(requests.durations(Operation::kTake).count() == 0);
 }
 
-TEST_CASE_FIXTURE(Fixture, "requests without an operation are not counted") {
+TEST_CASE_FIXTURE(Fixture, "a request whose operation is kNone is not counted in the metrics") {
   requests.answered({}, began);
   for (const Operation operation : requests.operations()) {
     CHECK(requests.durations(operation).count() == 0);

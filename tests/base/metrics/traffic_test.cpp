@@ -18,7 +18,7 @@ TEST_CASE("an empty TrafficBook has no data") {
   CHECK(book.steps() == std::vector<Traffic>(TrafficBook::kSteps));
 }
 
-TEST_CASE("the traffic of the last minute includes only the seconds that were recorded") {
+TEST_CASE("last_minute() ignores older data and seconds without data") {
   TrafficBook book;
   book.add(100, second(1'000));
   book.add(101, second(10));

@@ -101,7 +101,7 @@ struct Copies {
   Cluster target;
 };
 
-TEST_CASE_FIXTURE(Copies, "a copy has the same nodes, and copying again changes nothing") {
+TEST_CASE_FIXTURE(Copies, "copy-tree copies every node, and a second run changes nothing") {
   const Acl read_only{{1, "world", "anyone"}};
   source.make("/a", "1");
   source.make("/a/b", std::string(50'000, 'x'));
@@ -126,7 +126,7 @@ TEST_CASE_FIXTURE(
   CHECK(target.content() == Content{{"/a", "new"}, {"/own", "3"}});
 }
 
-TEST_CASE_FIXTURE(Copies, "a later copy deletes only the nodes that an earlier copy created") {
+TEST_CASE_FIXTURE(Copies, "'--delete copied' deletes only nodes that came from the source") {
   const cli::TemporaryDirectory directory;
   Options options = this->options();
   options.removal = Removal::kCopied;

@@ -35,7 +35,7 @@ TEST_CASE("a copied node gets its type from the first rule that matches its path
   CHECK(lease.acl == tree::Acl{{1, {"world", "anyone"}}, {31, {"digest", "ann:abc="}}});
 }
 
-TEST_CASE("the server can parse copy-tree's requests to change nodes and counters") {
+TEST_CASE("copy-tree encodes its write requests in a form that the server can parse") {
   CHECK(understood(client::set_data("/a", std::nullopt)) ==
         tree::Change(tree::SetData{"/a", std::nullopt, -1}));
   CHECK(understood(client::remove("/a")) == tree::Change(tree::Delete{"/a", -1}));
@@ -47,7 +47,7 @@ TEST_CASE("the server can parse copy-tree's requests to change nodes and counter
   CHECK(written->changes.size() == 6);
 }
 
-TEST_CASE("creations() derives the number of children ever created from a node's stat") {
+TEST_CASE("creations() uses a node's stat to compute how many children were ever created") {
   Stat stat;
   // A new root already has one child (/zookeeper), which does not count as created.
   stat.children = 1;

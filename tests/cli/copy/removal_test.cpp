@@ -31,7 +31,7 @@ TEST_CASE("a node is deleted only after all of its children") {
   CHECK(removable(found, may_go) == std::vector<std::string>{"/a/y/z", "/a/y", "/a/x", "/a"});
 }
 
-TEST_CASE("the record of copied nodes can be saved and loaded, and other files are refused") {
+TEST_CASE("the list of copied nodes can be saved and loaded, but an unrelated file is refused") {
   const std::string file =
       std::filesystem::temp_directory_path() / ("ticketd-record-" + std::to_string(::getpid()));
   {

@@ -17,7 +17,7 @@ Session::Options at(const FakeZookeeper& server) {
   return options;
 }
 
-TEST_CASE("a ZooKeeper session that sends pings keeps its connection") {
+TEST_CASE("sending pings does not make a ZooKeeper session reconnect") {
   FakeZookeeper server(Nodes{{"/", {}}});
   Session session(at(server));
   for (int round = 0; round < 3; ++round) {
@@ -27,7 +27,7 @@ TEST_CASE("a ZooKeeper session that sends pings keeps its connection") {
   CHECK(server.connections == 1);
 }
 
-TEST_CASE("a ZooKeeper session waits longer before each attempt to reconnect") {
+TEST_CASE("the delay between reconnection attempts of a ZooKeeper session grows") {
   FakeZookeeper server;
   server.is_broken = true;
   Session session(at(server));
@@ -40,7 +40,7 @@ TEST_CASE("a ZooKeeper session waits longer before each attempt to reconnect") {
   CHECK(Clock::now() - began >= std::chrono::milliseconds(100 + 200 + 400 + 800 + 1'600));
 }
 
-TEST_CASE("a dry run of copy-tree reports nodes that cannot be copied, and reads no node data") {
+TEST_CASE("a dry run of copy-tree finds the nodes that would fail, without reading their data") {
   const Acl kerberos{{31, "sasl", "hdfs@EXAMPLE"}};
   FakeZookeeper source(Nodes{{"/", {0, {"closed", "fits", "hers", "long", "longer"}}},
                              {"/closed", {0, {}, {{16, "world", "anyone"}}, true}},

@@ -34,7 +34,7 @@ std::uint64_t count(const Report& report, Outcome outcome) {
   return report.outcomes[static_cast<std::size_t>(outcome)];
 }
 
-TEST_CASE("a benchmark without a fixed rate counts every request once") {
+TEST_CASE("a benchmark without a fixed rate counts each request exactly once") {
   for (const std::uint64_t clients : {1u, 7u}) {
     for (const std::uint64_t pipeline : {1u, 16u}) {
       std::uint64_t given = 0;
@@ -107,7 +107,7 @@ TEST_CASE("requests that could not be sent during the warm-up are not sent later
   const Report report = run(wanted);
   CHECK(report.done() > 0);
   CHECK(report.done() + report.unsent + count(report, Outcome::kTimedOut) ==
-        kRateMax / 20);  // requests due in 50 ms
+        kRateMax / 20);  // the number of requests that are due within 50 ms
 }
 
 TEST_CASE("the load generator follows a redirect to the leader") {
@@ -168,7 +168,7 @@ TEST_CASE("a benchmark fails if the tickets on one connection do not increase") 
   }
 }
 
-TEST_CASE("the load generator counts unexpected replies and refusals, and reports the first one") {
+TEST_CASE("the load generator counts failed requests, and describes the first failure") {
   std::uint64_t given = 0;
   StandIn leader(kTicketBytes, [&] {
     ++given;

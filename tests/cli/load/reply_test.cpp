@@ -110,7 +110,7 @@ TEST_CASE("Redis errors are mapped to outcomes") {
   CHECK(whole(command(), "-ERR no\r\n").outcome == Outcome::kRefused);
 }
 
-TEST_CASE("any reply to a custom Redis command is accepted if it contains the expected text") {
+TEST_CASE("a custom Redis command succeeds if its reply contains the expected text") {
   for (const std::string bytes :
        {"+OK\r\n", ":-3\r\n", "$-1\r\n", "$0\r\n\r\n", "$4\r\n\r\n\r\n\r\n", "*-1\r\n", "*0\r\n",
         "*2\r\n*1\r\n+a\r\n$1\r\nb\r\n"}) {
@@ -142,7 +142,7 @@ TEST_CASE("HTTP status codes are mapped to outcomes") {
   CHECK(whole(http(), answer("404 Not Found", "x", "Connection: Close\r\n")).close);
 }
 
-TEST_CASE("any response to a custom HTTP request is accepted if it contains the expected text") {
+TEST_CASE("a custom HTTP request succeeds if its response contains the expected text") {
   CHECK(whole(target(), "HTTP/1.1 204 No Content\r\n\r\n").outcome == Outcome::kDone);
   CHECK(whole(target("x"), answer("200 OK", "axb")).outcome == Outcome::kDone);
   CHECK(whole(target("y"), answer("200 OK", "axb")).outcome == Outcome::kUnexpected);

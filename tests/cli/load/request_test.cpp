@@ -80,7 +80,7 @@ TEST_CASE("each request is appended to the previous one in the output buffer") {
   CHECK(out == "*1\r\n$6\r\nTICKET\r\n*1\r\n$6\r\nTICKET\r\n");
 }
 
-TEST_CASE("a benchmark sends a leader probe only if its own requests would not be redirected") {
+TEST_CASE("a benchmark probes for the leader only if followers would proxy its requests") {
   Work work;
   CHECK(leader_probe(work, "h:1").empty());
   CHECK(leader_probe(redis(), "h:1").empty());
@@ -88,7 +88,8 @@ TEST_CASE("a benchmark sends a leader probe only if its own requests would not b
   CHECK(leader_probe(work, "h:1") == "PUT / HTTP/1.1\r\nHost: h:1\r\nContent-Length: 1\r\n\r\n0");
 }
 
-TEST_CASE("a token is sent with each HTTP request, but once per connection in other protocols") {
+TEST_CASE(
+    "a benchmark sends its token with each HTTP request, but only once per Redis connection") {
   Work work;
   work.token = "tkt_x";
   CHECK(request(work) ==

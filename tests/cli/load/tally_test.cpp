@@ -29,7 +29,7 @@ TEST_CASE("take() advances the schedule, but next() does not") {
   CHECK(schedule.next() == kMillisecond);
 }
 
-TEST_CASE("latency is measured from the time when a request is due, and only after the warm-up") {
+TEST_CASE("a tally ignores requests that were due during the warm-up") {
   Tally tally;
   tally.begin(1000);
   tally.add(Outcome::kDone, 999, 5000);
@@ -80,7 +80,7 @@ TEST_CASE("a progress report covers only the replies since the previous report")
   CHECK(tally.take_progress().done == 0);
 }
 
-TEST_CASE("only the first failure is kept, in escaped and shortened form") {
+TEST_CASE("a tally keeps only the first failure message, escaped and truncated") {
   Tally tally;
   tally.note_failure("a\r\n" + std::string(1000, 'x'));
   tally.note_failure("b");
