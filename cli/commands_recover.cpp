@@ -97,8 +97,7 @@ int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command,
   const raft::Member* self = plan->members.find_node(plan->before.node);
   print_note(command.directory.commands.new_cluster(self->addresses.peer,
                                                     ids_besides(plan->members, plan->before.node)));
-  return print(
-      "recovered: this node is now a new cluster; start it, then let the other nodes join\n");
+  return print("recovered: start the node, then let the other nodes join its new cluster\n");
 }
 
 }  // namespace
