@@ -286,10 +286,8 @@ void Connection::check_time(Clock::time_point now) {
       owner_->turned_away(*this, "the client did not finish the TLS handshake within " +
                                      std::to_string(limits_.request_time.count()) + " ms");
       close();
-    } else if (request_began_) {
-      if (now - *request_began_ >= limits_.request_time) {
-        end(Reason::kTooSlow);
-      }
+    } else if (request_began_ && now - *request_began_ >= limits_.request_time) {
+      end(Reason::kTooSlow);
     } else if (!full_since && protocol_->load().requests == 0) {
       check_idle(now);
     }
@@ -305,7 +303,8 @@ void Connection::check_refused(Clock::duration idle) {
 }
 
 void Connection::check_idle(Clock::time_point now) {
-  const Clock::duration idle = now - *idle_since_;
+  // A client in the middle of a request is not idle, but must still authenticate in time.
+  const Clock::duration idle = request_began_ ? Clock::duration() : now - *idle_since_;
   const bool is_silent = limits_.idle_time.count() != 0 && idle >= limits_.idle_time;
   if (refusal_) {
     check_refused(idle);

@@ -71,6 +71,9 @@ def frame(kind, payload):
     return _HEADER.pack(_MAGIC, _VERSION, kind, check, len(payload), xxh64(payload, seed)) + payload
 
 
+CLIENT_HELLO = frame(_CLIENT_HELLO, b"")
+
+
 def varint(number):
     encoded = bytearray()
     while number >= 0x80:
@@ -132,7 +135,7 @@ class Pump:
     def _converse(self, connection):
         """Sends requests until the server refuses one or closes the connection."""
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        connection.sendall(frame(_CLIENT_HELLO, b""))
+        connection.sendall(CLIENT_HELLO)
         buffer, under_way, position, welcome = bytearray(), 0, 0, False
         while not self._stopping.is_set():
             if welcome and under_way <= self._window // 2:

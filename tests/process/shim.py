@@ -45,6 +45,7 @@ class Clock(Shim):
     def __init__(self, node):
         super().__init__(node)
         self.control.monotonic[:3] = [time.monotonic_ns()] * 2 + [100_000]
+        self.headers = []  # for a node that requires a token
 
     def jump(self, seconds):
         self.control.monotonic[1] += int(seconds * 1e9)
@@ -55,7 +56,7 @@ class Clock(Shim):
         self.jump(seconds)
         with Connection(self.node.http_endpoint) as connection:
             # This request starts a 1 ms timer, which fires after all timers that are overdue.
-            response = connection.request("GET", "/lock/clock?number=0&wait_ms=1")
+            response = connection.request("GET", "/lock/clock?number=0&wait_ms=1", self.headers)
             assert response.status == 404, response
 
 

@@ -3,6 +3,7 @@
 the node's clock."""
 
 import contextlib
+import socket
 import ssl
 
 import isolation
@@ -10,9 +11,12 @@ from certificates import Certificate
 from conversation import Download, Http, Redis, Upload, ZooKeeper
 from harness import ProcessTest, main, seeded_random, wait_until
 from http_client import Connection, NotConnected, request_bytes
+from peer_client import CLIENT_HELLO
+from redis_client import request
 from shim import Clock
 from slow_link import SlowLink
-from zookeeper_wire import serves
+from users import Users
+from zookeeper_wire import buf, i32, serves
 
 
 class TimeoutTest(ProcessTest):
@@ -170,6 +174,69 @@ class Spells(TimeoutTest):
                     break
         self.assertEqual(1, node.wait_exit())
         node.wait_line("are the same node")
+
+
+def tls_hello():
+    sent = ssl.MemoryBIO()
+    with contextlib.suppress(ssl.SSLWantReadError):
+        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).wrap_bio(
+            ssl.MemoryBIO(), sent, server_hostname="localhost").do_handshake()
+    return sent.read()
+
+
+class Deadlines(TimeoutTest):
+    """A client may use all the time that it has to introduce itself, but sending does not give it
+    more."""
+
+    def test_handshakes(self):
+        clock, _ = self.start("--election-timeout", 10_000)  # both limits are 10 s
+        node = clock.node
+
+        def is_answered(port, hello, seconds):
+            with socket.create_connection((node.host, port), 15) as client:
+                client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                with contextlib.suppress(ConnectionError):
+                    for sent in range(seconds // 2):
+                        client.sendall(hello[sent:sent + 1])
+                        clock.advance(0)  # lets the node read the byte
+                        clock.advance(2)
+                    client.sendall(hello[seconds // 2:])
+                    return bool(client.recv(1))
+                return False
+
+        for name, port, hello in (("TLS", node.http_port, tls_hello()),
+                                  ("peer", node.raft_port, CLIENT_HELLO)):
+            self.assertEqual([True, True, False], [is_answered(port, hello, s) for s in (8, 8, 18)],
+                             f"{name} handshakes that take 8, 8 and 18 s")
+
+    def test_authentication(self):
+        users = Users(self.new_cluster().directory / "access", app="take lock tree")
+        clock, _ = self.start("--access", users.file)
+        clock.headers, token = users.bearer("app"), users.secrets["app"]
+        # A request that needs no permission, and one that authenticates.
+        protocols = {
+            Http: (request_bytes("GET", "/livez"), request_bytes("POST", "/", clock.headers)),
+            Redis: (request("PING"), request("AUTH", "app", token)),
+            ZooKeeper: (ZooKeeper.frame(11, b""),
+                        ZooKeeper.frame(100, i32(0) + buf("digest") + buf(f"app:{token}")))}
+        clients = {(protocol, habit): self.enterContext(protocol(clock.node))
+                   for protocol in protocols for habit in ("late", "anonymous", "never idle")}
+        for (protocol, habit), client in clients.items():
+            if protocol is ZooKeeper:
+                client.greet()
+            if habit == "never idle":
+                client.socket.sendall(protocols[protocol][0][:1])
+        for now_s in (8, 16, 24, 32):  # the limit is 30 s
+            clock.advance(8)
+            for (protocol, habit), client in clients.items():
+                anonymous, login = protocols[protocol]
+                data = {"late": login if now_s >= 24 else anonymous, "anonymous": anonymous,
+                        "never idle": anonymous[1:] + anonymous[:1]}[habit]
+                with self.noting(f"the {habit} {protocol.__name__} client after {now_s} s"):
+                    if now_s < 30 or habit == "late":
+                        client.ask(data)
+                    else:
+                        self.assertRaises((EOFError, ConnectionError), client.ask, data)
 
 
 if __name__ == "__main__":
