@@ -17,6 +17,7 @@ std::string StateMachine::obstacle(raft::LogFormat log_format) const {
   return "this needs a newer log format: upgrade all members, then run `ticketd upgrade`";
 }
 
+void StateMachine::count(std::string_view, std::string_view, Census::Sums&) const {}
 Status StateMachine::matches(const Census&, const Position&) const { return {}; }
 std::uint64_t StateMachine::counters_hash(const Position&) const { return 0; }
 std::string StateMachine::summary(const Position&) const { return {}; }
@@ -57,6 +58,11 @@ bool StateMachines::accept(std::string_view key, std::string_view value) const {
   return !key.empty() && std::any_of(all_.begin(), all_.end(), [&](const StateMachine* each) {
     return each->accepts(key, value);
   });
+}
+
+void StateMachines::count(std::string_view key, std::string_view value, Census& census) const {
+  census.add(key, value);
+  for (const StateMachine* each : all_) each->count(key, value, census.sums);
 }
 
 Status StateMachines::match(const Census& census, const Position& position) const {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -33,11 +34,22 @@ class Command {
 /// Summary of a set of records: the number of records of each kind, and the sum of their hashes.
 class Census {
  public:
+  /// Two values of one total: the stored value, and the result of recounting the records.
+  struct Sum {
+    std::uint64_t kept = 0;
+    std::uint64_t counted = 0;
+  };
+  static constexpr std::size_t kSums = 10;
+  using Sums = std::array<Sum, kSums>;
+
   void add(std::string_view key, std::string_view value);
   std::uint64_t records() const { return records_; }
   std::uint64_t digest() const { return digest_; }
   /// Number of records whose keys start with the byte `first`.
   std::uint64_t of_kind(char first) const { return kinds_[static_cast<unsigned char>(first)]; }
+
+  /// Filled by StateMachine::count(). No two services may use the same element.
+  Sums sums{};
 
  private:
   std::array<std::uint64_t, 256> kinds_{};
@@ -73,8 +85,10 @@ class StateMachine {
   // --- For records of a snapshot or a database that may be damaged -------------------------------
   /// Returns true if this service may have written the record.
   virtual bool accepts(std::string_view key, std::string_view value) const = 0;
-  /// Fails if `census` does not match `position`. The error message must begin with a verb, because
-  /// the caller prefixes it with the word "it".
+  /// Adds a record to the sums that matches() needs. Requires a record that some service accepts.
+  /// Called once for each record, in any order.
+  virtual void count(std::string_view key, std::string_view value, Census::Sums& sums) const;
+  /// Fails if `census` does not match `position`. The error message refers to the state as "it".
   virtual Status matches(const Census& census, const Position& position) const;
   /// Returns the part of the digest that comes from Position::counters.
   virtual std::uint64_t counters_hash(const Position& position) const;
@@ -103,6 +117,8 @@ class StateMachines {
   /// Returns true if `machine` handles the entry.
   static bool owns(const StateMachine& machine, std::string_view entry);
   bool accept(std::string_view key, std::string_view value) const;
+  /// Adds an accepted record to the census for match().
+  void count(std::string_view key, std::string_view value, Census& census) const;
   /// Checks that the records in `census` have the digest in `position`. Also runs
   /// StateMachine::matches() for each service.
   Status match(const Census& census, const Position& position) const;

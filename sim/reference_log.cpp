@@ -4,10 +4,22 @@
 #include <utility>
 
 #include "replica/services.h"
-#include "sim/tree_totals.h"
 #include "sim/violation.h"
 
 namespace ticketd::sim {
+
+namespace {
+
+/// Unlike recount(), skips the records of other services, and so is fast enough for each entry.
+void check_tree_totals(const KeyMap<std::string>& records, raft::Index index) {
+  const tree::StateMachine machine;
+  services::Census census;
+  for (const auto& [key, value] : records) machine.count(key, value, census.sums);
+  const Status matches = machine.matches(census, {});
+  if (!matches) fail("the tree after entry ", index, " is wrong: ", matches.error().message);
+}
+
+}  // namespace
 
 std::optional<std::string> ReferenceLog::Records::find(std::string_view key) {
   const auto found = records_.find(key);
@@ -121,7 +133,7 @@ void ReferenceLog::apply(const raft::Entry& entry) {
 
 void ReferenceLog::recount() const {
   services::Census census;
-  for (const auto& [key, value] : state_.all()) census.add(key, value);
+  for (const auto& [key, value] : state_.all()) replica::machines().count(key, value, census);
   const Status matches = replica::machines().match(census, position());
   if (!matches) fail("the state after entry ", last(), " is wrong: ", matches.error().message);
 }

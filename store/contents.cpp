@@ -148,7 +148,7 @@ Status verify_state(const Transaction& transaction, const Tables& tables, const 
       return Error{"record " + std::to_string(census.records()) +
                    " of the state, in key order, is malformed"};
     }
-    census.add(cursor.key(), cursor.value());
+    machines.count(cursor.key(), cursor.value(), census);
     count.add();
   }
   return machines.match(census, record.position);

@@ -210,7 +210,7 @@ Result<Records> SnapshotReader::read_block(std::uint32_t payload_bytes, std::uin
     if (!machines_->accept(key, value)) {
       return bad("a malformed record");
     }
-    census_.add(key, value);
+    machines_->count(key, value, census_);
     last_key_ = key;
     found.push_back({std::move(key), std::move(value)});
   }

@@ -49,6 +49,10 @@ class StateMachine final : public services::StateMachine {
   bool accepts(std::string_view key, std::string_view value) const override {
     return is_record(key, value);
   }
+  void count(std::string_view key, std::string_view value,
+             services::Census::Sums& sums) const override;
+  /// Fails if a total of the tree, a session or a node differs from the records.
+  Status matches(const services::Census& census, const services::Position& position) const override;
   std::string_view recovery_prefix() const override { return kSessionsPrefix; }
   /// Ends all sessions, and raises the counters of the tree.
   std::vector<std::string> recovery(const std::vector<services::Record>& records,

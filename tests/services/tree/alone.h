@@ -26,7 +26,7 @@ class Alone : public services::Host {
     service.settled();
   }
 
-  raft::Time now() override { return {}; }
+  raft::Time now() override { return clock; }
   services::Life life() const override { return services::Life::kServing; }
   bool leads() const override { return true; }
   const services::StateStore& state() const override { return state_; }
@@ -58,6 +58,7 @@ class Alone : public services::Host {
     done(services::NoReply::kNotDone);
   }
 
+  raft::Time clock{};
   raft::LogFormat format = raft::kNewestLogFormat;
   /// Test hook that is called while a range of records is being read from the disk.
   std::function<void()> on_cache;

@@ -71,12 +71,19 @@ struct Nodes {
     return stored == records.records.end() ? std::nullopt : decode_node(stored->second);
   }
   Totals totals() const { return decode_totals(records.records.find(kTotalsKey)->second).value(); }
-  bool agrees() const {
+  /// Checks the records as if they came in a snapshot. Returns the error, or an empty string.
+  std::string fault() const {
+    const StateMachine machine;
+    const services::StateMachines machines({&machine});
+    services::Census census;
     for (const auto& [key, value] : records.records) {
-      if (!is_record(key, value)) return false;
+      if (!machines.accept(key, value)) return "a malformed record";
+      machines.count(key, value, census);
     }
-    return state.position().digest == records.digest();
+    const Status matches = machines.match(census, state.position());
+    return matches ? "" : matches.error().message;
   }
+  bool agrees() const { return fault().empty(); }
 
   CachedRecords records;
   services::StateStore state{records, {}};

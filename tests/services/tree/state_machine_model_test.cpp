@@ -155,7 +155,7 @@ void compare(const Nodes& nodes, const Model& model) {
     bytes += expected.data.size();
   }
   RC_ASSERT(nodes.totals().data_bytes == bytes);
-  RC_ASSERT(nodes.agrees());
+  RC_ASSERT(nodes.fault() == "");
 }
 
 /// Checks node_after() for each operation of the last entry. `trees` holds the model's state after

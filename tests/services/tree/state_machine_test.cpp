@@ -170,6 +170,48 @@ TEST_CASE("nodes with very long paths or names can be found and listed") {
   CHECK(nodes.agrees());
 }
 
+TEST_CASE("a recount notices any record that is missing, and any total that is wrong") {
+  Nodes nodes;
+  const std::uint64_t session = nodes.open();
+  std::string path;
+  for (const std::size_t length : {1U, 210U, 50U, 1U}) {  // from some depth on, keys are hashed
+    path += "/" + std::string(length, 'n');
+    REQUIRE(nodes.create(session, path, Node::Kind::kContainer) == Code::kOk);
+    REQUIRE(nodes.create(session, path + "/e", Node::Kind::kEphemeral) == Code::kOk);
+  }
+  nodes.change(session, SetData{path, std::string(kDataHereMax + 1, 'x'), -1});
+  // Goes through the state store, so that the digest stays right.
+  const auto fault_with = [&](const std::string& key, const std::optional<std::string>& value) {
+    const std::optional<std::string> before = nodes.state.find(key);
+    nodes.state.change(key, before, value);
+    const std::string fault = nodes.fault();
+    nodes.state.change(key, value, before);
+    REQUIRE(nodes.fault() == "");
+    return fault;
+  };
+  for (const services::Record& record : nodes.state.list({"t", "", 100})) {
+    if (record.key == pass_key(session)) continue;  // a session that is closing has none
+    CHECK(fault_with(record.key, std::nullopt).starts_with("it holds"));
+  }
+  for (const auto total :
+       {&Totals::nodes, &Totals::data_bytes, &Totals::sessions, &Totals::ephemerals}) {
+    Totals totals = nodes.totals();
+    ++(totals.*total);
+    CHECK(fault_with(std::string(kTotalsKey), encode(totals)).find("instead") != std::string::npos);
+  }
+  Session owner = decode_session(*nodes.state.find(session_key(session))).value();
+  ++owner.ephemeral_bytes;
+  CHECK(fault_with(session_key(session), encode(owner)) ==
+        "it holds a session with a wrong size of ephemeral znodes");
+  ++owner.ephemerals;
+  CHECK(fault_with(session_key(session), encode(owner)) ==
+        "it holds a session with a wrong number of ephemeral znodes");
+  Node parent = *nodes.node(path);
+  ++parent.children;
+  CHECK(fault_with(node_key(path), encode(parent)) ==
+        "it holds a znode with a wrong number of children");
+}
+
 TEST_CASE("a sweep deletes an unused container or TTL node, but not a new node at the same path") {
   Nodes nodes;
   const std::uint64_t session = nodes.open();
@@ -221,6 +263,17 @@ TEST_CASE("zxids and session ids after a recovery exceed any that lost entries m
   CHECK(nodes.totals().sessions == 1);
 }
 
+TEST_CASE("a recovery ends more sessions than fit into one entry") {
+  Nodes nodes;
+  nodes.apply(std::vector<Operation>(2'500, Open{std::string(kPasswordBytes, 'p'), 10'000}));
+  const auto sessions = nodes.state.list({std::string(kSessionsPrefix), "", 10'000});
+  const std::vector<std::string> entries = StateMachine().recovery(sessions, {});
+  CHECK(entries.size() > 1);
+  for (const std::string& entry : entries) nodes.apply(decode_batch(entry).value().operations);
+  CHECK(nodes.totals().sessions == 0);
+  CHECK(nodes.fault() == "");
+}
+
 TEST_CASE(
     "there are limits on the number of sessions, and on the ephemeral nodes of each session") {
   Nodes nodes;
@@ -248,6 +301,7 @@ TEST_CASE(
   REQUIRE(nodes.change(session, lock).code == Code::kOk);
   CHECK(nodes.apply_one(Close{session, 1, 0}).events.size() == 2 * kEndedAtOnce);
   CHECK(nodes.totals().ephemerals == 1);
+  CHECK(nodes.fault() == "");
   CHECK(nodes.apply_one(nodes.write(session, {lock})).fate == Fate::kFenced);
   const Attach again{session, std::string(kPasswordBytes, 'p'), 1, 10'000};
   CHECK(nodes.apply_one(again).fate == Fate::kNoSession);

@@ -64,6 +64,26 @@ TEST_CASE("the leader closes a session with many ephemeral nodes step by step") 
   CHECK(used.tree.totals().sessions == 0);
 }
 
+TEST_CASE("if many sessions expire together, each entry deletes a limited number of nodes") {
+  Used used;
+  const Change lock = Create{"/lock-", "", {}, Node::Kind::kEphemeral, true, 0};
+  for (const std::uint32_t count : {kEndedAtOnce / 2, kEndedAtOnce + 1, 1U}) {
+    REQUIRE(used.takes({encode(Write{used.open(), 1, 1, {}, std::vector<Change>(count, lock)})}));
+    used.host.turn(used.tree);
+  }
+  for (int i = 0; i < 2'500; ++i) used.open();  // more than expire in one tick
+  REQUIRE(used.tree.totals().ephemerals > kEndedAtOnce);
+  while (used.tree.totals().sessions > 0) {
+    REQUIRE(used.host.clock < raft::Time() + 20'000'000);
+    const std::uint64_t before = used.tree.totals().ephemerals;
+    used.host.clock = used.host.clock + 200'000;
+    used.tree.tick(used.host.clock);
+    used.host.turn(used.tree);
+    CHECK(before - used.tree.totals().ephemerals <= kEndedAtOnce);
+  }
+  CHECK(used.tree.totals().ephemerals == 0);
+}
+
 TEST_CASE("reading a quota returns the current number of nodes and bytes") {
   Used used;
   const std::uint64_t session = used.open();
