@@ -24,10 +24,16 @@ using ticket::Kind;
 
 constexpr std::uint64_t kMax = std::numeric_limits<std::uint64_t>::max();
 
+store::DiskOptions roomy_options(const std::string& path) {
+  store::DiskOptions options = store::testing::small_options(path);
+  options.map_bytes = 256 << 20;
+  return options;
+}
+
 /// Returns a snapshot of a cluster that has carried out `operations`.
 store::testing::MemoryFile snapshot_after(std::vector<ticket::Operation> operations) {
   const store::testing::TemporaryDirectory directory;
-  TestReplica replica(store::testing::small_options(directory.path()));
+  TestReplica replica(roomy_options(directory.path()));
   replica.append_and_apply({store::testing::configuration_entry(1, 1, 3),
                             store::testing::command_entry(2, 1, std::move(operations))});
   REQUIRE(replica.make_snapshot().ok());
@@ -94,13 +100,17 @@ class Restored {
         last + 1, restored.hard_state.current_term.value, {{Kind::kTake, sequence, {1}, ""}})});
     return *replica.last(sequence);
   }
+  /// Reads the loaded state. Applying the log would recreate any sequence that is missing from it.
+  bool has_loaded(const std::string& sequence) {
+    return TestReplica(options_).last(sequence).has_value();
+  }
   store::Identity identity() { return *TestReplica(options_).opened().identity; }
 
   const RecoveryPlan plan;
 
  private:
   store::testing::TemporaryDirectory directory_;
-  store::DiskOptions options_ = store::testing::small_options(directory_.path());
+  store::DiskOptions options_ = roomy_options(directory_.path());
 };
 
 }  // namespace
@@ -116,6 +126,16 @@ TEST_CASE("a restore with --forward N makes both existing and new sequences skip
   CHECK(node.next("lost") == 1'000);
   Restored other(snapshot, 1'000);
   CHECK(other.identity().cluster_id != node.identity().cluster_id);
+}
+
+TEST_CASE("a restore loads a backup that does not fit into one transaction") {
+  std::vector<ticket::Operation> takes;
+  for (int i = 10'000; i < 45'000; ++i) {
+    takes.push_back({Kind::kTake, std::to_string(i) + std::string(250, 'x'), {5}, ""});
+  }
+  const auto snapshot = snapshot_after(takes);
+  REQUIRE(snapshot.size() > 8 << 20);
+  CHECK(Restored(snapshot, 0).has_loaded(takes.back().sequence));
 }
 
 TEST_CASE("a restored sequence continues after its floor, the last number that the operator gave") {

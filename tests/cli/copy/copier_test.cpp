@@ -40,6 +40,7 @@ class Cluster {
     REQUIRE(answer->code == kOk);
     return answer->body;
   }
+  void ask_all(const std::vector<Request>& requests) { REQUIRE(session_.ask(requests).ok()); }
   void make(const std::string& path, const std::string& data = "", const Acl& acl = {}) {
     ask(create(path, data, acl.empty() ? client::open_acl() : acl, {}));
   }
@@ -143,6 +144,31 @@ TEST_CASE_FIXTURE(Copies, "'--delete copied' deletes only nodes that came from t
   CHECK(report.deleted == 1);
   CHECK(target.content() ==
         Content{{"/gone", ""}, {"/gone/own", ""}, {"/own", ""}, {"/stays", ""}});
+}
+
+TEST_CASE_FIXTURE(Copies, "more nodes and data than fit into one batch are copied and deleted") {
+  constexpr std::size_t kMany = 5'001, kLarge = 10;
+  std::vector<Request> additions, removals;
+  for (std::size_t i = 0; i < kMany; ++i) {
+    const std::string path = "/many/" + std::to_string(i);
+    additions.push_back(create(path, "", client::open_acl(), {}));
+    additions.push_back(copy::advance(path, 3));
+    removals.push_back(client::remove(path));
+  }
+  removals.push_back(client::remove("/many"));
+  source.make("/many");
+  source.ask_all(additions);
+  for (std::size_t i = 0; i < kLarge; ++i) {
+    source.make("/" + std::to_string(i), std::string(1'000'000, 'x'));
+  }
+  Options options = this->options();
+  options.removal = Removal::kAll;
+  const Report report = copy(options);
+  CHECK(report.created == 1 + kMany + kLarge);
+  CHECK(report.advanced == kMany);
+  source.ask_all(removals);
+  CHECK(copy(options).deleted == 1 + kMany);
+  CHECK((target.content() == source.content()));
 }
 
 TEST_CASE_FIXTURE(Copies, "nothing is deleted if the source is empty") {

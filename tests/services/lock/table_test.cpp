@@ -49,6 +49,19 @@ TEST_CASE("a sweep is due when a lock expires, or when the record of a released 
   CHECK_FALSE(locks.table.next_sweep_us(10));
 }
 
+TEST_CASE("if more locks expire than fit into one request, several sweeps remove them") {
+  Applied locks;
+  std::vector<Request> takes;
+  for (std::size_t i = 0; i <= kPageMax; ++i) takes.emplace_back(Take{std::to_string(i), "ann", 1});
+  locks.apply_all(takes);
+  // Each lock is swept twice: when it expires, and when its record is deleted.
+  for (int sweeps = 0; sweeps < 10; ++sweeps) {
+    locks.now_us += Table::kRememberedUs;
+    locks.apply(locks.table.sweep(locks.now_us, 10));
+  }
+  CHECK(locks.state.list({std::string(kLockPrefix), "", 1}).empty());
+}
+
 TEST_CASE("a sweep removes an expired waiter even if no Leave request arrives") {
   Applied locks;
   locks.apply_all({Take{"a", "ann", kTtlMsMax}, Take{"a", "bob", 1, 5}});
