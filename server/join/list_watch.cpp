@@ -15,8 +15,8 @@ using State = net::Probed::State;
 
 /// How long a cluster that has not opened yet may be without a leader before the node abandons it.
 /// The limit is at least kElectionsMax election timeouts.
-constexpr std::chrono::seconds kLeaderlessMax{5};
-constexpr int kElectionsMax = 4;
+constexpr raft::Micros kLeaderlessMax = 5'000'000;
+constexpr raft::Micros kElectionsMax = 4;
 
 }  // namespace
 
@@ -49,7 +49,7 @@ ListWatch::ListWatch(asio::io_context& loop, const NodeOptions& options,
 /// Returns the addresses to probe. The list is empty if the cluster is open and has a leader.
 std::vector<std::string> ListWatch::list_to_probe() {
   const bool led = replica_.peers().leader().has_value();
-  if (led) leader_seen_at_ = std::chrono::steady_clock::now();
+  if (led) leader_seen_at_ = replica_.now();
   const net::Probed self = callbacks_.self();
   if (std::exchange(is_to_open_, self.state != State::kOpen) && !is_to_open_) {
     spdlog::info("the cluster is open{}",
@@ -62,9 +62,8 @@ std::vector<std::string> ListWatch::list_to_probe() {
 }
 
 bool ListWatch::has_leader_contact() const {
-  const auto timeout = std::max<std::chrono::microseconds>(
-      kLeaderlessMax, kElectionsMax * std::chrono::microseconds(options_.election_timeout));
-  return std::chrono::steady_clock::now() < leader_seen_at_ + timeout;
+  const raft::Micros timeout = std::max(kLeaderlessMax, kElectionsMax * options_.election_timeout);
+  return replica_.now() < leader_seen_at_ + timeout;
 }
 
 void ListWatch::consider(const std::vector<replica::ProbeResult>& results) {

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <asio/io_context.hpp>
-#include <chrono>
 #include <functional>
 #include <string>
 #include <vector>
@@ -36,9 +35,11 @@ class ListWatch {
             replica::Replica& replica, Callbacks callbacks);
   void stop() { prober_.stop(); }
 
- private:
+  /// The two halves of a round of probes. Public so that tests can supply the results.
   std::vector<std::string> list_to_probe();
   void consider(const std::vector<replica::ProbeResult>& results);
+
+ private:
   bool has_leader_contact() const;
 
   const NodeOptions& options_;
@@ -46,7 +47,7 @@ class ListWatch {
   const Callbacks callbacks_;
   /// True if the cluster was not open at the last check.
   bool is_to_open_;
-  std::chrono::steady_clock::time_point leader_seen_at_ = std::chrono::steady_clock::now();
+  raft::Time leader_seen_at_ = replica_.now();
   Prober prober_;
 };
 
