@@ -9,14 +9,20 @@ import signal
 import ssl
 from typing import NamedTuple
 
-from certificates import Authority, Certificate
+import isolation
+from certificates import NAMES, Authority, Certificate
 from conversation import Http, Redis, ZooKeeper
 from harness import ProcessTest, main, seeded_random, wait_until
 from http_client import request_bytes
 from node import ticketd
 from redis_client import request
+from slow_link import SlowLink
 from users import Users, replace
 from zookeeper_wire import buf, flag, i32
+
+# Members are known by host names, if this machine allows private namespaces to define them in.
+NO_NAMES = isolation.enter_namespaces(network=True, mounts=True)
+HOSTS = f"{NAMES},DNS:host1,DNS:host2,DNS:host3"
 
 EVERYTHING = "take lock tree"
 SAFE = r"on all members, with (.*); the next step is safe"
@@ -58,7 +64,7 @@ class Site:  # pylint: disable=too-many-instance-attributes
         self.old_token = self.users.secrets["web"]
         self.users.draw("web")
         self.old_key, self.keys = ticketd("key").out, [ticketd("key").out]
-        self.certificate = Certificate(self.directory, self.new_name())
+        self.certificate = Certificate(self.directory, self.new_name(), names=HOSTS)
         self.old_client = self.new_authority()
         self.client = self.new_authority()
         self.write()
@@ -66,6 +72,11 @@ class Site:  # pylint: disable=too-many-instance-attributes
             node = cluster.add(node_id, "--config", self.directory / "conf", redis=True,
                                zookeeper=True)
             node.security = ["--cluster-key", self.directory / "keys"]
+            if not NO_NAMES:
+                node.options += ["--advertise-peer", f"host{node_id}:{node.raft_port}"]
+        if not NO_NAMES:
+            self.name_hosts()
+            isolation.mount_file(self.directory / "hosts", "/etc/hosts")
         cluster[1].start()
         for node_id in (2, 3):
             cluster[node_id].join(cluster[1])
@@ -107,6 +118,12 @@ class Site:  # pylint: disable=too-many-instance-attributes
         for node in self.cluster.running:
             node.terminate(signal.SIGHUP)
 
+    def name_hosts(self, wrong=None, address=None):
+        """Makes the name of the node `wrong` resolve to `address`, or to nothing."""
+        addresses = {node: node.host for node in self.cluster.nodes.values()} | {wrong: address}
+        (self.directory / "hosts").write_text(
+            "".join(f"{host} host{node.id}\n" for node, host in addresses.items() if host), "ascii")
+
     def any_node(self):
         return self.cluster[self.random.randint(1, 3)]
 
@@ -124,7 +141,7 @@ class Site:  # pylint: disable=too-many-instance-attributes
         yield self.reload()
 
     def step_renew_the_certificate(self):
-        self.certificate = Certificate(self.directory, self.new_name())
+        self.certificate = Certificate(self.directory, self.new_name(), names=HOSTS)
         yield self.reload()
 
     def step_replace_the_authority_for_clients(self):
@@ -171,6 +188,20 @@ class Site:  # pylint: disable=too-many-instance-attributes
                    f"the removal of node {node.id}")
         assert node.wait_exit(30) == 3
         yield node.join(other, "--force")
+
+    def step_let_a_name_go_wrong(self):
+        if NO_NAMES:
+            return
+        for address, complaint in ((None, "cannot reach {}"), ("127.0.0.2", "{}.* refused")):
+            named, dialer, leader = self.random.sample(list(self.cluster.nodes.values()), 3)
+            self.cluster.lead(leader)
+            with SlowLink(("127.0.0.2", named.raft_port), (leader.host, leader.raft_port), None):
+                self.name_hosts(named, address)
+                dialer.stop()  # only new connections look up the name
+                dialer.rejoin().wait_line(complaint.format(f"member {named.id}"))
+                yield
+                self.name_hosts()
+                yield self.cluster.lead(dialer)
 
     def tls(self, client=None):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
