@@ -26,6 +26,29 @@ BUGS = (
             Edit("services/lock/locks.cpp", "      end_wait(std::move(wait));\n",
                  "      return end_wait(std::move(wait));\n"),), test=BYSTANDERS),
 
+    # Totals.
+    Bug("deleted-data-kept", "long data stays in the state when its node is deleted", (
+        Edit("services/tree/execution.cpp",
+             "  if (removed.data_apart > 0) draft_.put(data_key(path), std::nullopt);\n", ""),),
+        test="test_tree"),
+
+    # Second pages.
+    Bug("expired-sessions-ended-at-once", "one entry deletes the nodes of all expired sessions", (
+        Edit("services/tree/tree_leader.cpp", "    nodes += std::min(", "    nodes = std::min("),),
+        test="test_tree"),
+    Bug("recovery-skips-a-session", "the session that does not fit into an entry lives on", (
+        Edit("services/tree/state_machine.cpp", "kOperationsPerEntry) write();",
+             "kOperationsPerEntry) { write(); continue; }"),), test="test_tree"),
+    Bug("sweep-of-locks-too-long", "a sweep names more locks than members can decode", (
+        Edit("services/lock/table.cpp", "now_us || sweep.names.size() == kPageMax)", "now_us)"),),
+        test="test_lock"),
+    Bug("restore-stops-after-a-transaction", "only the first 8 MiB of a backup are loaded", (
+        Edit("store/restoration.cpp", "    count += records.size();\n",
+             "    return records.size();\n"),), test="test_replica_recovery"),
+    Bug("copy-advances-one-batch", "only the first 5,000 counters are advanced", (
+        Edit("cli/copy/passes.cpp", "std::min(begin + kAtOnce, behind.size());",
+             "std::min(kAtOnce, behind.size());"),), test="test_copy"),
+
     # Streams.
     Bug("one-deadline-for-a-pipeline",
         "the time for a request runs on if the next one begins in the same packet", (
@@ -50,6 +73,9 @@ BUGS = (
         Edit("server/security/reloads.cpp",
              "groups_[group] = {std::move(files), std::move(load), {}, {}};",
              "groups_.try_emplace(group, Group{std::move(files), std::move(load), {}, {}});"),),
+        test=OPERATORS),
+    Bug("failed-lookup-never-repeated", "a name that once did not resolve is not tried again", (
+        Edit("net/peer_link.cpp", "self->resolving_ = false;", "self->resolving_ = !found;"),),
         test=OPERATORS),
 
     # Kernels that forget.
@@ -77,6 +103,23 @@ BUGS = (
     Bug("only-pings-keep-a-session", "other requests are no sign of life", (
         Edit("zookeeper/connection.cpp", "  owner_.tree().heard(*this);",
              "  if (frame.size() == 8) owner_.tree().heard(*this);"),), test=TIMEOUTS),
+    Bug("leader-of-closed-cluster-not-noted", "the time without a leader counts from the start", (
+        Edit("server/join/list_watch.cpp", "  if (led) leader_seen_at_ = replica_.now();\n", ""),),
+        test="test_server_leader_contact"),
+    Bug("silent-leader-still-reported", "a learner stays ready although its leader is silent", (
+        Edit("replica/peers.cpp", "core_.self() || !fresh)", "core_.self())"),
+        Edit("raft/election.cpp", "std::nullopt);\n    arm_next_attempt();",
+             "leader);\n    arm_next_attempt();")),
+        test="test_server_leader_contact"),
+    Bug("each-byte-extends-a-handshake", "only the last pause of a TLS handshake counts", (
+        Edit("net/serve/secure_socket.cpp", "return tls_->waited + (", "return ("),),
+        test=TIMEOUTS),
+    Bug("each-byte-extends-a-hello", "only the last pause of a peer's handshake counts", (
+        Edit("net/session.cpp", "now - accepted_at_ >=", "now - connection_->last_heard() >="),),
+        test=TIMEOUTS),
+    Bug("busy-client-need-not-authenticate", "a partial request suspends the time to log in", (
+        Edit("net/serve/connection.cpp", "} else if (!full_since && protocol_",
+             "} else if (!request_began_ && !full_since && protocol_"),), test=TIMEOUTS),
     Bug("wrong-tokens-never-logged-again", "each wrong token postpones the next line in the log", (
         Edit("access/guard.cpp", "  if (now < wrong.next_line) return;",
              "  if (now < std::exchange(wrong.next_line, now + kBetweenLines)) return;"),),
