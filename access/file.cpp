@@ -134,9 +134,9 @@ class File {
           token.text.substr(std::min(kDigest.size(), token.text.size()));
       const auto digest = from_hexadecimal(digits);
       if (!token.text.starts_with(kDigest) || digits.size() != kDigestDigits || !digest) {
-        return wrong(
-            token,
-            "expected sha256: and 64 hexadecimal digits; `ticketd token NAME` prints a valid line");
+        return wrong(token,
+                     "expected sha256: followed by 64 hexadecimal digits; "
+                     "`ticketd token NAME` prints a valid line");
       }
       const auto [known, added] = rules_.tokens.emplace(*digest, rules_.users.size() - 1);
       if (!added) {

@@ -89,7 +89,7 @@ Result<store::SnapshotReader> BackupReader::snapshot() const {
 Error BackupReader::unusable(const Error& reason) const {
   return Error{reason.message + ". Use another backup. This one was written by ticketd " +
                escaped(preface().program) +
-               "; if you are running an older ticketd, try that version"};
+               ". If your ticketd is older, try again with the version that wrote the backup"};
 }
 
 std::string summary(const store::SnapshotHeader& header) {

@@ -62,7 +62,7 @@ struct Runner {
   }
   void suggest_key() const {
     if (keyed_file.empty()) return;
-    print_note("To try the cluster key of the node on this machine, add --config " + keyed_file);
+    print_note("To authenticate with the local node's cluster key, add --config " + keyed_file);
   }
   template <class Command>
   int ask(const Command& command, std::chrono::milliseconds time,

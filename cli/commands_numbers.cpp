@@ -101,7 +101,9 @@ int export_pages(const ExportCommand& command, const Addresses& contacts, RpcCli
   const auto unnamed = expect<net::QueryReply>(
       rpc.call_leader(contacts, net::QueryCall{ticket::Lookup{{""}}, false, timeout_us}));
   if (!unnamed) return fail(unnamed.error());
-  print_note("reading page by page, because a consistent snapshot requires the admin permission");
+  print_note(
+      "reading page by page, so the export may not reflect a single point in time. "
+      "A consistent snapshot requires the admin permission");
   const std::uint64_t last = unnamed->found.empty() ? 0 : unnamed->found.front().last.value_or(0);
   if (Status printed = print_result(number_line("", last)); !printed) return fail(printed.error());
   ListCommand all;

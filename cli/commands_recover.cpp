@@ -74,7 +74,8 @@ std::string described(const replica::RecoveryPlan& plan, const Directory& direct
       std::to_string(plan.forward) +
       "),\n"
       "so recover the node with the highest term and index.\n"
-      "This node may not know all named sequences, so all new ones will start at " +
+      "Other members may have issued numbers from named sequences that this node never saw.\n"
+      "To skip those numbers, all new named sequences will start at " +
       std::to_string(plan.beginning) +
       ".\nThe node's whole log is treated as committed.\n"
       "Every known sequence moves forward (" +

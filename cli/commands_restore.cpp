@@ -68,12 +68,11 @@ Result<Forward> forward_of(const RestoreCommand& command, const store::BackupPre
                  utc(now) + ": correct the clock, or give --forward N instead of auto"};
   }
   const std::uint64_t age = now - std::min(now, preface.time_s);
-  return Forward{
-      replica::forward_after(age, preface.busiest_minute),
-      "This estimate assumes that since the backup, traffic has been twice as high as in\n"
-      "the busiest recorded minute (" +
-          std::to_string(preface.busiest_minute) +
-          " numbers). It also includes a safety margin.\n"};
+  return Forward{replica::forward_after(age, preface.busiest_minute),
+                 "This estimate assumes that every minute since the backup was twice as busy as\n"
+                 "the busiest recorded minute (" +
+                     std::to_string(preface.busiest_minute) +
+                     " numbers). It also includes a safety margin.\n"};
 }
 
 net::Outcome ask_for_status(const std::string& address, const net::Security& security) {
@@ -94,18 +93,21 @@ Error alive(const std::string& address, const Result<net::Reply>& reply,
   const std::string node = "nothing was changed: " + node_name(status->self.node) + " of ";
   if (status->cluster_id != old_cluster) {
     return Error{node + "cluster " + hex(status->cluster_id) + " answers at " + at +
-                 ", an address of the old cluster. If `ticketd recover` or an earlier restore "
-                 "created the running cluster, keep using it. Otherwise stop that node first"};
+                 ", an address of the old cluster. If the running cluster has already replaced "
+                 "the old one (through `ticketd recover` or `ticketd restore`), keep using it. "
+                 "Otherwise stop that node first"};
   }
   if (status->leader) {
-    return Error{node + "the old cluster answers at " + at +
-                 ", and has a leader. No restore is needed. To replace a member that lost its "
-                 "data, run `ticketd join " +
-                 at + " --id ID --replace`"};
+    return Error{
+        node + "the old cluster answers at " + at +
+        ". That cluster has a leader. No restore is needed. To replace a member that lost its "
+        "data, run `ticketd join " +
+        at + " --id ID --replace`"};
   }
   return Error{
       node + "the old cluster answers at " + at +
-      ", without a leader. Its data is newer than the backup, so start the other members instead. "
+      ", without a leader. That node's data is newer than the backup. Instead of restoring, "
+      "start the other members. "
       "If they are lost for good, stop that node and run `ticketd recover` on its data"};
 }
 

@@ -21,13 +21,14 @@ constexpr const char* kAbout =
     "program.";
 
 constexpr const char* kSyntax =
-    "This file sets the options of a node. It is read by `ticketd --config FILE`, or if the "
-    "variable TICKETD_CONFIG is set to its name. Its options have the long names of the command "
+    "This file sets the options of a node. To use it, run `ticketd --config FILE` or set the "
+    "variable TICKETD_CONFIG to its path. Options have the same long names as on the command "
     "line. Commands for an existing node or cluster read the installed service's file "
     "automatically, unless an option selects another node.\n"
     "\n"
     "Each line is NAME = VALUE, without quotes. A # at the beginning of a line or after a blank "
-    "starts a comment. Options that take no value on the command line are yes or no. In names, - "
+    "starts a comment. Options that take no value on the command line are set to yes or no. "
+    "In names, - "
     "and _ are the same. Unknown names are errors.\n"
     "\n"
     "Each option can also be set in the environment, as in TICKETD_RAFT_PORT. The command line "

@@ -54,7 +54,7 @@ Status check_floors(const replica::RecoveryPlan& plan) {
     const auto floor = plan.floors.find(found.sequence);
     if (!found.last || floor == plan.floors.end() || floor->second >= *found.last) continue;
     return Error{"--floor has " + std::to_string(floor->second) + " for " + name_of(found) +
-                 ", but the backup already has " + std::to_string(*found.last) +
+                 ", but in the backup that sequence is already at " + std::to_string(*found.last) +
                  ". Correct the number in the list, or delete that line to use --forward instead"};
   }
   return {};

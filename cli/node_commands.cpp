@@ -73,8 +73,9 @@ std::string NodeCommands::join(const std::string& contact, const std::string& id
 
 std::string NodeCommands::beginning() const {
   if (is_service_) {
-    return " To let the service create or join a cluster, list all nodes in " + service_file_ +
-           " on every node: cluster = HOST:PORT,HOST:PORT,HOST:PORT";
+    return " To let the service create or join a cluster, add this line to " + service_file_ +
+           " on every node, with the addresses of all nodes: cluster = "
+           "HOST:PORT,HOST:PORT,HOST:PORT";
   }
   return service_file_.empty()
              ? ""
@@ -87,12 +88,14 @@ std::string NodeCommands::new_cluster(const std::string& address,
   if (others.empty()) return text;
   if (has_list_) {
     return text +
-           "Then start the other nodes. Empty nodes join automatically, and so do nodes that log\n"
-           "that they must rejoin. On the remaining nodes, destroy the old data first:\n  " +
+           "Then start the other nodes. A node joins automatically if it has no data, or if\n"
+           "its log says that it must rejoin. On the remaining nodes, destroy the old data "
+           "first:\n  " +
            with_options("ticketd drop") + "\n  " + start() + "\n";
   }
   text +=
-      "Then start the other nodes. Nodes that log that they must rejoin do so automatically.\n"
+      "Then start the other nodes. A node joins automatically if its log says that it must "
+      "rejoin.\n"
       "Start each remaining node with its command below, plus its usual options:\n";
   for (const std::uint64_t id : others) {
     // Omit this node's options, because the other nodes have their own paths and ports.

@@ -84,7 +84,7 @@ std::optional<server::NodeOptions> Configuration::reload() {
     const std::string name = change.now.option->name;
     const std::string what = name + " = " + value_of(change.now) + " (" + change.now.origin + ")";
     if (!change.at_once) {
-      spdlog::warn("{}, previously {}: restart the node to apply it", what,
+      spdlog::warn("{}, previously {}: restart the node to apply the change", what,
                    value_of(change.before));
       continue;
     }

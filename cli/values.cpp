@@ -85,10 +85,8 @@ Result<std::string> parse_site(std::string_view text) {
   const std::string place = is_web ? site.substr(scheme + 3) : "";
   const bool has_usual_port = place.ends_with(site.starts_with("https") ? ":443" : ":80");
   if (has_usual_port || (!parse_host(place).ok() && !parse_address(place).ok())) {
-    return Error{
-        "must be http://HOST[:PORT] or https://HOST[:PORT], without the port if it is 80 or 443, "
-        "not '" +
-        std::string(text) + "'"};
+    return Error{"must be http://HOST[:PORT] or https://HOST[:PORT], not '" + std::string(text) +
+                 "'. Omit the port if it is the default (80 for http, 443 for https)"};
   }
   return site;
 }

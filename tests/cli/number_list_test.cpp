@@ -51,7 +51,8 @@ TEST_CASE("a number from --floor is refused if the backup already has a higher o
   plan.floors["invoices"] = 900;
   const Status old = check_floors(plan);
   REQUIRE_FALSE(old.ok());
-  CHECK(old.error().message.find("has 900 for invoices, but the backup already has 1000") !=
+  CHECK(old.error().message.find(
+            "has 900 for invoices, but in the backup that sequence is already at 1000") !=
         std::string::npos);
 }
 

@@ -71,7 +71,8 @@ TEST_CASE("every reload logs the changed options that need a restart") {
   for (int i = 0; i < 2; ++i) {
     CHECK_FALSE(node.change("http_port = 1\n"));
     CHECK(contains(
-        node.log, "http_port = 1 (no/such/file:1), previously 8000: restart the node to apply it"));
+        node.log,
+        "http_port = 1 (no/such/file:1), previously 8000: restart the node to apply the change"));
   }
   // The command line takes precedence over the file, so nothing changes.
   CHECK_FALSE(node.change("raft_port = 1\n"));

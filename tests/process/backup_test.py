@@ -134,7 +134,7 @@ class Backups(ProcessTest):
                          "run `ticketd restore` again")
         again = ticketd(*node.command_line("restore", OLD_BACKUP, "--id", 1, "--yes",
                                            "--forward", "auto"))
-        self.assert_exit(0, again, "twice as high as in\nthe busiest recorded minute .42 numbers")
+        self.assert_exit(0, again, "twice as busy as\nthe busiest recorded minute .42 numbers")
         node.rejoin()
 
     def test_exported_sequences_can_be_imported(self):

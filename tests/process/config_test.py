@@ -43,7 +43,7 @@ class Reload(ProcessTest):
 
     def test_a_reload_reports_changes_that_it_cannot_apply(self) -> None:
         node = self.start("")
-        self.change(node, "db_size = 64\n", "db_size = 64 .*restart the node to apply it")
+        self.change(node, "db_size = 64\n", "db_size = 64 .*restart the node to apply the change")
         self.change(node, "db_sise = 64\n", "ticketd.conf:1: unknown option 'db_sise'; did")
         self.file.unlink()
         node.terminate(signal.SIGHUP)

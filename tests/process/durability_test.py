@@ -159,7 +159,7 @@ class Levels(DurabilityTest):
         cluster[1].kill()
         asked = self.assert_exit(1, self.recover(cluster[1]), "nothing was changed: add --yes")
         self.assertIn("(unnamed)  3 -> 1000003", asked.err)
-        self.assertIn("all new ones will start at 1000000", asked.err)
+        self.assertIn("all new named sequences will start at 1000000", asked.err)
         self.assert_exit(0, self.recover(cluster[1], "--forward", 500, "--yes"))
         cluster[1].rejoin()
         self.assertEqual(504, ticket(cluster[1]))
