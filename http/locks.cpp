@@ -178,7 +178,7 @@ Response dequeued(const Outcome& outcome, bool as_json) {
   if (outcome.verdict == Verdict::kDone) return released(outcome, as_json);
   return described(
       Status::kConflict, outcome, as_json,
-      "Not released: you hold the lock, so the request must include its fencing number: ");
+      "Not released, because the fencing number is missing. You hold the lock, so add number=N: ");
 }
 
 Response shown(const Outcome& outcome, bool as_json) {

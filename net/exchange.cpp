@@ -278,7 +278,8 @@ class Exchange {
 /// Advice for the user after a failed TLS handshake.
 const char* advice(const Security& security) {
   return security.token.empty()
-             ? "; check that it runs with --cluster-key or --peer-cert, and without --peer-tls off"
+             ? "; check that the node has TLS enabled. It needs --cluster-key or --peer-cert, and "
+               "--peer-tls must be accept, prefer or require"
              : "; the token must be sent over TLS, so start the node with --tls-cert and --access. "
                "If the system does not trust the issuer of the node's certificate, add --tls-ca to "
                "this command";

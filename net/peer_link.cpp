@@ -191,8 +191,9 @@ void PeerLink::connected() {
 
 void PeerLink::welcomed(const Welcome& welcome) {
   if (welcome.cluster_id != hello_.cluster_id || welcome.self != peer_.id) {
-    return attempt_failed("member " + text_of(welcome.self) + " of cluster " +
-                          std::to_string(welcome.cluster_id) + " answers at this address");
+    return attempt_failed("a different node answers at this address: member " +
+                          text_of(welcome.self) + " of cluster " +
+                          std::to_string(welcome.cluster_id));
   }
   state_ = State::kReady;
   lost_at_.reset();

@@ -88,8 +88,8 @@ std::string Security::objection(const tls::Channel* channel, const Frame& first_
 
 std::string Security::takes_in_words() const {
   if (!takes_tls()) {
-    return "this port speaks plain text: the node runs without --cluster-key, or with --peer-tls "
-           "off";
+    return "this port speaks plain text: either the node has no --cluster-key, or its --peer-tls "
+           "is set to off";
   }
   if (!context->keys()) {
     return "this port requires TLS with certificates: set --peer-cert, --peer-key and --peer-ca";

@@ -290,7 +290,7 @@ class Interpreter::State {
       exceeded = {verdict == ScriptTimer::Verdict::kScriptTooSlow
                       ? "ERR the script ran too long (limit: " +
                             std::to_string(kScriptTimeMax.count()) + " ms)"
-                      : "TRYAGAIN slow scripts have exceeded this node's time budget"};
+                      : "TRYAGAIN slow scripts have recently used too much time on this node"};
     }
     lua_pushnil(lua);
     lua_error(lua);

@@ -271,7 +271,8 @@ void NodeProcess::wait_for_others() {
 
 void NodeProcess::forget_cluster() {
   spdlog::warn(
-      "leaving a cluster that was never opened, or that opened without this node; starting over");
+      "discarding this node's data and starting over: its new cluster never opened for requests, "
+      "or opened without this node");
   forgets_ = true;
   // Close the replica first, because its data is about to be deleted. Otherwise it could still
   // acknowledge the log entry that opens the cluster, and then lose that entry.
@@ -318,8 +319,9 @@ int NodeProcess::run() {
   });
   if (is_exposed(options_)) {
     spdlog::warn(
-        "anyone who can reach the peer port, {}, has full access: protect it with --cluster-key "
-        "(`ticketd key` creates one) and --peer-tls require, or accept the risk with --open-access",
+        "anyone who can reach the peer port, {}, has full access. To protect the port, create a "
+        "key with `ticketd key`, then set --cluster-key and `--peer-tls require`. To accept the "
+        "risk, set --open-access",
         disk_.addresses().peer);
   }
   replica::Replica& replica = member_->replica();

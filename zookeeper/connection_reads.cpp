@@ -86,7 +86,7 @@ void Connection::start_read(const Request& request, const tree::FindNode& find) 
       return reconfigure(in);
     case Op::kSasl:
       answer(Code::kAuthFailed);
-      return end("a client asks for SASL, which is not supported");
+      return end("it requested SASL, which is not supported");
     default:
       answer(Code::kUnimplemented);
       return end("a request of unknown type: " + std::to_string(static_cast<std::int32_t>(op)));
@@ -386,7 +386,7 @@ void Connection::authenticate(jute::Reader& in) {
   }
   if (principal_.refuse_wrong_token()) {
     answer(Code::kAuthFailed);
-    return end("a client sent a wrong token");
+    return end("it sent an invalid token");
   }
   tree::Identity who{scheme, name + ":" + base64(sha1(credential))};
   const auto add = [this](tree::Identity each) {

@@ -74,7 +74,8 @@ Status set_permissions(const UnixEndpoint& endpoint) {
   if (::lchown(path, owner->user, owner->group) != 0) {
     const std::string why = std::strerror(errno);
     return Error{"cannot change its owner to " + endpoint.owner + ": " + why +
-                 ". Run ticketd as root, or specify the user and a group that it runs as"};
+                 ". Run ticketd as root, or set the owner to ticketd's own user and one of that "
+                 "user's groups"};
   }
   return {};
 }

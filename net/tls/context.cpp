@@ -150,7 +150,8 @@ Status Context::load(const CertificateFiles& files) {
     if (reason == SSL_R_EE_KEY_TOO_SMALL || reason == SSL_R_CA_KEY_TOO_SMALL ||
         reason == SSL_R_CA_MD_TOO_WEAK) {
       return Error{"a certificate in " + files.certificate + " is too weak (" + last_failure() +
-                   "): use one with SHA-256 and an RSA key of 2048 bits or an EC key of 256 bits"};
+                   "): use one with a SHA-256 signature. Its key must have at least 2048 bits "
+                   "(RSA) or 256 bits (EC)"};
     }
     return Error{files.certificate + " contains no certificate in PEM format: " + last_failure()};
   }

@@ -40,8 +40,8 @@ Status use_private_key(SSL_CTX* context, const CertificateFiles& files, const st
              : nullptr,
       &EVP_PKEY_free);
   if (wants_passphrase) {
-    return Error{"the key in " + file + " is encrypted; `openssl pkey -in " + file +
-                 "` prints it without a passphrase"};
+    return Error{"the key in " + file + " is encrypted. Decrypt it with `openssl pkey -in " + file +
+                 "`, and use the output as the key file"};
   }
   if (!key) {
     return Error{file + " contains no private key in PEM format: " +

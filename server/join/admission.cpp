@@ -170,7 +170,7 @@ Status settle_identity(store::LmdbDisk& disk, const std::string& path, const Beg
     if (held->node != begin.node) {
       return Error{"the data directory " + path + " holds node " + number(held->node) +
                    ", not node " + number(begin.node) +
-                   ": choose another --path, or destroy that node's data with --force"};
+                   ": choose another --path, or add --force to destroy the existing data"};
     }
     if (begin.learner && !needs_admission(disk.opened()) && !stays_learner(disk.opened())) {
       return Error{"node " + number(held->node) +
@@ -241,8 +241,8 @@ Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Address
     if (asking.contacts.empty()) {
       return Error{
           "a power cut or a failed flush may have lost numbers that this node issued, and the "
-          "cluster has no other member. Run 'ticketd recover' first, which moves every sequence "
-          "forward"};
+          "cluster has no other member. Run 'ticketd recover' first. It moves every sequence "
+          "forward, so that those numbers are not issued again"};
     }
     if (auto stored = disk.set_readmission(asking); !stored) return stored.error();
   }

@@ -197,7 +197,8 @@ Status ListEntry::found(store::LmdbDisk& disk, std::size_t place,
 
 std::optional<net::JoinReply> ListEntry::ask(const replica::Verdict& verdict,
                                              const raft::Addresses& addresses) {
-  const std::string admission = "the cluster of " + verdict.contacts.front() + " to admit it";
+  const std::string admission =
+      "the cluster at " + verdict.contacts.front() + " to admit this node";
   if (!reason_.starts_with(admission)) wait_for(admission);
   Result<net::Reply> reply = Error{""};
   aside_([&] {

@@ -53,8 +53,8 @@ std::vector<std::string> ListWatch::list_to_probe() {
   const net::Probed self = callbacks_.self();
   if (std::exchange(is_to_open_, self.state != State::kOpen) && !is_to_open_) {
     spdlog::info("the cluster is open{}",
-                 options_.found ? ": put `found = no` into the configuration, so that the nodes do "
-                                  "not start a new cluster if they all lose their volumes"
+                 options_.found ? ". Now add `found = no` to the configuration. Otherwise the "
+                                  "nodes would start a new cluster if they all lost their volumes"
                                 : "");
   }
   if (self.state == State::kClosed) return self.founders;

@@ -20,12 +20,12 @@ Status check_apart(const tls::Authorities& members, const tls::Authorities& othe
     found = below + in_members + " is signed by an authority in ";
   } else if (const std::string other = tls::signed_by_one(others.file, members.file);
              !other.empty()) {
-    found = other + ", signed by an authority" + in_members + ", is in ";
+    found = other + " is signed by an authority" + in_members + " and is listed in ";
   }
   if (found.empty()) return {};
   return Error{
       "the authority " + found + others.file + danger +
-      ": list the members' hosts with --peer-names, or use a separate authority for members"};
+      ". List the members' hosts with --peer-names, or use a separate authority for members"};
 }
 
 constexpr const char* kByClients = " (--client-ca), so any client could pose as a member";

@@ -215,7 +215,7 @@ void Monitor::tell_disk(metrics::Page& page) {
   page.value({{"action", "installed"}}, counters.snapshots_installed);
   page.only("ticketd_database_size_bytes", Kind::kGauge,
             "Maximum size of the database (--db-size).", space.map_bytes);
-  page.only("ticketd_database_used_bytes", Kind::kGauge, "Used part of the database.",
+  page.only("ticketd_database_used_bytes", Kind::kGauge, "Space used in the database.",
             space.used_bytes);
   page.only("ticketd_database_free_bytes", Kind::kGauge,
             "Space left until the database or the disk is full, whichever comes first.",

@@ -92,7 +92,7 @@ Html node_line(const StatusView& view, std::uint64_t now_s) {
     out << " Last backup: " << span(now_s - std::min(now_s, at)) << " ago.";
   }
   if (!view.leader) {
-    out << " <b>Limited to what this node knows, because no leader responded.</b>";
+    out << " <b>This page shows only what this node knows, because no leader responded.</b>";
   }
   out << "</p>";
   return out;

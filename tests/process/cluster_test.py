@@ -174,7 +174,7 @@ class OneCommand(ProcessTest):
             self.lose_disk(cluster[node_id])
         self.run_nodes(cluster, 1, 2)
         # The two wiped nodes must not start a new cluster, because it would reissue tickets from 1.
-        cluster[1].wait_line(f"waiting for the cluster of {cluster[3].peer} to admit it")
+        cluster[1].wait_line(f"waiting for the cluster at {cluster[3].peer} to admit this node")
         cluster[3].stop()
         self.assert_exit(0, ticketd("recover", "--yes", "--path", cluster[3].directory))
         self.run_nodes(cluster, 3)
@@ -240,7 +240,7 @@ class OneCommand(ProcessTest):
         self.assertEqual(0, cluster[1].stop())
         # Once the cluster exists, its nodes also start without --open-access.
         self.run_nodes(cluster)
-        cluster[1].wait_line("has full access: protect it with --cluster-key")
+        cluster[1].wait_line("has full access. To protect the port")
         self.wait_open(cluster)
 
     @unittest.skipIf(NO_NAMES, NO_NAMES)

@@ -73,8 +73,9 @@ TEST_CASE("an encrypted key is refused without a prompt, and the error says how 
       "-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\n"
       "DEK-Info: AES-128-CBC,00112233445566778899AABBCCDDEEFF\n\nAAAAAAAAAAAAAAAAAAAAAA==\n"
       "-----END RSA PRIVATE KEY-----\n");
-  CHECK(error_of({good, key, ""}) == "the key in " + key + " is encrypted; `openssl pkey -in " +
-                                         key + "` prints it without a passphrase");
+  CHECK(error_of({good, key, ""}) == "the key in " + key +
+                                         " is encrypted. Decrypt it with `openssl pkey -in " + key +
+                                         "`, and use the output as the key file");
 }
 
 }  // namespace ticketd::tls
