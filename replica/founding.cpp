@@ -137,7 +137,7 @@ Verdict decide_empty(const Listed& node, const View& view, std::size_t place) {
     if (members.empty()) continue;
     const auto two = state == State::kClosed ? std::nullopt : in_two_clusters(view, members);
     if (!two) return join_one_of(view, members, place);
-    return wait_for("the list to contain only one cluster: " + *two +
+    return wait_for("a conflict to be resolved: " + *two +
                     " belong to different clusters; run `ticketd drop` on the node whose data you "
                     "want to discard");
   }
@@ -151,8 +151,8 @@ Verdict decide_empty(const Listed& node, const View& view, std::size_t place) {
   if (const auto shared = view.shared_one()) return wait_for_own_address(view, *shared);
   if (!node.may_found) {
     return wait_for(
-        "a member with data: all nodes on the list are empty. `--found no` forbids creating a new "
-        "cluster, because its numbers would start at 1 again");
+        "a member with data: all nodes on the --cluster list are empty. A new cluster would start "
+        "its numbers at 1 again, so `--found no` prevents this node from creating one");
   }
   if (place > 0) return wait_for(view.address(0) + " to start a new cluster");
   return {Act::kFound, {}, place};
@@ -204,7 +204,7 @@ Verdict decide_by_list(const Listed& node, const std::vector<ProbeResult>& resul
   if (!place) {
     if (const auto shared = view.shared_one()) return wait_for_own_address(view, *shared);
     const auto silent = view.silent_one();
-    return wait_for("an address of the --cluster list that leads to this node" +
+    return wait_for("this node to find itself on the --cluster list" +
                     (silent ? "; no answer from " + view.silent(*silent) : std::string()) +
                     "; if this node cannot reach its own address, set it with --advertise-peer");
   }

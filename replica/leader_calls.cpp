@@ -134,7 +134,8 @@ net::ErrorReply LeaderCalls::refusal(raft::Refusal why, raft::NodeId node) const
       return error(
           Code::kRefused,
           "node " + std::to_string(node.value) +
-              " is not a member, or is not eligible for this; `ticketd status` lists the members");
+              " is not a member, or is not eligible for this operation; `ticketd status` lists "
+              "the members");
     case raft::Refusal::kIdInUse:
       return error(Code::kRefused, "id " + std::to_string(node.value) +
                                        " belongs to an existing member; choose another --id or, if "

@@ -403,7 +403,7 @@ void Membership::follow_formats() {
       core_.options.upgrade_after && now >= common_since_ + *core_.options.upgrade_after;
   if (!due || common <= configuration.log_format() || !core_.node.ready_to_serve()) return;
   if (obstacle_to(common).empty() && core_.node.raise_log_format(now, common)) {
-    spdlog::info("all members have supported log format {} for long enough: activating it", common);
+    spdlog::info("activating log format {}: all members have supported it for long enough", common);
   }
 }
 

@@ -41,8 +41,8 @@ std::string why_other_cluster_counts(const net::Hello& hello, raft::MemberId sel
   // decision to decide_by_list().
   if (state_of(own, self, false) == net::Probed::State::kClosed && (founder || !listed)) {
     return counts +
-           ", and this node's own cluster has never accepted requests: start all nodes with a "
-           "--cluster list that contains " +
+           ", but the data here belongs to a different cluster, which has never accepted requests. "
+           "Start all nodes with a --cluster list that contains " +
            hello.addresses.peer;
   }
   if (!founder) return {};
@@ -94,8 +94,8 @@ std::optional<net::Refused> Peers::check_hello(const net::Hello& hello) {
     if (!why.empty()) core_.end(End::kForeignCluster, why);
     if (told_of_other_cluster(hello.cluster_id, hello.from.node, hello.addresses.peer)) {
       refused->message =
-          "this node belongs to a recovered or restored cluster, which issues no numbers while a "
-          "member of the old cluster is running";
+          "this node belongs to a recovered or restored cluster. It issues no numbers until all "
+          "members of the old cluster are stopped";
     }
   }
   if (!refused && hello.log_format > core_.options.newest_format) {
@@ -104,7 +104,7 @@ std::optional<net::Refused> Peers::check_hello(const net::Hello& hello) {
         "this cluster uses log format " + std::to_string(hello.log_format) +
             ", but this ticketd only reads formats up to " +
             std::to_string(core_.options.newest_format) +
-            ": start the newer ticketd that the other members run, on the same data directory");
+            ". Keep the data directory, and start the newer ticketd that the other members run");
   }
   // Ignore addresses that arrive on a bulk connection, because the connection may date from before
   // the member restarted at a new address.

@@ -168,8 +168,8 @@ Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Record
       newest_with({plan.before.node, plan.before.incarnation}, opened.restored);
   if (members == nullptr) {
     return Error{
-        "the log in this directory does not list the node itself as a member: recover another "
-        "node"};
+        "cannot recover from this node, because its own log does not list it as a member. Run the "
+        "recovery on another node"};
   }
   plan.members = *members;
   services::StateStore state_store(records, opened.applied.position);
@@ -183,9 +183,9 @@ Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Record
   }
   const std::uint64_t beginning = ticket::counters_of(state_store.position()).beginning;
   if (beginning > kLastNumber - forward) {
-    return Error{
-        "new named sequences start at " + std::to_string(beginning) +
-        ", and adding --forward would exceed the maximum of 2^64 - 1: choose a smaller --forward"};
+    return Error{"--forward is too large. New named sequences already start at " +
+                 std::to_string(beginning) +
+                 ", and adding --forward to that number would exceed the maximum of 2^64 - 1"};
   }
   plan.beginning = beginning + forward;
   return plan;

@@ -44,9 +44,9 @@ std::uint64_t forward_after(std::uint64_t age_s, std::uint64_t busiest_minute) {
 Status check_forward(const store::SnapshotHeader& header, std::uint64_t forward) {
   const std::uint64_t beginning = ticket::counters_of(header.state.position).beginning;
   if (beginning <= kLastNumber - forward) return {};
-  return Error{
-      "new named sequences start at " + std::to_string(beginning) +
-      ", and adding --forward would exceed the maximum of 2^64 - 1: choose a smaller --forward"};
+  return Error{"--forward is too large. New named sequences already start at " +
+               std::to_string(beginning) +
+               ", and adding --forward to that number would exceed the maximum of 2^64 - 1"};
 }
 
 Result<RecoveryPlan> plan_restoration(store::SnapshotReader& snapshot, std::uint64_t forward,

@@ -52,11 +52,10 @@ std::string space_warning(const store::SpaceReport& space) {
   const std::string left =
       "the disk has " + megabytes(space.free_bytes) + " of space left for the data";
   const std::uint64_t fitting = fitting_map(space);
-  return (low ? "issuing no tickets: " + left + ", and a tenth of " + option(space.map_bytes) +
-                    " is reserved"
-              : left + ", less than " + option(space.map_bytes) +
-                    " allows; no more tickets will be issued once the free space falls below " +
-                    reserve) +
+  return (low ? "issuing no tickets: " + left + ". The node keeps " + reserve +
+                    " in reserve (a tenth of " + option(space.map_bytes) + ")"
+              : left + ", which is too little for " + option(space.map_bytes) +
+                    "; no more tickets will be issued once the free space falls below " + reserve) +
          ". Free up disk space" +
          (fitting == 0 ? "" : ", or restart this node with " + option(fitting));
 }

@@ -14,8 +14,8 @@ constexpr std::chrono::milliseconds kPauseWhileFull(200);
 
 Status JournalFile::write(std::uint64_t offset, std::string_view bytes) {
   if (!file_.has_name()) {
-    return lost(Error{name() + " was deleted while the node was running, so nothing written since "
-                               "then can be read again"});
+    return lost(Error{name() + " was deleted while the node was running, so all writes since then "
+                               "are lost"});
   }
   last_offset_ = offset;
   last_bytes_ = bytes;

@@ -60,9 +60,8 @@ auto LmdbEngine::unless_full(Transaction transaction) {
 
 CommitResult LmdbEngine::store(const Batch& batch) {
   if (!environment_.has_name()) {
-    fatal(
-        "data.mdb in " + path_ +
-        " was deleted while the node was running, so nothing written since then can be read again");
+    fatal("data.mdb in " + path_ +
+          " was deleted while the node was running, so all writes since then are lost");
   }
   return unless_full([&] { return checkpointer_.store(batch); });
 }

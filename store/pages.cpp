@@ -337,8 +337,8 @@ class Walk {
     for (std::uint64_t i = 1; i <= count; ++i) {
       const std::uint64_t page = load<std::uint64_t>(list, 8 * i);
       if (page < 2 || page > meta_.last_page || page >= previous || seen_[page]) {
-        throw Damage{"the list of free pages has page " + std::to_string(page) +
-                     ", which is in use or does not exist"};
+        throw Damage{"the list of free pages contains page " + std::to_string(page) +
+                     ", but that page is in use or does not exist"};
       }
       seen_[page] = true;
       previous = page;

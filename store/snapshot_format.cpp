@@ -141,12 +141,12 @@ Result<SnapshotReader> SnapshotReader::open(const ReadableFile& file,
     return reader.bad("no valid header");
   }
   if (version < kSnapshotVersion) {
-    return reader.bad("format version " + std::to_string(version) +
-                      ", which was only used by a pre-release of ticketd,");
+    return Error{"the snapshot " + file.name() + " has format version " + std::to_string(version) +
+                 ", which was only used by a pre-release of ticketd and is no longer supported"};
   }
   if (version > kSnapshotVersion) {
-    return reader.bad("format version " + std::to_string(version) +
-                      ", which is newer than this ticketd,");
+    return Error{"the snapshot " + file.name() + " has format version " + std::to_string(version) +
+                 ", which is too new for this ticketd. Use a newer ticketd"};
   }
   bytes.resize(length);
   if (Status read = file.read(0, bytes); !read) {

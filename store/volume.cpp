@@ -74,7 +74,7 @@ std::optional<std::string> volume_warning(const std::string& path) {
     }
     return place +
            "on an overlay file system. In a container, the data is lost when the container is "
-           "removed. Mount a volume there, or choose one with --path";
+           "removed. Mount a volume at that directory, or point --path to a volume";
   }
   return std::nullopt;
 }

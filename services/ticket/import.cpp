@@ -38,8 +38,8 @@ Result<std::vector<Request>> decode_import(std::string_view bytes) {
   const std::uint64_t count = in.varint();
   if (!in.ok() || version != kImportVersion || count == 0 || count > kMaxMoves) {
     return Error{
-        "the leader runs a different version of ticketd, which cannot read this import: run the "
-        "import with the members' version"};
+        "the leader runs a different version of ticketd and cannot read this import. Run the "
+        "import again with the same ticketd version as the cluster"};
   }
   std::vector<Request> requests;
   for (std::uint64_t i = 0; i < count && in.ok(); ++i) {

@@ -264,7 +264,8 @@ TEST_CASE("a lock client maps each HTTP status to the outcome of its request") {
 
 TEST_CASE("a lock client recognizes a server that does not support locks") {
   CHECK(outcome(Function::kTake, 404, "") == "fail unsupported");
-  CHECK(outcome(Function::kTake, 503, "this needs a newer log format") == "fail unsupported");
+  CHECK(outcome(Function::kTake, 503, "this feature needs a newer log format") ==
+        "fail unsupported");
 }
 
 TEST_CASE("a lock client reports answers that ticketd never gives") {

@@ -81,10 +81,10 @@ TEST_CASE("an empty node bootstraps a cluster, joins one, or waits, depending on
       {"me 7open -", "join as 1 by b:1"},
       {"me 7open 8full", "join as 1 by b:1"},
       {"me 7open 8open",
-       "wait for the list to contain only one cluster: b:1 and c:1 belong to different clusters; "
+       "wait for a conflict to be resolved: b:1 and c:1 belong to different clusters; "
        "run `ticketd drop` on the node whose data you want to discard"},
       {"empty empty -",
-       "wait for an address of the --cluster list that leads to this node; no answer from c:1 (no "
+       "wait for this node to find itself on the --cluster list; no answer from c:1 (no "
        "such host); if this node cannot reach its own address, set it with --advertise-peer"},
       {"me me empty", "refuse: --cluster: a:1 and b:1 are the same node; list each node once"},
   };

@@ -121,9 +121,9 @@ TEST_CASE("a removed node can be recovered unless its removal is known to be com
   node.commit({{Kind::kTake, "known", {1}, ""}});
   const Result<RecoveryPlan> refused = node.plan(0);
   REQUIRE_FALSE(refused.ok());
-  CHECK(
-      refused.error().message ==
-      "the log in this directory does not list the node itself as a member: recover another node");
+  CHECK(refused.error().message ==
+        "cannot recover from this node, because its own log does not list it as a member. Run the "
+        "recovery on another node");
 }
 
 TEST_CASE("a second recovery raises the start value of new sequences again") {
@@ -191,8 +191,8 @@ TEST_CASE("recovery refuses to raise the start value of new sequences beyond the
   const Result<RecoveryPlan> plan = node.plan(10);
   REQUIRE_FALSE(plan.ok());
   CHECK(plan.error().message ==
-        "new named sequences start at 18446744073709551606, and adding --forward would exceed "
-        "the maximum of 2^64 - 1: choose a smaller --forward");
+        "--forward is too large. New named sequences already start at 18446744073709551606, and "
+        "adding --forward to that number would exceed the maximum of 2^64 - 1");
   CHECK(node.plan(9).ok());
 }
 

@@ -31,12 +31,13 @@ TEST_CASE("the advice about --db-size depends on whether the database or the dis
         "--db-size");
   CHECK(
       space_warning(report(1000, 0, 88, true)) ==
-      "issuing no tickets: the disk has 88 MB of space left for the data, and a tenth of --db-size "
-      "1000 is reserved. Free up disk space, or restart this node with --db-size 66");
+      "issuing no tickets: the disk has 88 MB of space left for the data. The node keeps 100 MB in "
+      "reserve (a tenth of --db-size 1000). Free up disk space, or restart this node with "
+      "--db-size 66");
   CHECK(space_warning(report(1000, 0, 400, true)) ==
-        "the disk has 400 MB of space left for the data, less than --db-size 1000 allows; no more "
-        "tickets will be issued once the free space falls below 100 MB. Free up disk space, or "
-        "restart this node with --db-size 300");
+        "the disk has 400 MB of space left for the data, which is too little for --db-size 1000; "
+        "no more tickets will be issued once the free space falls below 100 MB. Free up disk "
+        "space, or restart this node with --db-size 300");
 }
 
 TEST_CASE("a smaller --db-size is recommended only if the data fits into it") {

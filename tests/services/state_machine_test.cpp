@@ -52,7 +52,7 @@ TEST_CASE_FIXTURE(Fixture, "the first byte of a command identifies its service")
 TEST_CASE_FIXTURE(Fixture,
                   "a service cannot write commands until the log format that it needs is active") {
   CHECK(machines.obstacle("\x01", 3) ==
-        "this needs a newer log format: upgrade all members, then run `ticketd upgrade`");
+        "this feature needs a newer log format: upgrade all members, then run `ticketd upgrade`");
   CHECK(machines.obstacle("\x01", 4).empty());
   CHECK_FALSE(machines.obstacle("\x02", 4).empty());
   CHECK(machines.obstacle("\x02", 6).empty());
