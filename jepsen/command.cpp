@@ -345,8 +345,8 @@ void describe_run(CLI::App& command, RunArguments& arguments) {
       "kill,pause,partition, or kill,pause with --network loopback. Available faults: " +
           nemesis_names());
   command.add_flag("--in-turn", arguments.options.in_turn,
-                   "Inject the faults in the given order instead of at random. Runs past --time if "
-                   "necessary, until each fault has been injected");
+                   "Inject the faults in the given order instead of at random. The run continues "
+                   "until each fault has been injected, even if that exceeds --time");
   command.add_option(
       "--workload", arguments.workloads,
       std::string("Workloads, separated by commas (default all: ") + kAllWorkloads + ")");
@@ -392,7 +392,7 @@ void describe_check(CLI::App& command, Arguments& arguments) {
                    "Also run the general checker on every sequence");
   command
       .add_option("--budget", arguments.check.budget.states,
-                  "Maximum number of states in a search, after which the history is undecided")
+                  "Maximum number of states to search before reporting a history as undecided")
       ->check(CLI::PositiveNumber);
 }
 
@@ -406,9 +406,9 @@ void describe_cross_check(CLI::App& command, Arguments& arguments) {
 
 int run_command(int argc, char** argv) {
   CLI::App app(
-      "Runs real ticketd processes under faults, records what clients see, and checks that it is "
-      "linearizable. The exit code is 0 if it is, 1 if it is not or cannot be decided, and 2 for "
-      "wrong options or files.",
+      "Runs real ticketd processes under faults, records what clients see, and checks that this "
+      "history is linearizable. Exit codes: 0 = linearizable, 1 = violated or undecided, "
+      "2 = invalid options or files.",
       "ticketd-jepsen");
   Arguments arguments;
   auto* run =

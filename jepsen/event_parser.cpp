@@ -142,7 +142,7 @@ Event composed(const Scanner& in, Fields& fields) {
     event.fault = fields.function;
     return event;
   }
-  require(in, fields.pair, "the value must be a pair of the sequence and a map");
+  require(in, fields.pair, "the value must be a pair: [sequence-name map]");
   const bool take = fields.function == "take";
   require(in, take || fields.function == "read", ":f must be :take or :read");
   event.function = take ? Function::kTake : Function::kRead;

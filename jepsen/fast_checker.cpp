@@ -133,15 +133,17 @@ class Check {
       const std::uint64_t missing = gap.end - gap.begin;
       if (missing % unknown_count_ != 0) {
         found(numbers(gap.begin, gap.end) +
-                  " skipped, and unanswered requests cannot fill this gap: each of them takes " +
-                  std::to_string(unknown_count_) + " numbers",
+                  " skipped, and unanswered requests cannot fill this gap: each request takes " +
+                  std::to_string(unknown_count_) +
+                  " numbers, and the gap is not a multiple of that",
               {placed_[gap.above].operation});
       }
       units += missing / unknown_count_;  // cannot overflow, because gaps do not overlap
     }
     if (units > unknown_.size()) {
-      found("filling the gaps (first gap: " + numbers(gaps_.front().begin, gaps_.front().end) +
-                ") needs " + std::to_string(units) + " unanswered requests of size " +
+      found("too many numbers were skipped (first gap: " +
+                numbers(gaps_.front().begin, gaps_.front().end) + "). Filling the gaps needs " +
+                std::to_string(units) + " unanswered requests of size " +
                 std::to_string(unknown_count_) + ", but the history has only " +
                 std::to_string(unknown_.size()),
             {placed_[gaps_.front().above].operation});
@@ -166,8 +168,8 @@ class Check {
       for (std::uint64_t unit = gap.begin; unit < gap.end; unit += unknown_count_, ++next) {
         if (unknown_[next].invoked_ns <= first_above.returned_ns) continue;
         found(numbers(unit, unit + unknown_count_) +
-                  " skipped, and no unanswered request can fill this gap: the remaining ones were"
-                  " invoked after a higher number was returned",
+                  " skipped, and no unanswered request can fill this gap: all remaining requests"
+                  " were invoked after a higher number was returned",
               {unknown_[next].operation, first_above.operation});
         return;
       }

@@ -89,8 +89,8 @@ Result<Descriptor> open_tun() {
   Descriptor tun(::open(kTunPath, O_RDWR | O_NONBLOCK | O_CLOEXEC));
   if (!tun) {
     return system_error(std::string("cannot open ") + kTunPath +
-                        " (virtual hosts need it; run modprobe tun, and chmod 666 the device "
-                        "to allow users other than root)");
+                        " (virtual hosts need this device. Run `modprobe tun`. If you are not "
+                        "root, also make the device writable with `chmod 666`)");
   }
   ifreq request = request_for(kDevice);
   request.ifr_flags = IFF_TUN | IFF_NO_PI;

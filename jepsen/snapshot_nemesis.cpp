@@ -179,7 +179,7 @@ void check_left_behind(FaultContext& context, std::vector<std::string>& failures
     if (!installed) {
       failures.push_back(
           "node " + std::to_string(node) +
-          " did not install a snapshot, although no other node has the log that it needs; "
+          " did not install a snapshot, although the log entries that it needs were compacted; "
           "see " +
           context.cluster.log(node).string());
     }

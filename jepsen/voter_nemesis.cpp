@@ -117,8 +117,8 @@ std::string kill_voter(FaultContext& context) {
     }
     votes += split_vote(context) ? 1U : 0U;
   }
-  return "voter killed after voting in " + std::to_string(votes) + " of " + std::to_string(rounds) +
-         " elections";
+  return "in " + std::to_string(votes) + " of " + std::to_string(rounds) +
+         " elections, a node was killed after it voted";
 }
 
 }  // namespace ticketd::jepsen

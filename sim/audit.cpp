@@ -87,7 +87,7 @@ void Audit::match(const SentRequest& asked, const Outcome& outcome) {
     }
   }
   fail("a client received ", text_of(outcome),
-       ", but the log has no unclaimed entry with that outcome (request: ", text_of(request),
+       ", but no log entry with that outcome is left to match it (request: ", text_of(request),
        "; sent at commit index ", asked.committed, "; log ends at ", reference_.last(), ")");
 }
 
@@ -132,8 +132,8 @@ void Audit::check_listing(const ticket::Listing& listing, const ticket::QueryRes
   const bool more = expected.size() > listing.limit;
   if (more) expected.resize(listing.limit);
   require(result.found == expected && result.more == more, "a listing at index ",
-          result.applied_index, " does not match the log: it has ", result.found.size(),
-          " sequences, expected ", expected.size(), " (if these are equal, the contents differ)");
+          result.applied_index, " does not match the log in length or contents (",
+          result.found.size(), " sequences listed, ", expected.size(), " expected)");
 }
 
 // An effect in the log that no client received must come from an earlier request whose outcome is
@@ -149,7 +149,7 @@ void Audit::finish() const {
       require(k < asked.size() && asked[k] < effects[k].index, "entry ", effects[k].index,
               " matches no client request (outcome: ", text_of(effects[k].outcome),
               "; request: ", text_of({kind, sequence, value, key}),
-              "; such requests with an unknown outcome: ", asked.size(),
+              "; identical requests whose outcome is unknown: ", asked.size(),
               "; unmatched entries: ", effects.size(), ")");
     }
   }

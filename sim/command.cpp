@@ -104,8 +104,8 @@ void describe_options(CLI::App& app, Given& given) {
       ->check(CLI::Range(1, 1'000));
   app.add_option(
       "--faults", given.faults,
-      "Faults to enable instead of those that the seed chooses: comma-separated names, all, or "
-      "none. The faults are: " +
+      "Faults to enable: comma-separated names, \"all\" or \"none\". By default, the seed "
+      "chooses them. The faults are: " +
           FaultSet::all().names());
   app.add_option("--without", given.without, "Faults to disable: comma-separated names");
   app.add_option("--nodes", given.overrides.voters, "Number of voters")->check(CLI::Range(1, 9));
@@ -126,8 +126,8 @@ void describe_options(CLI::App& app, Given& given) {
   app.add_option("--time-ms", given.overrides.time_ms,
                  "End the faults after this many milliseconds of virtual time");
   app.add_flag("--calm", given.overrides.calm,
-               "For benchmarks: run three nodes and one client, with no faults and the server's "
-               "timeouts");
+               "For benchmarks: run three nodes and one client, without faults. The nodes "
+               "use the real server's timeouts");
   app.add_flag("--trace", given.output.trace, "Write a trace of the run to standard error");
   app.add_flag("--quiet", given.output.quiet, "Print nothing for seeds that succeed");
   app.add_option("--scenario", given.scenarios,

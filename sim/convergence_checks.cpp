@@ -199,7 +199,7 @@ std::string ConvergenceChecks::describe_problems() const {
   for (const raft::Member& member :
        reference.configuration(reference.last()).configuration.members()) {
     if (has_process(member.id)) continue;
-    text += " node " + std::to_string(member.id.node.value) + " is a member without a process;";
+    text += " node " + std::to_string(member.id.node.value) + " is a member but has no process;";
   }
   return text;
 }

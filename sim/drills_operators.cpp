@@ -77,7 +77,7 @@ void Drills::request_conflicting_changes() {
   }
   simulation_.run_for(kAtOnce);
   await_convergence_();
-  await("the membership has no duplicate node and has lost no voter by mistake", {0, kPatience},
+  await("each node is listed only once, and all expected voters are present", {0, kPatience},
         [&] {
           std::set<raft::NodeId> nodes;
           std::set<raft::NodeId> lost = voters;

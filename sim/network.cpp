@@ -312,7 +312,7 @@ void Network::arrive(std::uint32_t slot) {
     ++simulation_.statistics.damage_found;
     return close(id);
   }
-  require(frame->has_value(), "the decoder considers a complete frame incomplete");
+  require(frame->has_value(), "the decoder waits for more bytes after a complete frame");
   if (lane == Lane::kAnswers) {
     received_by_dialer(id, session, std::move(**frame));
   } else {

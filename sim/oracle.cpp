@@ -103,8 +103,9 @@ void Oracle::changed(std::uint32_t process, ProcessState& state, const View& vie
           " to ", view.commit);
   require(before.applied <= view.applied, self, ": its applied index decreased from ",
           before.applied, " to ", view.applied);
-  require(view.applied <= view.commit && view.commit <= view.last, self, ": applied ", view.applied,
-          " <= commit ", view.commit, " <= last ", view.last, " does not hold");
+  require(view.applied <= view.commit && view.commit <= view.last, self,
+          ": expected applied <= commit <= last, but these indexes are ", view.applied, ", ",
+          view.commit, " and ", view.last);
   std::optional<raft::ConfigurationAt> configuration_before;  // set only if this event changed it
   if (node.configuration() != state.configuration) {
     configuration_before = std::exchange(state.configuration, node.configuration());
@@ -219,7 +220,7 @@ void Oracle::check_durable_majority(std::uint32_t process, const ProcessState& s
                      majority_holds(before->configuration, view.commit, view.term));
   require(held, member(process), " (", to_string(view.role), ") commits index ", view.commit,
           " in term ", view.term,
-          " before a majority of the voters has saved that entry with that term");
+          " before a majority of the voters has saved an entry with this index and term");
 }
 
 /// Appends newly committed entries to the reference log. Copies them from a disk that has them.

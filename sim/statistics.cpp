@@ -43,7 +43,7 @@ constexpr const char* kOverlapNames[] = {
     "a higher term is saved while a snapshot is installed",
     "a leader is elected with an uncommitted configuration",
     "a transfer begins with an uncommitted configuration",
-    "the log is compacted while it or a snapshot is read",
+    "the log is compacted during a read of the log or of a snapshot",
     "a snapshot is made while a member reads an earlier one"};
 static_assert(std::size(kOverlapNames) == static_cast<std::size_t>(Overlap::kCount));
 
@@ -54,83 +54,85 @@ std::string Statistics::describe(double seconds, double processor) const {
   constexpr std::uint64_t one = 1;
   const double rate = static_cast<double>(events()) / std::max(processor, 1e-9);
   const double virtual_seconds = static_cast<double>(simulated) / 1e6;
-  text.line("runs %llu  events %llu  simulated %.1f s in %.2f s, processor time %.2f s",
+  text.line("runs %llu  events %llu  (simulated %.1f s in %.2f s, using %.2f s of processor time)",
             number(seeds), number(events()), virtual_seconds, seconds, processor);
   text.line("  %.0f events per second, %.0f times real time (both based on processor time)", rate,
             virtual_seconds / std::max(processor, 1e-9));
-  text.line("  deliveries %llu  disk completions %llu  timers %llu  requests %llu",
+  text.line("  events: %llu deliveries, %llu disk completions, %llu timers, %llu requests",
             number(deliveries), number(completions), number(timers), number(requests));
-  text.line("operations %llu: changes %llu (replayed %llu)  reads %llu  refused %llu  unknown %llu",
+  text.line("%llu operations: %llu changes (%llu replayed), %llu reads; %llu refused, %llu unknown",
             number(operations()), number(changes), number(replayed), number(reads),
             number(refused), number(unknown));
   text.line(
-      "  operations during faults %llu  runs out of time %llu (%llu with under %llu operations)",
+      "  %llu operations ran during faults; %llu runs hit the time limit "
+      "(%llu with under %llu operations)",
       number(operations_under_faults), number(out_of_time), number(too_few_operations),
       number(kMinOperations));
   text.line(
-      "  retries %llu  forwarded %llu (resent %llu)  redirected %llu  given up %llu  "
-      "never received %llu",
+      "  requests: %llu retried, %llu forwarded (%llu resent), %llu redirected, %llu given up, "
+      "%llu never received",
       number(retries), number(forwarded), number(repeated), number(redirected), number(given_up),
       number(never_received));
   text.line(
-      "idempotency keys reused %llu  refused for changed parameters %llu  refused for a full table "
-      "%llu",
+      "idempotency keys: %llu reused, %llu refused because the parameters changed, "
+      "%llu refused because the table was full",
       number(keys_again), number(keys_reused), number(keys_full));
-  text.line("elections %llu  committed %llu  truncations %llu", number(elections), number(commits),
-            number(truncations));
+  text.line("%llu elections, %llu commits, %llu log truncations", number(elections),
+            number(commits), number(truncations));
   text.line(
-      "messages lost %llu  duplicated %llu  late %llu  damaged %llu (detected %llu)  dropped by "
-      "cuts %llu",
+      "messages: %llu lost, %llu duplicated, %llu late, %llu damaged (%llu detected), "
+      "%llu dropped on cut links",
       number(lost), number(duplicated), number(delayed), number(damaged), number(damage_found),
       number(cut_off));
-  text.line("connections broken %llu  partitions %llu (flaps %llu)  clogs %llu", number(broken),
+  text.line("%llu broken connections, %llu partitions (%llu flaps), %llu clogs", number(broken),
             number(partitions), number(flaps), number(clogs));
   text.line(
-      "  still delivering after a crash %llu (%llu frames)  requests delivered on broken "
-      "connections %llu",
+      "  %llu connections kept delivering after a crash (%llu frames); "
+      "%llu requests arrived after their connection broke",
       number(drained), number(after_death), number(after_break));
-  text.line("crashes %llu (while saving %llu)  stops %llu  restarts %llu", number(crashes),
+  text.line("%llu crashes (%llu while saving), %llu stops, %llu restarts", number(crashes),
             number(crashes_in_writes), number(stops), number(starts));
-  text.line("journal: switches between halves %llu  saves delayed %llu  saves too large %llu",
+  text.line("journal: %llu switches to its other half, %llu delayed saves, %llu oversized saves",
             number(journal_turns), number(saves_held_up), number(saves_too_large));
-  text.line("  unsynced writes: kept %llu  lost %llu  torn %llu", number(writes_kept),
+  text.line("  unsynced writes: %llu kept, %llu lost, %llu torn", number(writes_kept),
             number(writes_lost), number(writes_torn));
-  text.line("  flipped bits %llu (in acknowledged data %llu, detected %llu)", number(rot),
+  text.line("  %llu flipped bits (%llu in acknowledged data, %llu detected)", number(rot),
             number(rot_in_promises), number(rot_found));
-  text.line("power cuts with durability lower than 'high': %llu (with data loss %llu)",
+  text.line("%llu power cuts at medium or low durability (%llu lost acknowledged data)",
             number(power_cuts), number(power_cuts_felt));
-  text.line("pauses %llu  clock jumps %llu  slow writes %llu  hung disks %llu  I/O errors %llu  "
-            "full disks %llu  disks lost %llu",
+  text.line("%llu pauses, %llu clock jumps, %llu slow writes, %llu hung disks, %llu I/O errors, "
+            "%llu full disks, %llu lost disks",
             number(pauses), number(jumps), number(slow_writes), number(hangs), number(io_errors),
             number(full), number(wipes));
   text.line(
-      "compactions %llu  fetches %llu  snapshots requested %llu  made %llu  installed %llu "
-      "(replacing a conflicting log %llu)  corrupt %llu",
+      "%llu compactions, %llu fetches; snapshots: %llu requested, %llu made, %llu installed "
+      "(%llu replaced a conflicting log), %llu corrupt",
       number(compactions), number(fetches), number(snapshot_requests), number(snapshots_made),
       number(snapshots_installed), number(branches_replaced), number(bad_snapshots));
   text.line(
-      "joins %llu (as permanent learners %llu, later promoted %llu)  removals requested %llu  "
-      "removed %llu (never notified %llu)  moves %llu  transfers %llu",
+      "%llu joins (%llu as permanent learners, %llu of them promoted), %llu removal requests, "
+      "%llu nodes removed (%llu never notified), %llu moves, %llu leadership transfers",
       number(joins), number(learners), number(promotions), number(removals), number(removed),
       number(unaware_of_removal), number(moves), number(transfers));
-  text.line("writes to the tree %llu  sessions expired %llu", number(tree_writes),
+  text.line("tree: %llu writes, %llu expired sessions", number(tree_writes),
             number(tree_expired));
-  text.line("lock requests answered %llu  refused %llu  unknown %llu", number(lock_outcomes),
+  text.line("lock requests: %llu answered, %llu refused, %llu unknown", number(lock_outcomes),
             number(lock_refused), number(lock_unknown));
   text.line(
-      "  locks granted %llu (to waiters %llu, expired %llu)  writes accepted %llu  rejected %llu",
+      "  %llu locks granted (%llu to waiters), %llu expired; "
+      "writes by lock holders: %llu accepted, %llu rejected",
       number(locks_granted), number(locks_served), number(locks_expired), number(lock_writes),
       number(lock_writes_fenced));
-  text.line("log format upgrades %llu  nodes too old for the log format %llu", number(upgrades),
+  text.line("%llu log format upgrades, %llu nodes too old for the new format", number(upgrades),
             number(outdated_nodes));
-  text.line("liveness checks %llu  recovery checks %llu", number(liveness_checks),
+  text.line("%llu liveness checks, %llu recovery checks", number(liveness_checks),
             number(recoveries));
   text.line(
-      "after the faults: permanently faulty nodes %llu  probes %llu  mean time to elect a leader "
-      "%.3f s",
+      "after the faults: %llu nodes stayed faulty, %llu probe requests were sent, "
+      "and electing a leader took %.3f s on average",
       number(troubled), number(probes),
       static_cast<double>(time_to_leader) / 1e6 / static_cast<double>(std::max(seeds, one)));
-  text.line("  drills %llu in %llu runs", number(drills), number(drilled));
+  text.line("  %llu drills in %llu runs", number(drills), number(drilled));
   text.line("%-12s %10s %14s %10s %10s %10s   %10s %10s", "fault", "follower", "pre-candidate",
             "candidate", "leader", "down", "saving", "installing");
   for (std::size_t i = 0; i < kFaults; ++i) {

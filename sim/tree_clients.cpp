@@ -313,7 +313,7 @@ void TreeClients::read_and_watch(const std::shared_ptr<Connection>& connection) 
                 modified);
       } else if (!connection->watch) {
         require(connection->tree()->watches().add(*connection, path, tree::kDataWatch),
-                "the node refused a connection's only watch");
+                "the node refused to add a watch, although the connection has no other watches");
         connection->watch = {path, modified};
       }
       connection->report_contact();
@@ -389,7 +389,7 @@ void TreeClients::process_answers() {
                           client.session_valid_until > now;
       // With Fault::kClocks, client and cluster disagree on how much time has passed.
       require(!relies || simulation_.plan.faults.has(Fault::kClocks), "session ", session,
-              " expired, but its client relies on it for another ",
+              " expired too early: its client considers it valid for another ",
               client.session_valid_until - now, " us");
     }
   }

@@ -118,7 +118,7 @@ Result<Step> parse_step(std::string_view line) {
     }
     if (!is_request(step.function) && step.function != Function::kUses &&
         step.type != EventType::kInfo) {
-      in.fail(":type must be :info, unless :f is a request or :uses");
+      in.fail("this :f requires :type :info; only requests and :uses may have another type");
     }
     return step;
   } catch (const Malformed& malformed) {
