@@ -162,8 +162,8 @@ inline constexpr OptionRow kOptions[] = {
      "by commas"},
     {kSecurity, "peer_tls", 0, "MODE", nullptr,
      FIELD(node.security.peer_tls, .choices = "off accept prefer require"),
-     "TLS between members: off, accept (TLS is optional; connect without it), prefer (TLS is "
-     "optional; connect with it) or require [require with a key or certificate, otherwise off]"},
+     "TLS between members: off, accept (only incoming connections may use TLS), prefer (outgoing "
+     "ones use it too) or require [require if a key or certificate is set, otherwise off]"},
     {kSecurity, "tls_cert", 0, "FILE", nullptr, FIELD(node.security.client_certificate.certificate),
      "certificate of this node for clients of all protocols (PEM, followed by intermediate "
      "certificates)"},

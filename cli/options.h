@@ -116,7 +116,7 @@ struct RestoreCommand {
   raft::NodeId id;
   /// How far to move each sequence. If unset, it is computed from the backup's age.
   std::optional<std::uint64_t> forward;
-  /// File with the known last numbers. May be empty.
+  /// Path of the --floor file, or an empty string.
   std::string floor;
   bool yes = false;
 };

@@ -195,7 +195,7 @@ Parsed Parser::llhttp_failure() {
     return fail(error_.status, std::move(error_.message));
   }
   const llhttp_errno_t outcome = llhttp_get_errno(&llhttp_);
-  // These errors can only mean an unknown method, because we already validated the request line.
+  // We have already validated the request line, so only the method can be unknown here.
   if (outcome == HPE_INVALID_METHOD || outcome == HPE_INVALID_CONSTANT) {
     return fail(Status::kNotImplemented, "unknown method");
   }

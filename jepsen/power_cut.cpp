@@ -59,7 +59,7 @@ std::vector<Record> read_log(const fs::path& path) {
   return records;
 }
 
-/// The earlier contents and sizes to which a power cut may revert one file.
+/// Earlier states of one file. A power cut may bring back any of these sectors and sizes.
 struct AtRisk {
   std::map<std::uint64_t, std::vector<OldValue<Sector>>> sectors;
   std::vector<OldValue<std::uint64_t>> sizes;

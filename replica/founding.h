@@ -62,8 +62,8 @@ struct Verdict {
   std::vector<std::string> contacts{};
 };
 
-/// Returns the node's position on the list, counted from 0, or nullopt if no address leads to it
-/// yet. `results` must contain a ProbeResult for each address, in the order of the list.
+/// Returns the node's position on the list, counted from 0, or nullopt if no probe has reached the
+/// node. `results` must contain a ProbeResult for each address, in the order of the list.
 std::optional<std::size_t> place_on_list(const Listed& node,
                                          const std::vector<ProbeResult>& results);
 /// Returns what the node must do now. Requires the same `results` as place_on_list().

@@ -12,7 +12,7 @@ namespace ticketd::replica {
 
 namespace {
 
-/// A leader that shuts down keeps answering other members for this long after starting a handover.
+/// During shutdown, a leader hands over leadership and then answers other members for this long.
 constexpr raft::Micros kAskedAfterwards = 100'000;
 /// If a service's deadline is still in the past after tick(), its next tick comes after this delay.
 constexpr raft::Micros kTickAgain = 1'000;

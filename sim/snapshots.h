@@ -13,7 +13,7 @@ namespace ticketd::sim {
 
 class Simulation;
 
-/// A node's snapshot files while its process runs. After a stop or crash, the node's own snapshots
+/// Holds the snapshot files of a running node. After a stop or crash, the node's own snapshots
 /// survive in DurableState, but received snapshots are lost. Fault::kBadFiles deletes the node's
 /// own snapshots, and damages received ones.
 class SimulatedSnapshots final : public store::SnapshotFiles {

@@ -16,7 +16,7 @@ enum class Overlap : unsigned {
   kInstalledBeforeRecords,    // a snapshot is installed while an entry waits for records from disk
   kCutWhileSaved,             // entries are truncated while they are being saved
   kProposedTwice,             // a leader proposes a second entry at the same index
-  kTermRisesWhileInstalling,  // a higher term is saved while a snapshot is installed
+  kTermRisesWhileInstalling,  // a higher term is saved while a snapshot is being installed
   kElectedInChange,           // a leader is elected with an uncommitted configuration
   kHandedOverInChange,        // a transfer begins with an uncommitted configuration
   kCompactedWhileRead,        // the log is compacted while it or a snapshot is read

@@ -63,7 +63,7 @@ Result<Replayed> replay_journal(const BlockFile& file, const JournalShape& shape
 /// Writes records. Call write() and flush() on one thread, and everything else on the event loop.
 class Journal {
  public:
-  /// `next_sequence` must be higher than that of any record of this `epoch` in the file.
+  /// `next_sequence` must exceed all sequence numbers that the file contains for this `epoch`.
   Journal(BlockFile& file, JournalShape shape, std::uint64_t epoch, std::uint64_t next_sequence);
 
   struct Placed {

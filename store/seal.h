@@ -27,7 +27,7 @@ class Seal {
   Seal& operator=(const Seal&) = delete;
 
   /// Bracket each write to the database with before_write() and after_write(). If a write fails,
-  /// skip after_write(), which leaves the seal broken. The seal also breaks if another program
+  /// skip after_write() to keep the seal broken. The seal also breaks if another program
   /// writes to the database.
   void before_write();
   void after_write();

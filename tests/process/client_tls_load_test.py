@@ -23,7 +23,7 @@ CLIENTS = int(os.environ.get("TICKETD_TEST_TLS_CLIENTS", scaled(3_000, at_least=
 class Storm(ProcessTest):
     """After a failover, all clients connect to the new leader at the same time."""
 
-    def test_a_failover_with_thousands_of_tls_clients_takes_one_election(self):
+    def test_a_failover_with_thousands_of_tls_clients_needs_only_one_election(self):
         cluster = self.new_cluster()
         certificate = Certificate(cluster.directory, "shop")
         cluster.options += ["--tls-cert", certificate.file, "--tls-key", certificate.key]

@@ -193,7 +193,7 @@ class Addresses(ProcessTest):
         self.assert_exit(0, ticketd("status", "--peer", peer))
         self.assert_exit(0, ticketd("status", "--path", node.directory))
 
-    def test_a_node_exits_and_names_the_port_if_it_is_in_use(self):
+    def test_if_a_port_is_in_use_the_node_exits_and_reports_the_port(self):
         cluster = self.new_cluster(1)
         for port in ("raft_port", "http_port"):
             other = cluster.add(2)

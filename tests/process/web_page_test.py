@@ -72,7 +72,7 @@ class WebPage(ProcessTest):
         self.assertEqual(403, self.post(address))
         self.assertEqual(1, ticket(self.node))
 
-    def test_pages_that_the_node_serves_itself_may_take_numbers(self):
+    def test_scripts_on_the_status_page_may_request_tickets(self):
         for number, host in enumerate(("127.0.0.1", "localhost"), 1):
             address = f"http://{host}:{self.node.http_port}/"
             self.browser.open(address + "status")

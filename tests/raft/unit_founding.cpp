@@ -39,8 +39,7 @@ TEST_CASE("a new cluster accepts no requests until all initial members have join
   CHECK_FALSE(is_open(stage));
 }
 
-TEST_CASE(
-    "a new cluster removes a silent learner that was meant to replace a live initial member") {
+TEST_CASE("if a live initial member has a silent replacement, the replacement is removed") {
   Member replacement;
   replacement.id = {NodeId(2), Incarnation(9)};
   replacement.promote = true;

@@ -14,8 +14,8 @@ constexpr std::uint64_t kSelf = 100;
 const std::vector<std::string> kList{"a:1", "b:1", "c:1"};
 
 /// Parses the result of one probe: "me", "-" (no answer), "empty" (a node without data), "typo"
-/// (such a node with a different list), or a cluster and its state, as in "7closed". A trailing "+"
-/// means that the address also leads to other nodes.
+/// (an empty node with a different --cluster list), or a cluster and its state, as in "7closed". A
+/// trailing "+" means that several nodes answer at the address.
 ProbeResult parse_probe(const std::string& word, std::uint64_t process, const net::Probed& self) {
   if (word.back() == '+') {
     ProbeResult result = parse_probe(word.substr(0, word.size() - 1), process, self);

@@ -35,7 +35,7 @@ enum class Op : std::int32_t {
   kAddWatch = 106,
   kWhoAmI = 107,
   kClose = -11,
-  /// An extension of ticketd: sets a minimum for the number of the next sequential child.
+  /// Specific to ticketd: advances the counter that is used to name a node's sequential children.
   kAdvance = 8000,
   /// Marks an error in the answer to a multi.
   kError = -1,
