@@ -77,16 +77,15 @@ void Drills::request_conflicting_changes() {
   }
   simulation_.run_for(kAtOnce);
   await_convergence_();
-  await("each node is listed only once, and all expected voters are present", {0, kPatience},
-        [&] {
-          std::set<raft::NodeId> nodes;
-          std::set<raft::NodeId> lost = voters;
-          for (const raft::Member& member : configuration().members()) {
-            if (!nodes.insert(member.id.node).second) return false;
-            if (member.voter) lost.erase(member.id.node);
-          }
-          return lost.empty();
-        });
+  await("each node is listed only once, and all expected voters are present", {0, kPatience}, [&] {
+    std::set<raft::NodeId> nodes;
+    std::set<raft::NodeId> lost = voters;
+    for (const raft::Member& member : configuration().members()) {
+      if (!nodes.insert(member.id.node).second) return false;
+      if (member.voter) lost.erase(member.id.node);
+    }
+    return lost.empty();
+  });
 }
 
 }  // namespace ticketd::sim
