@@ -157,7 +157,7 @@ class ClusterKey(PeerTls):
         node = cluster[1]
         for command in (("status",), ("next",), ("remove", 1), ("backup", "-"), ("export",)):
             answer = ticketd(*command, "--peer", node.peer)
-            self.assert_exit(1, answer, f"cluster key {identity(line)}: set --cluster-key")
+            self.assert_exit(1, answer, f"cluster key {identity(line)}: pass the key file")
         environment = {"TICKETD_CLUSTER_KEY": str(key)}
         self.assertEqual("1\n", ticketd("next", "--peer", node.peer, env=environment).out)
         missing = ticketd("next", "--peer", node.peer, "--cluster-key", key.with_name("none"))

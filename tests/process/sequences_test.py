@@ -173,7 +173,7 @@ class Sequences(ProcessTest):
     # --- Idempotency keys -------------------------------------------------------------------------
 
     def test_a_retry_with_the_same_idempotency_key_gets_the_original_response(self):
-        key = ("-H", "Idempotency-Key: " + self.name)
+        key = ("-H", "Idempotency-Key: " + self.name[:64])
         first = self.post(self.follower, "?count=3", *key)
         self.assert_answer(200, "0-2", first)
         self.assertNotIn("idempotency-replayed", first.headers)
@@ -188,7 +188,7 @@ class Sequences(ProcessTest):
         self.assert_answer(200, "3", self.get(self.leader))
 
     def test_a_retried_advance_returns_the_first_response(self):
-        key = ("-H", "Idempotency-Key: " + self.name)
+        key = ("-H", "Idempotency-Key: " + self.name[:64])
         self.assert_answer(200, "7", self.put(self.leader, 7, *key))
         self.post(self.leader)
         again = self.put(self.follower, 7, *key)
