@@ -42,7 +42,7 @@ cluster is alive.
   ticketd drop --path store2 --yes
 )"},
     {CommandName::kRecover, "recover", "",
-     "start a new cluster from one node after most nodes have lost data",
+     "start a new cluster from one node after most nodes lost data",
      R"(Use this only after most nodes lost data, as in a power cut with --durability medium or low:
 each of them needs a majority to readmit it, and there is none. The node in --path, which must be
 stopped, becomes the only member of a new cluster. Its whole log counts as committed, and every
