@@ -131,7 +131,7 @@ class TransportCore final : public TcpTransport,
   /// Returns true if there is a connection on the control lane with that peer, in either direction.
   bool has_connection(raft::MemberId peer);
 
-  // These functions replace open connections after the security settings have changed. They are
+  // The functions below replace open connections after the security settings have changed. They are
   // defined in transport_renewal.cpp.
   void renew(Clock::time_point now);
   void begin_renewal(Clock::time_point now);

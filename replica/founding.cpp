@@ -224,7 +224,7 @@ State state_of(const raft::Configuration& newest, raft::MemberId self, bool join
   if (!newest.empty() && newest.is_open()) return State::kOpen;
   if (newest.is_full()) return State::kFull;
   // If the node's log does not contain its own admission yet, all initial members may have become
-  // voters (kFull) before the node joined. To be safe, assume that they did.
+  // voters (kFull) before the node joined. Assume so, which is the safe choice.
   return newest.find(self) != nullptr || joined_early ? State::kClosed : State::kFull;
 }
 

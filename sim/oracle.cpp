@@ -271,7 +271,7 @@ void Oracle::check_stamp(Term term, std::uint64_t before_us) {
   require(stamp_us >= term_time_.last_us, "entry ", reference.last(), " of ", leader.member,
           " has timestamp ", stamp_us, " us, below the previous timestamp of ", term_time_.last_us,
           " us");
-  // A new leader's timestamps may start below those of the previous term, and then jump ahead.
+  // A new leader's timestamps may start below the previous leader's, and then jump ahead.
   // Until they have caught up, recompute their offset from the leader's clock.
   if (term_time_.last_us < term_time_.began_us) term_time_.ahead_us.reset();
   term_time_.last_us = stamp_us;

@@ -274,7 +274,7 @@ void JournaledDisk::committed(const CommitResult& committed, std::chrono::nanose
   const std::shared_ptr<InFlight> in_flight = std::exchange(in_flight_, nullptr);
   ENSURE(in_flight != nullptr);
   journal_.give_back();
-  // These records are now durable in the database.
+  // The batch's records are now durable in the database.
   journal_.flushed(in_flight->batch.journal_sequence);
   ++counters_.checkpoints;
   counters_.checkpoint_times.add(took);

@@ -56,7 +56,7 @@ inline constexpr std::string_view kUnflushedKey = "unflushed";
 /// release.
 inline constexpr std::string_view kNotedKey = "noted";
 inline constexpr std::string_view kRecordKey = "record";
-/// These two keys store the configuration at the applied index and at the compacted index.
+/// Keys of the configuration at the applied index and at the compacted index.
 inline constexpr std::string_view kConfigurationKey = "configuration";
 inline constexpr std::string_view kLogConfigurationKey = "configuration.log";
 
@@ -84,7 +84,7 @@ void read_position(ByteReader& in, services::Position& position);
 std::string encode_configuration(const raft::ConfigurationAt& configuration);
 Result<raft::ConfigurationAt> decode_configuration(std::string_view value);
 
-/// These functions read values that open() has already verified, so they call fatal() on damage.
+/// open() has already verified the values, so the functions below call fatal() on damage.
 MetaRecord read_record(const Transaction& transaction, const Tables& tables);
 raft::ConfigurationAt read_configuration(const Transaction& transaction, const Tables& tables,
                                          std::string_view key);

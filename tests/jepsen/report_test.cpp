@@ -85,7 +85,7 @@ TEST_CASE("the latency chart has a logarithmic scale that clamps outliers") {
   CHECK(latency_row(std::numeric_limits<double>::infinity()) == Latencies::kRows - 1);
 }
 
-TEST_CASE("the latency chart counts every operation, including those of unknown outcome") {
+TEST_CASE("the latency chart counts every operation, even with an unknown outcome") {
   Histories histories = many(3000);
   histories.unknown(3000 * kMillisecond);
   histories.failed(1, 2);
