@@ -184,7 +184,7 @@ TEST_CASE("a recount notices any record that is missing, and any total that is w
   const auto fault_with = [&](const std::string& key, const std::optional<std::string>& value) {
     const std::optional<std::string> before = nodes.state.find(key);
     nodes.state.change(key, before, value);
-    const std::string fault = nodes.fault();
+    std::string fault = nodes.fault();
     nodes.state.change(key, value, before);
     REQUIRE(nodes.fault() == "");
     return fault;
