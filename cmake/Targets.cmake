@@ -2,7 +2,8 @@
 #
 #   ticketd_library(<folder> SOURCES <file>... [LINKS <target>...] [APART <file>...])
 #   ticketd_executable(<name> SOURCES <file>... [LINKS <target>...])
-#   ticketd_test(<folder> SOURCES <file>... [LINKS <target>...] [LABELS <label>...] [TIMEOUT <s>])
+#   ticketd_test(<folder> SOURCES <file>... [LINKS <target>...] [LABELS <label>...] [TIMEOUT <s>]
+#                [APART <file>...])
 #   ticketd_script_test(<name> COMMAND <argument>... [DEPENDS <target>...] [LABELS <label>...]
 #                       [TIMEOUT <s>])
 #
@@ -10,8 +11,9 @@
 # sanitizer. Tests that need no real nodes, simulator, disk or linters get the label "quick".
 # `scripts/test` runs tests with the label "long" only with --all.
 #
-# With a sanitizer, or with TICKETD_WHOLE_LIBRARIES, each library is compiled as one file, which
-# takes half the time. List sources under APART if their local names conflict with another source.
+# With TICKETD_UNITY_BUILD, each library and each test program is compiled as one file, because most
+# of the compiler's time goes into headers and their templates. List sources under APART if their
+# local names conflict with another source.
 
 set(TICKETD_TEST_TIMEOUT_S 120)
 
@@ -45,14 +47,19 @@ add_custom_target(threads_tests)
 # Builds everything for `scripts/test --quick`.
 add_custom_target(quick_tests)
 
+option(TICKETD_UNITY_BUILD "Compile the sources of each target as one file" ON)
+
+function(ticketd_unity_build name)  # the other arguments are sources to compile separately
+  set_target_properties(${name} PROPERTIES UNITY_BUILD ${TICKETD_UNITY_BUILD}
+                                           UNITY_BUILD_BATCH_SIZE 0)
+  set_source_files_properties(${ARGN} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+endfunction()
+
 function(ticketd_library name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;LINKS;APART")
   ticketd_planted_sources(sources ${arg_SOURCES})
   add_library(${name} STATIC ${sources})
-  if(TICKETD_SANITIZE OR TICKETD_WHOLE_LIBRARIES)
-    set_target_properties(${name} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
-    set_source_files_properties(${arg_APART} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-  endif()
+  ticketd_unity_build(${name} ${arg_APART})
   target_link_libraries(${name} PRIVATE ticketd_options PUBLIC ${arg_LINKS})
 endfunction()
 
@@ -64,9 +71,10 @@ function(ticketd_executable name)
 endfunction()
 
 function(ticketd_test folder)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "SOURCES;LINKS;LABELS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "SOURCES;LINKS;LABELS;APART")
   set(name test_${folder})
   add_executable(${name} ${arg_SOURCES})
+  ticketd_unity_build(${name} ${arg_APART})
   target_link_libraries(${name} PRIVATE ticketd_options test_main doctest::doctest ${arg_LINKS})
   # Optimizing the code of the tests themselves would take far longer than running it.
   target_compile_options(${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Og>)

@@ -8,7 +8,7 @@
 namespace ticketd::access {
 namespace {
 
-Rules rules_of(const std::string& content) {
+Rules parsed_rules(const std::string& content) {
   Result<Rules> rules = parse_rules(content, "f");
   REQUIRE(rules.ok());
   return *std::move(rules);
@@ -18,7 +18,7 @@ Rules rules_of(const std::string& content) {
 struct Fixture {
   const std::string token = new_token();
   const std::string file = line_for("web", token) + "\n* - read:public*";
-  Guard guard{rules_of(file)};
+  Guard guard{parsed_rules(file)};
 };
 
 std::string answer(const std::optional<Refusal>& refusal) {
@@ -29,7 +29,7 @@ std::string answer(const std::optional<Refusal>& refusal) {
 
 TEST_CASE("authentication is required if anonymous clients have no permissions") {
   const std::string token = new_token();
-  Guard guard{rules_of(line_for("web", token))};
+  Guard guard{parsed_rules(line_for("web", token))};
   Principal principal(guard, "127.0.0.1");
   CHECK(principal.is_unauthenticated());
   principal.set_token("", new_token());
@@ -37,7 +37,7 @@ TEST_CASE("authentication is required if anonymous clients have no permissions")
   principal.set_token("", token);
   CHECK_FALSE(principal.is_unauthenticated());
   principal.forget();
-  guard.install(rules_of(line_for("web", token) + "\n* - read:public*"));
+  guard.install(parsed_rules(line_for("web", token) + "\n* - read:public*"));
   CHECK_FALSE(principal.is_unauthenticated());
   guard.install(Rules::without_file({}, {Permission::kRead}));
   CHECK_FALSE(principal.is_unauthenticated());
@@ -67,7 +67,7 @@ TEST_CASE_FIXTURE(Fixture, "a token identifies the user") {
 TEST_CASE_FIXTURE(Fixture, "authorize_as_client() accepts a caller that has any permission") {
   Principal principal(guard, "127.0.0.1");
   CHECK(answer(principal.authorize_as_client()) == "may");
-  guard.install(rules_of(line_for("web", token)));
+  guard.install(parsed_rules(line_for("web", token)));
   CHECK(answer(principal.authorize_as_client()) == "a token is required to use this node");
   principal.set_token("", new_token());
   CHECK(answer(principal.authorize_as_client()) == "unknown token");
@@ -95,7 +95,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(Fixture, "a certificate identifies the user, unless there is a token") {
-  guard.install(rules_of(file + "\nops cert:ops.example observe"));
+  guard.install(parsed_rules(file + "\nops cert:ops.example observe"));
   Principal principal(guard, "10.0.0.1");
   principal.set_certificate_names({"other.example", "OPS.example"});
   CHECK(principal.may(Permission::kObserve));
@@ -107,7 +107,7 @@ TEST_CASE_FIXTURE(Fixture, "a certificate identifies the user, unless there is a
   CHECK(answer(principal.authorize(Permission::kObserve)) == "unknown token");
   principal.forget();
   CHECK(principal.may(Permission::kObserve));
-  guard.install(rules_of(file));
+  guard.install(parsed_rules(file));
   CHECK(answer(principal.authorize(Permission::kObserve)) ==
         "the certificate for other.example matches no user; a token is required to observe this "
         "node");
@@ -117,11 +117,11 @@ TEST_CASE_FIXTURE(Fixture, "new access rules apply from the next request on") {
   Principal principal(guard, "10.0.0.1");
   principal.set_token("", token);
   CHECK(principal.may(Permission::kTake));
-  guard.install(rules_of("app" + line_for("web", token).substr(3) + " observe"));
+  guard.install(parsed_rules("app" + line_for("web", token).substr(3) + " observe"));
   CHECK(principal.may(Permission::kObserve));
-  guard.install(rules_of("* - take"));
+  guard.install(parsed_rules("* - take"));
   CHECK(answer(principal.authorize(Permission::kTake)) == "unknown token");
-  guard.install(rules_of(file));
+  guard.install(parsed_rules(file));
   CHECK(principal.may(Permission::kTake));
 }
 

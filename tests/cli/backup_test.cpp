@@ -90,14 +90,14 @@ std::vector<std::string> many_sequences() {
   return names;
 }
 
-Target target() {
+Target one_peer() {
   Target target;
   target.peers = {"127.0.0.1:9001"};
   return target;
 }
 
 Answer run_backup(Member& member, const std::string& file) {
-  return captured([&] { return backup({target(), file}, member); });
+  return captured([&] { return backup({one_peer(), file}, member); });
 }
 
 Answer verified(const std::string& file) {
@@ -153,7 +153,7 @@ TEST_CASE("a failed backup keeps the previous backup file and leaves no partial 
 TEST_CASE("the export command prints every sequence, and always starts with the unnamed sequence") {
   const auto exported = [](const std::vector<std::string>& sequences) {
     Member member(sequences);
-    const Answer answer = captured([&] { return export_numbers({target()}, member); });
+    const Answer answer = captured([&] { return export_numbers({one_peer()}, member); });
     CHECK(answer.code == 0);
     CHECK_FALSE(member.kept);
     return answer.out;

@@ -16,8 +16,6 @@ Target target() {
   return target;
 }
 
-const std::vector<raft::Member> kTwo = {voter(1, 1), voter(2, 3)};
-
 Answer run_remove(ScriptedCluster& cluster, std::uint64_t node) {
   return captured([&] { return remove({target(), raft::NodeId(node)}, cluster); });
 }

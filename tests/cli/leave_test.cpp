@@ -65,10 +65,6 @@ class NodeData {
 
 const std::vector<raft::Member> kThree = {voter(1, 1), voter(2, 3), voter(3, 5)};
 
-net::Reply refusal(net::ErrorReply::Code code, const std::string& message) {
-  return net::ErrorReply{code, message, {}, false};
-}
-
 TEST_CASE("the leave command removes a stopped node, confirms the removal, and deletes the data") {
   const NodeData data(kThree);
   ScriptedCluster cluster(kThree);
@@ -195,7 +191,8 @@ TEST_CASE("the leave command keeps the data if the removal is refused") {
   const NodeData data(kThree);
   ScriptedCluster cluster(kThree);
   cluster.removes = false;
-  cluster.removal_answer = refusal(net::ErrorReply::Code::kRefused, "no live majority");
+  cluster.removal_answer =
+      net::Reply(refusal(net::ErrorReply::Code::kRefused, "no live majority"));
   const Answer answer = data.leave(cluster);
   CHECK(answer.code == 1);
   CHECK(contains(answer.err, "no live majority. No data was destroyed"));

@@ -11,8 +11,6 @@
 namespace ticketd::cli {
 namespace {
 
-constexpr const char* kServiceFile = "/etc/ticketd/ticketd.conf";
-
 /// Parses a command line on a machine with an installed service. `file` is its configuration.
 NodeCommands commands_of(const std::vector<std::string>& arguments, const std::string& file = "") {
   Surroundings surroundings;

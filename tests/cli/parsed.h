@@ -40,4 +40,7 @@ inline std::string fault(const std::string& line) {
   return invocation.error().message;
 }
 
+/// The configuration file of the installed service.
+inline constexpr const char* kServiceFile = "/etc/ticketd/ticketd.conf";
+
 }  // namespace ticketd::cli

@@ -140,4 +140,10 @@ class ScriptedCluster : public RpcClient {
   raft::Configuration members_;
 };
 
+inline const std::vector<raft::Member> kTwo = {voter(1, 1), voter(2, 3)};
+
+inline net::ErrorReply refusal(net::ErrorReply::Code code, const std::string& message) {
+  return {code, message, {}, false};
+}
+
 }  // namespace ticketd::cli

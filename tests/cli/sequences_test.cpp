@@ -14,21 +14,15 @@ namespace {
 using Calls = std::vector<std::string>;
 using Code = net::ErrorReply::Code;
 
-Target target() {
+Target impatient() {
   Target target;
   target.peers = {"127.0.0.1:9001", "127.0.0.1:9002"};
   target.timeout = std::chrono::milliseconds(700);
   return target;
 }
 
-const std::vector<raft::Member> kTwo = {voter(1, 1), voter(2, 3)};
-
-net::ErrorReply refusal(Code code, const std::string& message) {
-  return {code, message, {}, false};
-}
-
 Answer run_next(ScriptedCluster& cluster, NextCommand command) {
-  command.target = target();
+  command.target = impatient();
   return captured([&] { return next(command, cluster); });
 }
 
@@ -83,7 +77,7 @@ TEST_CASE("a command fails if it cannot write its result") {
     const int full = ::open("/dev/full", O_WRONLY);
     ::dup2(full, STDOUT_FILENO);
     ::close(full);
-    return next({target(), 1, "", ""}, cluster);
+    return next({impatient(), 1, "", ""}, cluster);
   });
   CHECK(answer.code == 1);
   CHECK(contains(answer.err, "cannot write"));
@@ -97,7 +91,7 @@ Answer run_get(ScriptedCluster& cluster, const std::string& sequence,
     CHECK(std::get<ticket::Lookup>(query).sequences == std::vector{sequence});
     return net::QueryReply{raft::Index(7), {{sequence, last}}, false};
   };
-  return captured([&] { return get({target(), sequence, stale}, cluster); });
+  return captured([&] { return get({impatient(), sequence, stale}, cluster); });
 }
 
 TEST_CASE("the get command prints the last issued number, or reports that there is none") {
@@ -125,7 +119,7 @@ TEST_CASE("the get command reports errors and invalid replies") {
   ScriptedCluster cluster(kTwo);
   cluster.query_answer = [](const ticket::Query&) { return refusal(Code::kBusy, "a full queue"); };
   const auto run = [&](bool stale) {
-    return captured([&] { return get({target(), "orders", stale}, cluster); });
+    return captured([&] { return get({impatient(), "orders", stale}, cluster); });
   };
   CHECK(contains(run(false).err, "a full queue; nothing was done, try again"));
   CHECK(contains(run(true).err, "no member responds: no node answers at 127.0.0.1:9001; a full"));
@@ -166,7 +160,7 @@ struct Sequences {
 };
 
 Answer run_list(ScriptedCluster& cluster, ListCommand command) {
-  command.target = target();
+  command.target = impatient();
   return captured([&] { return list(command, cluster); });
 }
 

@@ -190,9 +190,6 @@ TEST_CASE("client commands also read node options from the environment and a con
   CHECK(status.target.raft_port == 3);
 }
 
-/// The configuration file of the installed service.
-constexpr const char* kServiceFile = "/etc/ticketd/ticketd.conf";
-
 /// Parses a command line on a machine with an installed service, whose data is in /var/lib/ticketd.
 Result<Invocation> parse_beside_service(const std::string& line,
                                         std::vector<std::string> environment = {}) {

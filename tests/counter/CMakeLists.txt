@@ -1,3 +1,3 @@
 ticketd_test(counter
-  SOURCES counter.cpp counter_test.cpp ../replica/cluster.cpp ../replica/fakes.cpp
-  LINKS replica http spdlog::spdlog)
+  SOURCES counter.cpp counter_test.cpp
+  LINKS replica_fixture http)

@@ -14,8 +14,6 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr std::int64_t kMillisecond = 1'000'000;
-
 History with_fault(History history, const std::string& name, std::int64_t begin_ms,
                    std::int64_t healed_ms) {
   for (const auto& [prefix, ms] : {std::pair<std::string, std::int64_t>{"begin-", begin_ms},

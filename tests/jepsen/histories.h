@@ -94,4 +94,6 @@ class Histories {
   std::uint32_t sequence_ = history_.sequences.intern("s");
 };
 
+inline constexpr std::int64_t kMillisecond = 1'000'000;
+
 }  // namespace ticketd::jepsen

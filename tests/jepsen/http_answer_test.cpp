@@ -3,22 +3,10 @@
 #include <string>
 
 #include "jepsen/protocol.h"
+#include "tests/jepsen/requests.h"
 
 namespace ticketd::jepsen {
 namespace {
-
-TicketRequest take(std::uint32_t count = 1) {
-  TicketRequest request;
-  request.sequence = "s";
-  request.count = count;
-  return request;
-}
-
-TicketRequest read() {
-  TicketRequest request = take();
-  request.function = Function::kRead;
-  return request;
-}
 
 /// Parses an answer with this status and body.
 Reply meaning(const TicketRequest& request, int status, const std::string& body) {

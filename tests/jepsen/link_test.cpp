@@ -7,12 +7,12 @@
 #include <cstring>
 #include <vector>
 
+#include "tests/jepsen/histories.h"
+
 namespace ticketd::jepsen {
 namespace {
 
 using std::chrono::milliseconds;
-
-constexpr std::int64_t kMillisecond = 1'000'000;
 
 LinkFaults with(auto change) {
   LinkFaults faults;

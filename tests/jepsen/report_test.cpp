@@ -15,7 +15,7 @@
 namespace ticketd::jepsen {
 namespace {
 
-constexpr std::int64_t kMillisecond = 1'000'000, kSecond = 1'000'000'000;
+constexpr std::int64_t kSecond = 1'000'000'000;
 
 std::uint64_t counted(const Throughput& data, Outcome outcome) {
   std::uint64_t sum = 0;

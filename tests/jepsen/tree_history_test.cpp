@@ -8,7 +8,7 @@
 namespace ticketd::jepsen::tree {
 namespace {
 
-std::string error_of(const std::string& lines) {
+std::string error_in_lines(const std::string& lines) {
   const auto read = parse_history(std::string(kTitle) + "\n" + lines, "file");
   return read.ok() ? "" : read.error().message;
 }
@@ -58,18 +58,18 @@ TEST_CASE("an answer in a tree history belongs to the oldest pending request of 
 TEST_CASE("a malformed history of tree clients is rejected with its line number") {
   CHECK(parse_history("{:process 1}\n", "file").error().message ==
         "file:1: not a history of tree clients");
-  CHECK(error_of("{:process 1, :type :ok, :f :get, :time 1}\n") ==
+  CHECK(error_in_lines("{:process 1, :type :ok, :f :get, :time 1}\n") ==
         "file:2: an answer without a request");
-  CHECK(error_of("{:process 1, :type :info, :f :left, :time 5}\n"
-                 "{:process 1, :type :info, :f :left, :time 4}\n")
+  CHECK(error_in_lines("{:process 1, :type :info, :f :left, :time 5}\n"
+                       "{:process 1, :type :info, :f :left, :time 4}\n")
             .starts_with("file:3: time"));
   for (const char* const line :
        {"{:process 1}", "{:process 1, :type :info, :f :fly, :time 1}", "{:process 1, :process 1}",
         "{:process 1, :type :ok, :f :left, :time 1}", "{:process 1, :colour 2}", "",
         "{:process 1, :type :info, :f :left, :time 1} more"}) {
-    CHECK_MESSAGE(error_of(std::string(line) + "\n").starts_with("file:2: "), line);
+    CHECK_MESSAGE(error_in_lines(std::string(line) + "\n").starts_with("file:2: "), line);
   }
-  CHECK(error_of("{:process 1, :type :info, :f :left, :time 5}").find("truncated") !=
+  CHECK(error_in_lines("{:process 1, :type :info, :f :left, :time 5}").find("truncated") !=
         std::string::npos);
 }
 

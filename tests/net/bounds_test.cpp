@@ -9,7 +9,6 @@ namespace ticketd::net {
 namespace {
 
 constexpr std::size_t kQueueMax = 1 << 20;
-const Welcome kWelcome{kCluster, member(2), 1, raft::Index(1)};
 
 TcpOptions small_queue() {
   TcpOptions options = TestNode::defaults();

@@ -7,7 +7,6 @@ namespace ticketd::net {
 namespace {
 
 constexpr raft::Micros kLong = 60'000'000;
-const Welcome kWelcome{kCluster, member(2), 1, raft::Index(1)};
 
 /// Collects the results of a call.
 struct CallResults {

@@ -10,12 +10,6 @@
 namespace ticketd::net {
 namespace {
 
-std::string encoded(const Frame& frame) {
-  std::string bytes;
-  encode(frame, bytes);
-  return bytes;
-}
-
 std::string payload_of(const Frame& frame) { return encoded(frame).substr(kHeaderBytes); }
 
 /// Returns a state in which a connection accepts frames of this type.

@@ -9,12 +9,6 @@
 namespace ticketd::net {
 namespace {
 
-std::string encoded(const Frame& frame) {
-  std::string bytes;
-  encode(frame, bytes);
-  return bytes;
-}
-
 std::string fault_after(Expected expected, std::string_view bytes) {
   FrameDecoder decoder(expected);
   decoder.feed(bytes);

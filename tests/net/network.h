@@ -136,4 +136,6 @@ class BareListener {
   std::uint16_t port_;
 };
 
+inline const Welcome kWelcome{kCluster, member(2), 1, raft::Index(1)};
+
 }  // namespace ticketd::net

@@ -37,12 +37,6 @@ std::string hex(std::string_view bytes) {
   return text;
 }
 
-std::string encoded(const Frame& frame) {
-  std::string bytes;
-  encode(frame, bytes);
-  return bytes;
-}
-
 /// Collects the field names of a handshake message.
 struct Names {
   static constexpr bool kReads = false;

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "net/codec.h"
 #include "net/message.h"
 
 namespace ticketd::net {
@@ -19,5 +20,11 @@ const Frame& sample(const std::string& name);
 
 /// Two voters, and a learner that will replace one of them.
 raft::Configuration sample_configuration();
+
+inline std::string encoded(const Frame& frame) {
+  std::string bytes;
+  encode(frame, bytes);
+  return bytes;
+}
 
 }  // namespace ticketd::net

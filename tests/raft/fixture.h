@@ -134,4 +134,6 @@ class Stage {
 /// Returns true if `action` fails a check, which aborts the process. Runs it in a child process.
 bool aborts(const std::function<void()>& action);
 
+inline const Options kDefaults;
+
 }  // namespace ticketd::raft::testing

@@ -8,13 +8,10 @@
 #include <vector>
 
 #include "raft/node.h"
+#include "tests/raft/generators.h"
 
 namespace ticketd::raft {
 namespace {
-
-std::uint64_t between(std::uint64_t low, std::uint64_t high) {
-  return *rc::gen::inRange<std::uint64_t>(low, high + 1);
-}
 
 /// A leader whose followers and disk are controlled by the test.
 class LoneLeader {

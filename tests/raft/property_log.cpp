@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "raft/log.h"
+#include "tests/raft/generators.h"
 
 namespace ticketd::raft {
 namespace {
@@ -49,10 +50,6 @@ Configuration some_configuration() {
   member.voter = true;
   member.addresses.peer = "peer";
   return Configuration({member});
-}
-
-std::uint64_t between(std::uint64_t low, std::uint64_t high) {
-  return *rc::gen::inRange<std::uint64_t>(low, high + 1);
 }
 
 Entries some_entries(Index after, Term term) {

@@ -7,8 +7,6 @@
 namespace ticketd::raft::testing {
 namespace {
 
-const Options kDefaults;
-
 TEST_CASE("each election timeout is a random value between the minimum and the maximum") {
   std::set<Micros> drawn;
   for (std::uint64_t seed = 0; seed < 30; ++seed) {

@@ -8,8 +8,6 @@
 namespace ticketd::raft::testing {
 namespace {
 
-const Options kDefaults;
-
 FollowerStatus status(Stage& stage, std::uint64_t follower) {
   for (const FollowerStatus& each : stage.node().followers(stage.now())) {
     if (each.id == member(follower)) {

@@ -26,7 +26,7 @@ SnapshotResponse holds(std::uint64_t next_offset) {
 
 const SnapshotResponse kInstalled{Term(3), kSnapshotId, kFile, 0, true};
 
-Start follower(Entries log = {}, std::uint64_t commit = 0) {
+Start receiver(Entries log = {}, std::uint64_t commit = 0) {
   Start start = at_term(3);
   start.log = std::move(log);
   start.hard_state.commit_index = Index(commit);
@@ -51,7 +51,7 @@ void receive_whole(Stage& stage) {
 }
 
 TEST_CASE("a follower writes snapshot chunks one by one, then replaces its state and log") {
-  Stage stage(follower(entries(1, {1, 1, 1}), 1));
+  Stage stage(receiver(entries(1, {1, 1, 1}), 1));
   stage.receive(2, piece(0, 60));
   REQUIRE(stage.staged.size() == 1);
   CHECK(stage.sent.empty());  // no response before the chunk is written
@@ -82,7 +82,7 @@ TEST_CASE("a follower writes snapshot chunks one by one, then replaces its state
 }
 
 TEST_CASE("if a snapshot chunk has the wrong offset, the follower replies with the expected one") {
-  Stage stage(follower());
+  Stage stage(receiver());
   stage.receive(2, piece(60, 40));  // as if this node had restarted in the middle of the transfer
   CHECK(stage.take_one<SnapshotResponse>(2) == wants(0));
   stage.receive(2, piece(0, 60));
@@ -94,7 +94,7 @@ TEST_CASE("if a snapshot chunk has the wrong offset, the follower replies with t
 }
 
 TEST_CASE("snapshot chunks that arrive while another one is being written are queued") {
-  Stage stage(follower());
+  Stage stage(receiver());
   for (const std::uint64_t offset : {0U, 20U, 40U}) {
     stage.receive(2, piece(offset, 20));
   }
@@ -108,7 +108,7 @@ TEST_CASE("snapshot chunks that arrive while another one is being written are qu
 }
 
 TEST_CASE("snapshot chunks after a gap are dropped, and the missing chunk is requested") {
-  Stage stage(follower());
+  Stage stage(receiver());
   stage.receive(2, piece(0, 20));
   stage.receive(2, piece(40, 20));
   CHECK(stage.take_one<SnapshotResponse>(2) == wants(20));
@@ -118,7 +118,7 @@ TEST_CASE("snapshot chunks after a gap are dropped, and the missing chunk is req
 }
 
 TEST_CASE("if the leader resends with different chunk sizes, the follower says where to continue") {
-  Stage stage(follower());
+  Stage stage(receiver());
   for (const std::uint64_t offset : {0U, 20U}) {
     stage.receive(2, piece(offset, 20));
   }
@@ -128,7 +128,7 @@ TEST_CASE("if the leader resends with different chunk sizes, the follower says w
 }
 
 TEST_CASE("queued snapshot chunks are dropped if the chunk before them could not be written") {
-  Stage stage(follower());
+  Stage stage(receiver());
   stage.receive(2, piece(0, 20));
   stage.receive(2, piece(20, 20));
   stage.node().staged(stage.now(), kSnapshotId, kFile, 0);
@@ -140,7 +140,7 @@ TEST_CASE("queued snapshot chunks are dropped if the chunk before them could not
 }
 
 TEST_CASE("snapshot chunks beyond the window that the follower offered are not queued") {
-  Start start = follower();
+  Start start = receiver();
   start.options.snapshot_window_bytes = 40;
   Stage stage(start);
   for (const std::uint64_t offset : {0U, 20U, 40U}) {
@@ -150,7 +150,7 @@ TEST_CASE("snapshot chunks beyond the window that the follower offered are not q
 }
 
 TEST_CASE("a chunk that arrives again while it is being written is not written twice") {
-  Stage stage(follower());
+  Stage stage(receiver());
   stage.receive(2, piece(0, 60));
   stage.receive(2, piece(0, 60));
   staged(stage);
@@ -159,7 +159,7 @@ TEST_CASE("a chunk that arrives again while it is being written is not written t
 }
 
 TEST_CASE("chunks of different snapshot files are never mixed, even for the same log position") {
-  Stage stage(follower());
+  Stage stage(receiver());
   stage.receive(2, piece(0, 60));
   // A new leader sends its own file while the first one is still being written.
   stage.receive(3, piece(60, 40, 4, kFile + 1));
@@ -175,7 +175,7 @@ TEST_CASE("chunks of different snapshot files are never mixed, even for the same
 }
 
 TEST_CASE("a late chunk of an abandoned snapshot does not interrupt the newer one") {
-  Stage stage(follower());
+  Stage stage(receiver());
   stage.receive(2, piece(0, 60));
   staged(stage);
   stage.take<SnapshotResponse>();
@@ -187,7 +187,7 @@ TEST_CASE("a late chunk of an abandoned snapshot does not interrupt the newer on
 }
 
 TEST_CASE("a follower does not install a snapshot whose last entry is already in its log") {
-  Start start = follower(entries(1, {1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 2, 3}), 2);
+  Start start = receiver(entries(1, {1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 2, 3}), 2);
   Stage stage(start);
   stage.receive(2, piece(0, 60));
   CHECK(stage.take_one<SnapshotResponse>(2) == kInstalled);
@@ -199,7 +199,7 @@ TEST_CASE("a follower does not install a snapshot whose last entry is already in
 
 TEST_CASE(
     "a follower that already has a snapshot's entries acknowledges it once they are durable") {
-  Stage stage(follower());
+  Stage stage(receiver());
   stage.stop_disk();
   stage.receive(2, append(3, 0, 0, entries(1, {1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 2})));
   stage.receive(2, piece(0, 60));
@@ -209,7 +209,7 @@ TEST_CASE(
 }
 
 TEST_CASE("a snapshot older than the commit index is not installed") {
-  Start start = follower();
+  Start start = receiver();
   start.compacted = {Index(20), Term(2)};
   Stage stage(start);
   stage.receive(2, piece(0, 60));
@@ -219,7 +219,7 @@ TEST_CASE("a snapshot older than the commit index is not installed") {
 }
 
 TEST_CASE("a partly received snapshot is dropped once the log has caught up with it") {
-  Stage stage(follower());
+  Stage stage(receiver());
   stage.receive(2, piece(0, 60));
   staged(stage);
   stage.receive(2, append(3, 0, 0, entries(1, {1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 2}), 11));
@@ -231,7 +231,7 @@ TEST_CASE("a partly received snapshot is dropped once the log has caught up with
 /// Returns a follower that has received a whole snapshot while it is still saving entry 1. The
 /// entries in `later` are waiting for the next save.
 Stage with_unsaved(Entries later, std::uint64_t commit) {
-  Stage stage(follower());
+  Stage stage(receiver());
   stage.stop_disk();
   stage.receive(2, append(3, 0, 0, entries(1, {1})));
   stage.receive(2, append(3, 1, 1, std::move(later), commit));
@@ -277,7 +277,7 @@ TEST_CASE("during a snapshot installation, the saved commit index stays within t
 }
 
 TEST_CASE("a node that is installing a snapshot votes, but does not campaign") {
-  Stage stage(follower());
+  Stage stage(receiver());
   receive_whole(stage);
   REQUIRE(stage.installs.size() == 1);
   stage.sent.clear();
@@ -295,7 +295,7 @@ TEST_CASE("a node that is installing a snapshot votes, but does not campaign") {
 }
 
 TEST_CASE("a candidate gives up its campaign to install a complete snapshot") {
-  Stage stage(follower());
+  Stage stage(receiver());
   stage.receive(2, piece(0, 100));
   while (stage.node().role() != Role::kPreCandidate) {
     stage.pass_to_deadline();
@@ -306,7 +306,7 @@ TEST_CASE("a candidate gives up its campaign to install a complete snapshot") {
 }
 
 TEST_CASE("a follower answers the leader's progress query while it is installing a snapshot") {
-  Stage stage(follower());
+  Stage stage(receiver());
   receive_whole(stage);
   stage.sent.clear();
   stage.receive(2, piece(100, 0));
@@ -315,7 +315,7 @@ TEST_CASE("a follower answers the leader's progress query while it is installing
 }
 
 TEST_CASE("a snapshot that cannot be installed is requested again") {
-  Stage stage(follower(entries(1, {1}), 1));
+  Stage stage(receiver(entries(1, {1}), 1));
   receive_whole(stage);
   stage.sent.clear();
   stage.node().install_failed(stage.now(), kSnapshotId);
@@ -327,7 +327,7 @@ TEST_CASE("a snapshot that cannot be installed is requested again") {
 }
 
 TEST_CASE("malformed chunks are dropped") {
-  Stage stage(follower());
+  Stage stage(receiver());
   for (const SnapshotRequest& request :
        {piece(0, 101), piece(90, 11), piece(101, 0), piece(0, 0), piece(~std::uint64_t{0}, 2),
         piece(0, 10, 3, kFile, {Index(0), Term(0)})}) {
@@ -341,7 +341,7 @@ TEST_CASE("malformed chunks are dropped") {
 TEST_CASE("the configuration in a snapshot replaces an uncommitted one") {
   Entries log = entries(1, {1});
   log.push_back(configuration_entry(2, 1, voters({1, 2, 3, 4, 5})));
-  Stage stage(follower(log, 1));
+  Stage stage(receiver(log, 1));
   receive_whole(stage);
   stage.node().installed(stage.now(), kSnapshotId, {Index(0), voters({1, 2, 3})});
   stage.carry_out();

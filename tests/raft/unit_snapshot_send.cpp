@@ -7,14 +7,14 @@
 namespace ticketd::raft::testing {
 namespace {
 
-constexpr std::uint64_t kFile = 5;
-const SnapshotId kSnapshotId{Index(10), Term(1)};
+constexpr std::uint64_t kSentFile = 5;
+const SnapshotId kSentId{Index(10), Term(1)};
 
 /// Returns a leader of term 2 whose log starts after index 10. Follower 3 has no entries.
 Stage with_empty_follower(const Options& options = {}) {
   Start start = at_term(1);
   start.options = options;
-  start.compacted = kSnapshotId;
+  start.compacted = kSentId;
   start.log = entries(11, {1});
   Stage stage(start);
   stage.lead({2});
@@ -24,7 +24,7 @@ Stage with_empty_follower(const Options& options = {}) {
 }
 
 SnapshotChunk chunk(std::uint64_t offset, std::size_t size, std::uint64_t total = 100) {
-  return {kSnapshotId, kFile, total, offset, Payload(std::string(size, 'x'))};
+  return {kSentId, kSentFile, total, offset, Payload(std::string(size, 'x'))};
 }
 
 void fetched(Stage& stage, std::optional<SnapshotChunk> read) {
@@ -35,12 +35,12 @@ void fetched(Stage& stage, std::optional<SnapshotChunk> read) {
 }
 
 /// A response that requests only the chunk at `next_offset`, without a window.
-SnapshotResponse wants(std::uint64_t next_offset) {
-  return {Term(2), kSnapshotId, kFile, next_offset, false};
+SnapshotResponse asks_for(std::uint64_t next_offset) {
+  return {Term(2), kSentId, kSentFile, next_offset, false};
 }
 
-SnapshotResponse holds(std::uint64_t next_offset, std::uint64_t window_bytes = 100) {
-  return {Term(2), kSnapshotId, kFile, next_offset, false, window_bytes};
+SnapshotResponse buffers(std::uint64_t next_offset, std::uint64_t window_bytes = 100) {
+  return {Term(2), kSentId, kSentFile, next_offset, false, window_bytes};
 }
 
 /// Delivers chunks of 10 bytes until the node requests no more.
@@ -67,7 +67,7 @@ Stage with_full_window() {
     return options;
   }());
   read_all(stage);
-  stage.receive(3, holds(10, 20));
+  stage.receive(3, buffers(10, 20));
   read_all(stage);
   return stage;
 }
@@ -83,17 +83,17 @@ TEST_CASE("a follower whose next entry has been compacted gets a snapshot, chunk
   CHECK(stage.take_one<SnapshotRequest>(3) == SnapshotRequest{Term(2), chunk(0, 60)});
   CHECK(stage.fetch_chunks.empty());  // only one chunk may be in flight
 
-  stage.receive(3, wants(60));
+  stage.receive(3, asks_for(60));
   REQUIRE(stage.fetch_chunks.size() == 1);
-  CHECK(stage.fetch_chunks[0].snapshot_id == kSnapshotId);
-  CHECK(stage.fetch_chunks[0].file_id == kFile);
+  CHECK(stage.fetch_chunks[0].snapshot_id == kSentId);
+  CHECK(stage.fetch_chunks[0].file_id == kSentFile);
   CHECK(stage.fetch_chunks[0].offset == 60);
   fetched(stage, chunk(60, 40));
   CHECK(stage.take_one<SnapshotRequest>(3).chunk.last());
-  stage.receive(3, wants(100));
+  stage.receive(3, asks_for(100));
   CHECK(stage.fetch_chunks.empty());
 
-  stage.receive(3, SnapshotResponse{Term(2), kSnapshotId, kFile, 0, true});
+  stage.receive(3, SnapshotResponse{Term(2), kSentId, kSentFile, 0, true});
   CHECK(stage.node().followers(stage.now())[1].match_index == Index(10));
   const AppendRequest next = stage.take_one<AppendRequest>(3);
   CHECK(next.prev_log_index == Index(10));
@@ -104,10 +104,10 @@ TEST_CASE("a follower whose next entry has been compacted gets a snapshot, chunk
 TEST_CASE("the leader sends as many chunks as fit into the follower's window") {
   Stage stage = with_full_window();
   CHECK(sent_offsets(stage) == std::vector<std::uint64_t>{0, 10, 20});
-  stage.receive(3, holds(20, 20));
+  stage.receive(3, buffers(20, 20));
   read_all(stage);
   CHECK(sent_offsets(stage) == std::vector<std::uint64_t>{30});
-  stage.receive(3, holds(10, 20));  // a delayed, outdated response
+  stage.receive(3, buffers(10, 20));  // a delayed, outdated response
   CHECK(stage.fetch_chunks.empty());
 }
 
@@ -117,7 +117,7 @@ TEST_CASE("the leader limits snapshot bytes in flight, even if the follower's wi
   options.snapshot_window_bytes = 30;
   Stage stage = with_empty_follower(options);
   read_all(stage);
-  stage.receive(3, holds(10));
+  stage.receive(3, buffers(10));
   read_all(stage);
   CHECK(sent_offsets(stage) == std::vector<std::uint64_t>{0, 10, 20, 30});
 }
@@ -130,7 +130,7 @@ TEST_CASE("snapshot chunks grow while the follower acknowledges them quickly") {
     const std::size_t bytes = stage.fetch_chunks.back().max_bytes;
     fetched(stage, chunk(held, bytes, kTotal));
     held += bytes;
-    stage.receive(3, holds(held, 4 << 20));
+    stage.receive(3, buffers(held, 4 << 20));
   }
   CHECK(stage.fetch_chunks.back().max_bytes == stage.node().options().max_snapshot_chunk_bytes);
 }
@@ -138,11 +138,11 @@ TEST_CASE("snapshot chunks grow while the follower acknowledges them quickly") {
 TEST_CASE("the leader resends a lost chunk once, even if the follower requests it repeatedly") {
   Stage stage = with_full_window();
   sent_offsets(stage);
-  stage.receive(3, wants(10));  // the chunk at 10 was lost, and the one at 20 arrived
-  stage.receive(3, wants(10));  // each later chunk triggers the same request again
+  stage.receive(3, asks_for(10));  // the chunk at 10 was lost, and the one at 20 arrived
+  stage.receive(3, asks_for(10));  // each later chunk triggers the same request again
   read_all(stage);
   CHECK(sent_offsets(stage) == std::vector<std::uint64_t>{10});
-  stage.receive(3, holds(20, 20));
+  stage.receive(3, buffers(20, 20));
   read_all(stage);
   CHECK(sent_offsets(stage) == std::vector<std::uint64_t>{20, 30});
 }
@@ -150,9 +150,9 @@ TEST_CASE("the leader resends a lost chunk once, even if the follower requests i
 TEST_CASE("a chunk being read from disk is discarded if the follower asks for an earlier chunk") {
   Stage stage = with_full_window();
   sent_offsets(stage);
-  stage.receive(3, holds(20, 20));
+  stage.receive(3, buffers(20, 20));
   REQUIRE(stage.fetch_chunks.size() == 1);  // reads the chunk at 30
-  stage.receive(3, wants(0));
+  stage.receive(3, asks_for(0));
   CHECK(stage.fetch_chunks.size() == 1);  // only one disk read runs at a time
   read_all(stage);
   CHECK(sent_offsets(stage) == std::vector<std::uint64_t>{0});
@@ -170,25 +170,25 @@ TEST_CASE("a follower that is receiving a snapshot gets no entries or probes") {
 TEST_CASE("the leader restarts a snapshot transfer if the follower asks for offset 0") {
   Stage stage = with_empty_follower();
   fetched(stage, chunk(0, 60));
-  stage.receive(3, wants(60));
+  stage.receive(3, asks_for(60));
   fetched(stage, chunk(60, 20));
-  stage.receive(3, wants(0));  // the follower was restarted
+  stage.receive(3, asks_for(0));  // the follower was restarted
   REQUIRE(stage.fetch_chunks.size() == 1);
   CHECK(stage.fetch_chunks[0].offset == 0);
-  CHECK(stage.fetch_chunks[0].snapshot_id == kSnapshotId);
+  CHECK(stage.fetch_chunks[0].snapshot_id == kSentId);
 }
 
 TEST_CASE("the leader ignores repeated and unrelated snapshot responses") {
   Stage stage = with_empty_follower();
   fetched(stage, chunk(0, 60));
-  stage.receive(3, wants(60));
-  stage.receive(3, wants(60));
+  stage.receive(3, asks_for(60));
+  stage.receive(3, asks_for(60));
   CHECK(stage.fetch_chunks.size() == 1);
   fetched(stage, chunk(60, 20));
-  stage.receive(3, wants(60));   // a duplicate response to the previous chunk
-  stage.receive(3, wants(101));  // an offset beyond the end of the file
-  stage.receive(3, SnapshotResponse{Term(2), kSnapshotId, kFile + 1, 80, false});
-  stage.receive(3, SnapshotResponse{Term(2), {Index(9), Term(1)}, kFile, 80, false});
+  stage.receive(3, asks_for(60));   // a duplicate response to the previous chunk
+  stage.receive(3, asks_for(101));  // an offset beyond the end of the file
+  stage.receive(3, SnapshotResponse{Term(2), kSentId, kSentFile + 1, 80, false});
+  stage.receive(3, SnapshotResponse{Term(2), {Index(9), Term(1)}, kSentFile, 80, false});
   CHECK(stage.fetch_chunks.empty());
 }
 
@@ -215,7 +215,7 @@ TEST_CASE("after a lost connection, a chunk is sent again as soon as the followe
 TEST_CASE("the leader sends an empty chunk to ask whether a complete snapshot has been installed") {
   Stage stage = with_empty_follower();
   fetched(stage, chunk(0, 100));
-  stage.receive(3, wants(100));
+  stage.receive(3, asks_for(100));
   stage.take<SnapshotRequest>();
   stage.pass_heard_by(stage.node().options().snapshot_chunk_timeout, {2, 3});
   CHECK(stage.fetch_chunks.empty());
@@ -226,8 +226,8 @@ TEST_CASE("the leader sends an empty chunk to ask whether a complete snapshot ha
 TEST_CASE("a snapshot that the follower found corrupt is not sent again") {
   Stage stage = with_empty_follower();
   fetched(stage, chunk(0, 100));
-  stage.receive(3, wants(100));
-  stage.receive(3, wants(0));
+  stage.receive(3, asks_for(100));
+  stage.receive(3, asks_for(0));
   REQUIRE(stage.fetch_chunks.size() == 1);
   CHECK(!stage.fetch_chunks[0].snapshot_id);
 }
@@ -235,7 +235,7 @@ TEST_CASE("a snapshot that the follower found corrupt is not sent again") {
 TEST_CASE("if no snapshot can be read, the leader retries later, from the beginning") {
   Stage stage = with_empty_follower();
   fetched(stage, chunk(0, 60));
-  stage.receive(3, wants(60));
+  stage.receive(3, asks_for(60));
   fetched(stage, std::nullopt);  // the file is gone
   CHECK(stage.fetch_chunks.empty());
   stage.pass_heard_by(stage.node().options().election_timeout_max, {2, 3});
@@ -248,7 +248,7 @@ TEST_CASE("the leader sends a second snapshot if the log was compacted past the 
   Stage stage = with_empty_follower();
   fetched(stage, chunk(0, 100));
   stage.node().compacted(Index(12));
-  stage.receive(3, SnapshotResponse{Term(2), kSnapshotId, kFile, 0, true});
+  stage.receive(3, SnapshotResponse{Term(2), kSentId, kSentFile, 0, true});
   REQUIRE(stage.fetch_chunks.size() == 1);
   CHECK(!stage.fetch_chunks[0].snapshot_id);
 }

@@ -10,10 +10,6 @@
 namespace ticketd::redis {
 namespace {
 
-std::string bulk(const std::string& text) {
-  return "$" + std::to_string(text.size()) + "\r\n" + text + "\r\n";
-}
-
 std::string name(std::uint64_t node) { return node_name(0xabcdef0123456789, {node, 2 * node - 1}); }
 
 TEST_CASE("the slot of a key is computed from its hash tag, if it has one") {

@@ -10,10 +10,6 @@
 namespace ticketd::redis {
 namespace {
 
-std::string bulk(const std::string& text) {
-  return "$" + std::to_string(text.size()) + "\r\n" + text + "\r\n";
-}
-
 TEST_CASE_FIXTURE(ServerFixture, "PING and ECHO reply as in Redis") {
   CHECK(exchange("PING\r\nping hello\r\nEcho \"a b\"\r\nECHO \"\"\r\n") ==
         "+PONG\r\n$5\r\nhello\r\n$3\r\na b\r\n$0\r\n\r\n");

@@ -152,4 +152,8 @@ inline std::string tickets_to(std::size_t last) {
 
 inline const std::string kTicket = "*1\r\n$6\r\nTICKET\r\n";
 
+inline std::string bulk(const std::string& text) {
+  return "$" + std::to_string(text.size()) + "\r\n" + text + "\r\n";
+}
+
 }  // namespace ticketd::redis

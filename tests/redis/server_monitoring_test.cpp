@@ -9,10 +9,6 @@
 namespace ticketd::redis {
 namespace {
 
-std::string bulk(const std::string& text) {
-  return "$" + std::to_string(text.size()) + "\r\n" + text + "\r\n";
-}
-
 TEST_CASE_FIXTURE(
     ServerFixture,
     "ROLE lists the live replicas on the leader, and names the leader on a follower") {

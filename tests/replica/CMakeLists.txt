@@ -1,12 +1,14 @@
+ticketd_library(replica_fixture SOURCES cluster.cpp fakes.cpp LINKS replica spdlog::spdlog)
+
 ticketd_test(replica_recovery
   SOURCES recovery_test.cpp restoration_test.cpp
   LINKS replica store_fixture store
   LABELS replica)
 
 ticketd_test(replica
-  SOURCES backups_test.cpp cluster.cpp cluster_traffic_test.cpp entry_clock_test.cpp fakes.cpp forwarded_changes_test.cpp
+  SOURCES backups_test.cpp cluster_traffic_test.cpp entry_clock_test.cpp forwarded_changes_test.cpp
           forwarder_test.cpp founding_test.cpp member_book_test.cpp old_members_test.cpp replica_await_test.cpp replica_formats_test.cpp replica_founding_test.cpp
           replica_leader_calls_test.cpp replica_locks_test.cpp replica_members_test.cpp replica_operations_test.cpp replica_sequences_test.cpp
           replica_test.cpp replica_together_test.cpp round_trips_test.cpp space_advice_test.cpp
           ticket_calls_test.cpp
-  LINKS replica spdlog::spdlog)
+  LINKS replica_fixture)

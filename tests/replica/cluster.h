@@ -86,4 +86,6 @@ struct Three : Cluster {
 /// Returns true if the request was refused because there was no leader.
 bool is_unavailable(const ticket::Answer& answer);
 
+inline constexpr raft::Micros kSecond = 1'000'000;
+
 }  // namespace ticketd::replica::testing

@@ -9,7 +9,6 @@ namespace ticketd::replica::testing {
 namespace {
 
 constexpr std::uint64_t kOld = 0x1234'5678'9abc'def0;
-constexpr raft::Micros kSecond = 1'000'000;
 
 TEST_CASE("a recovered cluster must pause while the old cluster runs, but not vice versa") {
   const std::uint64_t next = successor_of(kOld);

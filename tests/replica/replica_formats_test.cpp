@@ -8,8 +8,6 @@ namespace {
 
 using Code = net::ErrorReply::Code;
 
-constexpr raft::Micros kSecond = 1'000'000;
-
 /// Three voters. Node 3 runs an earlier release.
 struct Mixed : Three {
   Mixed() { restart_with(3, raft::kOldestLogFormat); }

@@ -19,7 +19,7 @@ using services::Refusal;
 constexpr std::uint64_t kMinuteMs = 60'000;
 
 /// A request and its answer.
-struct Asked {
+struct LockCall {
   lock::Done done() {
     return [this](lock::Answer given) {
       REQUIRE_FALSE(answer);
@@ -46,8 +46,8 @@ struct Locking : Cluster {
   lock::Locks& service(std::uint64_t id) { return at(id).services->locks; }
   std::uint64_t follower() { return await_leader() == 1 ? 2 : 1; }
 
-  Asked& begin(std::uint64_t id, const lock::Request& request) {
-    Asked& asked = all.emplace_back();
+  LockCall& begin(std::uint64_t id, const lock::Request& request) {
+    LockCall& asked = all.emplace_back();
     if (const auto* take = std::get_if<Take>(&request)) {
       service(id).take(*take, asked.has_left(), asked.done());
     } else {
@@ -56,17 +56,17 @@ struct Locking : Cluster {
     return asked;
   }
   /// Requests the lock for `owner`, and returns once the leader has queued the request.
-  Asked& enqueue(std::uint64_t id, const std::string& owner, std::uint64_t wait_ms = kMinuteMs) {
-    Asked& asked = begin(id, Take{"a", owner, kMinuteMs, wait_ms});
+  LockCall& enqueue(std::uint64_t id, const std::string& owner, std::uint64_t wait_ms = kMinuteMs) {
+    LockCall& asked = begin(id, Take{"a", owner, kMinuteMs, wait_ms});
     world.run_for(20'000);
     REQUIRE_FALSE(asked.answer);
     return asked;
   }
-  const lock::Answer& answer(Asked& asked) {
+  const lock::Answer& answer(LockCall& asked) {
     REQUIRE(world.run_until([&] { return asked.answer.has_value(); }));
     return *asked.answer;
   }
-  Outcome outcome(Asked& asked) {
+  Outcome outcome(LockCall& asked) {
     REQUIRE(std::holds_alternative<Outcome>(answer(asked)));
     return std::get<Outcome>(*asked.answer);
   }
@@ -89,13 +89,13 @@ struct Locking : Cluster {
     return refused == nullptr ? "not refused" : refused->message;
   }
 
-  std::deque<Asked> all;
+  std::deque<LockCall> all;
 };
 
 TEST_CASE(
     "with an old log format, lock requests are refused with advice to run `ticketd upgrade`") {
   Three cluster;
-  Asked asked;
+  LockCall asked;
   cluster.at(cluster.follower()).services->locks.ask(lock::Show{"a"}, asked.done());
   CHECK(std::get<Refusal>(asked.answer.value()).message.find("ticketd upgrade") !=
         std::string::npos);
@@ -114,7 +114,7 @@ TEST_CASE("a lock expires on time without any further request") {
 TEST_CASE("a client waiting at a follower gets the lock as soon as it is released") {
   Locking cluster;
   const lock::View first = cluster.hold("ann");
-  Asked& waiting = cluster.enqueue(cluster.follower(), "bob");
+  LockCall& waiting = cluster.enqueue(cluster.follower(), "bob");
   const raft::Time sent = cluster.world.now();
   cluster.release(first);
   const Outcome got = cluster.outcome(waiting);
@@ -128,12 +128,12 @@ TEST_CASE("a lock keeps its holder and its queue of waiters when the leader dies
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t follower = cluster.follower();
   const lock::View first = cluster.hold("ann");
-  Asked& interrupted = cluster.enqueue(leader, "bob");
-  Asked& last = cluster.enqueue(follower, "cy");
+  LockCall& interrupted = cluster.enqueue(leader, "bob");
+  LockCall& last = cluster.enqueue(follower, "cy");
   cluster.crash(leader);
   CHECK(std::holds_alternative<services::Unknown>(interrupted.answer.value()));
   cluster.await_leader();
-  Asked& repeated = cluster.enqueue(follower, "bob");
+  LockCall& repeated = cluster.enqueue(follower, "bob");
   cluster.release(first);
   cluster.release(cluster.outcome(repeated).locks.at(0));
   CHECK(cluster.outcome(last).locks.at(0).owner == "cy");
@@ -153,8 +153,8 @@ TEST_CASE("a waiter that does not get the lock is refused at its deadline, and l
 TEST_CASE("a waiter that has disconnected does not block the next waiter") {
   Locking cluster;
   const lock::View first = cluster.hold("ann");
-  Asked& gone = cluster.enqueue(cluster.follower(), "bob");
-  Asked& next = cluster.enqueue(cluster.follower(), "cy");
+  LockCall& gone = cluster.enqueue(cluster.follower(), "bob");
+  LockCall& next = cluster.enqueue(cluster.follower(), "cy");
   gone.is_gone = true;
   SUBCASE("a waiter's disconnect is noticed before the lock is released") {
     cluster.world.run_for(1'100'000);
@@ -184,7 +184,7 @@ TEST_CASE("a waiter's outcome is unknown if it got and lost the lock while its n
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t follower = cluster.follower();
   const lock::View first = cluster.hold("ann");
-  Asked& waiting = cluster.enqueue(follower, "bob");
+  LockCall& waiting = cluster.enqueue(follower, "bob");
   cluster.network.cut(raft::NodeId(follower));
   cluster.release(first);
   cluster.release(cluster.show());
@@ -196,8 +196,8 @@ TEST_CASE("a waiter's outcome is unknown if it got and lost the lock while its n
 TEST_CASE("a watch on a lock fires when the holder changes, but not on a renewal") {
   Locking cluster;
   const lock::View first = cluster.hold("ann");
-  Asked changed;
-  Asked unchanged;
+  LockCall changed;
+  LockCall unchanged;
   lock::Locks& follower = cluster.service(cluster.follower());
   follower.watch("a", first.number, kMinuteMs, changed.has_left(), changed.done());
   follower.watch("a", first.number, 100, unchanged.has_left(), unchanged.done());
@@ -222,7 +222,7 @@ TEST_CASE("a member reloads all its locks, even if they need several reads") {
     cluster.restart(follower);
   }
   SUBCASE("a member reloads its locks after installing a snapshot") {
-    Asked& waiting = cluster.enqueue(follower, "bob");
+    LockCall& waiting = cluster.enqueue(follower, "bob");
     cluster.network.cut(raft::NodeId(follower));
     cluster.release(first);
     cluster.hold("ann", kMinuteMs, "b");

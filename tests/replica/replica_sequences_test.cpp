@@ -17,7 +17,7 @@ using ticket::NotDone;
 using ticket::QueryResult;
 
 /// A cluster whose leader receives the requests.
-struct Asked : Three {
+struct Sequences : Three {
   Done done(ticket::Request request) {
     const auto answer = change(await_leader(), std::move(request));
     REQUIRE(std::holds_alternative<Done>(answer));
@@ -42,7 +42,7 @@ ticket::Request take(std::string sequence, std::uint64_t count = 1, std::string 
 // --- Changes -------------------------------------------------------------------------------------
 
 TEST_CASE("a named sequence supports taking numbers, advancing and deleting") {
-  Asked cluster;
+  Sequences cluster;
   CHECK(cluster.done(take("orders")).first == 0);
   CHECK(cluster.done(take("orders", 5)).first == 1);
   CHECK(cluster.done({Kind::kAdvance, "orders", 99, ""}).first == 99);
@@ -61,7 +61,7 @@ TEST_CASE("a named sequence supports taking numbers, advancing and deleting") {
 }
 
 TEST_CASE("a retry gets the original answer from any leader, even after all nodes crashed") {
-  Asked cluster;
+  Sequences cluster;
   CHECK(cluster.done(take("a", 3, "key")).first == 0);
   cluster.done(take("a"));
   const std::uint64_t leader = cluster.await_leader();
@@ -82,7 +82,7 @@ TEST_CASE("a retry gets the original answer from any leader, even after all node
 }
 
 TEST_CASE("a retry gets the original answer from a node that caught up through a snapshot") {
-  Asked cluster;
+  Sequences cluster;
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t away = cluster.follower();
   cluster.crash(away);
@@ -139,7 +139,7 @@ TEST_CASE("a node stops at a command that it does not know, without applying it"
 // --- Reads ---------------------------------------------------------------------------------------
 
 TEST_CASE("concurrent reads share one heartbeat round instead of appending to the log") {
-  Asked cluster;
+  Sequences cluster;
   cluster.done(take("a", 7));
   const std::uint64_t leader = cluster.await_leader();
   const raft::Index before = cluster.at(leader).replica->node().last_index();
@@ -159,7 +159,7 @@ TEST_CASE("concurrent reads share one heartbeat round instead of appending to th
 }
 
 TEST_CASE("sequences are listed in pages, in byte order") {
-  Asked cluster;
+  Sequences cluster;
   for (const char* name : {"b", "ab", "a", "\xff", "aa"}) cluster.done(take(name));
   cluster.done(take(""));
   const std::uint64_t leader = cluster.await_leader();
@@ -180,7 +180,7 @@ TEST_CASE("sequences are listed in pages, in byte order") {
 }
 
 TEST_CASE("a follower forwards reads to the leader, but answers stale reads itself") {
-  Asked cluster;
+  Sequences cluster;
   cluster.done(take("a", 7));
   cluster.settle();
   const std::uint64_t follower = cluster.follower();
@@ -199,7 +199,7 @@ TEST_CASE("a follower forwards reads to the leader, but answers stale reads itse
 }
 
 TEST_CASE("a leader that is cut off does not answer reads from its own state") {
-  Asked cluster;
+  Sequences cluster;
   cluster.done(take("a"));
   const std::uint64_t old_leader = cluster.await_leader();
   cluster.network.cut(raft::NodeId(old_leader));
@@ -214,7 +214,7 @@ TEST_CASE("a leader that is cut off does not answer reads from its own state") {
 }
 
 TEST_CASE("reads without a quorum are refused within the request timeout") {
-  Asked cluster;
+  Sequences cluster;
   const std::uint64_t leader = cluster.await_leader();
   for (const std::uint64_t id : {1u, 2u, 3u}) {
     if (id != leader) cluster.crash(id);
@@ -226,7 +226,7 @@ TEST_CASE("reads without a quorum are refused within the request timeout") {
 }
 
 TEST_CASE("close() answers all pending reads, whatever stage they have reached") {
-  Asked cluster;
+  Sequences cluster;
   const std::uint64_t leader = cluster.await_leader();
   for (auto& [id, node] : cluster.nodes) node.disk->clear_cache();
   int answers = 0;
@@ -244,7 +244,7 @@ TEST_CASE("close() answers all pending reads, whatever stage they have reached")
 // --- Uncached records ----------------------------------------------------------------------------
 
 TEST_CASE("every member reads uncached records before it applies the entry that needs them") {
-  Asked cluster;
+  Sequences cluster;
   cluster.done(take("a", 3, "key"));
   cluster.settle();
   for (auto& [id, node] : cluster.nodes) node.disk->clear_cache();
@@ -276,7 +276,7 @@ TEST_CASE("a leader prefetches records while the entry that needs them is being 
 }
 
 TEST_CASE("a long lookup reads its records in parts, so that it does not hold up log entries") {
-  Asked cluster;
+  Sequences cluster;
   cluster.done(take("name-7", 5));
   cluster.settle();
   const std::uint64_t leader = cluster.await_leader();
@@ -293,7 +293,7 @@ TEST_CASE("a long lookup reads its records in parts, so that it does not hold up
 }
 
 TEST_CASE("many small concurrent queries are answered quickly, because they share disk reads") {
-  Asked cluster;
+  Sequences cluster;
   const std::uint64_t leader = cluster.await_leader();
   FakeDisk& disk = *cluster.at(leader).disk;
   disk.clear_cache();
@@ -314,7 +314,7 @@ TEST_CASE("many small concurrent queries are answered quickly, because they shar
 }
 
 TEST_CASE("if disk reads hang, the leader hands over leadership, and every request is answered") {
-  Asked cluster;
+  Sequences cluster;
   const std::uint64_t leader = cluster.await_leader();
   FakeDisk& disk = *cluster.at(leader).disk;
   disk.clear_cache();
@@ -442,7 +442,7 @@ TEST_CASE("requests that a callback makes during close() are also answered") {
 }
 
 TEST_CASE("a lookup first reads uncached records from disk") {
-  Asked cluster;
+  Sequences cluster;
   cluster.done(take("a", 7));
   cluster.settle();
   for (auto& [id, node] : cluster.nodes) node.disk->clear_cache();

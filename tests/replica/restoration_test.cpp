@@ -22,7 +22,7 @@ namespace {
 using store::testing::TestReplica;
 using ticket::Kind;
 
-constexpr std::uint64_t kMax = std::numeric_limits<std::uint64_t>::max();
+constexpr std::uint64_t kLargest = std::numeric_limits<std::uint64_t>::max();
 
 store::DiskOptions roomy_options(const std::string& path) {
   store::DiskOptions options = store::testing::small_options(path);
@@ -205,7 +205,7 @@ TEST_CASE(
   CHECK(forward_after(0, 0) == 1'000);
   // Two hours, plus a minute for clock skew, plus a minute for rounding up.
   CHECK(forward_after(7'200, 60) == 2 * 60 * 122 + 1'000);
-  CHECK(forward_after(kMax, 1'000) == kMax);
+  CHECK(forward_after(kLargest, 1'000) == kLargest);
 }
 
 }  // namespace ticketd::replica::testing

@@ -27,7 +27,7 @@ class Scripted final : public Command {
   const std::function<void(StateStore&)> change_;
 };
 
-struct Fixture {
+struct StoreFixture {
   void apply(std::uint64_t time_us, std::function<void(StateStore&)> change) {
     Scripted command(time_us, std::move(change));
     state_store.apply(state_store.position().index + 1, raft::Term(1), &command);
@@ -39,7 +39,8 @@ struct Fixture {
   StateStore state_store{records, {}};
 };
 
-TEST_CASE_FIXTURE(Fixture, "the digest is updated when records are added, replaced or removed") {
+TEST_CASE_FIXTURE(StoreFixture,
+                  "the digest is updated when records are added, replaced or removed") {
   put("a", "1");
   put("b", "2");
   CHECK(state_store.position().digest == records.digest());
@@ -51,16 +52,16 @@ TEST_CASE_FIXTURE(Fixture, "the digest is updated when records are added, replac
   CHECK(state_store.position().digest == records.digest());
 }
 
-TEST_CASE_FIXTURE(Fixture, "the digest does not depend on the order of changes") {
+TEST_CASE_FIXTURE(StoreFixture, "the digest does not depend on the order of changes") {
   put("a", "1");
   put("b", "2");
-  Fixture other;
+  StoreFixture other;
   other.put("b", "2");
   other.put("a", "1");
   CHECK(state_store.position() == other.state_store.position());
 }
 
-TEST_CASE_FIXTURE(Fixture,
+TEST_CASE_FIXTURE(StoreFixture,
                   "a command never sees an earlier replicated time than the previous command") {
   std::vector<std::uint64_t> seen;
   for (const std::uint64_t time_us : {500U, 400U, 600U}) {
@@ -69,7 +70,7 @@ TEST_CASE_FIXTURE(Fixture,
   CHECK(seen == std::vector<std::uint64_t>{500, 500, 600});
 }
 
-TEST_CASE_FIXTURE(Fixture, "an entry without a command changes only index and term") {
+TEST_CASE_FIXTURE(StoreFixture, "an entry without a command changes only index and term") {
   put("a", "1");
   Position expected = state_store.position();
   expected.index = raft::Index(2);

@@ -34,10 +34,10 @@ raft::VoteRequest request(std::uint64_t term, bool pre_vote) {
 
 /// Node 1 is in term 4 and gets a heartbeat from node 3 at time 0. Node 2 asks node 1
 /// for its vote in term 5.
-struct Fixture {
+struct ElectionFixture {
   ElectionChecks election_checks{kLeaderTimeout};
 
-  Fixture() {
+  ElectionFixture() {
     election_checks.received(kVoter,
                              {member(3), member(1), raft::HeartbeatRequest{Term(4), Index(1), 1}},
                              Term(4), Time(0));
@@ -57,7 +57,7 @@ struct Fixture {
 
 TEST_CASE("a node must not vote while it has a live leader") {
   for (const bool pre_vote : {false, true}) {
-    Fixture fixture;
+    ElectionFixture fixture;
     CHECK_THROWS_AS(fixture.grant(pre_vote), Violation);  // node 2 has not asked
     fixture.ask(Time(kLeaderTimeout - 1), pre_vote);
     CHECK_THROWS_AS(fixture.grant(pre_vote), Violation);
@@ -67,7 +67,7 @@ TEST_CASE("a node must not vote while it has a live leader") {
 }
 
 TEST_CASE("a leader whose connection is lost no longer counts as alive") {
-  Fixture fixture;
+  ElectionFixture fixture;
   fixture.election_checks.disconnected(kVoter, member(2));
   fixture.ask(Time(1));
   CHECK_THROWS_AS(fixture.grant(), Violation);
@@ -77,7 +77,7 @@ TEST_CASE("a leader whose connection is lost no longer counts as alive") {
 }
 
 TEST_CASE("a node must not campaign without pre-votes from a majority") {
-  Fixture fixture;
+  ElectionFixture fixture;
   CHECK_THROWS_AS(fixture.campaign(), Violation);
   fixture.ask(Time(kLeaderTimeout));
   fixture.grant();

@@ -9,9 +9,9 @@ namespace ticketd::sim {
 namespace {
 
 /// Three members whose logs have one entry.
-class Fixture {
+class Watched {
  public:
-  Fixture() {
+  Watched() {
     std::vector<raft::Member> members;
     for (std::uint64_t node = 1; node <= 3; ++node) {
       raft::Member member;
@@ -75,7 +75,7 @@ class Fixture {
   Oracle oracle{raft::Options(), [this](std::uint32_t) { return elapsed; }};
 };
 
-TEST_CASE_FIXTURE(Fixture, "a member must not vote twice in the same term, or forget its vote") {
+TEST_CASE_FIXTURE(Watched, "a member must not vote twice in the same term, or forget its vote") {
   save(0, vote(2, 1));
   CHECK_NOTHROW(oracle.saving(0, vote(2, 1)));
   CHECK_THROWS_AS(oracle.saving(0, vote(2, 2)), Violation);
@@ -86,13 +86,13 @@ TEST_CASE_FIXTURE(Fixture, "a member must not vote twice in the same term, or fo
   CHECK_THROWS_AS(oracle.saving(0, forgets), Violation);
 }
 
-TEST_CASE_FIXTURE(Fixture, "a node must not save a commit index that no leader has reached") {
+TEST_CASE_FIXTURE(Watched, "a node must not save a commit index that no leader has reached") {
   raft::Save save_ahead = vote(2, 0);
   save_ahead.hard_state->commit_index = raft::Index(2);
   CHECK_THROWS_AS(oracle.saving(0, save_ahead), Violation);
 }
 
-TEST_CASE_FIXTURE(Fixture, "index and term identify an entry and the whole log before it") {
+TEST_CASE_FIXTURE(Watched, "index and term identify an entry and the whole log before it") {
   const std::uint64_t chain = durable_states[0].log.back().chain;
   oracle.saving_entry(0, chain, entry(2, 2, "a"));
   CHECK_NOTHROW(oracle.saving_entry(1, chain, entry(2, 2, "a")));
@@ -104,13 +104,13 @@ TEST_CASE_FIXTURE(Fixture, "index and term identify an entry and the whole log b
   CHECK_THROWS_AS(oracle.saving_entry(2, chain, entry(2, 2, "c")), Violation);
 }
 
-TEST_CASE_FIXTURE(Fixture, "committed entries must not be truncated") {
+TEST_CASE_FIXTURE(Watched, "committed entries must not be truncated") {
   raft::Save cut = vote(2, 0);
   cut.entries.push_back(entry(1, 2));
   CHECK_THROWS_AS(oracle.saving(0, cut), Violation);
 }
 
-TEST_CASE_FIXTURE(Fixture, "a node uses the newest configuration on its disk") {
+TEST_CASE_FIXTURE(Watched, "a node uses the newest configuration on its disk") {
   const raft::Configuration first = oracle.reference.configuration(raft::Index(1)).configuration;
   const raft::Entry second{raft::Index(2), raft::Term(1), raft::EntryType::kConfiguration,
                            raft::Payload(first.without(member(2)).encode())};
@@ -128,7 +128,7 @@ TEST_CASE_FIXTURE(Fixture, "a node uses the newest configuration on its disk") {
   }
 }
 
-TEST_CASE_FIXTURE(Fixture, "a vote or an acknowledgment must not be sent before it is durable") {
+TEST_CASE_FIXTURE(Watched, "a vote or an acknowledgment must not be sent before it is durable") {
   const auto sent = [&](const raft::Message& message) {
     oracle.sent(0, {member(0), member(1), message});
   };
@@ -178,7 +178,7 @@ TEST_CASE_FIXTURE(Fixture, "a vote or an acknowledgment must not be sent before 
   }
 }
 
-TEST_CASE_FIXTURE(Fixture, "only a message with a single entry may exceed the size limit") {
+TEST_CASE_FIXTURE(Watched, "only a message with a single entry may exceed the size limit") {
   raft::AppendRequest append{raft::Term(1), raft::Index(1), raft::Term(1), raft::Index(1), {}};
   const std::string bytes(raft::Options().max_append_bytes + 1, 'x');
   append.entries.push_back(entry(2, 1, bytes.c_str()));
@@ -187,7 +187,7 @@ TEST_CASE_FIXTURE(Fixture, "only a message with a single entry may exceed the si
   CHECK_THROWS_AS(oracle.sent(0, {member(0), member(1), append}), Violation);
 }
 
-TEST_CASE_FIXTURE(Fixture, "a state that differs from the reference log is detected") {
+TEST_CASE_FIXTURE(Watched, "a state that differs from the reference log is detected") {
   CHECK_NOTHROW(
       oracle.check_state_digest(0, raft::Index(1), oracle.reference.digest(raft::Index(1))));
   CHECK_THROWS_AS(oracle.check_state_digest(0, raft::Index(1), 17), Violation);
@@ -196,7 +196,7 @@ TEST_CASE_FIXTURE(Fixture, "a state that differs from the reference log is detec
   CHECK_THROWS_AS(oracle.scan(), Violation);
 }
 
-TEST_CASE_FIXTURE(Fixture, "a node must not campaign while a snapshot replaces its log") {
+TEST_CASE_FIXTURE(Watched, "a node must not campaign while a snapshot replaces its log") {
   raft::Options options;
   options.self = member(0);
   raft::Node node(options, restored(0), raft::Time());
@@ -211,7 +211,7 @@ TEST_CASE_FIXTURE(Fixture, "a node must not campaign while a snapshot replaces i
 }
 
 TEST_CASE_FIXTURE(
-    Fixture,
+    Watched,
     "an installed snapshot must contain committed state that is newer than the node's state") {
   SnapshotContent content;
   content.state.position.index = raft::Index(1);

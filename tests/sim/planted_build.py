@@ -29,12 +29,14 @@ def run(command, **options):
 class Builder:
     """Builds a program without bugs in a directory, and then variants of it."""
 
-    def __init__(self, build: Path, target: str, *helpers: str):
-        """`helpers` are further targets that the program's tests need."""
+    def __init__(self, build: Path, target: str, *helpers: str, unity: bool):
+        """`helpers` are further targets that the program's tests need. A unity build is faster at
+        first, but each bug then recompiles a whole library."""
         self.build = build
         self.changed = build / "planted"
         os.environ.update(CCACHE_BASEDIR=str(ROOT), CCACHE_NOHASHDIR="1")
-        run(["cmake", "--preset", "release", "-B", build, "-DTICKETD_PLANTED_BUG="], cwd=ROOT)
+        run(["cmake", "--preset", "release", "-B", build, "-DTICKETD_PLANTED_BUG=",
+             f"-DTICKETD_UNITY_BUILD={'ON' if unity else 'OFF'}"], cwd=ROOT)
         run(["cmake", "--build", build, "--target", target, *helpers])
         links = run(["ninja", "-C", build, "-t", "commands", target]).splitlines()[-1]
         self.link = shlex.split(links.split("&&")[1])
@@ -51,7 +53,7 @@ class Builder:
         self.readers = self.sources_by_header()
 
     def sources_by_header(self):
-        """Maps each header to the source files that include it."""
+        """Maps each header, and each part of a unity file, to the sources that include it."""
         readers = defaultdict(set)
         for block in run(["ninja", "-C", self.build, "-t", "deps"]).split("\n\n"):
             files = [os.path.relpath(self.build / line.strip(), ROOT)
@@ -64,7 +66,11 @@ class Builder:
     def compile_changed(self, source):
         """Compiles the source with the bug, and returns the object file."""
         changed = self.changed / source
-        compiled = self.changed / (source + ".o")
+        if source.endswith(".cxx"):  # a unity file: relative includes find the changed copies first
+            changed = self.changed / f"{Path(source).parts[-3]}.cxx"
+            includes = (ROOT / source).read_text(encoding="utf-8")
+            changed.write_text(includes.replace(f"{ROOT}/", ""), encoding="utf-8")
+        compiled = changed.with_suffix(".o")
         compiled.parent.mkdir(parents=True, exist_ok=True)
         words = list(self.compile[source])
         words[words.index("-o") + 1] = str(compiled)

@@ -1,5 +1,4 @@
-add_library(store_fixture OBJECT fixture.cpp memory_file.cpp)
-target_link_libraries(store_fixture PRIVATE ticketd_options PUBLIC store ticket)
+ticketd_library(store_fixture SOURCES fixture.cpp memory_file.cpp LINKS store ticket)
 
 ticketd_test(store
   SOURCES access_test.cpp backup_format_test.cpp damage_test.cpp directory_test.cpp disk_test.cpp install_test.cpp journal_test.cpp

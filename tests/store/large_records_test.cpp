@@ -187,24 +187,24 @@ TEST_CASE("records of maximum size survive restarts and snapshots") {
 }
 
 /// Lives in shared memory, so that the parent can read it after the child has died.
-struct Progress {
+struct SharedCounts {
   std::atomic<std::uint64_t> acknowledged{0};
   std::atomic<long> steps_left{0};
 };
 
-Progress* progress = nullptr;
+SharedCounts* shared = nullptr;
 
 [[noreturn]] void save_and_exit(const DiskOptions& options, const raft::Entries& log) {
-  constexpr int kDied = 9;
+  constexpr int kExited = 9;
   set_durable_step_hook([](const char*) {
-    if (--progress->steps_left == 0) {
-      ::_exit(kDied);
+    if (--shared->steps_left == 0) {
+      ::_exit(kExited);
     }
   });
   Replica replica(options);
   for (const raft::Entry& entry : log) {
     replica->save(save_of({entry}));
-    ++progress->acknowledged;
+    ++shared->acknowledged;
     replica.apply(entry);
   }
   replica->close();
@@ -217,16 +217,16 @@ TEST_CASE("a crash at any step of saving entries and records of 1 MiB loses no d
     const std::string value(services::kMaxValueBytes, static_cast<char>('a' + index));
     log.push_back(put_entry(index, key_of(index % 2), value));
   }
-  progress = new (::mmap(nullptr, sizeof(Progress), PROT_READ | PROT_WRITE,
-                         MAP_SHARED | MAP_ANONYMOUS, -1, 0)) Progress;
+  shared = new (::mmap(nullptr, sizeof(SharedCounts), PROT_READ | PROT_WRITE,
+                       MAP_SHARED | MAP_ANONYMOUS, -1, 0)) SharedCounts;
   for (const MakeOptions make_options : {with_small_journal, with_large_journal}) {
     bool died = true;
     for (long step = 1; died; ++step) {
       CAPTURE(step);
       TemporaryDirectory directory;
       const DiskOptions options = make_options(directory.path());
-      progress->acknowledged = 0;
-      progress->steps_left = step;
+      shared->acknowledged = 0;
+      shared->steps_left = step;
       const pid_t child = ::fork();
       if (child == 0) {
         save_and_exit(options, log);
@@ -236,13 +236,13 @@ TEST_CASE("a crash at any step of saving entries and records of 1 MiB loses no d
       REQUIRE(WIFEXITED(status));
       died = WEXITSTATUS(status) != 0;
       Replica replica(options);
-      const std::uint64_t acknowledged = progress->acknowledged;
+      const std::uint64_t acknowledged = shared->acknowledged;
       CHECK(replica.last().value >= acknowledged);
       CHECK(replica.last().value <= acknowledged + 1);
       CHECK(replica->records() == records_after(log, replica.last()));
     }
   }
-  ::munmap(progress, sizeof(Progress));
+  ::munmap(shared, sizeof(SharedCounts));
 }
 
 TEST_CASE("a checkpoint starts when the changed records take too much memory") {

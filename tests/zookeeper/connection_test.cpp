@@ -6,12 +6,12 @@ namespace ticketd::zookeeper {
 namespace {
 
 using testing::Client;
+using testing::kEphemeral;
+using testing::kNoNode;
 using testing::Members;
 
 constexpr raft::Micros kSecond = 1'000'000;
 constexpr std::int32_t kAuthFailed = -115;
-constexpr std::int32_t kNoNode = -101;
-constexpr std::int32_t kEphemeral = 1;
 
 struct Three : Members {
   Three() : Members(3) {}

@@ -203,4 +203,7 @@ class Client {
   std::string password_;
 };
 
+inline constexpr std::int32_t kNoNode = -101;
+inline constexpr std::int32_t kEphemeral = 1;
+
 }  // namespace ticketd::zookeeper::testing

@@ -15,7 +15,7 @@ namespace {
 using testing::Client;
 using testing::Message;
 using tree::Code;
-using Kind = tree::Event::Kind;
+using EventKind = tree::Event::Kind;
 
 struct Step {
   Op op = Op::kPing;
@@ -26,7 +26,7 @@ struct Step {
 /// The successful writes of all clients, by zxid.
 using History = std::map<std::int64_t, const Step*>;
 
-std::string event_line(Kind kind, const std::string& path) {
+std::string event_line(EventKind kind, const std::string& path) {
   return "event " + std::to_string(static_cast<int>(kind)) + " " + path;
 }
 std::string answer_line(std::int32_t xid, Code code, const std::string& value) {
@@ -71,10 +71,10 @@ class OneAtATime {
   void catch_up(std::int64_t zxid) {
     for (auto each = history_.upper_bound(zxid_); each != history_.upper_bound(zxid); ++each) {
       const Step& write = *each->second;
-      Kind kind = write.op == Op::kCreate ? Kind::kCreated : Kind::kDataChanged;
+      EventKind kind = write.op == Op::kCreate ? EventKind::kCreated : EventKind::kDataChanged;
       nodes_[write.path] = {write.data, each->first};
       if (write.op == Op::kDelete) {
-        kind = Kind::kDeleted;
+        kind = EventKind::kDeleted;
         nodes_.erase(write.path);
       }
       if (watched_.erase(write.path) > 0) lines.push_back(event_line(kind, write.path));
@@ -111,7 +111,7 @@ struct Pipeline {
       const Message message = client.receive().value();
       jute::Reader in(message.body);
       if (message.xid == kEventXid) {
-        const Kind kind{in.i32()};
+        const EventKind kind{in.i32()};
         in.i32();
         lines.push_back(event_line(kind, in.text()));
         continue;

@@ -8,14 +8,14 @@ namespace ticketd::zookeeper {
 namespace {
 
 using testing::Client;
+using testing::kEphemeral;
+using testing::kNoNode;
 using testing::Message;
 
 constexpr std::int32_t kMarshallingError = -5;
 constexpr std::int32_t kUnimplemented = -6;
 constexpr std::int32_t kBadArguments = -8;
-constexpr std::int32_t kNoNode = -101;
 constexpr std::int32_t kNoWatcher = -121;
-constexpr std::int32_t kEphemeral = 1;
 
 struct One : testing::Members {
   One() : Members(1) {}

@@ -40,7 +40,7 @@ const tree::Stat kStat{.created = 1,
                        .owner = 9,
                        .data_bytes = 10,
                        .children = 11};
-const std::string kStatBytes = bytes(
+const std::string kEncodedStat = bytes(
     "0000000000000001 0000000000000002 0000000000000004 0000000000000005 00000006 00000007 "
     "00000008 0000000000000009 0000000a 0000000b 0000000000000003");
 
@@ -84,11 +84,11 @@ TEST_CASE("each type of write is answered in its own response format") {
   const std::string header = bytes("00000015 0000000000000005 00000000");
   const std::string path = bytes("00000002 '/a'");
   CHECK(answer(outcome, {Op::kCreate}) == bytes("00000016") + header + path);
-  const std::string path_and_stat = bytes("0000005a") + header + path + kStatBytes;
+  const std::string path_and_stat = bytes("0000005a") + header + path + kEncodedStat;
   for (const Op op : {Op::kCreate2, Op::kCreateContainer, Op::kCreateTtl}) {
     CHECK(answer(outcome, {op}) == path_and_stat);
   }
-  const std::string stat = bytes("00000054") + header + kStatBytes;
+  const std::string stat = bytes("00000054") + header + kEncodedStat;
   for (const Op op : {Op::kSetData, Op::kSetAcl}) {
     CHECK(answer(outcome, {op}) == stat);
   }

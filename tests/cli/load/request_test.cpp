@@ -13,7 +13,7 @@ std::string request(const Work& work) {
   return out;
 }
 
-Work redis() {
+Work redis_work() {
   Work work;
   work.protocol = Protocol::kRedis;
   return work;
@@ -38,12 +38,12 @@ TEST_CASE("a benchmark can send any HTTP request") {
 }
 
 TEST_CASE("requests for tickets and other Redis commands are encoded in the Redis protocol") {
-  Work work = redis();
+  Work work = redis_work();
   CHECK(request(work) == "*1\r\n$6\r\nTICKET\r\n");
   work.sequence = "k";
   work.count = 7;
   CHECK(request(work) == "*4\r\n$6\r\nTICKET\r\n$1\r\nk\r\n$5\r\nCOUNT\r\n$1\r\n7\r\n");
-  work = redis();
+  work = redis_work();
   work.command = " INCR  k ";
   CHECK(request(work) == "*2\r\n$4\r\nINCR\r\n$1\r\nk\r\n");
 }
@@ -74,7 +74,7 @@ TEST_CASE("a benchmark uses every key once before it repeats any key") {
 
 TEST_CASE("each request is appended to the previous one in the output buffer") {
   std::string out;
-  RequestWriter writer(redis(), "h:1");
+  RequestWriter writer(redis_work(), "h:1");
   writer.append_to(out);
   writer.append_to(out);
   CHECK(out == "*1\r\n$6\r\nTICKET\r\n*1\r\n$6\r\nTICKET\r\n");
@@ -83,7 +83,7 @@ TEST_CASE("each request is appended to the previous one in the output buffer") {
 TEST_CASE("a benchmark probes for the leader only if followers would proxy its requests") {
   Work work;
   CHECK(leader_probe(work, "h:1").empty());
-  CHECK(leader_probe(redis(), "h:1").empty());
+  CHECK(leader_probe(redis_work(), "h:1").empty());
   work.sequence = "k";
   CHECK(leader_probe(work, "h:1") == "PUT / HTTP/1.1\r\nHost: h:1\r\nContent-Length: 1\r\n\r\n0");
 }

@@ -16,8 +16,8 @@ using metrics::Clock;
 using metrics::Operation;
 
 /// Captures the log in a string.
-struct Fixture {
-  Fixture() : before(spdlog::default_logger()) {
+struct SlowLog {
+  SlowLog() : before(spdlog::default_logger()) {
     auto sink = std::make_shared<spdlog::sinks::ostream_sink_st>(log);
     auto logger = std::make_shared<spdlog::logger>("", std::move(sink));
     logger->set_pattern("%v");
@@ -25,7 +25,7 @@ struct Fixture {
     slow.set_limit(250ms);
     slow.set_entry([this] { return answering; });
   }
-  ~Fixture() { spdlog::set_default_logger(before); }
+  ~SlowLog() { spdlog::set_default_logger(before); }
 
   SlowRequests::Request request(Operation operation = Operation::kTake) const {
     return {{operation, metrics::Outcome::kDone, came},
@@ -47,7 +47,7 @@ struct Fixture {
   const metrics::EntryTimes* answering = &entry;
 };
 
-TEST_CASE_FIXTURE(Fixture, "a slow request is logged with a breakdown of its time") {
+TEST_CASE_FIXTURE(SlowLog, "a slow request is logged with a breakdown of its time") {
   slow.tell(request());
   CHECK(
       log.str() ==
@@ -55,7 +55,7 @@ TEST_CASE_FIXTURE(Fixture, "a slow request is logged with a breakdown of its tim
       "applied 0\n");
 }
 
-TEST_CASE_FIXTURE(Fixture, "for a read or a forwarded request, only the total time is logged") {
+TEST_CASE_FIXTURE(SlowLog, "for a read or a forwarded request, only the total time is logged") {
   slow.tell(request(Operation::kRead));
   CHECK(log.str() == "slow read of \"invoices\" over http from 10.0.0.7: 808 ms\n");
   answering = nullptr;
@@ -63,7 +63,7 @@ TEST_CASE_FIXTURE(Fixture, "for a read or a forwarded request, only the total ti
   CHECK(log.str().ends_with("slow take of \"invoices\" over http from 10.0.0.7: 0 ms\n"));
 }
 
-TEST_CASE_FIXTURE(Fixture, "a line break in the name of a sequence is escaped") {
+TEST_CASE_FIXTURE(SlowLog, "a line break in the name of a sequence is escaped") {
   SlowRequests::Request hostile = request();
   hostile.subject.name = "a\nb";
   slow.tell(hostile);
@@ -71,7 +71,7 @@ TEST_CASE_FIXTURE(Fixture, "a line break in the name of a sequence is escaped") 
 }
 
 TEST_CASE_FIXTURE(
-    Fixture, "a request counts as slow once it reaches the time limit, unless the limit is 0") {
+    SlowLog, "a request counts as slow once it reaches the time limit, unless the limit is 0") {
   CHECK(is_slow(came));
   CHECK_FALSE(slow.is_slow({Operation::kNone, metrics::Outcome::kDone, came}));
   slow.set_limit(809ms);
@@ -84,7 +84,7 @@ TEST_CASE_FIXTURE(
   CHECK_FALSE(is_slow(Clock::now()));
 }
 
-TEST_CASE_FIXTURE(Fixture, "after ten slow requests in a second, further ones are only counted") {
+TEST_CASE_FIXTURE(SlowLog, "after ten slow requests in a second, further ones are only counted") {
   for (int i = 0; i < 17; ++i) slow.tell(request());
   loop.run();
   const std::string lines = log.str();

@@ -9,19 +9,19 @@
 namespace ticketd::ticket {
 namespace {
 
-using Result = Outcome::Result;
+using Verdict = Outcome::Result;
 
 TEST_CASE("each outcome of a request is converted to the matching answer") {
-  const auto done = to_answer(Outcome{Result::kDone, 5, 3, true});
+  const auto done = to_answer(Outcome{Verdict::kDone, 5, 3, true});
   REQUIRE(std::holds_alternative<Done>(done));
   CHECK(std::get<Done>(done).first == 5);
   CHECK(std::get<Done>(done).count == 3);
   CHECK(std::get<Done>(done).replayed);
-  const std::vector<std::pair<Result, NotDone::Why>> refusals{
-      {Result::kOverflow, NotDone::Why::kOverflow},
-      {Result::kBehind, NotDone::Why::kBehind},
-      {Result::kKeyReused, NotDone::Why::kKeyReused},
-      {Result::kKeysFull, NotDone::Why::kKeysFull}};
+  const std::vector<std::pair<Verdict, NotDone::Why>> refusals{
+      {Verdict::kOverflow, NotDone::Why::kOverflow},
+      {Verdict::kBehind, NotDone::Why::kBehind},
+      {Verdict::kKeyReused, NotDone::Why::kKeyReused},
+      {Verdict::kKeysFull, NotDone::Why::kKeysFull}};
   for (const auto& [result, why] : refusals) {
     const auto answer = to_answer(Outcome{result, 41, 0, true});
     REQUIRE(std::holds_alternative<NotDone>(answer));
@@ -29,7 +29,7 @@ TEST_CASE("each outcome of a request is converted to the matching answer") {
     CHECK(std::get<NotDone>(answer).replayed);
     CHECK_FALSE(std::get<NotDone>(answer).message.empty());
   }
-  const auto behind = to_answer(Outcome{Result::kBehind, 41, 0, false});
+  const auto behind = to_answer(Outcome{Verdict::kBehind, 41, 0, false});
   CHECK(std::get<NotDone>(behind).message.find("41") != std::string::npos);
 }
 

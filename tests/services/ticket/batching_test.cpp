@@ -7,9 +7,9 @@
 namespace ticketd::ticket {
 namespace {
 
-constexpr KeyLimits kLimits{.age_us = 7, .keys = 8};
+constexpr KeyLimits kKeyLimits{.age_us = 7, .keys = 8};
 
-Request take(std::string sequence, std::uint64_t count, std::string key = {}) {
+Request taking(std::string sequence, std::uint64_t count, std::string key = {}) {
   return {Kind::kTake, std::move(sequence), count, std::move(key)};
 }
 
@@ -27,10 +27,10 @@ Waiter waiter(std::vector<int>& answered, int name, std::uint64_t deadline = 100
 TEST_CASE("ticket requests for the same sequence are merged into one operation") {
   RequestQueue queue;
   std::vector<int> answered;
-  queue.add(take("", 1), waiter(answered, 0));
-  queue.add(take("a", 5), waiter(answered, 1));
-  queue.add(take("", 3), waiter(answered, 2));
-  Batched group = queue.next_group(42, kLimits);
+  queue.add(taking("", 1), waiter(answered, 0));
+  queue.add(taking("a", 5), waiter(answered, 1));
+  queue.add(taking("", 3), waiter(answered, 2));
+  Batched group = queue.next_group(42, kKeyLimits);
   CHECK(queue.empty());
   CHECK(group.batch == Batch{42, {}, {{Kind::kTake, "", {1, 3}, ""}, {Kind::kTake, "a", {5}, ""}}});
   for (Waiter& each : group.waiters) each.done(Done{});
@@ -41,10 +41,10 @@ TEST_CASE("the size of a group is limited, and the remaining requests stay in or
   RequestQueue queue;
   std::vector<int> answered;
   for (std::size_t i = 0; i < RequestQueue::kMaxGroup + 2; ++i) {
-    queue.add(take("", i + 1), waiter(answered, static_cast<int>(i)));
+    queue.add(taking("", i + 1), waiter(answered, static_cast<int>(i)));
   }
-  CHECK(queue.next_group(0, kLimits).waiters.size() == RequestQueue::kMaxGroup);
-  const Batched rest = queue.next_group(0, kLimits);
+  CHECK(queue.next_group(0, kKeyLimits).waiters.size() == RequestQueue::kMaxGroup);
+  const Batched rest = queue.next_group(0, kKeyLimits);
   REQUIRE(rest.batch.operations.size() == 1);
   CHECK(rest.batch.operations[0].values ==
         std::vector<std::uint64_t>{RequestQueue::kMaxGroup + 1, RequestQueue::kMaxGroup + 2});
@@ -57,16 +57,16 @@ TEST_CASE("a request repeated N times counts as N requests, and is not split bet
   const auto run = [&](std::string sequence, std::uint64_t count, std::uint32_t times, int name) {
     Waiter each = waiter(answered, name);
     each.times = times;
-    Request request = take(std::move(sequence), count);
+    Request request = taking(std::move(sequence), count);
     request.times = times;
     queue.add(std::move(request), std::move(each));
   };
   run("", 7, 3, 0);
-  queue.add(take("", 1), waiter(answered, 1));
+  queue.add(taking("", 1), waiter(answered, 1));
   run("", 2, 2, 2);
   CHECK(queue.size() == 6);
   CHECK(queue.room() == RequestQueue::kMaxWaiting - 6);
-  const Batched group = queue.next_group(0, kLimits);
+  const Batched group = queue.next_group(0, kKeyLimits);
   CHECK(queue.empty());
   REQUIRE(group.batch.operations.size() == 1);
   CHECK(group.batch.operations[0].values == std::vector<std::uint64_t>{7, 7, 7, 1, 2, 2});
@@ -76,7 +76,7 @@ TEST_CASE("a request repeated N times counts as N requests, and is not split bet
   // the next entry.
   for (int i = 0; i < 5; ++i) run("a", 1, kTimes - 1, i);
   std::size_t requests = 0;
-  const Batched whole = queue.next_group(0, kLimits);
+  const Batched whole = queue.next_group(0, kKeyLimits);
   for (const Waiter& each : whole.waiters) requests += each.times;
   CHECK(requests == RequestQueue::kMaxGroup / kTimes * (kTimes - 1));
   CHECK(queue.size() == kTimes - 1);
@@ -86,10 +86,10 @@ TEST_CASE("requests that must be atomic go into the same group, next to each oth
   RequestQueue queue;
   std::vector<int> answered;
   const auto add = [&](std::size_t number) {
-    for (std::size_t i = 0; i < number; ++i) queue.add(take("a", 1), waiter(answered, 0));
+    for (std::size_t i = 0; i < number; ++i) queue.add(taking("a", 1), waiter(answered, 0));
   };
   const auto add_together = [&] {
-    queue.add_together({take("a", 2), take("b", 2), take("a", 2)},
+    queue.add_together({taking("a", 2), taking("b", 2), taking("a", 2)},
                        {waiter(answered, 1), waiter(answered, 2), waiter(answered, 3)});
   };
   add(RequestQueue::kMaxGroup - 2);
@@ -98,17 +98,17 @@ TEST_CASE("requests that must be atomic go into the same group, next to each oth
   CHECK(queue.size() == RequestQueue::kMaxGroup + 2);
   // Only two of the three requests in the atomic group would fit, so all three move to the next
   // entry.
-  CHECK(queue.next_group(0, kLimits).waiters.size() == RequestQueue::kMaxGroup - 2);
-  CHECK(queue.next_group(0, kLimits).batch.operations ==
+  CHECK(queue.next_group(0, kKeyLimits).waiters.size() == RequestQueue::kMaxGroup - 2);
+  CHECK(queue.next_group(0, kKeyLimits).batch.operations ==
         std::vector<Operation>{{Kind::kTake, "a", {2, 2, 1}, ""}, {Kind::kTake, "b", {2}, ""}});
   CHECK(queue.empty());
   // The group also stays together after earlier requests have expired.
-  for (int i = 0; i < 3; ++i) queue.add(take("a", 1), waiter(answered, 0, 10));
+  for (int i = 0; i < 3; ++i) queue.add(taking("a", 1), waiter(answered, 0, 10));
   add(RequestQueue::kMaxGroup - 1);
   add_together();
   CHECK(queue.expire(raft::Time(10)).size() == 3);
-  CHECK(queue.next_group(0, kLimits).waiters.size() == RequestQueue::kMaxGroup - 1);
-  CHECK(queue.next_group(0, kLimits).waiters.size() == 3);
+  CHECK(queue.next_group(0, kKeyLimits).waiters.size() == RequestQueue::kMaxGroup - 1);
+  CHECK(queue.next_group(0, kKeyLimits).waiters.size() == 3);
   add_together();
   CHECK(queue.expire(raft::Time(100)).size() == 3);
 }
@@ -117,15 +117,16 @@ TEST_CASE("requests leave a full queue in order, without duplicates") {
   RequestQueue queue;
   std::vector<int> answered;
   for (std::size_t i = 0; i < RequestQueue::kMaxWaiting; ++i) {
-    queue.add(take("", i + 1), waiter(answered, static_cast<int>(i), 10 + i % 2));
+    queue.add(taking("", i + 1), waiter(answered, static_cast<int>(i), 10 + i % 2));
   }
   CHECK(queue.room() == 0);
-  CHECK(queue.next_group(0, kLimits).batch.operations[0].values.back() == RequestQueue::kMaxGroup);
+  CHECK(queue.next_group(0, kKeyLimits).batch.operations[0].values.back() ==
+        RequestQueue::kMaxGroup);
   CHECK(queue.expire(raft::Time(10)).size() ==
         (RequestQueue::kMaxWaiting - RequestQueue::kMaxGroup) / 2);
   std::uint64_t last = RequestQueue::kMaxGroup;
   while (!queue.empty()) {
-    const Batched group = queue.next_group(0, kLimits);
+    const Batched group = queue.next_group(0, kKeyLimits);
     for (const std::uint64_t count : group.batch.operations[0].values) {
       CHECK(count == last + 2);
       last = count;
@@ -139,8 +140,8 @@ TEST_CASE("requests leave a full queue in order, without duplicates") {
 TEST_CASE("requests expire at their deadlines") {
   RequestQueue queue;
   std::vector<int> answered;
-  queue.add(take("", 1), waiter(answered, 0, 10));
-  queue.add(take("", 1), waiter(answered, 1, 20));
+  queue.add(taking("", 1), waiter(answered, 0, 10));
+  queue.add(taking("", 1), waiter(answered, 1, 20));
   CHECK(queue.expire(raft::Time(9)).empty());
   CHECK(queue.expire(raft::Time(10)).size() == 1);
   CHECK(queue.next_expiry() == raft::Time(20));
@@ -149,14 +150,14 @@ TEST_CASE("requests expire at their deadlines") {
 TEST_CASE("queued requests expire in order of their deadlines, not in order of arrival") {
   RequestQueue queue;
   std::vector<int> answered;
-  queue.add(take("", 1), waiter(answered, 0, 50));
-  queue.add(take("", 1), waiter(answered, 1, 10));
+  queue.add(taking("", 1), waiter(answered, 0, 50));
+  queue.add(taking("", 1), waiter(answered, 1, 10));
   CHECK(queue.next_expiry() == raft::Time(10));
   Waiters expired = queue.expire(raft::Time(10));
   REQUIRE(expired.size() == 1);
   expired[0].done(Done{});
   CHECK(answered == std::vector<int>{1});
-  CHECK(queue.next_group(0, kLimits).waiters.size() == 1);
+  CHECK(queue.next_group(0, kKeyLimits).waiters.size() == 1);
   CHECK_FALSE(queue.next_expiry());
 }
 
@@ -164,18 +165,18 @@ TEST_CASE(
     "ticket requests are not merged across an idempotent request or a different kind of change") {
   RequestQueue queue;
   std::vector<int> answered;
-  queue.add(take("a", 1), waiter(answered, 0));
-  queue.add(take("b", 1), waiter(answered, 1));
-  queue.add(take("a", 2, "key"), waiter(answered, 2));
-  queue.add(take("a", 3), waiter(answered, 3));
+  queue.add(taking("a", 1), waiter(answered, 0));
+  queue.add(taking("b", 1), waiter(answered, 1));
+  queue.add(taking("a", 2, "key"), waiter(answered, 2));
+  queue.add(taking("a", 3), waiter(answered, 3));
   queue.add({Kind::kAdvance, "a", 9, ""}, waiter(answered, 4));
-  queue.add(take("a", 4), waiter(answered, 5));
-  queue.add(take("a", 5), waiter(answered, 6));
-  queue.add(take("b", 6), waiter(answered, 7));
+  queue.add(taking("a", 4), waiter(answered, 5));
+  queue.add(taking("a", 5), waiter(answered, 6));
+  queue.add(taking("b", 6), waiter(answered, 7));
   queue.add({Kind::kRemove, "a", 0, ""}, waiter(answered, 8));
-  Batched group = queue.next_group(1, kLimits);
+  Batched group = queue.next_group(1, kKeyLimits);
   CHECK(group.batch == Batch{1,
-                             kLimits,
+                             kKeyLimits,
                              {{Kind::kTake, "a", {1}, ""},
                               {Kind::kTake, "b", {1, 6}, ""},
                               {Kind::kTake, "a", {2}, "key"},

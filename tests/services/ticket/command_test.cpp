@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "tests/services/ticket/tickets.h"
+
 namespace ticketd::ticket {
 namespace {
 
@@ -16,10 +18,6 @@ std::string bytes(std::initializer_list<int> values) {
     result.push_back(static_cast<char>(value));
   }
   return result;
-}
-
-Operation take(std::string sequence, std::vector<std::uint64_t> counts, std::string key = {}) {
-  return {Kind::kTake, std::move(sequence), std::move(counts), std::move(key)};
 }
 
 std::string refusal(const std::string& encoded) {

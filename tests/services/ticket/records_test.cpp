@@ -6,11 +6,10 @@
 #include <string>
 
 #include "services/position.h"
+#include "tests/services/ticket/tickets.h"
 
 namespace ticketd::ticket {
 namespace {
-
-constexpr std::uint64_t kMax = std::numeric_limits<std::uint64_t>::max();
 
 KeyRecord largest() {
   return {.expires_us = kMax,

@@ -14,8 +14,7 @@
 namespace ticketd::ticket {
 namespace {
 
-constexpr std::uint64_t kMax = std::numeric_limits<std::uint64_t>::max();
-using Result = Outcome::Result;
+using Verdict = Outcome::Result;
 
 /// A simple model of the state machine. For each sequence, it keeps the next number, and a flag
 /// that is set once no number is left.
@@ -57,7 +56,7 @@ class Model {
   Outcome keyed(const Operation& operation, std::uint64_t value, const KeyLimits& limits) {
     for (const Remembered& each : keys_) {
       if (each.operation.key == operation.key) {
-        if (!(each.operation == operation)) return {.result = Result::kKeyReused};
+        if (!(each.operation == operation)) return {.result = Verdict::kKeyReused};
         Outcome outcome = each.outcome;
         outcome.replayed = true;
         return outcome;
@@ -66,7 +65,7 @@ class Model {
     for (int i = 0; i < 2 && !keys_.empty() && keys_.front().expires <= now_; ++i) {
       keys_.erase(keys_.begin());
     }
-    if (keys_.size() >= limits.keys) return {.result = Result::kKeysFull};
+    if (keys_.size() >= limits.keys) return {.result = Verdict::kKeysFull};
     const std::uint64_t expires = limits.age_us > kMax - now_ ? kMax : now_ + limits.age_us;
     keys_.push_back({operation, expires, once(operation, value)});
     return keys_.back().outcome;
@@ -81,26 +80,26 @@ class Model {
     switch (operation.kind) {
       case Kind::kTake:
         for (std::uint64_t i = 0; i < value; ++i) {
-          if (cursor.exhausted) return {.result = Result::kOverflow};
+          if (cursor.exhausted) return {.result = Verdict::kOverflow};
           cursor.exhausted = cursor.next == kMax;
           ++cursor.next;
         }
         cursors_[name] = cursor;
-        return {Result::kDone, first, value};
+        return {Verdict::kDone, first, value};
       case Kind::kAdvance:
-        if (known && first - 1 > value) return {Result::kBehind, first - 1, 0};
+        if (known && first - 1 > value) return {Verdict::kBehind, first - 1, 0};
         if (!known && !name.empty() && first > 0 && first - 1 > value) {
-          return {Result::kBehind, first - 1, 0};
+          return {Verdict::kBehind, first - 1, 0};
         }
-        if (!known && name.empty() && value == 0) return {Result::kDone, 0, 0};
+        if (!known && name.empty() && value == 0) return {Verdict::kDone, 0, 0};
         cursors_[name] = {value + 1, value == kMax};
-        return {Result::kDone, value, 0};
+        return {Verdict::kDone, value, 0};
       case Kind::kRemove:
         cursors_.erase(name);
-        return known ? Outcome{Result::kDone, first - 1, 1} : Outcome{};
+        return known ? Outcome{Verdict::kDone, first - 1, 1} : Outcome{};
       case Kind::kRaiseBeginning:
         beginning_ = std::max(beginning_, value);
-        return {Result::kDone, beginning_, 0};
+        return {Verdict::kDone, beginning_, 0};
     }
     return {};
   }
@@ -133,7 +132,7 @@ rc::Gen<std::uint64_t> any_number() {
 
 /// Generates an operation. Uses only a few names and keys, so that they often repeat within a
 /// batch.
-rc::Gen<Operation> any_operation() {
+rc::Gen<Operation> any_change() {
   return rc::gen::exec([] {
     Operation operation;
     operation.kind = *rc::gen::weightedElement<Kind>(
@@ -171,7 +170,7 @@ std::vector<Batch> any_batches() {
   std::uint64_t now = 0;
   for (int count = *rc::gen::inRange(1, 30); count > 0; --count) {
     now += *rc::gen::inRange<std::uint64_t>(0, 40);
-    batches.push_back({.stamp_us = now, .limits = {}, .operations = some(1, 6, any_operation())});
+    batches.push_back({.stamp_us = now, .limits = {}, .operations = some(1, 6, any_change())});
     for (const Operation& operation : batches.back().operations) {
       if (!operation.key.empty()) {
         batches.back().limits = {.age_us = *rc::gen::element<std::uint64_t>(0, 50, 200),

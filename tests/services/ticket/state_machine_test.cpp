@@ -11,14 +11,10 @@
 namespace ticketd::ticket {
 namespace {
 
-using Result = Outcome::Result;
+using Verdict = Outcome::Result;
 
-constexpr std::uint64_t kMax = std::numeric_limits<std::uint64_t>::max();
 constexpr KeyLimits kLimits{.age_us = 100, .keys = 3};
 
-Operation take(std::string sequence, std::vector<std::uint64_t> counts, std::string key = {}) {
-  return {Kind::kTake, std::move(sequence), std::move(counts), std::move(key)};
-}
 Operation advance(std::string sequence, std::uint64_t last, std::string key = {}) {
   return {Kind::kAdvance, std::move(sequence), {last}, std::move(key)};
 }
@@ -39,14 +35,14 @@ struct Fixture : Tickets {
   }
 };
 
-Outcome numbers(std::uint64_t first, std::uint64_t count) { return {Result::kDone, first, count}; }
+Outcome numbers(std::uint64_t first, std::uint64_t count) { return {Verdict::kDone, first, count}; }
 Outcome again(Outcome outcome) {
   outcome.replayed = true;
   return outcome;
 }
-constexpr Outcome kOverflow{.result = Result::kOverflow};
-constexpr Outcome kKeyReused{.result = Result::kKeyReused};
-constexpr Outcome kKeysFull{.result = Result::kKeysFull};
+constexpr Outcome kOverflow{.result = Verdict::kOverflow};
+constexpr Outcome kKeyReused{.result = Verdict::kKeyReused};
+constexpr Outcome kKeysFull{.result = Verdict::kKeysFull};
 
 // --- Taking --------------------------------------------------------------------------------------
 
@@ -89,7 +85,7 @@ TEST_CASE_FIXTURE(Fixture, "a sequence can be advanced, but never moved back") {
   CHECK(apply(advance("a", 41)) == numbers(41, 0));
   CHECK(apply(advance("a", 41)) == numbers(41, 0));
   CHECK(apply(take("a", {1})) == numbers(42, 1));
-  CHECK(apply(advance("a", 41)) == Outcome{Result::kBehind, 42, 0});
+  CHECK(apply(advance("a", 41)) == Outcome{Verdict::kBehind, 42, 0});
   CHECK(apply(take("a", {1})) == numbers(43, 1));
 }
 
@@ -100,7 +96,7 @@ TEST_CASE_FIXTURE(Fixture, "a sequence can be advanced to 0") {
   // Only "a" has a record. The unnamed sequence needs none, because it starts with last number 0.
   CHECK(records.records.size() == 1);
   CHECK(apply(take("", {1})) == numbers(1, 1));
-  CHECK(apply(advance("", 0)) == Outcome{Result::kBehind, 1, 0});
+  CHECK(apply(advance("", 0)) == Outcome{Verdict::kBehind, 1, 0});
 }
 
 TEST_CASE_FIXTURE(Fixture, "a removed sequence restarts at 0 when it is used again") {
@@ -141,9 +137,9 @@ TEST_CASE_FIXTURE(
     Fixture,
     "advancing a new sequence is refused if its next number would be below the start value") {
   apply(raise_to(1'000));
-  CHECK(apply(advance("a", 0)) == Outcome{Result::kBehind, 999, 0});
-  CHECK(apply(advance("a", 998, "k")) == Outcome{Result::kBehind, 999, 0});
-  CHECK(apply(advance("a", 998, "k")) == again({Result::kBehind, 999, 0}));
+  CHECK(apply(advance("a", 0)) == Outcome{Verdict::kBehind, 999, 0});
+  CHECK(apply(advance("a", 998, "k")) == Outcome{Verdict::kBehind, 999, 0});
+  CHECK(apply(advance("a", 998, "k")) == again({Verdict::kBehind, 999, 0}));
   CHECK(last("a") == std::nullopt);
   CHECK(apply(advance("a", 999)) == numbers(999, 0));
   CHECK(apply(take("a", {1})) == numbers(1'000, 1));
@@ -155,7 +151,7 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(Fixture, "a sequence that starts at 2^64 - 1 can issue exactly one number") {
   apply(raise_to(kMax));
   CHECK(apply_all({take("a", {2, 1, 1})}) == std::vector{kOverflow, numbers(kMax, 1), kOverflow});
-  CHECK(apply(advance("b", kMax - 2)) == Outcome{Result::kBehind, kMax - 1, 0});
+  CHECK(apply(advance("b", kMax - 2)) == Outcome{Verdict::kBehind, kMax - 1, 0});
   CHECK(apply(advance("b", kMax)) == numbers(kMax, 0));
 }
 
@@ -201,10 +197,10 @@ TEST_CASE_FIXTURE(
     "an idempotent retry repeats the original refusal, even if the request could now succeed") {
   apply(advance("a", kMax));
   CHECK(apply(take("a", {1}, "over")) == kOverflow);
-  CHECK(apply(advance("a", 3, "back")) == Outcome{Result::kBehind, kMax, 0});
+  CHECK(apply(advance("a", 3, "back")) == Outcome{Verdict::kBehind, kMax, 0});
   apply(removal("a"));
   CHECK(apply(take("a", {1}, "over")) == again(kOverflow));
-  CHECK(apply(advance("a", 3, "back")) == again(Outcome{Result::kBehind, kMax, 0}));
+  CHECK(apply(advance("a", 3, "back")) == again(Outcome{Verdict::kBehind, kMax, 0}));
 }
 
 TEST_CASE_FIXTURE(

@@ -2,6 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <limits>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "services/ticket/state_machine.h"
@@ -29,5 +32,12 @@ struct Tickets {
   services::MapRecords records;
   services::StateStore state{records, {}};
 };
+
+inline Operation take(std::string sequence, std::vector<std::uint64_t> counts,
+                      std::string key = {}) {
+  return {Kind::kTake, std::move(sequence), std::move(counts), std::move(key)};
+}
+
+inline constexpr std::uint64_t kMax = std::numeric_limits<std::uint64_t>::max();
 
 }  // namespace ticketd::ticket

@@ -7,8 +7,8 @@ namespace {
 
 constexpr raft::Micros kSecond = 1'000'000;
 
-struct Fixture {
-  Fixture() { expiry.begin(now); }
+struct ExpiryFixture {
+  ExpiryFixture() { expiry.begin(now); }
   /// Lets time pass in steps, like the server's ticks. Returns the sessions that were reported as
   /// silent.
   std::vector<Expiry::Silent> pass(raft::Micros time) {
@@ -23,7 +23,7 @@ struct Fixture {
   raft::Time now{kSecond};
 };
 
-TEST_CASE_FIXTURE(Fixture,
+TEST_CASE_FIXTURE(ExpiryFixture,
                   "a session expires only after its client has been silent for the full timeout") {
   expiry.keep(now, 7, 1, 4'000);
   CHECK(pass(3 * kSecond).empty());
@@ -33,7 +33,8 @@ TEST_CASE_FIXTURE(Fixture,
 }
 
 TEST_CASE_FIXTURE(
-    Fixture, "a session's timeout runs from its last activity, even if that is reported late") {
+    ExpiryFixture,
+    "a session's timeout runs from its last activity, even if that is reported late") {
   expiry.keep(now, 7, 1, 4'000);
   CHECK(pass(3 * kSecond).empty());
   expiry.heard(now, 7, 2 * kSecond);
@@ -42,21 +43,21 @@ TEST_CASE_FIXTURE(
   CHECK(pass(2 * kSecond) == std::vector<Expiry::Silent>{{7, 1}});
 }
 
-TEST_CASE_FIXTURE(Fixture,
+TEST_CASE_FIXTURE(ExpiryFixture,
                   "a session that starts between two expiry checks gets its full timeout") {
   now = now + kSecond / 2;
   expiry.keep(now, 7, 1, 1'000);
   CHECK(pass(4 * kSecond / 5).empty());
 }
 
-TEST_CASE_FIXTURE(Fixture, "a silent session is reported repeatedly until it is dropped") {
+TEST_CASE_FIXTURE(ExpiryFixture, "a silent session is reported repeatedly until it is dropped") {
   expiry.keep(now, 7, 1, 1'000);
   CHECK(pass(5 * kSecond).size() >= 3);
   expiry.drop(7);
   CHECK(pass(5 * kSecond).empty());
 }
 
-TEST_CASE_FIXTURE(Fixture, "a session's timeout is replaced when its client reconnects") {
+TEST_CASE_FIXTURE(ExpiryFixture, "a session's timeout is replaced when its client reconnects") {
   expiry.keep(now, 7, 1, 10'000);
   expiry.keep(now, 7, 2, 1'000);
   CHECK(pass(2 * kSecond).front() == Expiry::Silent{7, 2});
@@ -64,7 +65,7 @@ TEST_CASE_FIXTURE(Fixture, "a session's timeout is replaced when its client reco
   CHECK(pass(9 * kSecond).empty());
 }
 
-TEST_CASE_FIXTURE(Fixture, "session timeouts are paused while the process is suspended") {
+TEST_CASE_FIXTURE(ExpiryFixture, "session timeouts are paused while the process is suspended") {
   expiry.keep(now, 7, 1, 4'000);
   now = now + 100 * kSecond;
   CHECK(expiry.advance(now).empty());

@@ -34,7 +34,7 @@ struct Follower final : Alone {
 
 using Calls = std::vector<std::vector<std::string>>;
 
-struct Fixture {
+struct OutboxFixture {
   Follower host;
   const StateMachine machine{};
   /// Operations that this member accepted as the leader.
@@ -49,7 +49,8 @@ struct Fixture {
 const LeaderReply kTaken = "1";
 
 TEST_CASE_FIXTURE(
-    Fixture, "only one call to the leader is in flight, and later operations share the next call") {
+    OutboxFixture,
+    "only one call to the leader is in flight, and later operations share the next call") {
   outbox.add("a");
   outbox.add("b");
   outbox.add("c");
@@ -62,7 +63,8 @@ TEST_CASE_FIXTURE(
   CHECK(outbox.size() == 3);  // operations are kept until they are applied
 }
 
-TEST_CASE_FIXTURE(Fixture, "operations that the leader has not accepted are sent again, in order") {
+TEST_CASE_FIXTURE(OutboxFixture,
+                  "operations that the leader has not accepted are sent again, in order") {
   outbox.add("a");
   for (const LeaderReply& reply : {LeaderReply(NoReply::kNotDone), LeaderReply(NoReply::kUnknown),
                                    LeaderReply(std::string())}) {
@@ -72,7 +74,7 @@ TEST_CASE_FIXTURE(Fixture, "operations that the leader has not accepted are sent
   CHECK(host.asked == Calls{{"a"}, {"a", "b"}, {"a", "b", "b"}, {"a", "b", "b", "b"}});
 }
 
-TEST_CASE_FIXTURE(Fixture, "a new leader gets all operations that are not applied yet") {
+TEST_CASE_FIXTURE(OutboxFixture, "a new leader gets all operations that are not applied yet") {
   const std::uint64_t first = outbox.add("a");
   host.answer(kTaken);
   outbox.add("b");
@@ -87,7 +89,7 @@ TEST_CASE_FIXTURE(Fixture, "a new leader gets all operations that are not applie
   CHECK(host.asked.back() == std::vector<std::string>{"b", "c"});
 }
 
-TEST_CASE_FIXTURE(Fixture,
+TEST_CASE_FIXTURE(OutboxFixture,
                   "the leader's own operations are queued directly, without a network call") {
   host.leader = services::LeaderHere{};
   takes = false;
@@ -98,7 +100,8 @@ TEST_CASE_FIXTURE(Fixture,
   CHECK(host.asked.empty());
 }
 
-TEST_CASE_FIXTURE(Fixture, "an operation can be withdrawn from the outbox only before it is sent") {
+TEST_CASE_FIXTURE(OutboxFixture,
+                  "an operation can be withdrawn from the outbox only before it is sent") {
   const std::uint64_t sent = outbox.add("a");
   const std::uint64_t waiting = outbox.add("b");
   CHECK_FALSE(outbox.take_back(sent));
@@ -108,7 +111,8 @@ TEST_CASE_FIXTURE(Fixture, "an operation can be withdrawn from the outbox only b
 }
 
 TEST_CASE_FIXTURE(
-    Fixture, "an abandoned operation is still sent, and is dropped once the leader accepts it") {
+    OutboxFixture,
+    "an abandoned operation is still sent, and is dropped once the leader accepts it") {
   const std::uint64_t sent = outbox.add("a");
   host.answer(kTaken);
   outbox.abandon(sent);
@@ -122,7 +126,7 @@ TEST_CASE_FIXTURE(
   CHECK(outbox.size() == 1);
 }
 
-TEST_CASE_FIXTURE(Fixture, "long operations are spread over several calls") {
+TEST_CASE_FIXTURE(OutboxFixture, "long operations are spread over several calls") {
   const std::string quarter(100'000, 'x');
   outbox.add("a");
   for (int i = 0; i < 5; ++i) outbox.add(quarter);

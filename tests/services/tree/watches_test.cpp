@@ -20,7 +20,7 @@ struct Listener final : Client {
 using Kind = Event::Kind;
 using Clients = std::vector<Client*>;
 
-struct Fixture {
+struct WatchFixture {
   Clients fire(Kind kind, const std::string& path, const Acl& acl = {}) {
     return watches.fire({kind, path, acl});
   }
@@ -29,7 +29,7 @@ struct Fixture {
   Listener b{2};
 };
 
-TEST_CASE_FIXTURE(Fixture, "a watch fires once, and only for its kind of event") {
+TEST_CASE_FIXTURE(WatchFixture, "a watch fires once, and only for its kind of event") {
   REQUIRE(watches.add(a, "/n", kDataWatch));
   REQUIRE(watches.add(a, "/n", kDataWatch | kChildWatch));
   CHECK(watches.size() == 2);
@@ -42,7 +42,7 @@ TEST_CASE_FIXTURE(Fixture, "a watch fires once, and only for its kind of event")
 }
 
 TEST_CASE_FIXTURE(
-    Fixture,
+    WatchFixture,
     "a client with both a data watch and a child watch is notified once when the node is deleted") {
   REQUIRE(watches.add(a, "/n", kDataWatch | kChildWatch));
   REQUIRE(watches.add(b, "/n", kChildWatch));
@@ -51,7 +51,8 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-    Fixture, "persistent watches remain after they fire, and recursive ones include descendants") {
+    WatchFixture,
+    "persistent watches remain after they fire, and recursive ones include descendants") {
   REQUIRE(watches.add(a, "/n", kPersistentWatch));
   REQUIRE(watches.add(b, "/n", kRecursiveWatch));
   REQUIRE(watches.add(b, "/", kRecursiveWatch));
@@ -65,14 +66,14 @@ TEST_CASE_FIXTURE(
   CHECK(fire(Kind::kCreated, "/nn").empty());
 }
 
-TEST_CASE_FIXTURE(Fixture, "watches fire only for clients that may read the node") {
+TEST_CASE_FIXTURE(WatchFixture, "watches fire only for clients that may read the node") {
   REQUIRE(watches.add(a, "/n", kDataWatch));
   REQUIRE(watches.add(b, "/n", kDataWatch));
   b.own = {{"digest", "ann:x"}};
   CHECK(fire(Kind::kDataChanged, "/n", {{kRead, b.own.front()}}) == Clients{&b});
 }
 
-TEST_CASE_FIXTURE(Fixture,
+TEST_CASE_FIXTURE(WatchFixture,
                   "a client that reaches the memory limit for watches keeps its existing watches") {
   const auto path = [](std::size_t number) {
     std::string made = "/" + std::to_string(number);
@@ -91,7 +92,7 @@ TEST_CASE_FIXTURE(Fixture,
   CHECK(watches.size() == added + 1);
 }
 
-TEST_CASE_FIXTURE(Fixture, "forget() removes all watches of a client") {
+TEST_CASE_FIXTURE(WatchFixture, "forget() removes all watches of a client") {
   REQUIRE(watches.add(a, "/n", kAnyWatch));
   REQUIRE(watches.add(a, "/m", kRecursiveWatch));
   REQUIRE(watches.add(b, "/n", kDataWatch));

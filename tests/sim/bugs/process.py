@@ -105,12 +105,12 @@ BUGS = (
              "  if (frame.size() == 8) owner_.tree().heard(*this);"),), test=TIMEOUTS),
     Bug("leader-of-closed-cluster-not-noted", "the time without a leader counts from the start", (
         Edit("server/join/list_watch.cpp", "  if (led) leader_seen_at_ = replica_.now();\n", ""),),
-        test="test_server_leader_contact"),
+        test="test_server"),
     Bug("silent-leader-still-reported", "a learner stays ready although its leader is silent", (
         Edit("replica/peers.cpp", "core_.self() || !fresh)", "core_.self())"),
         Edit("raft/election.cpp", "std::nullopt);\n    arm_next_attempt();",
              "leader);\n    arm_next_attempt();")),
-        test="test_server_leader_contact"),
+        test="test_server"),
     Bug("each-byte-extends-a-handshake", "only the last pause of a TLS handshake counts", (
         Edit("net/serve/secure_socket.cpp", "return tls_->waited + (", "return ("),),
         test=TIMEOUTS),
