@@ -95,7 +95,7 @@ Error alive(const std::string& address, const Result<net::Reply>& reply,
     return Error{node + "cluster " + hex(status->cluster_id) + " answers at " + at +
                  ", an address of the old cluster. If the running cluster has already replaced "
                  "the old one (through `ticketd recover` or `ticketd restore`), keep using it. "
-                 "Otherwise stop that node first"};
+                 "Otherwise stop the node at that address first"};
   }
   if (status->leader) {
     return Error{

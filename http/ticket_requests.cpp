@@ -78,7 +78,7 @@ Result<bool> wants_strings(std::string_view query) {
   if (**numbers == "string") {
     return true;
   }
-  return Error{"numbers must be number (the default) or string"};
+  return Error{"use numbers=number (the default) or numbers=string"};
 }
 
 /// Parses a body that contains a number, possibly surrounded by white space.

@@ -18,9 +18,9 @@ struct Work {
 
   /// Name of the sequence. Empty for the unnamed one.
   std::string sequence;
-  /// Number of sequences, from 1 to kKeysMax. Several sequences are named `sequence` plus a suffix:
-  /// -00000000, -00000001 and so on. The benchmark cycles through all of them in a scattered order.
-  /// Values above 1 require a `sequence`.
+  /// Number of sequences, from 1 to kKeysMax. A value above 1 requires a `sequence`, and adds a
+  /// suffix to it: -00000000, -00000001 and so on. The benchmark cycles through all these sequences
+  /// in a scattered order.
   std::uint64_t keys = 1;
   /// Number of tickets per request. If 0, requests omit the count and take one ticket each.
   std::uint64_t count = 0;

@@ -65,8 +65,8 @@ struct Node {
   /// Number of children created so far, which is also the next sequential number.
   std::uint64_t creations = 0;
   std::uint64_t children = 0;
-  /// No child has a sequence number at or above this value, so such names need no existence check.
-  /// Lower numbers may be in use, because clients can also create such names explicitly.
+  /// Sequence numbers from this value on are unused, so a new child needs no existence check. Lower
+  /// numbers may be in use, because a client can also put a number into a name itself.
   std::uint64_t free_from = 0;
   Acl acl;
   /// Unset if the data is null (as opposed to empty), or is stored in a separate record.

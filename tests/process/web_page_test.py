@@ -79,7 +79,7 @@ class WebPage(ProcessTest):
             self.assertEqual(200, self.post(address))
             self.assertEqual(2 * number, ticket(self.node))
 
-    def test_pages_of_an_allowed_site_may_take_numbers(self):
+    def test_a_web_page_from_an_allowed_origin_may_request_tickets(self):
         site = f"http://shop.example:{self.site()}"
         self.assertEqual(0, self.node.stop())
         self.node.rejoin("--web-pages", site)

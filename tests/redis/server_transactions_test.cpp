@@ -102,7 +102,7 @@ TEST_CASE_FIXTURE(ServerFixture, "WATCH is refused, and UNWATCH does nothing") {
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
-                  "a follower aborts a transaction by redirecting its ticket commands") {
+                  "if a follower redirects a ticket command, EXEC discards the transaction") {
   service.leader = services::LeaderThere{{"", {{"redis", "l:1"}}}};
   CHECK(exchange("MULTI\r\nTICKET a\r\nPING\r\nTICKET\r\nEXEC\r\n") ==
         kOk + "-MOVED 15495 l:1\r\n" + kQueued + "-MOVED 0 l:1\r\n" + kDiscarded);

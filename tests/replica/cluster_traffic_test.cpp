@@ -60,8 +60,8 @@ TEST_CASE_FIXTURE(
   CHECK(minute().failed == 3);
 }
 
-TEST_CASE_FIXTURE(Fixture,
-                  "a second without a leader, or with only failed requests, counts as an outage") {
+TEST_CASE_FIXTURE(
+    Fixture, "each second without a leader, or with only failed requests, counts as an outage") {
   count(0, {{kOne, answers(0)}});
   count(5, {{kOne, answers(5)}});
   CHECK(minute().outage == 0);

@@ -81,7 +81,7 @@ TEST_CASE("a leader issues no numbers while a member of the old cluster keeps co
   CHECK(cluster.issues_numbers());
 }
 
-TEST_CASE("a follower takes over from a leader that is unaware that the old cluster is running") {
+TEST_CASE("if only a follower detects the old cluster, it takes over from the leader") {
   Recovered cluster;
   const std::uint64_t unaware = cluster.await_leader();
   const std::uint64_t aware = unaware == 1 ? 2 : 1;
