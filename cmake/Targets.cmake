@@ -1,9 +1,8 @@
 # Functions to define the targets of a folder. Headers are included from the root: "raft/node.h".
 #
-#   ticketd_library(<folder> SOURCES <file>... [LINKS <target>...] [APART <file>...])
+#   ticketd_library(<folder> SOURCES <file>... [LINKS <target>...])
 #   ticketd_executable(<name> SOURCES <file>... [LINKS <target>...])
-#   ticketd_test(<folder> SOURCES <file>... [LINKS <target>...] [LABELS <label>...] [TIMEOUT <s>]
-#                [APART <file>...])
+#   ticketd_test(<folder> SOURCES <file>... [LINKS <target>...] [LABELS <label>...] [TIMEOUT <s>])
 #   ticketd_script_test(<name> COMMAND <argument>... [DEPENDS <target>...] [LABELS <label>...]
 #                       [TIMEOUT <s>])
 #
@@ -12,8 +11,8 @@
 # `scripts/test` runs tests with the label "long" only with --all.
 #
 # With TICKETD_UNITY_BUILD, each library and each test program is compiled as one file, because most
-# of the compiler's time goes into headers and their templates. List sources under APART if their
-# local names conflict with another source.
+# of the compiler's time goes into headers and their templates. So local names must be unique within
+# a target.
 
 set(TICKETD_TEST_TIMEOUT_S 120)
 
@@ -48,18 +47,13 @@ add_custom_target(threads_tests)
 add_custom_target(quick_tests)
 
 option(TICKETD_UNITY_BUILD "Compile the sources of each target as one file" ON)
-
-function(ticketd_unity_build name)  # the other arguments are sources to compile separately
-  set_target_properties(${name} PROPERTIES UNITY_BUILD ${TICKETD_UNITY_BUILD}
-                                           UNITY_BUILD_BATCH_SIZE 0)
-  set_source_files_properties(${ARGN} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-endfunction()
+set(ticketd_unity UNITY_BUILD ${TICKETD_UNITY_BUILD} UNITY_BUILD_BATCH_SIZE 0)
 
 function(ticketd_library name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;LINKS;APART")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;LINKS")
   ticketd_planted_sources(sources ${arg_SOURCES})
   add_library(${name} STATIC ${sources})
-  ticketd_unity_build(${name} ${arg_APART})
+  set_target_properties(${name} PROPERTIES ${ticketd_unity})
   target_link_libraries(${name} PRIVATE ticketd_options PUBLIC ${arg_LINKS})
 endfunction()
 
@@ -71,10 +65,10 @@ function(ticketd_executable name)
 endfunction()
 
 function(ticketd_test folder)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "SOURCES;LINKS;LABELS;APART")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "SOURCES;LINKS;LABELS")
   set(name test_${folder})
   add_executable(${name} ${arg_SOURCES})
-  ticketd_unity_build(${name} ${arg_APART})
+  set_target_properties(${name} PROPERTIES ${ticketd_unity})
   target_link_libraries(${name} PRIVATE ticketd_options test_main doctest::doctest ${arg_LINKS})
   # Optimizing the code of the tests themselves would take far longer than running it.
   target_compile_options(${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Og>)

@@ -13,15 +13,11 @@ ticketd_library(jepsen
           tree/recorder.cpp tree/session.cpp tree/session_checker.cpp
           tree/step.cpp
           tree/watch_checker.cpp tree/workload.cpp
-  LINKS base client jute tls Asio::Asio CLI11::CLI11 nlohmann_json::nlohmann_json Threads::Threads
-  APART command.cpp http_answer.cpp redis_answer.cpp run.cpp tree/session_checker.cpp)
+  LINKS base client jute tls Asio::Asio CLI11::CLI11 nlohmann_json::nlohmann_json Threads::Threads)
 
 # GCC 12 reports a mismatched new and delete if it inlines only one of the two functions that allocate
-# and free an Asio coroutine.
-set_source_files_properties(
-  tree/copy_client.cpp tree/lock_client.cpp tree/order_client.cpp tree/clients.cpp
-  tree/session.cpp tree/workload.cpp
-  PROPERTIES COMPILE_OPTIONS -Wno-mismatched-new-delete)
+# and free an Asio coroutine. In a unity build, it also warns about local types in a coroutine.
+target_compile_options(jepsen PUBLIC -Wno-mismatched-new-delete -Wno-subobject-linkage)
 
 ticketd_executable(ticketd-jepsen SOURCES main.cpp LINKS jepsen)
 add_dependencies(ticketd-jepsen ticketd-shim)

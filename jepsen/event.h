@@ -31,6 +31,8 @@ enum class Function : std::uint8_t { kTake, kRead, kFault };
 
 /// Process number of the fault injector.
 inline constexpr std::uint32_t kNemesis = std::numeric_limits<std::uint32_t>::max();
+/// The largest number that a cluster can issue.
+inline constexpr std::uint64_t kNumberMax = std::numeric_limits<std::uint64_t>::max() - 1;
 
 /// The string views point to memory that the event's creator owns.
 struct Event {

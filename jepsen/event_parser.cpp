@@ -8,8 +8,6 @@ namespace ticketd::jepsen {
 
 namespace {
 
-constexpr std::uint64_t kNumberMax = std::numeric_limits<std::uint64_t>::max() - 1;
-
 /// The fields of one line, not yet checked for consistency.
 struct Fields {
   std::optional<std::uint32_t> process;

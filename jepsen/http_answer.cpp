@@ -11,8 +11,6 @@ namespace ticketd::jepsen {
 
 namespace {
 
-constexpr std::uint64_t kNumberMax = std::numeric_limits<std::uint64_t>::max() - 1;
-
 /// HTTP needs no separate authentication step, because each request carries the token.
 std::string authentication(const std::string& /*token*/) { return {}; }
 

@@ -16,7 +16,6 @@ namespace {
 using client::RedisReply;
 
 constexpr std::uint64_t kSignedMax = std::numeric_limits<std::int64_t>::max();
-constexpr std::uint64_t kNumberMax = std::numeric_limits<std::uint64_t>::max() - 1;
 
 /// Parses a number. Returns nullopt if the text is not a number or has leading zeros.
 std::optional<std::uint64_t> number(std::string_view text) {
@@ -104,11 +103,11 @@ Answer refusal(const TicketRequest& request, const RedisReply& received) {
   return answer;
 }
 
-std::string authentication(const std::string& token) {
+std::string auth_command(const std::string& token) {
   return client::redis_command({"AUTH", token});
 }
 
-std::string request_to(const TicketRequest& request, const Address& /*node*/,
+std::string command_for(const TicketRequest& request, const Address& /*node*/,
                        const std::string& /*token*/) {
   if (request.unsupported) return client::redis_command({"NOWHERE"});
   std::vector<std::string> words = {request.function == Function::kTake ? "TICKET" : "TICKET.GET"};
@@ -120,7 +119,7 @@ std::string request_to(const TicketRequest& request, const Address& /*node*/,
   return client::redis_command(words);
 }
 
-client::Parsed take_answer(const TicketRequest& request, std::string_view& input, Answer& answer) {
+client::Parsed take_reply(const TicketRequest& request, std::string_view& input, Answer& answer) {
   RedisReply received;
   const client::Parsed parsed = client::take_redis_reply(input, received);
   if (parsed != client::Parsed::kWhole) return parsed;
@@ -136,6 +135,6 @@ client::Parsed take_answer(const TicketRequest& request, std::string_view& input
 
 }  // namespace
 
-const Protocol kRedis = {authentication, request_to, take_answer, true};
+const Protocol kRedis = {auth_command, command_for, take_reply, true};
 
 }  // namespace ticketd::jepsen

@@ -18,7 +18,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
-constexpr std::chrono::seconds kTimeout(30);
+constexpr std::chrono::seconds kPatience(30);
 
 /// Prints a progress line every second.
 class Progress {
@@ -152,12 +152,12 @@ Result<RunResult> run(const RunOptions& options) {
                  (error ? error.message() : "it already exists")};
   }
   Cluster cluster(cluster_options(options), network->get());
-  if (Status begun = cluster.bootstrap(kTimeout); !begun.ok()) return begun.error();
+  if (Status begun = cluster.bootstrap(kPatience); !begun.ok()) return begun.error();
 
   Clients clients(options, cluster, [&network] {
     return *network ? (*network)->enter(Cluster::kClientHost) : Status();
   });
-  if (Status started = clients.start(kTimeout); !started.ok()) return started.error();
+  if (Status started = clients.start(kPatience); !started.ok()) return started.error();
   Random random(options.seed);
   FaultContext context{cluster, network->get(), [&clients](double share) { clients.cut(share); },
                        random};
@@ -167,9 +167,9 @@ Result<RunResult> run(const RunOptions& options) {
     return done.error();
   }
 
-  for (std::string& wrong : clients.finish(kTimeout)) result.failures.push_back(std::move(wrong));
+  for (std::string& wrong : clients.finish(kPatience)) result.failures.push_back(std::move(wrong));
   if (Status healed = heal(context, result.failures, [] {}); !healed.ok()) return healed.error();
-  if (Status equal = cluster.wait_converged(kTimeout); !equal.ok()) {
+  if (Status equal = cluster.wait_converged(kPatience); !equal.ok()) {
     result.failures.push_back(equal.error().message);
   }
   if (Status checked = clients.check_histories(result); !checked.ok()) return checked.error();

@@ -15,5 +15,4 @@ ticketd_library(net
     tcp_transport.cpp
     transport_core.cpp
     transport_renewal.cpp
-  LINKS base metrics tls serve raft services ticket Asio::Asio spdlog::spdlog
-  APART frame_decoder.cpp peer_link.cpp)
+  LINKS base metrics tls serve raft services ticket Asio::Asio spdlog::spdlog)

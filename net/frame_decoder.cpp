@@ -13,7 +13,7 @@ namespace ticketd::net {
 namespace {
 
 /// A buffer that has grown beyond this size is freed as soon as it is empty.
-constexpr std::size_t kKeptBytes = 1 << 20;
+constexpr std::size_t kKeptBufferBytes = 1 << 20;
 
 bool may_come(Expected expected, FrameType type) {
   switch (expected) {
@@ -154,7 +154,7 @@ Status FrameDecoder::take(std::optional<Frame>& frame) {
     return status;
   }
   if (bytes.size() < kHeaderBytes || bytes.size() - kHeaderBytes < length_in(bytes)) {
-    if (bytes.empty() && capacity_ > kKeptBytes) {
+    if (bytes.empty() && capacity_ > kKeptBufferBytes) {
       buffer_.reset();
       capacity_ = begin_ = end_ = 0;
     }

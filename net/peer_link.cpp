@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kFirstBackoff{10};
 /// Size of a read. Responses are small, so one read receives many of them.
-constexpr std::size_t kReadBytes = 16 << 10;
+constexpr std::size_t kLinkReadBytes = 16 << 10;
 
 std::string text_of(raft::MemberId id) {
   std::ostringstream out;
@@ -207,7 +207,7 @@ void PeerLink::welcomed(const Welcome& welcome) {
     const LogEvent event("member_connected", {{"peer", peer_.id.node.value}});
     spdlog::info("connected to {}{}{}", name(), key.empty() ? "" : " by TLS with ", key);
   }
-  connection_->expect(Expected::kResponses, kReadBytes);
+  connection_->expect(Expected::kResponses, kLinkReadBytes);
   core_->is_ready(*this);
   if (!backlog_.empty()) {
     connection_->send_encoded(backlog_);

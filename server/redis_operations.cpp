@@ -10,7 +10,6 @@
 
 namespace ticketd::server {
 
-using redis::Outcome;
 using Code = net::ErrorReply::Code;
 
 namespace {
@@ -118,20 +117,20 @@ std::map<std::string, std::string> statistics(replica::Replica& replica,
 
 // --- Outcomes ------------------------------------------------------------------------------------
 
-Outcome told(const net::Reply& reply) {
+redis::Outcome told(const net::Reply& reply) {
   if (std::holds_alternative<net::DoneReply>(reply)) return {};
   const auto* error = std::get_if<net::ErrorReply>(&reply);
-  if (error == nullptr) return {Outcome::Kind::kUnknown, "unexpected reply"};
+  if (error == nullptr) return {redis::Outcome::Kind::kUnknown, "unexpected reply"};
   switch (error->code) {
     case Code::kNotLeader:
     case Code::kNoLeader:
-      return {Outcome::Kind::kNoLeader, error->message};
+      return {redis::Outcome::Kind::kNoLeader, error->message};
     case Code::kBusy:
-      return {Outcome::Kind::kBusy, error->message};
+      return {redis::Outcome::Kind::kBusy, error->message};
     case Code::kUnknown:
-      return {Outcome::Kind::kUnknown, error->message};
+      return {redis::Outcome::Kind::kUnknown, error->message};
     default:
-      return {Outcome::Kind::kRefused, error->message};
+      return {redis::Outcome::Kind::kRefused, error->message};
   }
 }
 

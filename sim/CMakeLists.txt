@@ -10,9 +10,7 @@ ticketd_library(sim
           scenario_messages.cpp scenario_nodes.cpp scenario_requests.cpp scenario_run.cpp
           scenario_script.cpp scenario_text.cpp shrink.cpp simulation.cpp snapshots.cpp
           statistics.cpp ticket_model.cpp transport.cpp tree_audit.cpp tree_clients.cpp
-  LINKS replica net store ticket tree lock services raft base CLI11::CLI11 spdlog::spdlog
-  APART audit.cpp founding_world.cpp lock_checks.cpp lock_clients.cpp ticket_model.cpp
-        simulation.cpp statistics.cpp tree_clients.cpp)
+  LINKS replica net store ticket tree lock services raft base CLI11::CLI11 spdlog::spdlog)
 
 ticketd_executable(ticketd-sim SOURCES main.cpp LINKS sim)
 # The simulator allocates constantly, so it uses jemalloc like ticketd. The sanitizers have their own

@@ -9,7 +9,6 @@ namespace ticketd::sim {
 
 using ticket::NotDone;
 using ticket::Outcome;
-using Result = ticket::Outcome::Result;
 
 namespace {
 
@@ -17,19 +16,19 @@ namespace {
 /// refused before it was applied.
 std::optional<Outcome> applied_outcome(const ticket::Answer& answer) {
   if (const auto* done = std::get_if<ticket::Done>(&answer)) {
-    return Outcome{Result::kDone, done->first, done->count, done->replayed};
+    return Outcome{Outcome::Result::kDone, done->first, done->count, done->replayed};
   }
   const auto* refused = std::get_if<NotDone>(&answer);
   if (refused == nullptr) return std::nullopt;
   switch (refused->why) {
     case NotDone::Why::kOverflow:
-      return Outcome{Result::kOverflow, 0, 0, refused->replayed};
+      return Outcome{Outcome::Result::kOverflow, 0, 0, refused->replayed};
     case NotDone::Why::kBehind:
-      return Outcome{Result::kBehind, 0, 0, refused->replayed};
+      return Outcome{Outcome::Result::kBehind, 0, 0, refused->replayed};
     case NotDone::Why::kKeyReused:
-      return Outcome{Result::kKeyReused, 0, 0, refused->replayed};
+      return Outcome{Outcome::Result::kKeyReused, 0, 0, refused->replayed};
     case NotDone::Why::kKeysFull:
-      return Outcome{Result::kKeysFull, 0, 0, refused->replayed};
+      return Outcome{Outcome::Result::kKeysFull, 0, 0, refused->replayed};
     default:
       return std::nullopt;
   }
@@ -39,11 +38,11 @@ std::optional<Outcome> applied_outcome(const ticket::Answer& answer) {
 /// succeeded, because a client does not receive them otherwise.
 bool same(const Outcome& received, const Outcome& applied) {
   if (received.result != applied.result || received.replayed != applied.replayed) return false;
-  return received.result != Result::kDone ||
+  return received.result != Outcome::Result::kDone ||
          (received.first == applied.first && received.count == applied.count);
 }
 
-std::string text_of(const ticket::Request& request) {
+std::string request_text(const ticket::Request& request) {
   return "kind " + std::to_string(static_cast<int>(request.kind)) + ", value " +
          std::to_string(request.value) + ", sequence \"" + request.sequence + "\", key \"" +
          request.key + '"';
@@ -87,7 +86,7 @@ void Audit::match(const SentRequest& asked, const Outcome& outcome) {
     }
   }
   fail("a client received ", text_of(outcome),
-       ", but no log entry with that outcome is left to match it (request: ", text_of(request),
+       ", but no log entry with that outcome is left to match it (request: ", request_text(request),
        "; sent at commit index ", asked.committed, "; log ends at ", reference_.last(), ")");
 }
 
@@ -148,7 +147,7 @@ void Audit::finish() const {
       const auto& [kind, sequence, value, key] = fields;
       require(k < asked.size() && asked[k] < effects[k].index, "entry ", effects[k].index,
               " matches no client request (outcome: ", text_of(effects[k].outcome),
-              "; request: ", text_of({kind, sequence, value, key}),
+              "; request: ", request_text({kind, sequence, value, key}),
               "; identical requests whose outcome is unknown: ", asked.size(),
               "; unmatched entries: ", effects.size(), ")");
     }

@@ -4,14 +4,13 @@
 #include <utility>
 
 #include "replica/member_book.h"
+#include "sim/plan.h"
 #include "sim/violation.h"
 
 namespace ticketd::sim {
 
 namespace {
 
-constexpr Micros kMillisecond = 1'000;
-constexpr Micros kSecond = 1'000'000;
 /// Members abandon a cluster that is not yet open to clients if it has no leader for this long.
 constexpr Micros kLeaderless = 5 * kSecond;
 constexpr Micros kAskFor = 2 * kSecond;

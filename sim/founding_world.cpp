@@ -4,15 +4,15 @@
 #include <utility>
 
 #include "sim/founding.h"
+#include "sim/plan.h"
 #include "sim/violation.h"
 
 namespace ticketd::sim {
 
 namespace {
 
-constexpr Micros kSecond = 1'000'000;
 constexpr Micros kMaxFaultTime = 120 * kSecond;
-constexpr Micros kTimeout = 120 * kSecond;
+constexpr Micros kFoundingTimeout = 120 * kSecond;
 /// An address that no host has. Used as a wrong list entry.
 constexpr const char* kUnusedAddress = "nobody:9000";
 
@@ -48,7 +48,7 @@ void Founding::run() {
     step();
   }
   heal();
-  const Micros timeout = events_.now() + kTimeout;
+  const Micros timeout = events_.now() + kFoundingTimeout;
   while (!is_healthy() && !has_lost_quorum() && events_.now() < timeout) step();
   require(is_healthy() || has_lost_quorum(),
           "after the faults ended, the listed nodes did not form one working cluster");

@@ -11,7 +11,6 @@
 
 namespace ticketd::sim {
 
-using lock::Outcome;
 using lock::Verdict;
 
 namespace {
@@ -100,7 +99,7 @@ void LockClients::send(Client& client, LockCall call, Answered answered) {
     return sleep(client, random_.below(kRetryDelayMax));
   }
   call.done = [this, &client, answered](const lock::Answer& answer) {
-    const auto* outcome = std::get_if<Outcome>(&answer);
+    const auto* outcome = std::get_if<lock::Outcome>(&answer);
     answered(outcome);
     sleep(client, random_.below(outcome != nullptr ? think_time_max_ : kRetryDelayMax));
   };
@@ -152,7 +151,7 @@ void LockClients::take(Client& client) {
 /// Leaves the lock's queue. If the client was granted the lock in the meantime, it later repeats
 /// its request for the lock, to learn the expiry time.
 void LockClients::leave(Client& client) {
-  send(client, {lock::Leave{client.name, client.owner}}, [&client](const Outcome* outcome) {
+  send(client, {lock::Leave{client.name, client.owner}}, [&client](const lock::Outcome* outcome) {
     if (outcome != nullptr && outcome->verdict == Verdict::kDone) {
       client.state = Client::State::kIdle;
     }
@@ -201,7 +200,7 @@ void LockClients::ask_to_hold(Client& client, LockCall call, std::uint64_t ttl_m
   // Simulate the worst case, a client whose clock runs at 95% of real time.
   const Micros until = now() + ttl_ms * 1'000 * 90 / 95;
   const auto answered = [&client, succeeded, is_transaction, until,
-                         fence = fences_[client.name]](const Outcome* outcome) {
+                         fence = fences_[client.name]](const lock::Outcome* outcome) {
     if (outcome == nullptr) return;
     const bool held = client.state == Client::State::kHolding;
     if (outcome->verdict != Verdict::kDone || !*succeeded) {
@@ -233,7 +232,7 @@ void LockClients::release(Client& client) {
       return true;
     };
   }
-  send(client, std::move(call), [this, &client](const Outcome* outcome) {
+  send(client, std::move(call), [this, &client](const lock::Outcome* outcome) {
     if (outcome == nullptr && random_.chance(3, 4)) return;
     if (outcome == nullptr) client.owner.clear();
     client.state = Client::State::kIdle;
@@ -250,7 +249,7 @@ void LockClients::read(Client& client) {
   } else if (!client.seen.name.empty() && random_.chance(2, 3)) {
     call = {lock::Show{client.seen.name}, log_uniform(random_, 1, kWaitMsMax), client.seen.number};
   }
-  send(client, std::move(call), [&client](const Outcome* outcome) {
+  send(client, std::move(call), [&client](const lock::Outcome* outcome) {
     if (outcome != nullptr && !outcome->locks.empty()) client.seen = outcome->locks.front();
   });
 }
@@ -268,7 +267,7 @@ void LockClients::shuffle_keys(Client& client) {
     draft.put(to, moved, 0);
     return true;
   };
-  send(client, std::move(call), [](const Outcome*) {});
+  send(client, std::move(call), [](const lock::Outcome*) {});
 }
 
 // --- Checks --------------------------------------------------------------------------------------

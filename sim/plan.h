@@ -17,6 +17,9 @@ namespace ticketd::sim {
 
 using raft::Micros;
 
+inline constexpr Micros kMillisecond = 1'000;
+inline constexpr Micros kSecond = 1'000'000;
+
 /// Kinds of faults and disruptive requests. Each kind is on or off for a whole run.
 enum class Fault : unsigned {
   kLoss,        // messages are lost

@@ -52,7 +52,7 @@ void on_alarm(int) {
   events_before = events;
 }
 
-unsigned long long number(std::uint64_t value) { return value; }
+unsigned long long printed(std::uint64_t value) { return value; }
 
 }  // namespace
 
@@ -82,14 +82,15 @@ bool run_one(const Plan& plan, const Output& output, Statistics& total) {
     running = nullptr;
   } catch (const Violation& violation) {
     running = nullptr;
-    std::printf("seed %llu: %s\n", number(plan.seed), violation.what());
+    std::printf("seed %llu: %s\n", printed(plan.seed), violation.what());
     if (simulation) std::printf("%s", simulation->describe().c_str());
     std::printf("FAILED: %s\n", line.c_str());
     std::fflush(stdout);
     return false;
   }
   if (!output.quiet) {
-    std::printf("seed %llu  trace %016llx\n", number(plan.seed), number(simulation->trace_hash()));
+    std::printf("seed %llu  trace %016llx\n", printed(plan.seed),
+                printed(simulation->trace_hash()));
   }
   total += simulation->statistics;
   return true;
@@ -102,12 +103,12 @@ bool run_founding(std::uint64_t seed, const Output& output) {
   try {
     founding.run();
   } catch (const Violation& violation) {
-    std::printf("seed %llu: %s\n%sFAILED: %s\n", number(seed), violation.what(),
+    std::printf("seed %llu: %s\n%sFAILED: %s\n", printed(seed), violation.what(),
                 founding.describe().c_str(), line.c_str());
     std::fflush(stdout);
     return false;
   }
-  if (!output.quiet) std::printf("seed %llu\n", number(seed));
+  if (!output.quiet) std::printf("seed %llu\n", printed(seed));
   return true;
 }
 

@@ -28,7 +28,7 @@ constexpr Micros kExtraTimeFactor = 4;
 /// Maximum time for which faults continue after the clients have completed the planned requests.
 constexpr Micros kExtraFaultTime = 5'000'000;
 /// Tolerance for a timer that an event loop handles late.
-constexpr Micros kSlack = 100'000;
+constexpr Micros kLate = 100'000;
 
 }  // namespace
 
@@ -147,16 +147,16 @@ void Simulation::check_leader(const Process& process) const {
   const raft::Node& node = process.replica().node();
   const Micros now = events.now();
   if (node.role() != raft::Role::kLeader || process.paused() ||
-      now - process.resumed_at() < kSlack) {
+      now - process.resumed_at() < kLate) {
     return;
   }
   const Micros timeout = knobs.raft.election_timeout_max;
-  require(node.leader_heard_at() + (timeout + kSlack) >= process.local_now(), "process ",
+  require(node.leader_heard_at() + (timeout + kLate) >= process.local_now(), "process ",
           process.index(), " still leads, although it has not heard from a majority for ",
           process.local_now().value - node.leader_heard_at().value, " us");
   // The check below adds timeout / 16 to allow for a slow clock.
   const Micros written_since = std::max(process.disk().writing_since(), process.resumed_at());
-  require(!process.disk().writing() || now - written_since <= timeout + timeout / 16 + kSlack,
+  require(!process.disk().writing() || now - written_since <= timeout + timeout / 16 + kLate,
           "process ", process.index(),
           " has not stepped down, although a disk write has been pending for ",
           now - process.disk().writing_since(), " us");
@@ -181,7 +181,7 @@ void Simulation::check_hung_leader(const Process& process) {
   const Micros timeout = 2 * knobs.raft.election_timeout_max;
   // The disk may have recovered and hung again since the last check.
   const Micros since = std::max({stuck.since, process.resumed_at(), process.disk().hung_since()});
-  require(now - since <= timeout + timeout / 16 + 2 * kSlack, "process ", process.index(),
+  require(now - since <= timeout + timeout / 16 + 2 * kLate, "process ", process.index(),
           " has not stepped down, although its disk hangs (no commit for ", now - since, " us)");
 }
 

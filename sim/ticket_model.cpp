@@ -8,7 +8,6 @@ namespace ticketd::sim {
 
 using ticket::Kind;
 using ticket::Outcome;
-using Result = ticket::Outcome::Result;
 
 namespace {
 
@@ -31,13 +30,13 @@ Outcome TicketModel::apply(Kind kind, std::string_view sequence, std::uint64_t v
   if (const auto position = key_positions_.find(key); position != key_positions_.end()) {
     const Remembered& before = remembered_[position->second - forgotten_];
     const bool same = before.kind == kind && before.sequence == sequence && before.value == value;
-    if (!same) return {.result = Result::kKeyReused};
+    if (!same) return {.result = Outcome::Result::kKeyReused};
     Outcome again = before.outcome;
     again.replayed = true;
     return again;
   }
   expire_two();
-  if (remembered_.size() >= limits_.keys) return {.result = Result::kKeysFull};
+  if (remembered_.size() >= limits_.keys) return {.result = Outcome::Result::kKeysFull};
   const Outcome outcome = change(kind, *history, value);
   key_positions_.emplace(key, forgotten_ + remembered_.size());
   remembered_.push_back({kind, history->first, value, std::string(key),
@@ -63,14 +62,14 @@ Outcome TicketModel::change(Kind kind, Histories::value_type& sequence, std::uin
   switch (kind) {
     case Kind::kTake:
       if (last ? value > kMax - *last : value - 1 > kMax - first) {
-        return {.result = Result::kOverflow};
+        return {.result = Outcome::Result::kOverflow};
       }
       history.emplace_back(index_, first + (value - 1));
       return {.first = first, .count = value};
     case Kind::kAdvance:
-      if (last && *last > value) return {.result = Result::kBehind, .first = *last};
+      if (last && *last > value) return {.result = Outcome::Result::kBehind, .first = *last};
       if (!last && !name.empty() && first > 0 && value < first - 1) {
-        return {.result = Result::kBehind, .first = first - 1};
+        return {.result = Outcome::Result::kBehind, .first = first - 1};
       }
       if (last || !name.empty() || value > 0) history.emplace_back(index_, value);
       return {.first = value};

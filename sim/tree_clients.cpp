@@ -17,10 +17,9 @@ namespace {
 
 constexpr std::uint32_t kMinTimeoutMs = 4'000, kMaxTimeoutMs = 10'000;
 constexpr std::uint64_t kPaths = 4;
-constexpr Micros kMaxRetryDelay = 500'000;
+constexpr Micros kMaxPause = 500'000;
 /// Maximum time until a node notices that a client's machine is gone.
 constexpr Micros kMaxUnnoticed = 30'000'000;
-constexpr Micros kMillisecond = 1'000;
 
 }  // namespace
 
@@ -121,7 +120,7 @@ void TreeClients::begin() {
   for (std::uint32_t client = 0; client < clients_.size(); ++client) {
     clients_[client].timeout_ms =
         static_cast<std::uint32_t>(random_.between(kMinTimeoutMs, kMaxTimeoutMs));
-    sleep(client, random_.below(kMaxRetryDelay));
+    sleep(client, random_.below(kMaxPause));
   }
 }
 
@@ -168,10 +167,10 @@ void TreeClients::step(std::uint32_t number) {
   }
   if (client.connection == nullptr) {
     connect(number);
-    return sleep(number, random_.below(kMaxRetryDelay));
+    return sleep(number, random_.below(kMaxPause));
   }
   const std::shared_ptr<Connection> connection = client.connection;
-  if (!connection->entered) return sleep(number, random_.below(kMaxRetryDelay));
+  if (!connection->entered) return sleep(number, random_.below(kMaxPause));
   switch (random_.below(5)) {
     case 0:
       ping(connection);

@@ -5,5 +5,4 @@ ticketd_library(store
           lmdb_disk.cpp lmdb_engine.cpp log_table.cpp mapping_faults.cpp open.cpp overlay.cpp
           pages.cpp record_cache.cpp record_walk.cpp recovery.cpp restoration.cpp schema.cpp seal.cpp
           snapshot_format.cpp snapshots.cpp staging.cpp verify.cpp volume.cpp worker.cpp
-  LINKS base metrics raft services LMDB::LMDB
-  APART backup_format.cpp journal_format.cpp)
+  LINKS base metrics raft services LMDB::LMDB)

@@ -11,8 +11,8 @@ namespace ticketd::store {
 namespace {
 
 constexpr std::string_view kMagic = "tkbackup";
-constexpr std::size_t kPrologueBytes = 16;  // magic number, version and preface length
-constexpr std::size_t kHashBytes = 8;
+constexpr std::size_t kBackupPrologueBytes = 16;  // magic number, version and preface length
+constexpr std::size_t kChecksumBytes = 8;
 constexpr std::size_t kPrefaceBytesMax = 4 << 10;
 constexpr std::size_t kProgramBytesMax = 64;
 
@@ -28,7 +28,7 @@ std::string encode(const BackupPreface& preface) {
   ByteWriter out;
   out.bytes(kMagic);
   out.u32(kBackupVersion);
-  out.u32(static_cast<std::uint32_t>(kPrologueBytes + body.size() + kHashBytes));
+  out.u32(static_cast<std::uint32_t>(kBackupPrologueBytes + body.size() + kChecksumBytes));
   out.bytes(body.view());
   out.u64(hash64(out.view()));
   return out.take();
@@ -38,7 +38,7 @@ Result<BackupFile> BackupFile::open(const ReadableFile& file) {
   const std::string quoted = "'" + file.name() + "'";
   const Error damaged{"the backup " + quoted +
                       " is damaged or truncated: its header is unreadable. Use another backup"};
-  std::string bytes(std::min<std::uint64_t>(file.size(), kPrologueBytes), '\0');
+  std::string bytes(std::min<std::uint64_t>(file.size(), kBackupPrologueBytes), '\0');
   if (Status read = file.read(0, bytes); !read) return read.error();
   if (!bytes.starts_with(kMagic)) {
     return Error{quoted +
@@ -53,15 +53,15 @@ Result<BackupFile> BackupFile::open(const ReadableFile& file) {
                  ", but this ticketd only reads formats up to " + std::to_string(kBackupVersion) +
                  ": use the newer ticketd that wrote it"};
   }
-  if (version == 0 || length < kPrologueBytes + kHashBytes || length > kPrefaceBytesMax ||
+  if (version == 0 || length < kBackupPrologueBytes + kChecksumBytes || length > kPrefaceBytesMax ||
       length > file.size()) {
     return damaged;
   }
   bytes.resize(length);
   if (Status read = file.read(0, bytes); !read) return read.error();
-  const std::string_view hashed = std::string_view(bytes).substr(0, length - kHashBytes);
-  ByteReader hash(std::string_view(bytes).substr(length - kHashBytes));
-  ByteReader in(hashed.substr(kPrologueBytes));
+  const std::string_view hashed = std::string_view(bytes).substr(0, length - kChecksumBytes);
+  ByteReader hash(std::string_view(bytes).substr(length - kChecksumBytes));
+  ByteReader in(hashed.substr(kBackupPrologueBytes));
   BackupFile backup(file);
   backup.begin_ = length;
   backup.preface_.cluster_id = in.u64();

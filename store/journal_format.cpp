@@ -9,8 +9,8 @@
 namespace ticketd::store {
 namespace {
 
-constexpr std::uint64_t kFileMagic = 0x6c6e72756f6a6b74;    // "tkjournl"
-constexpr std::uint64_t kRecordMagic = 0x64726f6365726b74;  // "tkrecord"
+constexpr std::uint64_t kJournalMagic = 0x6c6e72756f6a6b74;  // "tkjournl"
+constexpr std::uint64_t kRecordMagic = 0x64726f6365726b74;   // "tkrecord"
 constexpr std::uint64_t kFileHeaderBytes = 40;
 constexpr std::size_t kChecksumOffset = kRecordHeaderBytes - 8;
 
@@ -24,7 +24,7 @@ std::uint64_t record_hash64(std::string_view header, std::string_view payload, s
   return hash64(payload, hash64(header.substr(0, kChecksumOffset), id));
 }
 
-void write_hard_state(ByteWriter& out, const raft::HardState& state) {
+void encode_hard_state(ByteWriter& out, const raft::HardState& state) {
   out.u64(state.current_term.value);
   out.u8(state.has_voted ? 1 : 0);
   out.u64(state.voted_for.node.value);
@@ -32,7 +32,7 @@ void write_hard_state(ByteWriter& out, const raft::HardState& state) {
   out.u64(state.commit_index.value);
 }
 
-raft::HardState read_hard_state(ByteReader& in) {
+raft::HardState decode_hard_state(ByteReader& in) {
   raft::HardState state;
   state.current_term = raft::Term(in.u64());
   state.has_voted = in.u8() != 0;
@@ -88,7 +88,7 @@ std::optional<SealedHeader> read_header(std::string_view bytes) {
 
 std::string encode_journal_header(const JournalShape& shape) {
   ByteWriter out;
-  out.u64(kFileMagic);
+  out.u64(kJournalMagic);
   out.u32(kJournalVersion);
   out.u32(0);
   out.u64(shape.id);
@@ -100,7 +100,7 @@ std::string encode_journal_header(const JournalShape& shape) {
   return block;
 }
 
-bool begins_as_journal(std::string_view bytes) { return ByteReader(bytes).u64() == kFileMagic; }
+bool begins_as_journal(std::string_view bytes) { return ByteReader(bytes).u64() == kJournalMagic; }
 
 Result<JournalShape> decode_journal_header(std::string_view block) {
   ByteReader in(block);
@@ -111,7 +111,7 @@ Result<JournalShape> decode_journal_header(std::string_view block) {
   shape.id = in.u64();
   shape.half_bytes = in.u64();
   const std::uint64_t checksum = in.u64();
-  if (!in.ok() || magic != kFileMagic) {
+  if (!in.ok() || magic != kJournalMagic) {
     return Error{"it does not start with a journal header"};
   }
   if (version > kJournalVersion) {
@@ -150,7 +150,7 @@ std::string encode_record(RecordHeader header, const raft::Save& save, std::stri
   out.u8(static_cast<std::uint8_t>((save.hard_state ? kHasHardState : 0) |
                                    (save.entries.empty() ? 0 : kHasEntries)));
   if (save.hard_state) {
-    write_hard_state(out, *save.hard_state);
+    encode_hard_state(out, *save.hard_state);
   }
   if (!save.entries.empty()) {
     out.u64(save.entries.front().index.value);
@@ -202,7 +202,7 @@ std::optional<raft::Save> decode_save(std::string_view payload) {
   raft::Save save;
   const std::uint8_t flags = in.u8();
   if ((flags & kHasHardState) != 0) {
-    save.hard_state = read_hard_state(in);
+    save.hard_state = decode_hard_state(in);
   }
   if ((flags & kHasEntries) != 0) {
     save.entries = read_entries(in);

@@ -16,7 +16,7 @@ namespace ticketd::copy {
 
 namespace {
 
-constexpr std::size_t kAtOnce = 1'000;
+constexpr std::size_t kRemovedAtOnce = 1'000;
 constexpr const char* kFirstLine = "nodes that `ticketd copy-tree` has seen at its source";
 
 std::string parent_of(const std::string& path) {
@@ -28,7 +28,8 @@ std::string parent_of(const std::string& path) {
 Result<std::vector<Found>> find_all(Session& session, std::vector<std::string> tops) {
   std::vector<Found> found;
   while (!tops.empty()) {
-    const auto from = tops.end() - static_cast<std::ptrdiff_t>(std::min(tops.size(), kAtOnce));
+    const auto from =
+        tops.end() - static_cast<std::ptrdiff_t>(std::min(tops.size(), kRemovedAtOnce));
     const std::vector<std::string> paths(std::make_move_iterator(from),
                                          std::make_move_iterator(tops.end()));
     tops.erase(from, tops.end());

@@ -10,8 +10,6 @@ namespace ticketd::jepsen::tree {
 
 namespace {
 
-constexpr std::int64_t kTimeoutNs = std::chrono::nanoseconds(kTimeout).count();
-
 /// A period in which a client held a lock.
 struct Hold {
   std::int64_t from_ns = 0, until_ns = 0;

@@ -10,7 +10,6 @@ namespace ticketd::jepsen::tree {
 
 namespace {
 
-constexpr std::int64_t kTimeoutNs = std::chrono::nanoseconds(kTimeout).count();
 /// Minimum time that a session must stay alive after its client receives an answer. An answer
 /// implies that the leader heard from the client recently. Clients ping every quarter of the
 /// session timeout, and a server answers only if it reached the leader within the last quarter.

@@ -29,6 +29,7 @@ namespace ticketd::jepsen::tree {
 
 /// Timeout of all sessions: the minimum that a server grants.
 inline constexpr std::chrono::milliseconds kTimeout{4000};
+inline constexpr std::int64_t kTimeoutNs = std::chrono::nanoseconds(kTimeout).count();
 
 enum class Function : std::uint8_t {
   // Requests.

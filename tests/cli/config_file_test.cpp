@@ -7,7 +7,7 @@
 namespace ticketd::cli {
 namespace {
 
-std::string fault(const std::string& text) {
+std::string file_fault(const std::string& text) {
   const auto lines = parse_config(text, "f");
   REQUIRE_FALSE(lines.ok());
   return lines.error().message;
@@ -65,7 +65,7 @@ TEST_CASE("an error in a configuration file is reported with its line number") {
        "f:1: unexpected control character; check that this is a text file"},
   };
   for (const auto& [text, message] : wrong) {
-    CHECK(fault(text) == message);
+    CHECK(file_fault(text) == message);
   }
 }
 

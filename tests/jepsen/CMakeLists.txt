@@ -1,11 +1,9 @@
 ticketd_test(jepsen
-  SOURCES checker_test.cpp fault_window_test.cpp history_test.cpp http_answer_test.cpp link_test.cpp lock_checker_test.cpp members_test.cpp
+  SOURCES workload_test.cpp  # first, or GCC warns that ClientProtocol::kHttp shadows kHttp
+          checker_test.cpp fault_window_test.cpp history_test.cpp http_answer_test.cpp link_test.cpp lock_checker_test.cpp members_test.cpp
           network_test.cpp node_client_test.cpp peer_frames_test.cpp process_test.cpp redis_answer_test.cpp report_test.cpp
-          tree_checker_test.cpp tree_history_test.cpp tree_session_test.cpp workload_test.cpp
-  LINKS jepsen base jute rapidcheck::rapidcheck
-  APART workload_test.cpp)
-# For the same reason as in jepsen/CMakeLists.txt.
-set_source_files_properties(tree_session_test.cpp PROPERTIES COMPILE_OPTIONS -Wno-mismatched-new-delete)
+          tree_checker_test.cpp tree_history_test.cpp tree_session_test.cpp
+  LINKS jepsen base jute rapidcheck::rapidcheck)
 
 ticketd_script_test(jepsen_command
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/command_test.py

@@ -46,7 +46,7 @@ class LockHistory {
 
   Verdict verdict() {
     std::ranges::stable_sort(history_.steps, {}, &Step::time_ns);
-    return check(history_);
+    return lock::check(history_);
   }
   /// Returns the texts of all findings, or "" if the history is correct.
   std::string findings() {

@@ -1,6 +1,6 @@
 # Micro-benchmarks, if Google Benchmark is installed. Run them by hand:
 #   build/release/ticketd-micro
-if(benchmark_FOUND)
+if(benchmark_FOUND AND NOT TICKETD_SANITIZE)
   ticketd_executable(ticketd-micro
     SOURCES codec.cpp counting.cpp http_parsing.cpp log_append.cpp
       resp_parsing.cpp ticket_apply.cpp

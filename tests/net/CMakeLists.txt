@@ -14,8 +14,7 @@ ticketd_test(net
     security_test.cpp
     versions_test.cpp
     warnings_test.cpp
-  LINKS net rapidcheck::rapidcheck
-  APART samples.cpp)
+  LINKS net rapidcheck::rapidcheck)
 target_compile_definitions(test_net PRIVATE TICKETD_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 # Uses threads to resolve names, and to run the nodes that the client calls.
@@ -23,5 +22,4 @@ ticketd_test(net_client
   SOURCES client_test.cpp client_tls_test.cpp names_test.cpp network.cpp samples.cpp tls_test.cpp
           ${PROJECT_SOURCE_DIR}/tests/net/tls/authority.cpp
   LINKS net tls
-  LABELS threads
-  APART samples.cpp)
+  LABELS threads)

@@ -10,11 +10,11 @@ using raft::Term;
 
 namespace {
 
-MemberId member(std::uint64_t node, std::uint64_t incarnation) {
+MemberId id_of(std::uint64_t node, std::uint64_t incarnation) {
   return {raft::NodeId(node), raft::Incarnation(incarnation)};
 }
 
-constexpr std::uint64_t kCluster = 0x1122334455667788;
+constexpr std::uint64_t kSampleCluster = 0x1122334455667788;
 const raft::Addresses kAddresses{"a:9000", {{"http", "a:8000"}}};
 
 raft::AppendRequest append_request() {
@@ -28,7 +28,7 @@ raft::AppendRequest append_request() {
       {Index(302), Term(7), raft::EntryType::kNoop, {}},
       {Index(303), Term(7), raft::EntryType::kConfiguration,
        raft::Payload(
-           raft::Configuration({{member(1, 1), true, false, {}, 0, {"a:1", {}}}}).encode())}};
+           raft::Configuration({{id_of(1, 1), true, false, {}, 0, {"a:1", {}}}}).encode())}};
   return m;
 }
 
@@ -41,11 +41,11 @@ MemberStatus member_status() {
 
 StatusReply status_reply() {
   StatusReply m;
-  m.cluster_id = kCluster;
-  m.self = member(1, 1);
+  m.cluster_id = kSampleCluster;
+  m.self = id_of(1, 1);
   m.role = raft::Role::kLeader;
   m.term = Term(7);
-  m.leader = member(1, 1);
+  m.leader = id_of(1, 1);
   m.commit_index = Index(300);
   m.applied_index = Index(299);
   m.last_index = Index(301);
@@ -66,8 +66,8 @@ StatusReply status_reply() {
   m.snapshots_made = 15;
   m.snapshots_installed = 16;
   m.version = "0.1.0";
-  const raft::Member self{member(1, 1), true, false, {}, 0xaa, kAddresses};
-  const raft::Member joiner{member(2, 90), false, true, member(2, 40), 0xbb, kAddresses};
+  const raft::Member self{id_of(1, 1), true, false, {}, 0xaa, kAddresses};
+  const raft::Member joiner{id_of(2, 90), false, true, id_of(2, 40), 0xbb, kAddresses};
   m.members = {{self, Index(301), {}, member_status()}, {joiner, {}, 1500, {}, "refused", true}};
   m.log_format = 4;
   m.tree_nodes = 17;
@@ -82,13 +82,14 @@ StatusReply status_reply() {
 }
 
 void add_handshake(std::vector<Sample>& all) {
-  all.push_back({"Hello", Hello{kCluster, member(1, 1), member(2, 90), Lane::kBulk, kAddresses, 1,
-                                Index(150), 4}});
+  all.push_back({"Hello", Hello{kSampleCluster, id_of(1, 1), id_of(2, 90), Lane::kBulk, kAddresses,
+                                1, Index(150), 4}});
   all.push_back({"ClientHello", ClientHello{"tkt_secret"}});
-  all.push_back({"Welcome", Welcome{kCluster, member(2, 90), 1, Index(150)}});
-  all.push_back({"Refused", Refused{Refused::Reason::kRemoved, kCluster, Index(150), "removed"}});
+  all.push_back({"Welcome", Welcome{kSampleCluster, id_of(2, 90), 1, Index(150)}});
+  all.push_back(
+      {"Refused", Refused{Refused::Reason::kRemoved, kSampleCluster, Index(150), "removed"}});
   all.push_back({"Probe", Probe{}});
-  all.push_back({"Probed", Probed{0xb0, Probed::State::kClosed, kCluster, member(2, 4),
+  all.push_back({"Probed", Probed{0xb0, Probed::State::kClosed, kSampleCluster, id_of(2, 4),
                                   {"a:9000", "b:9000"}, "b:9000"}});
 }
 
@@ -140,7 +141,7 @@ void add_replies(std::vector<Sample>& all) {
   add("Query", QueryReply{Index(300), {{"orders", 1016}, {"returns", {}}}, true});
   add("Status", status_reply());
   add("Members", MembersReply{{Index(150), sample_configuration()}});
-  add("Join", JoinReply{kCluster, member(2, 90), {Index(150), sample_configuration()}});
+  add("Join", JoinReply{kSampleCluster, id_of(2, 90), {Index(150), sample_configuration()}});
   add("Done", DoneReply{"removed member 2.40"});
   add("Error", ErrorReply{ErrorReply::Code::kNotLeader, "not the leader", "a:9000", false, true});
   add("Service", ServiceReply{"17"});
@@ -154,9 +155,9 @@ void add_replies(std::vector<Sample>& all) {
 }  // namespace
 
 raft::Configuration sample_configuration() {
-  return raft::Configuration({{member(1, 1), true, false, {}, 0xaa, kAddresses},
-                              {member(2, 40), true, false, {}, 0xbb, kAddresses},
-                              {member(2, 90), false, true, member(2, 40), 0xcc, kAddresses}});
+  return raft::Configuration({{id_of(1, 1), true, false, {}, 0xaa, kAddresses},
+                              {id_of(2, 40), true, false, {}, 0xbb, kAddresses},
+                              {id_of(2, 90), false, true, id_of(2, 40), 0xcc, kAddresses}});
 }
 
 const std::vector<Sample>& samples() {
