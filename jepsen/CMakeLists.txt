@@ -17,7 +17,9 @@ ticketd_library(jepsen
 
 # GCC 12 reports a mismatched new and delete if it inlines only one of the two functions that allocate
 # and free an Asio coroutine. In a unity build, it also warns about local types in a coroutine.
-target_compile_options(jepsen PUBLIC -Wno-mismatched-new-delete -Wno-subobject-linkage)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  target_compile_options(jepsen PUBLIC -Wno-mismatched-new-delete -Wno-subobject-linkage)
+endif()
 
 ticketd_executable(ticketd-jepsen SOURCES main.cpp LINKS jepsen)
 add_dependencies(ticketd-jepsen ticketd-shim)

@@ -35,7 +35,7 @@ constexpr Number kNumbers[] = {
     {"until", &Step::until_ns},      {"time", &Step::time_ns},
 };
 
-constexpr auto kNumberMax =
+constexpr auto kFieldMax =
     static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max() - 1);
 
 template <class Enum, std::size_t size>
@@ -69,7 +69,7 @@ void parse_field(Scanner& in, std::string_view key, Step& step) {
   } else {
     const auto* const found = std::ranges::find(kNumbers, key, &Number::name);
     if (found == std::end(kNumbers)) in.fail("unknown key :" + std::string(key) + " in a step");
-    step.*found->value = static_cast<std::int64_t>(in.number(kNumberMax));
+    step.*found->value = static_cast<std::int64_t>(in.number(kFieldMax));
   }
 }
 

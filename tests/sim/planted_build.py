@@ -78,7 +78,9 @@ class Builder:
         # Turn off warnings, because a planted bug may leave code unused.
         words[1:1] = [f"-I{self.changed}"]
         words += ["-w", f"-fmacro-prefix-map={self.changed}/="]
-        run(["ccache", *words] if shutil.which("ccache") else words, cwd=self.build)
+        # ccache's direct mode would not notice that a changed copy now hides an included file.
+        run(["ccache", *words] if shutil.which("ccache") else words, cwd=self.build,
+            env={**os.environ, "CCACHE_NODIRECT": "1"})
         return str(compiled)
 
     def plant(self, bug: Bug) -> Path:

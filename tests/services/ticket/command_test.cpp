@@ -38,7 +38,6 @@ TEST_CASE("a batch is encoded as documented in the header") {
 }
 
 TEST_CASE("a batch that reaches every limit survives encoding and decoding") {
-  constexpr std::uint64_t kMax = std::numeric_limits<std::uint64_t>::max();
   Batch batch{.stamp_us = kMax, .limits = {kMax, kMax}, .operations = {}};
   batch.operations.push_back(take(std::string(kMaxNameBytes, '\xff'), {1, kMaxCount}));
   batch.operations.push_back({Kind::kAdvance, "", {kMax}, std::string(kMaxKeyBytes, '~')});
