@@ -35,8 +35,7 @@ constexpr Number kNumbers[] = {
     {"until", &Step::until_ns},      {"time", &Step::time_ns},
 };
 
-constexpr auto kFieldMax =
-    static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max() - 1);
+constexpr auto kFieldMax = static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max() - 1);
 
 template <class Enum, std::size_t size>
 Enum named(Scanner& in, const std::string_view (&names)[size]) {

@@ -1,6 +1,7 @@
 """The tests of tooz, OpenStack's library for groups, locks and elections."""
 
-from tooz.tests import TestWithCoordinator
+# scripts/applications installs tooz, so the linter may not find it.
+from tooz.tests import TestWithCoordinator  # pylint: disable=import-error
 
 import packaged_tests
 
