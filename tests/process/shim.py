@@ -53,11 +53,20 @@ class Clock(Shim):
     def advance(self, seconds):
         """Moves the clock forward, and waits until the node has run all timers that became due. The
         node must be serving requests."""
+        with Connection(self.node.http_endpoint) as connection:
+            # If the clock jumped during a write, the leader would think that its disk hangs.
+            self._finish_writes(connection)
         self.jump(seconds)
         with Connection(self.node.http_endpoint) as connection:
             # This request starts a 1 ms timer, which fires after all timers that are overdue.
             response = connection.request("GET", "/lock/clock?number=0&wait_ms=1", self.headers)
             assert response.status == 404, response
+            self._finish_writes(connection)
+
+    def _finish_writes(self, connection):
+        """Takes a number, which is issued only after all earlier entries are saved and applied."""
+        response = connection.request("POST", "/seq/clock", self.headers)
+        assert response.status == 200, response
 
 
 class Writeback:

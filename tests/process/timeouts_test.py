@@ -125,6 +125,7 @@ class Spells(TimeoutTest):
 
     def test_a_client_times_out_after_one_long_stall_but_not_after_two_short_ones(self):
         clock, _ = self.start()
+        clock.control.sync_delay_us = 60_000  # the result must not depend on the disk's speed
         self.check_spells(clock, [
             *((f"an unfinished {each.__name__} request", 13, self.beginning(clock, Upload, each))
               for each in (Http, Redis, ZooKeeper)),
