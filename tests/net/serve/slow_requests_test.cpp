@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <memory>
 #include <sstream>
+#include <string>
 
 namespace ticketd::serve {
 namespace {
@@ -59,8 +60,15 @@ TEST_CASE_FIXTURE(SlowLog, "for a read or a forwarded request, only the total ti
   slow.tell(request(Operation::kRead));
   CHECK(log.str() == "slow read of \"invoices\" over http from 10.0.0.7: 808 ms\n");
   answering = nullptr;
-  slow.tell(request());
-  CHECK(log.str().ends_with("slow take of \"invoices\" over http from 10.0.0.7: 0 ms\n"));
+  log.str("");
+  SlowRequests::Request forwarded = request();
+  forwarded.counted.came -= 5s;
+  slow.tell(forwarded);  // without an entry, this reads the real clock
+  const auto longest = (Clock::now() - forwarded.counted.came) / 1ms;
+  const std::string prefix = "slow take of \"invoices\" over http from 10.0.0.7: ";
+  const long took = std::stol(log.str().substr(prefix.size()));
+  CHECK(log.str() == prefix + std::to_string(took) + " ms\n");
+  CHECK((5000 <= took && took <= longest));
 }
 
 TEST_CASE_FIXTURE(SlowLog, "a line break in the name of a sequence is escaped") {
