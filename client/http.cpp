@@ -90,7 +90,7 @@ Parsed measure_chunks(std::string_view input, std::uint64_t& bytes) {
 
 std::string to_string(const HttpRequest& request) {
   std::string text;
-  const auto add = [&text](auto... parts) { (text.append(parts), ...); };
+  const auto add = [&text](const auto&... parts) { (text.append(parts), ...); };
   add(request.method, " ", request.target, " HTTP/1.1\r\nHost: ", request.host, kLineEnd);
   if (!request.token.empty()) add("Authorization: Bearer ", request.token, kLineEnd);
   if (!request.body.empty() || request.method == "POST" || request.method == "PUT") {

@@ -213,6 +213,7 @@ void Peers::receive(const net::StatusReply& status) {
   const raft::Index newest = core_.node.configuration().index;
   if (status.cluster_id != core_.options.cluster_id || status.configuration_index < newest) return;
   std::vector<net::Peer> told;
+  told.reserve(status.members.size());
   for (const net::MemberView& view : status.members) {
     told.push_back({view.member.id, view.member.addresses.peer});
   }

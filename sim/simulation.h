@@ -121,7 +121,6 @@ class Simulation {
 
   std::vector<std::unique_ptr<Process>> processes_;
   std::map<std::uint32_t, Stuck> stuck_;
-  std::uint64_t next_address_ = 1;
   bool healed_ = false;
   bool logs_to_stderr_ = false;
   std::uint64_t trace_ = 0;

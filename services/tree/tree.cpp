@@ -227,6 +227,7 @@ void Tree::cut_off(Client& client, std::string_view why) {
 
 void Tree::cut_off_all(std::string_view why) {
   std::vector<Client*> clients;
+  clients.reserve(sessions_.size() + openings_.size());
   for (const auto& [id, session] : sessions_) clients.push_back(session.client);
   for (const auto& [token, opening] : openings_) clients.push_back(opening.client);
   for (Client* client : clients) cut_off(*client, why);

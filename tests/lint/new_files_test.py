@@ -34,6 +34,8 @@ class NewFiles(unittest.TestCase):
         self.assert_finds("clang-format-violations", "a.cpp", "int  one(){return 1;}\n")
         self.assert_finds("bugprone-", "a.cpp",
                           "int rest(int* p) { return sizeof(p) / sizeof(*p); }\n")
+        self.assert_finds("using-declaration of array is unused", "a.cpp",
+                          "#include <array>\n\nusing std::array;  // array\n")
         self.assert_finds("unused-import", "a.py", "import os\n")
         self.assert_finds("no-untyped-def", "a.py", "def one():\n    return 1\n")
 
@@ -54,6 +56,6 @@ class NewFiles(unittest.TestCase):
 if __name__ == "__main__":
     installed = subprocess.run([sys.executable, "-m", "mypy", "--version"], capture_output=True,
                                check=False).returncode == 0
-    if not installed or not shutil.which("clang-tidy"):
+    if not installed or not shutil.which("clang-tidy-22"):
         sys.exit(77)
     unittest.main()

@@ -64,8 +64,8 @@ TEST_CASE("a follower sends all waiting changes in one call, and each gets its o
   cluster.add({.kind = Kind::kAdvance, .sequence = "a", .value = 2});
   cluster.wait();
   CHECK(cluster.network.service_calls == 1);
-  std::vector<std::uint64_t> firsts;
-  for (std::size_t i = 0; i < 8; ++i) firsts.push_back(cluster.done(i).first);
+  std::vector<std::uint64_t> firsts(8);
+  for (std::size_t i = 0; i < firsts.size(); ++i) firsts[i] = cluster.done(i).first;
   CHECK(firsts == std::vector<std::uint64_t>{0, 1, 4, 5, 15, 0, 10, 10});
   CHECK(cluster.done(0).times == 1);
   CHECK(cluster.done(1).times == 3);

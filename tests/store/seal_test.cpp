@@ -270,8 +270,8 @@ TEST_CASE("verification reports its progress, and ends with a summary") {
   {
     TestReplica replica(options);
     for (std::uint64_t index = 1; index <= 70; ++index) {
-      std::vector<std::string> names;
-      for (std::uint64_t i = 0; i < 1000; ++i) names.push_back(std::to_string(index * 1000 + i));
+      std::vector<std::string> names(1000);
+      for (std::uint64_t i = 0; i < 1000; ++i) names[i] = std::to_string(index * 1000 + i);
       replica.append_and_apply({take_entry(index, 1, names)});
     }
   }

@@ -22,7 +22,7 @@ struct One : testing::Members {
 
   /// Returns the body of the response, which must not be an error.
   template <class Write>
-  std::string answer(Op op, Write write) {
+  std::string answer(Op op, const Write& write) {
     const std::int32_t xid = client.send_body(op, write);
     const std::optional<Message> message = client.receive();
     REQUIRE(message);

@@ -227,6 +227,7 @@ TEST_CASE("a recovery revokes all locks, even if they do not fit into one Revoke
   const Effects taken = locks.apply_all(takes);
   locks.recover();
   std::vector<Request> renewals;
+  renewals.reserve(taken.outcomes.size());
   for (const Outcome& outcome : taken.outcomes) {
     renewals.emplace_back(Renew{outcome.locks[0].name, "ann", outcome.locks[0].number, kTtlMs});
   }

@@ -37,6 +37,7 @@ class FakeService : public Service {
       if (hold) return group_waiting.push_back(done);
       if (answer_group) return done(*answer_group);
       std::vector<Answer> answers;
+      answers.reserve(changed_together.size());
       for (const Request& request : changed_together) answers.push_back(apply(request));
       done(std::move(answers));
     });
@@ -89,7 +90,7 @@ class FakeService : public Service {
 
  private:
   template <class Done, class GoOn>
-  void with_leader(Elsewhere elsewhere, Done done, GoOn go_on) {
+  void with_leader(Elsewhere elsewhere, const Done& done, const GoOn& go_on) {
     find_leader([this, elsewhere, done, go_on](const services::Leader& found) {
       const auto* there = std::get_if<services::LeaderThere>(&found);
       const bool here = std::holds_alternative<services::LeaderHere>(found);
