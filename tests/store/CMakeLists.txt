@@ -1,17 +1,24 @@
 ticketd_library(store_fixture SOURCES fixture.cpp memory_file.cpp LINKS store ticket)
 
 ticketd_test(store
-  SOURCES access_test.cpp backup_format_test.cpp damage_test.cpp directory_test.cpp disk_test.cpp install_test.cpp journal_test.cpp
-          measure_test.cpp overlay_test.cpp snapshot_format_test.cpp space_test.cpp state_test.cpp
-          storage_doc_test.cpp model_test.cpp worker_test.cpp
+  SOURCES directory_test.cpp disk_test.cpp install_test.cpp measure_test.cpp model_test.cpp
+          space_test.cpp state_test.cpp worker_test.cpp
   LINKS store_fixture store rapidcheck::rapidcheck
   LABELS threads
   TIMEOUT 900)
-target_compile_definitions(test_store PRIVATE TICKETD_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+
+# These start no threads, so the thread sanitizer has nothing to find in them.
+ticketd_test(store_formats
+  SOURCES access_test.cpp backup_format_test.cpp journal_test.cpp overlay_test.cpp
+          snapshot_format_test.cpp storage_doc_test.cpp
+  LINKS store_fixture store rapidcheck::rapidcheck
+  LABELS store
+  TIMEOUT 300)
+target_compile_definitions(test_store_formats PRIVATE TICKETD_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 ticketd_test(store_crash
-  SOURCES crash_test.cpp durability_test.cpp files_test.cpp full_disk_test.cpp io_error_test.cpp
-          large_records_test.cpp seal_test.cpp
+  SOURCES crash_test.cpp damage_test.cpp durability_test.cpp files_test.cpp full_disk_test.cpp
+          io_error_test.cpp large_records_test.cpp seal_test.cpp
   LINKS store_fixture store
   LABELS store
   TIMEOUT 300)

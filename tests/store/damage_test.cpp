@@ -54,10 +54,6 @@ struct Filled {
   raft::Entries log;
 };
 
-bool contains(const std::string& text, std::string_view part) {
-  return text.find(part) != std::string::npos;
-}
-
 /// Changes the database of a closed directory directly.
 void edit(const Filled& filled,
           const std::function<void(WriteTransaction&, const Tables&)>& change) {

@@ -11,6 +11,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "services/state_machine.h"
@@ -135,6 +136,10 @@ struct Ended {
 
 /// Runs the function in a child process, and captures its standard error.
 Ended in_a_child(const std::function<void()>& run);
+
+inline bool contains(std::string_view text, std::string_view part) {
+  return text.find(part) != std::string_view::npos;
+}
 
 std::string read_text(const std::string& path);
 void flip_byte(const std::string& path, std::uint64_t offset);

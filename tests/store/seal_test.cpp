@@ -62,10 +62,6 @@ void fill_and_die(const DiskOptions& options) {
   REQUIRE(ended.code == 0);
 }
 
-bool contains(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
-
 std::string file(const DiskOptions& options, std::string_view name) {
   return in_directory(options.path, name);
 }
