@@ -6,9 +6,17 @@
 #   ticketd_script_test(<name> COMMAND <argument>... [DEPENDS <target>...] [LABELS <label>...]
 #                       [TIMEOUT <s>])
 #
-# A test has its folder's name as a label. Tests with the label "threads" also run with the thread
-# sanitizer. Tests that need no real nodes, simulator, disk or linters get the label "quick".
-# `scripts/test` runs tests with the label "long" only with --all.
+# A test has its folder's name as a label. Give it more labels if they apply:
+#
+#   long      `scripts/test` runs it only with --all
+#   harness   it tests the simulator or ticketd-jepsen, not ticketd
+#   threads   it also runs with the thread sanitizer
+#
+# Tests that need no real nodes, simulator, disk or linters get the label "quick". Two more labels
+# choose the builds for `scripts/test --all`, so that each test runs, but is compiled only once:
+#
+#   memory      with the address sanitizer: all tests except "long" and "harness"
+#   optimized   in the release build: those two kinds, and all tests that are scripts
 #
 # With TICKETD_UNITY_BUILD, each library and each test program is compiled as one file, because most
 # of the compiler's time goes into headers and their templates. So local names must be unique within
@@ -27,13 +35,25 @@ target_compile_options(
             -Wsign-conversion
             -Wnon-virtual-dtor
             -Wold-style-cast
-            -Werror
             # Messages contain relative paths such as "raft/node.cpp".
             -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC 12 wrongly warns about overlapping copies in std::string (GCC bug 105651), and about
   # uninitialized variables in inactive alternatives of a std::variant.
   target_compile_options(ticketd_options INTERFACE -Wno-restrict -Wno-maybe-uninitialized)
+  # Finds misaligned pointers, which the sanitizers leave out.
+  target_compile_options(ticketd_options INTERFACE -Wcast-align=strict)
+  # Only for the compiler that CI uses. A new warning of a later one must not stop a user's build.
+  if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
+    target_compile_options(ticketd_options INTERFACE -Werror)
+  endif()
+  # If memory is plentiful, GCC need not collect its garbage. That saves a tenth of its time.
+  cmake_host_system_information(RESULT host QUERY TOTAL_PHYSICAL_MEMORY NUMBER_OF_LOGICAL_CORES)
+  list(JOIN host " / " mib_per_core)
+  math(EXPR mib_per_core "${mib_per_core}")
+  if(mib_per_core GREATER 3000)
+    target_compile_options(ticketd_options INTERFACE --param=ggc-min-heapsize=2000000)  # KiB
+  endif()
   if(TICKETD_SANITIZE STREQUAL "thread")  # warns about fences, which only Asio uses
     target_compile_options(ticketd_options INTERFACE -Wno-tsan)
   endif()
@@ -41,10 +61,11 @@ endif()
 target_include_directories(ticketd_options INTERFACE ${TICKETD_PLANTED_DIR} ${PROJECT_SOURCE_DIR})
 target_link_libraries(ticketd_options INTERFACE Threads::Threads)
 
-# Builds the tests with the label "threads", and the programs that they start.
-add_custom_target(threads_tests)
-# Builds everything for `scripts/test --quick`.
-add_custom_target(quick_tests)
+# The target <label>_tests builds the tests with that label, and the programs that they start.
+set(ticketd_selections quick threads memory optimized)
+foreach(label IN LISTS ticketd_selections)
+  add_custom_target(${label}_tests)
+endforeach()
 
 option(TICKETD_UNITY_BUILD "Compile the sources of each target as one file" ON)
 set(ticketd_unity UNITY_BUILD ${TICKETD_UNITY_BUILD} UNITY_BUILD_BATCH_SIZE 0)
@@ -62,6 +83,7 @@ function(ticketd_executable name)
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE ticketd_options ${arg_LINKS})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+  add_dependencies(optimized_tests ${name})
 endfunction()
 
 function(ticketd_test folder)
@@ -72,6 +94,10 @@ function(ticketd_test folder)
   target_link_libraries(${name} PRIVATE ticketd_options test_main doctest::doctest ${arg_LINKS})
   # Optimizing the code of the tests themselves would take far longer than running it.
   target_compile_options(${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Og>)
+  if(TICKETD_SANITIZE MATCHES "address" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    # For the same reason, call the sanitizer's checks instead of inlining them.
+    target_compile_options(${name} PRIVATE --param=asan-instrumentation-with-call-threshold=0)
+  endif()
   add_test(NAME ${folder} COMMAND ${name})
   ticketd_test_properties(${folder} "${folder};${arg_LABELS}" "${arg_TIMEOUT}" "${name}")
 endfunction()
@@ -81,7 +107,7 @@ function(ticketd_script_test name)
   add_test(NAME ${name} COMMAND ${arg_COMMAND})
   # Set for all tests, because cli/ may be configured later.
   set_tests_properties(${name} PROPERTIES ENVIRONMENT "TICKETD=${PROJECT_BINARY_DIR}/ticketd")
-  ticketd_test_properties(${name} "${arg_LABELS}" "${arg_TIMEOUT}" "${arg_DEPENDS}")
+  ticketd_test_properties(${name} "${arg_LABELS};optimized" "${arg_TIMEOUT}" "${arg_DEPENDS}")
 endfunction()
 
 function(ticketd_test_properties name labels timeout_s targets)
@@ -93,10 +119,16 @@ function(ticketd_test_properties name labels timeout_s targets)
   if(NOT slow)
     list(APPEND labels quick)
   endif()
+  if("long" IN_LIST labels OR "harness" IN_LIST labels)
+    list(APPEND labels optimized)
+  else()
+    list(APPEND labels memory)
+  endif()
+  list(REMOVE_DUPLICATES labels)
   set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${timeout_s})
-  foreach(kind threads quick)
-    if(${kind} IN_LIST labels AND targets)
-      add_dependencies(${kind}_tests ${targets})
+  foreach(label IN LISTS ticketd_selections)
+    if("${label}" IN_LIST labels AND targets)
+      add_dependencies(${label}_tests ${targets})
     endif()
   endforeach()
 endfunction()

@@ -5,6 +5,9 @@
 # The corpus is in <name>/corpus.
 option(TICKETD_FUZZ "Build the fuzz targets for libFuzzer: needs clang" OFF)
 
+add_library(replay_main OBJECT EXCLUDE_FROM_ALL replay.cpp)
+target_link_libraries(replay_main PRIVATE ticketd_options)
+
 function(ticketd_fuzz_target name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;LINKS")
   if(TICKETD_FUZZ)
@@ -13,8 +16,8 @@ function(ticketd_fuzz_target name)
     target_link_libraries(fuzz_${name} PRIVATE ticketd_options ${arg_LINKS})
     return()
   endif()
-  add_executable(replay_${name} replay.cpp ${arg_SOURCES})
-  target_link_libraries(replay_${name} PRIVATE ticketd_options ${arg_LINKS})
+  add_executable(replay_${name} ${arg_SOURCES})
+  target_link_libraries(replay_${name} PRIVATE ticketd_options replay_main ${arg_LINKS})
   add_test(NAME fuzz_${name} COMMAND replay_${name} ${CMAKE_CURRENT_SOURCE_DIR}/${name}/corpus)
   ticketd_test_properties(fuzz_${name} "fuzz;${name}" "" replay_${name})
 endfunction()

@@ -3,21 +3,22 @@ ticketd_test(jepsen
           checker_test.cpp fault_window_test.cpp history_test.cpp http_answer_test.cpp link_test.cpp lock_checker_test.cpp members_test.cpp
           network_test.cpp node_client_test.cpp peer_frames_test.cpp process_test.cpp redis_answer_test.cpp report_test.cpp
           tree_checker_test.cpp tree_history_test.cpp tree_session_test.cpp
-  LINKS jepsen base jute rapidcheck::rapidcheck)
+  LINKS jepsen base jute rapidcheck::rapidcheck
+  LABELS harness)
 
 ticketd_script_test(jepsen_command
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/command_test.py
           $<TARGET_FILE:ticketd-jepsen>
-  DEPENDS ticketd-jepsen LABELS jepsen)
+  DEPENDS ticketd-jepsen LABELS jepsen harness)
 ticketd_script_test(jepsen_rootless
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/rootless_test.py
           $<TARGET_FILE:test_jepsen>
-  DEPENDS test_jepsen LABELS jepsen)
+  DEPENDS test_jepsen LABELS jepsen harness)
 
 ticketd_test(jepsen_cluster
   SOURCES cluster_test.cpp
   LINKS jepsen base
-  LABELS jepsen process)
+  LABELS jepsen process harness)
 target_compile_definitions(test_jepsen_cluster PRIVATE TICKETD_PROGRAM="$<TARGET_FILE:ticketd>")
 add_dependencies(test_jepsen_cluster ticketd)
 
@@ -40,7 +41,7 @@ target_link_libraries(shim_program PRIVATE ticketd_options LMDB::LMDB)
 ticketd_test(jepsen_shim
   SOURCES shim_test.cpp
   LINKS jepsen base
-  LABELS jepsen process)
+  LABELS jepsen process harness)
 target_compile_definitions(test_jepsen_shim PRIVATE
   TICKETD_SHIM="$<TARGET_FILE:ticketd-shim>" TICKETD_SHIM_PROGRAM="$<TARGET_FILE:shim_program>")
 add_dependencies(test_jepsen_shim ticketd-shim shim_program)

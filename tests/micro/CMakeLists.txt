@@ -12,5 +12,6 @@ add_library(ticketd-allocations MODULE allocations.cpp)
 target_compile_options(ticketd-allocations PRIVATE -fno-sanitize=all -fno-exceptions -fno-rtti)
 target_link_options(ticketd-allocations PRIVATE -fno-sanitize=all)
 target_link_libraries(ticketd-allocations PRIVATE ticketd_options)
+add_dependencies(optimized_tests ticketd-allocations)
 set_target_properties(ticketd-allocations
   PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})

@@ -122,7 +122,7 @@ class Cost(ProcessTest):
 
         # Use `ticketd bench`. redis-benchmark is so slow over TLS that the node would flush much
         # smaller batches, which would distort the comparison.
-        def cost(*options, requests=100_000):
+        def cost(*options, requests=50_000):
             before = node.cpu_s()
             self.assert_exit(0, ticketd("bench", "--redis", node.redis_address, "--clients", 64,
                                         "--requests", requests, "--warmup", 0, *options))

@@ -159,7 +159,7 @@ class Readme(ProcessTest):
         self.addCleanup(directory.cleanup)
         self.addCleanup(isolation.kill_daemons)
         # The examples expect the binary in this directory.
-        build = Path(directory.name) / "build/demo"
+        build = Path(directory.name) / "build/release"
         build.mkdir(parents=True)
         (build / "ticketd").symlink_to(TICKETD)
         shell = Shell(directory.name)

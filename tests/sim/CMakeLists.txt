@@ -2,7 +2,8 @@ ticketd_test(sim
   SOURCES audit_test.cpp durable_state_test.cpp election_checks_test.cpp file_test.cpp
           lock_audit_test.cpp oracle_test.cpp parallel_test.cpp partition_test.cpp run_test.cpp
           scenario_test.cpp
-  LINKS sim replica net store ticket lock raft base)
+  LINKS sim replica net store ticket lock raft base
+  LABELS harness)
 
 # Seeds derived from the commit, as many as fit into the time limit. One process only, because other
 # tests run at the same time. .ci/run tries more seeds.
