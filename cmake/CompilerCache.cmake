@@ -1,9 +1,10 @@
 # Uses ccache if it is installed. Its keys contain paths relative to the source directory, so that
-# other clones and build directories can reuse compiled objects.
+# other clones and build directories can reuse compiled objects. The settings of GCC's garbage
+# collector do not change an object, so they are not part of the key.
 find_program(CCACHE ccache)
 if(CCACHE)
   set(launcher ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
-               ${CCACHE})
+               CCACHE_IGNOREOPTIONS=--param=ggc-* ${CCACHE})
   set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
 endif()

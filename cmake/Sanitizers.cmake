@@ -5,9 +5,9 @@ if(TICKETD_SANITIZE)
   add_compile_options(-fsanitize=${TICKETD_SANITIZE} -fno-sanitize-recover=all
                       -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${TICKETD_SANITIZE})
-  # These three checks would make the build take half as long again, and others find most of their
-  # errors: a null pointer crashes, the address sanitizer reports calls of deleted objects, and the
-  # compiler warns about casts that need a stricter alignment.
+  # These three checks would make the build take half as long again. A null pointer crashes anyway,
+  # and the address sanitizer reports calls of deleted objects. A downcast to the wrong class and a
+  # misaligned cast from void* go unnoticed, except in scripts/fuzz.
   add_compile_options(-fno-sanitize=null,vptr,alignment)
   # Tests start thousands of processes. At a fixed address, the sanitizers' large tables need no
   # relocation.

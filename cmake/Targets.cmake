@@ -41,18 +41,11 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC 12 wrongly warns about overlapping copies in std::string (GCC bug 105651), and about
   # uninitialized variables in inactive alternatives of a std::variant.
   target_compile_options(ticketd_options INTERFACE -Wno-restrict -Wno-maybe-uninitialized)
-  # Finds misaligned pointers, which the sanitizers leave out.
+  # The sanitizers do not check alignment.
   target_compile_options(ticketd_options INTERFACE -Wcast-align=strict)
-  # Only for the compiler that CI uses. A new warning of a later one must not stop a user's build.
+  # Only for the compiler that CI uses. A warning of another one must not stop a user's build.
   if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
     target_compile_options(ticketd_options INTERFACE -Werror)
-  endif()
-  # If memory is plentiful, GCC need not collect its garbage. That saves a tenth of its time.
-  cmake_host_system_information(RESULT host QUERY TOTAL_PHYSICAL_MEMORY NUMBER_OF_LOGICAL_CORES)
-  list(JOIN host " / " mib_per_core)
-  math(EXPR mib_per_core "${mib_per_core}")
-  if(mib_per_core GREATER 3000)
-    target_compile_options(ticketd_options INTERFACE --param=ggc-min-heapsize=2000000)  # KiB
   endif()
   if(TICKETD_SANITIZE STREQUAL "thread")  # warns about fences, which only Asio uses
     target_compile_options(ticketd_options INTERFACE -Wno-tsan)

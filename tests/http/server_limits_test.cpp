@@ -321,10 +321,6 @@ int serve_out_of_descriptors() {
   std::ostringstream log;
   spdlog::set_default_logger(std::make_shared<spdlog::logger>(
       "test", std::make_shared<spdlog::sinks::ostream_sink_st>(log)));
-  // UBSan opens a pipe the first time it checks a type. Log something now to trigger that, while
-  // file descriptors are still available.
-  spdlog::warn("{}", asio::error_code().message());
-  log.str("");
   const int spare = open("/dev/null", O_RDONLY);
   const rlimit limit{.rlim_cur = static_cast<rlim_t>(spare),
                      .rlim_max = static_cast<rlim_t>(spare)};

@@ -33,7 +33,7 @@ endfunction()
 
 # These are not run with sanitizers, because they test messages, benchmarks, web pages or other
 # releases, or limit memory and threads, which sanitizers need. durability and token would take
-# minutes, and tests/store, process_rights and process_peer_tls cover the same code.
+# minutes, and tests/store, tests/net and process_rights cover the same code.
 if(NOT TICKETD_SANITIZE)
   process_test(advice long)
   process_test(environment)

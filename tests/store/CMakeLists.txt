@@ -7,7 +7,7 @@ ticketd_test(store
   LABELS threads
   TIMEOUT 900)
 
-# These start no threads, so the thread sanitizer has nothing to find in them.
+# These start no threads, so they do not run with the thread sanitizer.
 ticketd_test(store_formats
   SOURCES access_test.cpp backup_format_test.cpp journal_test.cpp overlay_test.cpp
           snapshot_format_test.cpp storage_doc_test.cpp
