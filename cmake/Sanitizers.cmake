@@ -9,7 +9,7 @@ if(TICKETD_SANITIZE)
   # and the address sanitizer reports calls of deleted objects. A downcast to the wrong class and a
   # misaligned cast from void* go unnoticed, except in scripts/fuzz.
   add_compile_options(-fno-sanitize=null,vptr,alignment)
-  # Tests start thousands of processes. At a fixed address, the sanitizers' large tables need no
+  # Tests start many processes. At a fixed address, the sanitizers' large tables need no
   # relocation.
   set(is_program "$<NOT:$<STREQUAL:$<TARGET_PROPERTY:TYPE>,MODULE_LIBRARY>>")
   add_compile_options($<${is_program}:-fno-pie>)
