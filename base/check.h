@@ -75,7 +75,7 @@ std::string print(const T& value) {
   } else if constexpr (PlainInteger<T>) {
     return std::to_string(value);
   } else if constexpr (std::is_convertible_v<const T&, std::string_view>) {
-    return quoted(value);
+    return check_detail::quoted(value);  // not std::quoted
   } else if constexpr (Streamable<T>) {
     std::ostringstream out;
     out << value;

@@ -36,7 +36,7 @@ bool has_hidden_blank(std::string_view text) {
   });
 }
 
-bool is_control(char c) { return (c >= 0 && c < ' ' && c != '\t') || c == 0x7f; }
+bool is_control(unsigned char c) { return (c < ' ' && c != '\t') || c == 0x7f; }
 
 bool is_quoted(std::string_view value) {
   return value.size() > 1 && value.front() == value.back() &&
