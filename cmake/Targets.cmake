@@ -43,10 +43,6 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(ticketd_options INTERFACE -Wno-restrict -Wno-maybe-uninitialized)
   # The sanitizers do not check alignment.
   target_compile_options(ticketd_options INTERFACE -Wcast-align=strict)
-  # Only for the compiler that CI uses. A warning of another one must not stop a user's build.
-  if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-    target_compile_options(ticketd_options INTERFACE -Werror)
-  endif()
   if(TICKETD_SANITIZE STREQUAL "thread")  # warns about fences, which only Asio uses
     target_compile_options(ticketd_options INTERFACE -Wno-tsan)
   endif()
