@@ -17,8 +17,13 @@ enable_testing()
 
 # From bottom to top: a folder links only folders that are listed before it. tests/lint has the
 # exact rules.
-foreach(folder base base/metrics access net/tls net/serve raft services services/ticket services/tree services/lock store net http redis zookeeper/jute client zookeeper replica server/status server cli/load cli/copy cli package sim jepsen bench tests)
+foreach(folder base base/metrics access net/tls net/serve raft services services/ticket services/tree services/lock store net http redis zookeeper/jute client zookeeper replica server/status server cli/load cli/copy cli package sim jepsen bench)
   if(EXISTS ${PROJECT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()
 endforeach()
+if(doctest_FOUND AND rapidcheck_FOUND AND LUA_FOUND AND TICKETD_PYTHON3)
+  add_subdirectory(tests)
+else()
+  message(STATUS "No tests: they need doctest, RapidCheck, Lua and Python 3 (run scripts/setup)")
+endif()

@@ -1,4 +1,4 @@
-# Every third-party library, all from Debian packages. scripts/setup installs them.
+# Every third-party library. scripts/setup installs them.
 include(FindPackageHandleStandardArgs)
 
 find_package(Threads REQUIRED)
@@ -6,11 +6,8 @@ find_package(Asio REQUIRED)
 find_package(LMDB REQUIRED)
 find_package(jemalloc REQUIRED)
 find_package(llhttp REQUIRED)
-find_package(LuaCxx REQUIRED)
 find_package(xxHash REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED COMPONENTS Crypto SSL)
-find_package(doctest REQUIRED MODULE)
-find_package(rapidcheck REQUIRED MODULE)
 
 # Packages with their own CMake configuration, and the names of their Debian packages.
 function(ticketd_find_config package debian_package)
@@ -28,7 +25,18 @@ ticketd_find_config(CLI11 libcli11-dev)
 ticketd_find_config(spdlog libspdlog-dev)
 ticketd_find_config(nlohmann_json nlohmann-json3-dev)
 
+# Newer versions of clang reject the compile-time format checks of fmt 9 and 10. GCC still does them.
+if(CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND fmt_VERSION VERSION_LESS 11)
+  target_compile_definitions(spdlog::spdlog INTERFACE FMT_CONSTEVAL=)
+endif()
+
+# The program builds without the rest.
+find_package(Lua 5.1 EXACT QUIET)
+if(NOT LUA_FOUND)
+  message(NOTICE "Lua 5.1 not found: building without scripts, which many Redis lock libraries need")
+endif()
 # Tested scripts use the system's interpreter and only its standard library.
-find_program(TICKETD_PYTHON3 python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
-# Optional: needed for the micro-benchmarks only.
-find_package(benchmark CONFIG QUIET)
+find_program(TICKETD_PYTHON3 python3 PATHS /usr/bin NO_DEFAULT_PATH)
+find_package(doctest MODULE QUIET)
+find_package(rapidcheck MODULE QUIET)
+find_package(benchmark CONFIG QUIET)  # for the micro-benchmarks

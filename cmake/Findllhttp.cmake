@@ -1,9 +1,11 @@
 # llhttp::llhttp; include <llhttp.h>.
 # Debian 12 has the C sources and the header in node-llhttp, later releases have a library in
-# libllhttp-dev. The library is preferred.
-find_path(llhttp_INCLUDE_DIR llhttp.h PATH_SUFFIXES llhttp PATHS /usr/share/include)
+# libllhttp-dev. The library is preferred. scripts/setup may unpack node-llhttp below build/.
+set(unpacked ${PROJECT_SOURCE_DIR}/build/node-llhttp)
+find_path(llhttp_INCLUDE_DIR llhttp.h PATH_SUFFIXES llhttp
+          PATHS /usr/share/include ${unpacked}/usr/share/include)
 find_library(llhttp_LIBRARY llhttp)
-find_path(llhttp_SOURCE_DIR llhttp.c PATHS /usr/share/llhttp)
+find_path(llhttp_SOURCE_DIR llhttp.c PATHS /usr/share/llhttp ${unpacked}/usr/share/llhttp)
 if(llhttp_LIBRARY)
   set(llhttp_CODE ${llhttp_LIBRARY})
 elseif(llhttp_SOURCE_DIR)

@@ -1,3 +1,9 @@
+if(LUA_FOUND)
+  set(interpreter interpreter.cpp)
+else()
+  set(interpreter interpreter_without_lua.cpp)
+endif()
+
 ticketd_library(redis
   SOURCES
     commands.cpp
@@ -6,7 +12,7 @@ ticketd_library(redis
     connection_locks.cpp
     connection_transaction.cpp
     inline_words.cpp
-    interpreter.cpp
+    ${interpreter}
     lock_commands.cpp
     parser.cpp
     pipeline.cpp
@@ -21,4 +27,9 @@ ticketd_library(redis
     scripts.cpp
     server.cpp
     transaction.cpp
-  LINKS access base lock metrics serve services ticket Asio::Asio LuaCxx::LuaCxx)
+  LINKS access base lock metrics serve services ticket Asio::Asio)
+
+if(LUA_FOUND)
+  target_include_directories(redis SYSTEM PRIVATE ${LUA_INCLUDE_DIR})
+  target_link_libraries(redis PRIVATE ${LUA_LIBRARIES})
+endif()

@@ -1,12 +1,12 @@
-// Lua is compiled as C++, so it raises errors as exceptions. That makes it safe to use objects with
-// destructors in functions that Lua calls.
+// Lua raises errors with longjmp, which skips destructors. While a script runs, every Lua function
+// that allocates may raise one. So the functions that Lua calls keep such objects in Running.
 #include "redis/interpreter.h"
 
 #include <array>
 #include <cmath>
 #include <cstdio>
 #include <cstdlib>
-#include <lua5.1/lua.hpp>
+#include <lua.hpp>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -253,6 +253,9 @@ class Interpreter::State {
     /// Set when the script exceeds a limit. Every later instruction then fails, so the script
     /// cannot recover with pcall.
     std::optional<Error> exceeded{};
+    /// The arguments and the reply of the latest redis.call().
+    std::vector<std::string_view> arguments{};
+    std::optional<Result<LockReply>> reply{};
   };
 
   static State& of(lua_State* lua) {
@@ -300,7 +303,8 @@ class Interpreter::State {
   /// while pcall() returns it.
   template <bool kRaises>
   static int redis_call(lua_State* lua) {
-    const Result<LockReply> reply = of(lua).call_with_stack();
+    State& self = of(lua);
+    const Result<LockReply>& reply = self.running_->reply.emplace(self.call_with_stack());
     reply ? push_lock_reply(lua, *reply) : push_tagged(lua, "err", reply.error().message);
     return kRaises && !reply ? lua_error(lua) : 1;
   }
@@ -311,7 +315,8 @@ class Interpreter::State {
       return Error{"ERR redis.call takes 1 to " + std::to_string(kScriptCallArgumentsMax) +
                    " arguments"};
     }
-    std::vector<std::string_view> arguments;
+    std::vector<std::string_view>& arguments = running_->arguments;
+    arguments.clear();
     arguments.reserve(static_cast<std::size_t>(count));
     for (int i = 1; i <= count; ++i) {
       if (lua_type(lua_, i) == LUA_TNUMBER) {  // Lua's own conversion keeps only 14 digits

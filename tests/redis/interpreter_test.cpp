@@ -68,6 +68,14 @@ TEST_CASE_FIXTURE(Sandbox, "redis.call raises the error of a command, and redis.
   CHECK(run("return (pcall(redis.call, 'x'))") == "$-1\r\n");
 }
 
+// The leak sanitizer is the judge: the texts are long enough to be on the heap.
+TEST_CASE_FIXTURE(Sandbox, "an error inside redis.call leaks neither its arguments nor its reply") {
+  answer = Error{std::string(100, 'e')};
+  CHECK(run("pcall(redis.call, 'x') redis.call('x')") == std::string(100, 'e'));
+  answer = LockReply(std::string(2'000'000, 'v'));
+  CHECK(run("redis.call('x')") == kTooLarge);
+}
+
 TEST_CASE_FIXTURE(Sandbox, "a script's error message includes the line number") {
   CHECK(run("\nreturn +").starts_with("ERR script:2: "));
   CHECK(run("\n\nerror('mine')") == "ERR script:3: mine");
