@@ -7,6 +7,7 @@
 #include <csignal>
 #include <cstdint>
 #include <functional>
+#include <iomanip>  // ENSURE_EQ must compile for strings although std::quoted is visible
 #include <ostream>
 #include <string>
 

@@ -1,0 +1,127 @@
+#!/usr/bin/python3
+"""The scripts install only what is needed, and CMake builds with what a system has. The package
+managers are stand-ins here; container_test.py uses the real apt."""
+
+import os
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+TOOLS = ("bash", "cat", "chmod", "dirname", "env", "head", "mkdir", "mktemp", "rm", "sed", "sort",
+         "tail")
+# This CMake has the right version, and ends the script that calls it.
+CMAKE = '[ "$1" != --version ] || { echo cmake version 3.25.0; exit; }; echo configuring; exit 1'
+
+
+class InDirectory(unittest.TestCase):
+    def setUp(self) -> None:
+        self.directory = Path(tempfile.mkdtemp(prefix="ticketd-test-"))
+        self.addCleanup(shutil.rmtree, self.directory)
+
+
+class Scripts(InDirectory):
+    def setUp(self) -> None:
+        super().setUp()
+        shutil.copytree(ROOT / "scripts", self.directory / "scripts")
+        (self.directory / "bin").mkdir()
+        for tool in TOOLS:
+            (self.directory / "bin" / tool).symlink_to(shutil.which(tool))
+        self.add_programs({"cmake": CMAKE, "curl": "", "g++": "echo 12.2.0"})
+
+    def add_programs(self, programs: dict[str, str]) -> None:
+        for name, commands in programs.items():
+            (self.directory / "bin" / name).write_text(f"#!/bin/sh\n{commands}\n", "ascii")
+            (self.directory / "bin" / name).chmod(0o755)
+
+    def add_apt(self, has_llhttp: bool) -> None:
+        """Imitates a Debian on which nothing is installed."""
+        self.add_programs({
+            "id": "echo 0", "dpkg": "", "dpkg-query": "exit 1", "apt-get": 'echo apt-get "$@"',
+            "apt-cache": "echo 9.2.1" if has_llhttp else "", "dpkg-deb": 'echo dpkg-deb "$@"'})
+
+    def run_script(self, name: str) -> str:
+        return subprocess.run(
+            [self.directory / "scripts" / name], check=False, text=True, stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL,
+            env={"PATH": str(self.directory / "bin"), "TMPDIR": str(self.directory)}).stdout
+
+    def installed_by(self, name: str) -> set[str]:
+        (words,) = re.findall(r"apt-get .* install --no-install-recommends (.*)",
+                              self.run_script(name))
+        return set(words.split())
+
+    def test_without_apt_the_demo_names_what_is_missing_and_goes_on_to_cmake(self) -> None:
+        self.add_programs({"c++": ""})
+        said = self.run_script("demo")
+        self.assertRegex(said, r"not found: ninja\b.*\n.*dnf install ninja-build\b.*\n"
+                               r".*pacman -S ninja\b")
+        self.assertNotRegex(said, "gcc|lmdb|lua|jemalloc")
+        self.assertIn("configuring", said)
+
+    def test_the_demo_installs_nothing_for_tests_or_packages(self) -> None:
+        self.add_apt(has_llhttp=True)
+        packages = self.installed_by("demo")
+        self.assertLessEqual({"g++", "curl", "libllhttp-dev", "liblmdb-dev"}, packages)
+        self.assertNotRegex(" ".join(packages), "node|python|redis|doctest|rapidcheck|dpkg")
+
+    def test_on_debian_12_the_demo_gets_llhttp_without_node_js(self) -> None:
+        self.add_apt(has_llhttp=False)
+        self.assertNotRegex(" ".join(self.installed_by("demo")), "node|llhttp")
+        self.assertRegex(self.run_script("demo"),
+                         r"download node-llhttp\ndpkg-deb --extract .* build/node-llhttp\n")
+        self.assertIn("node-llhttp", self.installed_by("setup"))
+
+    def test_the_tools_of_cpack_are_installed_for_a_package(self) -> None:
+        self.add_apt(has_llhttp=True)
+        for script in ("package", "setup"):
+            self.assertLessEqual({"file", "dpkg-dev"}, self.installed_by(script))
+
+
+class Configuration(InDirectory):
+    def configure(self, *options: str, werror: str = "") -> str:
+        """Returns what CMake prints."""
+        done = subprocess.run(
+            ["cmake", "--preset", "release", "-B", self.directory / "build", *options], cwd=ROOT,
+            env={**os.environ, "TICKETD_WERROR": werror}, check=False, text=True,
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertEqual(0, done.returncode, done.stdout)
+        return done.stdout
+
+    def rules(self) -> str:
+        return (self.directory / "build/build.ninja").read_text("utf-8")
+
+    def test_warnings_are_errors_only_on_request(self) -> None:
+        self.configure(werror="1")
+        self.assertTrue("-Werror" in self.rules())
+        self.configure()
+        self.assertFalse("-Werror" in self.rules())
+
+    def test_the_program_needs_no_test_libraries_python_or_lua(self) -> None:
+        said = self.configure("-DTICKETD_PYTHON3=", *(
+            f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in ("doctest", "rapidcheck", "Lua")))
+        self.assertIn("building without scripts", said)
+        self.assertIn("No tests", said)
+        self.assertIsNone(re.search(r"dashboard\.py|liblua|test_redis", self.rules()))
+
+    def test_lua_is_found_under_the_names_of_fedora_and_arch(self) -> None:
+        debian = next(Path("/usr/lib").glob("*/liblua5.1.so"), None)
+        if not debian:
+            self.skipTest("Debian's Lua is not installed")
+        for system, name in (("fedora", "lua-5.1"), ("arch", "lua5.1")):
+            prefix = self.directory / system
+            headers, library = prefix / "include" / name, prefix / f"lib/lib{name}.so"
+            shutil.copytree("/usr/include/lua5.1", headers)
+            library.parent.mkdir()
+            library.symlink_to(debian)
+            self.configure("-ULUA_*", f"-DCMAKE_PREFIX_PATH={prefix}",
+                           "-DCMAKE_IGNORE_PATH=/usr/include/lua5.1")
+            self.assertTrue(f"-isystem {headers}" in self.rules(), system)
+            self.assertTrue(str(library) in self.rules(), system)
+
+
+if __name__ == "__main__":
+    unittest.main()
