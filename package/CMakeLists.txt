@@ -20,10 +20,13 @@ ticketd_printed(conf ticketd.conf)
 ticketd_printed(bash ticketd.bash)
 ticketd_printed(zsh _ticketd)
 ticketd_printed(fish ticketd.fish)
-set(dashboard ${CMAKE_CURRENT_BINARY_DIR}/grafana-dashboard.json)
-set(source ${PROJECT_SOURCE_DIR}/contrib/grafana/dashboard.py)
-add_custom_command(
-  OUTPUT ${dashboard} COMMAND ${TICKETD_PYTHON3} ${source} > ${dashboard} DEPENDS ${source} VERBATIM)
+set(dashboard "")
+if(TICKETD_PYTHON3)
+  set(dashboard ${CMAKE_CURRENT_BINARY_DIR}/grafana-dashboard.json)
+  set(source ${PROJECT_SOURCE_DIR}/contrib/grafana/dashboard.py)
+  add_custom_command(
+    OUTPUT ${dashboard} COMMAND ${TICKETD_PYTHON3} ${source} > ${dashboard} DEPENDS ${source} VERBATIM)
+endif()
 # Everything that `cmake --install` needs, without the tests.
 add_custom_target(installable ALL DEPENDS ${files} ${dashboard})
 
@@ -38,13 +41,16 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/ticketd.fish
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/ticketd.conf ${dashboard}
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(FILES sysusers.conf DESTINATION lib/sysusers.d RENAME ticketd.conf)
+install(FILES ticketd-backup.timer DESTINATION lib/systemd/system)
+install(FILES ${PROJECT_SOURCE_DIR}/contrib/prometheus/alerts.yml
+        DESTINATION ${CMAKE_INSTALL_DATADIR}/ticketd)
 # The other files depend on the prefix, which is known only at install time.
 install(CODE "set(made ${CMAKE_CURRENT_BINARY_DIR})\nset(package ${CMAKE_CURRENT_SOURCE_DIR})")
 install(SCRIPT by_prefix.cmake)
 include(Debian.cmake)
 
 add_custom_target(tarball
-  COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:ticketd-portable> -DMADE=${CMAKE_CURRENT_BINARY_DIR}
-          -DSOURCE=${PROJECT_SOURCE_DIR} -DDESTINATION=${PROJECT_BINARY_DIR} -DSTRIP=${CMAKE_STRIP}
+  COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:ticketd-portable> -DSOURCE=${PROJECT_SOURCE_DIR}
+          -DBUILD=${PROJECT_BINARY_DIR} -DSTRIP=${CMAKE_STRIP}
           -P ${CMAKE_CURRENT_SOURCE_DIR}/tarball.cmake
   DEPENDS ticketd-portable installable VERBATIM)

@@ -17,7 +17,9 @@ file(INSTALL ${made}/_ticketd DESTINATION ${zsh})
 
 set(bin ${CMAKE_INSTALL_PREFIX}/bin)
 string(RANDOM LENGTH 12 name)  # other installations may run at the same time
-configure_file(${package}/ticketd.service.in ${made}/${name}.service @ONLY)
-file(INSTALL ${made}/${name}.service DESTINATION ${CMAKE_INSTALL_PREFIX}/lib/systemd/system
-     RENAME ticketd.service)
-file(REMOVE ${made}/${name}.service)
+foreach(unit ticketd.service ticketd-backup.service)
+  configure_file(${package}/${unit}.in ${made}/${name}.service @ONLY)
+  file(INSTALL ${made}/${name}.service DESTINATION ${CMAKE_INSTALL_PREFIX}/lib/systemd/system
+       RENAME ${unit})
+  file(REMOVE ${made}/${name}.service)
+endforeach()

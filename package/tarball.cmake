@@ -1,13 +1,24 @@
 # Creates a tarball of the program with all its libraries except glibc, for any Linux with the same
-# or a newer glibc. SOURCE_DATE_EPOCH makes it reproducible.
+# or a newer glibc. The program runs anywhere; the systemd units expect it in /usr/local.
+# SOURCE_DATE_EPOCH makes the tarball reproducible.
 #
-#   cmake -DPROGRAM=ticketd-portable -DMADE=DIR -DSOURCE=DIR -DDESTINATION=DIR -DSTRIP=strip -P tarball.cmake
+#   cmake -DPROGRAM=ticketd-portable -DSOURCE=DIR -DBUILD=DIR -DSTRIP=strip -P tarball.cmake
 execute_process(COMMAND ${PROGRAM} --version OUTPUT_VARIABLE version COMMAND_ERROR_IS_FATAL ANY)
 string(REGEX REPLACE "^ticketd ([^ \n]+).*$" "\\1" version "${version}")
 execute_process(COMMAND uname -m OUTPUT_VARIABLE machine OUTPUT_STRIP_TRAILING_WHITESPACE)
 set(name ticketd-${version}-linux-${machine})
-set(root ${MADE}/${name})
-file(REMOVE_RECURSE ${root})
+set(stage ${BUILD}/package/tarball)
+set(root ${stage}/${name})
+file(REMOVE_RECURSE ${stage})
+
+set(ENV{DESTDIR} ${stage})
+execute_process(COMMAND ${CMAKE_COMMAND} --install ${BUILD} --prefix /usr/local OUTPUT_QUIET
+                COMMAND_ERROR_IS_FATAL ANY)
+unset(ENV{DESTDIR})
+file(RENAME ${stage}/usr/local ${root})
+# Unpacking a new version must not replace an edited configuration.
+file(RENAME ${root}/etc/ticketd/ticketd.conf ${root}/share/ticketd/ticketd.conf)
+file(REMOVE_RECURSE ${root}/etc ${root}/bin)
 
 file(INSTALL ${PROGRAM} DESTINATION ${root}/bin RENAME ticketd USE_SOURCE_PERMISSIONS)
 file(GET_RUNTIME_DEPENDENCIES EXECUTABLES ${PROGRAM} RESOLVED_DEPENDENCIES_VAR libraries
@@ -20,11 +31,6 @@ foreach(file ${root}/bin/ticketd ${installed})
   endif()
 endforeach()
 
-file(INSTALL ${MADE}/ticketd.1.gz DESTINATION ${root}/share/man/man1)
-file(INSTALL ${MADE}/ticketd.conf.5.gz DESTINATION ${root}/share/man/man5)
-file(INSTALL ${SOURCE}/package/ticketd.conf DESTINATION ${root}/etc/ticketd)
-file(INSTALL ${MADE}/ticketd.conf ${MADE}/grafana-dashboard.json
-     DESTINATION ${root}/share/doc/ticketd/examples)
 file(INSTALL ${SOURCE}/LICENSE DESTINATION ${root}/share/doc/ticketd)
 # Redistributed libraries must come with their licenses.
 foreach(library ${libraries})
@@ -44,8 +50,8 @@ if(DEFINED ENV{SOURCE_DATE_EPOCH})
   set(time --mtime=@$ENV{SOURCE_DATE_EPOCH})
 endif()
 execute_process(
-  COMMAND tar --sort=name --owner=0 --group=0 --numeric-owner ${time} "-Igzip -9n"
-          -cf ${DESTINATION}/${name}.tar.gz ${name}
-  WORKING_DIRECTORY ${MADE} COMMAND_ERROR_IS_FATAL ANY)
-file(REMOVE_RECURSE ${root})
-message(STATUS "${DESTINATION}/${name}.tar.gz")
+  COMMAND tar --sort=name --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX ${time}
+          "-Igzip -9n" -cf ${BUILD}/${name}.tar.gz ${name}
+  WORKING_DIRECTORY ${stage} COMMAND_ERROR_IS_FATAL ANY)
+file(REMOVE_RECURSE ${stage})
+message(STATUS "${BUILD}/${name}.tar.gz")

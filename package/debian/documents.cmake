@@ -2,7 +2,6 @@
 #
 # ticketd.conf is not a conffile, because dpkg would ask about an edited one whenever the packaged
 # file changes, and stop an unattended upgrade. postinst copies it to /etc if it is missing there.
-file(MAKE_DIRECTORY ${CPACK_TEMPORARY_INSTALL_DIRECTORY}/usr/share/ticketd)
 file(RENAME ${CPACK_TEMPORARY_INSTALL_DIRECTORY}/etc/ticketd/ticketd.conf
      ${CPACK_TEMPORARY_INSTALL_DIRECTORY}/usr/share/ticketd/ticketd.conf)
 set(documents ${CPACK_TEMPORARY_INSTALL_DIRECTORY}/usr/share/doc/ticketd)

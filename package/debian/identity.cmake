@@ -1,3 +1,9 @@
+# Without dpkg-shlibdeps, CPack would silently create a package that depends on no library.
+find_program(shlibdeps dpkg-shlibdeps)
+if(NOT shlibdeps)
+  message(FATAL_ERROR "dpkg-shlibdeps not found: install dpkg-dev, or run scripts/package")
+endif()
+
 # In Debian versions, 1.2.0~rc1 comes before 1.2.0.
 execute_process(COMMAND ${CPACK_TICKETD} --version OUTPUT_VARIABLE version
                 OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)

@@ -52,6 +52,18 @@ class Package(unittest.TestCase):
         subprocess.run(["dpkg-deb", "-Zgzip", "-b", tree, worse], check=True, capture_output=True)
         self.assertIn("no-copyright-file", self.complaints(worse))
 
+    def test_no_package_is_made_if_its_dependencies_cannot_be_determined(self) -> None:
+        programs = self.directory / "bin"
+        programs.mkdir()
+        for program in Path("/usr/bin").iterdir():
+            if program.name != "dpkg-shlibdeps":
+                (programs / program.name).symlink_to(program)
+        done = subprocess.run(
+            ["cpack", "--config", BUILD / "CPackConfig.cmake", "-B", self.directory / "none"],
+            env={"PATH": str(programs)}, check=False, capture_output=True, text=True)
+        self.assertNotEqual(0, done.returncode)
+        self.assertIn("install dpkg-dev", done.stderr)
+
     def test_the_package_is_reproducible(self) -> None:
         again = make(self.directory / "second")
         self.assertEqual(self.package.read_bytes(), again.read_bytes())

@@ -17,7 +17,8 @@ COMMON = {"bin/ticketd", "share/man/man1/ticketd.1.gz", "share/man/man5/ticketd.
           "share/bash-completion/completions/ticketd",
           "share/fish/vendor_completions.d/ticketd.fish", "lib/sysusers.d/ticketd.conf",
           "lib/systemd/system/ticketd.service", "share/doc/ticketd/examples/ticketd.conf",
-          "share/doc/ticketd/examples/grafana-dashboard.json"}
+          "share/doc/ticketd/examples/grafana-dashboard.json", "share/ticketd/alerts.yml",
+          "lib/systemd/system/ticketd-backup.service", "lib/systemd/system/ticketd-backup.timer"}
 
 
 class Install(unittest.TestCase):
@@ -66,7 +67,7 @@ class Install(unittest.TestCase):
         self.install(self.directory)
         self.assertEqual("path = /data\n", configuration.read_text("utf-8"))
 
-    def test_systemd_accepts_the_unit(self) -> None:
+    def test_systemd_accepts_the_units(self) -> None:
         if not shutil.which("systemd-analyze"):
             if os.environ.get("TICKETD_TEST_PACKAGES") == "1":
                 self.fail("systemd-analyze is not installed")
@@ -75,10 +76,9 @@ class Install(unittest.TestCase):
         unit = self.directory / "lib/systemd/system/ticketd.service"
 
         def complaints() -> str:
-            done = subprocess.run(["systemd-analyze", "verify", "--man=no", unit], check=False,
-                                  capture_output=True, text=True)
-            return "".join(line for line in done.stderr.splitlines(True)
-                           if "ticketd.service" in line)
+            done = subprocess.run(["systemd-analyze", "verify", "--man=no", *unit.parent.iterdir()],
+                                  check=False, capture_output=True, text=True)
+            return "".join(line for line in done.stderr.splitlines(True) if "ticketd" in line)
 
         self.assertEqual("", complaints())
         with unit.open("a", encoding="utf-8") as file:

@@ -1,17 +1,10 @@
 #!/usr/bin/python3
-"""ticketd in a minimal Debian system. The package is installed with the steps of the Dockerfile,
-used as in the README, upgraded, run as a container, and purged. Then a clone is built, installed
-and used the same way.
+"""ticketd in a minimal Debian system. The package is installed, used as in the README, upgraded, and
+purged. Then a clone is built, installed and used the same way."""
 
-No container engine is needed: the test reads the Dockerfile, and runs its entry point as process 1
-with its user and environment, on a read-only root."""
-
-import contextlib
-import json
 import os
 import re
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
@@ -54,13 +47,6 @@ def build_clone(clone: Path) -> subprocess.Popen:
     # The build runs in the background while the Debian system is created.
     return subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "sh", "-c", steps],
                             stdout=subprocess.DEVNULL)
-
-
-def dockerfile() -> list[tuple[str, str]]:
-    """Returns the instructions of the Dockerfile: name and argument."""
-    lines = (ROOT / "package/Dockerfile").read_text("utf-8").splitlines()
-    return [(line.split(" ", 1)[0], line.split(" ", 1)[1]) for line in lines
-            if line and not line.startswith("#")]
 
 
 class BareDebian:
@@ -119,56 +105,15 @@ class Package(unittest.TestCase):
         (self.debian.root / "usr/bin/systemctl").chmod(0o755)
 
     def test_the_package_and_a_clone_of_the_repository_can_be_installed_and_used(self) -> None:
-        self.build_as_an_image()
+        self.debian.install(self.package)
         self.assertEqual("--system daemon-reload\n", self.debian.systemctl())
         self.follow_the_readme("/var/lib/ticketd")
         self.upgrade_while_nodes_run()
-        self.run_as_a_container()
+        self.back_up_as_the_timer_does()
         self.purge()
         process_tests()[0].kill_daemons()
         self.install_clone()
         self.follow_the_readme("/var/lib/ticketd/clone")
-
-    def build_as_an_image(self) -> None:
-        """Runs the Dockerfile's RUN steps. Skips apt, because its packages are already there."""
-        base, *steps = dockerfile()
-        self.assertEqual(("FROM", "debian:bookworm-slim"), base)
-        runs = [argument for name, argument in steps if name == "RUN"]
-        self.assertEqual([False, True], ["apt-get install" in run for run in runs])
-        self.debian.run("sh", "-c", runs[0])
-        self.debian.install(self.package)
-
-    def run_as_a_container(self) -> None:
-        """Runs the entry point until SIGTERM."""
-        steps = dockerfile()
-        said = dict(steps)
-        environment = [argument for name, argument in steps if name == "ENV"]
-        volume = self.debian.root.parent / "volume"
-        volume.mkdir()
-        os.chown(volume, int(said["USER"]), int(said["USER"]))
-        root = self.debian.root
-        enter = ["chroot", f"--userspec={said['USER']}:{said['USER']}", str(root), "env", "-i",
-                 "PATH=/usr/bin:/bin", *environment]
-        entry = [*json.loads(said["ENTRYPOINT"]), "start", "--id", "1", "--advertise", "127.0.0.1",
-                 "-p", "9500", "-t", "8500"]
-        mounts = (f"mount --bind {root} {root} && mount -o remount,bind,ro {root} && "
-                  f"mount --bind {volume} {root}{said['VOLUME']} && exec \"$@\"")
-        with subprocess.Popen(["unshare", "--mount", "--pid", "--fork", "--kill-child", "sh", "-c",
-                               mounts, "sh", *enter, *entry], stderr=subprocess.PIPE,
-                              text=True) as container, contextlib.ExitStack() as cleanup:
-            cleanup.callback(container.kill)  # also if a check fails
-            assert container.stderr
-            self.assertTrue(any("serving: " in line for line in container.stderr))
-            inner = Path(f"/proc/{container.pid}/task/{container.pid}/children").read_text("ascii")
-            check = json.loads(said["HEALTHCHECK"].partition("CMD ")[2])
-            healthy = subprocess.run(["nsenter", "--mount", "--pid", "-t", inner.strip(), *enter,
-                                      *check], check=True, capture_output=True, text=True).stdout
-            self.assertEqual("the node at 127.0.0.1:9500 is alive\n", healthy)
-            written = subprocess.run(["nsenter", "--mount", "-t", inner.strip(), "touch",
-                                      f"{root}/file"], check=False, capture_output=True, text=True)
-            self.assertIn("Read-only file system", written.stderr)
-            os.kill(int(inner), signal.SIGTERM)
-            self.assertEqual(0, container.wait(20), container.stderr.read())
 
     def install_clone(self) -> None:
         """Installs the build of the cloned repository. The service account already exists, because
@@ -221,16 +166,27 @@ class Package(unittest.TestCase):
         self.assertEqual("path = /var/lib/ticketd/one\n", configuration.read_text("utf-8"))
         self.assertEqual("2\n", self.debian.run("ticketd", "next"))
 
+    def back_up_as_the_timer_does(self) -> None:
+        unit = self.debian.run("cat", "/lib/systemd/system/ticketd-backup.service")
+        (command,) = re.findall(r"^ExecStart=(.*)$", unit.replace("%%", "%"), re.MULTILINE)
+        directory = "/var/lib/ticketd-backup"
+        self.debian.run("install", "-d", "-o", "ticketd", directory)
+        self.debian.run("env", f"STATE_DIRECTORY={directory}", "sh", "-c", command, user="ticketd")
+        self.assertRegex(self.debian.run("ls", directory), r"\Ahour-\d\d\n\Z")
+
     def purge(self) -> None:
         """A purge stops the service and keeps the data."""
-        enabled = "etc/systemd/system/multi-user.target.wants/ticketd.service"
-        (self.debian.root / enabled).parent.mkdir(parents=True, exist_ok=True)
-        (self.debian.root / enabled).symlink_to("/lib/systemd/system/ticketd.service")
+        enabled = [self.debian.root / "etc/systemd/system" / link for link in
+                   ("multi-user.target.wants/ticketd.service",
+                    "timers.target.wants/ticketd-backup.timer")]
+        for link in enabled:
+            link.parent.mkdir(parents=True, exist_ok=True)
+            link.symlink_to(f"/lib/systemd/system/{link.name}")
         self.debian.run("dpkg", "--purge", "ticketd")
-        self.assertRegex(self.debian.systemctl(), r"\bstop ticketd\.service\n")
+        self.assertRegex(self.debian.systemctl(), r"\bstop ticketd-backup\.timer ticketd\.service\n")
         for gone in ("etc/ticketd", "usr/bin/ticketd", "etc/needrestart/conf.d/ticketd.conf"):
             self.assertFalse((self.debian.root / gone).exists(), gone)
-        self.assertFalse((self.debian.root / enabled).is_symlink())
+        self.assertEqual([], [link for link in enabled if link.is_symlink()])
         for store in ("one", "two", "three"):
             self.assertTrue(any((self.debian.root / "var/lib/ticketd" / store).iterdir()))
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The tarball needs only glibc from the system."""
+"""The tarball needs only glibc from the system, and can be installed as a service."""
 
 import os
 import re
@@ -7,7 +7,6 @@ import select
 import shutil
 import signal
 import subprocess
-import tarfile
 import tempfile
 import unittest
 from pathlib import Path
@@ -18,10 +17,18 @@ BUILD = Path(os.environ.get("TICKETD", ROOT / "build/release/ticketd")).resolve(
 GLIBC = re.compile(r"(/\S*/(?:ld-linux\S*|lib(?:c|dl|m|pthread|rt)\.so\.\d))")
 
 
+@unittest.skipIf(os.getuid() != 0, "only root can use chroot")
 class Tarball(unittest.TestCase):
+    path: str
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        made = subprocess.run(["cmake", "--build", BUILD, "--target", "tarball"], check=True,
+                              capture_output=True, text=True).stdout
+        (cls.path,) = re.findall(r"-- (\S+\.tar\.gz)", made)
+        cls.addClassCleanup(os.unlink, cls.path)
+
     def setUp(self) -> None:
-        if os.getuid() != 0:
-            self.skipTest("only root can use chroot")
         self.root = Path(tempfile.mkdtemp(prefix="ticketd-test-"))
         self.addCleanup(shutil.rmtree, self.root)
 
@@ -45,12 +52,7 @@ class Tarball(unittest.TestCase):
         os.close(ended)
 
     def test_a_node_runs_on_a_system_with_only_glibc(self) -> None:
-        made = subprocess.run(["cmake", "--build", BUILD, "--target", "tarball"], check=True,
-                              capture_output=True, text=True).stdout
-        (path,) = re.findall(r"-- (\S+\.tar\.gz)", made)
-        self.addCleanup(os.unlink, path)
-        with tarfile.open(path) as packed:
-            packed.extractall(self.root)
+        subprocess.run(["tar", "-xf", self.path, "-C", self.root], check=True)
         (unpacked,) = self.root.iterdir()
         listed = subprocess.run(["ldd", unpacked / "bin/ticketd"], check=True, text=True,
                                 capture_output=True).stdout
@@ -65,6 +67,26 @@ class Tarball(unittest.TestCase):
         self.run_there(program, "start", "--id", "1", *node, "--daemonize", "--pid-file", "/pid")
         self.addCleanup(self.stop, int((self.root / "pid").read_text("utf-8")))
         self.assertEqual("1\n", self.run_there(program, "next", "--path", "/data"))
+
+    def test_the_documented_commands_install_a_service_and_an_upgrade_keeps_its_options(self):
+        page = (ROOT / "docs/installing.md").read_text("utf-8")
+        (block,) = re.findall(r"^    tar .*\n(?:    .*\n)*", page, re.MULTILINE)
+        unpack, *others = (line.strip() for line in block.splitlines())
+        shutil.copy(self.path, self.root)
+        (self.root / "local").mkdir()
+        script = "\n".join([
+            "mount --bind local /usr/local",
+            "systemd-sysusers() { grep -q '^u ticketd ' /usr/local/lib/sysusers.d/ticketd.conf; }",
+            unpack, *others,
+            "echo path = $PWD/data > /usr/local/etc/ticketd/ticketd.conf",
+            unpack,
+            "units=/usr/local/lib/systemd/system",
+            "systemd-analyze verify --man=no $units/*",
+            "$(sed -n 's/^ExecStart=//p' $units/ticketd.service) --check-config"])
+        done = subprocess.run(["unshare", "--mount", "bash", "-ec", script], cwd=self.root,
+                              check=False, capture_output=True, text=True)
+        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertIn(f"path = {self.root}/data", done.stdout)
 
 
 if __name__ == "__main__":
