@@ -134,9 +134,11 @@ class Server:
     def __init__(self, directory: Path) -> None:
         self.directory = Path(directory)
         self.processes = Processes(self.directory)
+        self._directory_fd = -1
 
     def __enter__(self) -> Self:
         self.directory.mkdir(parents=True)
+        self._directory_fd = os.open(self.directory, os.O_PATH)
         try:
             self.start()
         except BaseException:
@@ -146,7 +148,13 @@ class Server:
 
     def __exit__(self, *_: Any) -> None:
         self.processes.end()
+        os.close(self._directory_fd)
         shutil.rmtree(self.directory, ignore_errors=True)
+
+    def socket_path(self, label: str) -> str:
+        """Returns a short path for a Unix socket in the directory, whose own path may exceed the
+        limit of 107 bytes."""
+        return f"/proc/{os.getpid()}/fd/{self._directory_fd}/{label}.sock"
 
     def start(self) -> None:
         raise NotImplementedError
@@ -186,8 +194,9 @@ class Ticketd(Server):
     @staticmethod
     @functools.cache
     def has_option(option: str) -> bool:
-        said = subprocess.run([Ticketd.binary, "--help"], capture_output=True, check=True)
-        return option.encode() in said.stdout
+        # The option lacks its value, so no node starts.
+        said = subprocess.run([Ticketd.binary, option], capture_output=True, check=False)
+        return b"unknown option" not in said.stderr
 
     def start(self) -> None:
         for node in range(1, self.size + 1):
@@ -256,10 +265,10 @@ class TicketdSocket(Ticketd):
     needed_option = "--http-socket"
 
     def options_of(self, node: int) -> list[Any]:
-        return [self.needed_option, self.directory / f"node{node}.sock"]
+        return [self.needed_option, self.socket_path(f"node{node}")]
 
     def bench_options(self) -> list[Any]:
-        return [f"--{self.speaks}", f"unix:{self.directory}/node{self.leader() + 1}.sock"]
+        return [f"--{self.speaks}", "unix:" + self.socket_path(f"node{self.leader() + 1}")]
 
 
 class TicketdRedisSocket(TicketdSocket):
@@ -316,7 +325,7 @@ class Bare(Server):
 
     def start(self) -> None:
         [port] = free_ports(1)
-        path = self.directory / "bare.sock"
+        path = self.socket_path("bare")
         where, self.address = ((path, f"unix:{path}") if issubclass(self.counterpart, TicketdSocket)
                                else (port, name(port)))
         leader = self.processes.start("bare", [self.binary(), self.directory, self.speaks, where])

@@ -31,13 +31,14 @@ function(process_test name)
     ${process_pace} TICKETD_TEST_LIMIT_S=${PROCESS_TEST_LIMIT_S})
 endfunction()
 
-# These are not run with sanitizers, because they test messages, benchmarks, web pages or other
-# releases, or limit memory and threads, which sanitizers need. durability and token would take
-# minutes, and tests/store, tests/net and process_rights cover the same code.
+# These are not run with sanitizers, because they test messages, examples, benchmarks, web pages or
+# other releases, or limit memory and threads, which sanitizers need. durability and token would
+# take minutes, and tests/store, tests/net and process_rights cover the same code.
 if(NOT TICKETD_SANITIZE)
   process_test(advice long)
   process_test(environment)
   process_test(bench ALONE long)
+  process_test(compare)
   process_test(durability long)
   process_test(token long)
   process_test(upgrade ALONE long)
