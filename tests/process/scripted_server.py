@@ -1,0 +1,53 @@
+"""An HTTP server whose responses a test chooses byte by byte, including broken ones."""
+
+import collections
+import http.server
+import threading
+
+Request = collections.namedtuple("Request", "target headers body")
+# Instead of a response: the server keeps the connection open and sends nothing.
+SILENCE = None
+
+
+def response(status, body=""):
+    return (f"HTTP/1.1 {status} Scripted\r\nConnection: close\r\n"
+            f"Content-Length: {len(body)}\r\n\r\n{body}")
+
+
+class ScriptedServer(http.server.ThreadingHTTPServer):
+    """Answers each POST with the next text of `script`, and closes the connection. The last text
+    is repeated. GET always succeeds, for health checks. Serves until the end of `test`."""
+
+    def __init__(self, test, script, tls=None):
+        super().__init__(("127.0.0.1", 0), _Handler)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
+        self.script = list(script)
+        self.requests = []
+        self.connections = 0
+        self.address = f"127.0.0.1:{self.server_port}"
+        threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
+        test.addCleanup(self.server_close)
+        test.addCleanup(self.shutdown)
+
+    def get_request(self):
+        self.connections += 1
+        return super().get_request()
+
+    def handle_error(self, request, client_address):
+        """Health checks reset their connections."""
+
+
+class _Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):  # pylint: disable=invalid-name
+        self.wfile.write(response(200).encode())
+
+    def do_POST(self):  # pylint: disable=invalid-name
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.server.requests.append(Request(self.path, self.headers, body))
+        script = self.server.script
+        text = script.pop(0) if len(script) > 1 else script[0]
+        if text is SILENCE:
+            self.rfile.read()
+        else:
+            self.wfile.write(text.encode())
