@@ -18,6 +18,10 @@ VALUES = {"key": ["a", "b%20c", "%C3%A4%2F", "n" * 255], "prefix": ["-", "", "b"
 REFUSED = {"key": ["%FF", "%2", "n" * 256], "prefix": ["p" * 256], "after": ["%80"],
            "Idempotency-Key": ["k" * 65, "a b"], "verbose": [], "owner": ["-", "", "o" * 256],
            "text": ["t" * 256, "%FF"]}
+INTEGER_BITS = {"int32": 32, "int64": 64}
+# The document describes the values of a lookup in words, because generators stumble over oneOf.
+LOOKUP_VALUE = {"oneOf": [{"type": "integer", "minimum": -1, "maximum": 2 ** 64 - 1},
+                          {"type": "string", "pattern": "^(-1|0|[1-9][0-9]*)$"}]}
 
 
 def values(parameter, schema):
@@ -58,6 +62,8 @@ def schema_faults(document, schema, value, at="body"):
     if schema["type"] == "integer" and not (
             schema.get("minimum", value) <= value <= schema.get("maximum", value)):
         faults.append(f"{at}: {value} is out of range")
+    if schema.get("format") in INTEGER_BITS and not fits(schema, value):
+        faults.append(f"{at}: {value} does not fit the format {schema['format']}")
     if schema["type"] == "array":
         for number, item in enumerate(value):
             faults += schema_faults(document, schema["items"], item, f"{at}[{number}]")
@@ -73,6 +79,21 @@ def schema_faults(document, schema, value, at="body"):
             elif not others:
                 faults.append(f"{at} has {name}, which is not described")
     return faults
+
+
+def fits(schema, value):
+    """Returns True if the value fits the integer type that a generated client has for it."""
+    return value.bit_length() < INTEGER_BITS[schema["format"]]
+
+
+def objects_in(node):
+    """Yields every object of a JSON document."""
+    if isinstance(node, dict):
+        yield node
+        node = list(node.values())
+    if isinstance(node, list):
+        for inner in node:
+            yield from objects_in(inner)
 
 
 def resolved(document, node):
@@ -94,7 +115,8 @@ class OpenApi(ProcessTest):
         cls.follower = cls.cluster.followers()[0]
         response = curl(cls.follower.url + "openapi.json")
         assert (response.status, response.headers["content-type"]) == (200, "application/json")
-        cls.document = json.loads(response.body)
+        cls.as_served, cls.document = json.loads(response.body), json.loads(response.body)
+        cls.document["components"]["schemas"]["Lookup"]["additionalProperties"] = LOOKUP_VALUE
 
     def operations(self):
         for path, operations in self.document["paths"].items():
@@ -108,10 +130,11 @@ class OpenApi(ProcessTest):
         """Returns the accepted and the refused values of each parameter."""
         return [values(each, resolved(self.document, each["schema"])) for each in parameters]
 
-    def send(self, node, path, method, values, body):
+    def send(self, node, path, method, values, body, accept="*/*"):
         """Sends a request with these (parameter, value) pairs. Returns its URL and the response."""
         query = []
         options = ["--head"] if method == "head" else ["-X", method.upper()]
+        options += ["-H", f"Accept: {accept}"]
         for parameter, value in values:
             if parameter["in"] == "path":
                 path = path.replace("{" + parameter["name"] + "}", value)
@@ -169,6 +192,52 @@ class OpenApi(ProcessTest):
             # Skip lock renewals, which need the current fencing number. See lock_test.py.
             if method != "delete" and (method, path) != ("put", "/lock/{key}"):
                 self.assertIn(200, seen, (method, path))
+
+    def test_a_generated_client_gets_the_media_type_that_it_expects(self):
+        # OpenAPI Generator decodes a response as its first media type. Depending on the language,
+        # the client accepts only JSON if that is among them, or all of them.
+        for path, method, operation in self.operations():
+            if method == "head":
+                continue
+            content = resolved(self.document, operation["responses"]["200"])["content"]
+            first = next(iter(content))
+            self.assertEqual("application/json" in content, first == "application/json", path)
+            parameters = self.parameters(operation)
+            sent = [(p, taken[0]) for p, (taken, _) in zip(parameters, self.values(parameters))
+                    if taken[0] != "-"]
+            for accept in ("application/json", ", ".join(content)):
+                url, response = self.send(self.leader, path, method, sent,
+                                          self.bodies(operation)[0], accept)
+                self.assert_described(operation, method, url, response)
+                if response.status == 200:
+                    self.assertIn(first, response.headers["content-type"], (method, url, accept))
+
+    def test_a_generated_client_has_room_for_every_integer(self):
+        for schema in objects_in(self.as_served):
+            if schema.get("type") == "integer":
+                self.assertIn(schema.get("format"), INTEGER_BITS, schema)
+                self.assertTrue(fits(schema, schema.get("maximum", 0)), schema)
+        url = self.leader.url + "lock/month?owner=ann&ttl_ms=2592000000"
+        response = curl("-d", "", "-H", "Accept: application/json", url)
+        self.assertGreater(json.loads(response.body)["expires_in_ms"], 2 ** 31)
+        self.assert_described(self.document["paths"]["/lock/{key}"]["post"], "post", url, response)
+
+    def test_no_value_has_alternative_types(self):
+        self.assertEqual([], [schema for schema in objects_in(self.as_served)
+                              if {"oneOf", "anyOf"} & set(schema)])
+
+    def test_a_generated_client_accepts_fields_of_the_status_that_are_not_described(self):
+        operation = self.document["paths"]["/status"]["get"]
+        schema = operation["responses"]["200"]["content"]["application/json"]["schema"]
+        self.assertIs(True, schema.get("additionalProperties"))
+        self.assertLessEqual(set(schema["required"]), set(schema["properties"]))
+
+    def test_no_two_arguments_of_a_generated_function_have_the_same_name(self):
+        for path, method, operation in self.operations():
+            names = [parameter["name"] for parameter in self.parameters(operation)]
+            for body in operation.get("requestBody", {}).get("content", {}).values():
+                names += body["schema"].get("properties", {})
+            self.assertCountEqual(set(names), names, (method, path))
 
     def test_values_outside_the_ranges_of_the_openapi_document_are_refused(self):
         for path, method, operation in self.operations():
