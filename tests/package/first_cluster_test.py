@@ -1,127 +1,117 @@
 #!/usr/bin/python3
-"""Runs the commands of docs/first-cluster.md on three minimal Debian systems with a network.
+"""Types the commands of docs/first-cluster.md, and of "In production" in the README, on three
+minimal Debian systems each. The README's job is run by the real cron."""
 
-`ssh` and `scp` are scripts that enter these systems. There is no systemd: `systemctl` is a script
-that runs the command of the unit as its user. The libraries that apt would install are already
-there."""
-
+import base64
 import os
 import re
 import shutil
-import subprocess
-import sys
+import socket
+import ssl
 import tempfile
 import unittest
+import urllib.request
 from pathlib import Path
 
-from deb_test import ROOT, make
-from root_test import FAST, BareDebian, refusal
+from deb_test import BUILD, ROOT
+from machines import Network, write_program
+from root_test import FAST, refusal
 
-sys.path.insert(0, str(ROOT / "tests/process"))
-
-import isolation  # pylint: disable=import-error,wrong-import-position
-
-SYSTEMCTL = r"""#!/bin/sh -e
-[ "$*" = "enable --now ticketd" ]
-unit=/lib/systemd/system/ticketd.service
-exec runuser -u "$(sed -n 's/^User=//p' $unit)" -- $(sed -n 's/^ExecStart=//p' $unit) --daemonize
-"""
-# A file next to these scripts, named after the machine, contains the pid of its first process.
-SSH = r"""#!/bin/bash -e
-process=$(cat "${0%/*}/${1#root@}")
-umask 022
-exec nsenter -t "$process" --mount --net --uts --root --wd \
-    env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin sh -c "cd; ${*:2}" </dev/null
-"""
-SCP = r"""#!/bin/bash -e
-target=${!#} name=${target%%:*}
-umask 022
-cp "${@:1:$#-1}" "/proc/$(cat "${0%/*}/${name#root@}")/root${target#*:}"
-"""
-# Arguments: the root directory, the name, a number, and a process in the bridge's network
-# namespace.
-MACHINE = r"""set -e
-hostname "$2"
-ip link add eth0 type veth peer name "machine$3" netns "$4"
-nsenter -t "$4" --net ip link set "machine$3" master bridge up
-ip address add "10.77.0.$3/24" dev eth0
-ip link set eth0 up
-ip link set lo up
-mount -t proc proc "$1/proc"
-mount --rbind /dev "$1/dev"
-echo started
-exec chroot "$1" sleep infinity
-"""
+WITH_TLS = [f"tickets-{number}.example" for number in (1, 2, 3)]
+IN_PRODUCTION = [f"tickets-{number}" for number in (1, 2, 3)]
 END = "--- end of a block at "
+CRON_FILES = ("usr/sbin/cron", "etc/pam.d/cron")
 
 
-def blocks(page: str) -> list[tuple[str, list[str]]]:
-    """Returns each shell block of the page, with the output that its `# prints` comments show."""
-    return [(block, re.findall(r"  # prints (.*)$", block, re.MULTILINE))
-            for block in re.findall(r"^```sh\n(.*?)^```$", page, re.MULTILINE | re.DOTALL)]
+def blocks(page: str, language: str = "sh") -> list[str]:
+    return re.findall(rf"^```{language}\n(.*?)^```$", page, re.MULTILINE | re.DOTALL)
 
 
 class FirstCluster(unittest.TestCase):
-    def setUp(self) -> None:
-        reason = refusal() or ("" if shutil.which("ip") else "iproute2 is not installed")
+    network: Network
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        reason = (refusal() or ("" if shutil.which("ip") else "iproute2 is not installed") or
+                  ("" if Path("/", CRON_FILES[0]).exists() else "cron is not installed"))
         if reason:
             if os.environ.get("TICKETD_TEST_PACKAGES") == "1":
-                self.fail(reason)
-            self.skipTest(reason)
-        self.directory = Path(tempfile.mkdtemp(prefix="ticketd-test-", dir=FAST))
-        self.addCleanup(shutil.rmtree, self.directory)
-        self.bin = self.directory / "bin"
-        self.bin.mkdir()
-        self.write_program(self.bin / "ssh", SSH)
-        self.write_program(self.bin / "scp", SCP)
-
-    def write_program(self, path: Path, text: str) -> None:
-        path.write_text(text, "ascii")
-        path.chmod(0o755)
-
-    def start_machines(self, names: list[str]) -> None:
-        """Starts one Debian system per name, on a network that this process shares."""
-        debian = BareDebian(self.directory, make(self.directory)).root
-        self.assertIsNone(isolation.enter_namespaces(network=True, mounts=True))
-        subprocess.run(["ip", "link", "add", "bridge", "type", "bridge"], check=True)
-        subprocess.run(["ip", "address", "add", "10.77.0.254/24", "dev", "bridge"], check=True)
-        subprocess.run(["ip", "link", "set", "bridge", "up"], check=True)
-        hosts = debian / "etc/hosts"
-        hosts.write_text("127.0.0.1 localhost\n" + "".join(
-            f"10.77.0.{number} {name}\n" for number, name in enumerate(names, 1)), "ascii")
-        isolation.mount_file(hosts, "/etc/hosts")
-        self.write_program(debian / "usr/bin/systemctl", SYSTEMCTL)
-        isolation.adopt_daemons()
-        for number, name in enumerate(names, 1):
-            root = self.directory / name
-            subprocess.run(["cp", "-a", debian, root], check=True)
-            machine = subprocess.Popen(  # pylint: disable=consider-using-with
-                ["unshare", "--mount", "--net", "--uts", "sh", "-c", MACHINE, "sh", root, name,
-                 str(number), str(os.getpid())], stdout=subprocess.PIPE, text=True)
-            isolation.started.add(machine.pid)
-            self.addCleanup(machine.communicate)
-            self.addCleanup(machine.kill)
-            assert machine.stdout
-            self.assertEqual("started\n", machine.stdout.readline())
-            (self.bin / name).write_text(str(machine.pid), "ascii")
-        self.addCleanup(isolation.kill_daemons)
+                raise AssertionError(reason)
+            raise unittest.SkipTest(reason)
+        directory = Path(tempfile.mkdtemp(prefix="ticketd-test-", dir=FAST))
+        cls.addClassCleanup(shutil.rmtree, directory)
+        cls.network = Network(directory, WITH_TLS + IN_PRODUCTION)
 
     def test_the_documented_commands_start_a_healthy_cluster(self) -> None:
-        page = blocks((ROOT / "docs/first-cluster.md").read_text("utf-8"))
-        self.start_machines([f"tickets-{number}.example" for number in (1, 2, 3)])
+        text = (ROOT / "docs/first-cluster.md").read_text("utf-8")
+        page = [(block, re.findall(r"  # prints (.*)$", block, re.MULTILINE))
+                for block in blocks(text)]
+        self.enterContext(self.network.machines(WITH_TLS))
         script = "".join(f'{commands}echo "{END}$EPOCHREALTIME"\n' for commands, _ in page)
-        done = subprocess.run(
-            ["bash", "-e", "-c", f'echo "{END}$EPOCHREALTIME"\n{script}'], cwd=self.directory,
-            env={**os.environ, "PATH": f"{self.bin}:{os.environ['PATH']}"}, check=False, text=True,
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self.assertEqual(0, done.returncode, done.stdout)
-        _, *parts = done.stdout.split(END)
+        _, *parts = self.network.type(f'echo "{END}$EPOCHREALTIME"\n{script}').split(END)
         times = [float(part.split("\n", 1)[0]) for part in parts]
         ticket = next(number for number, (_, expected) in enumerate(page, 1) if expected)
         print(f"from the first command to the first ticket: {times[ticket] - times[0]:.1f} s")
         for (commands, expected), printed in zip(page, parts):
             for line in expected:
                 self.assertIn(line, printed.splitlines(), f"{commands}\nprinted\n{printed}")
+        url, user = re.search(r"<(https://\S+)>.*log in as `(\w+)`", text, re.DOTALL).groups()
+        self.assertRegex(self.open_page(url, user), r"(?s)<html.*invoices")
+
+    def open_page(self, url: str, user: str) -> str:
+        """Logs in like a browser, and checks certificates as strictly as Python 3.13 does."""
+        files = self.network.directory / "tickets"
+        tls = ssl.create_default_context(cafile=files / "ca.pem")
+        tls.verify_flags |= ssl.VERIFY_X509_STRICT
+        token = (files / f"{user}.token").read_text("ascii").splitlines()[0]
+        login = base64.b64encode(f"{user}:{token}".encode()).decode()
+        request = urllib.request.Request(
+            url, headers={"Accept": "text/html", "Authorization": f"Basic {login}"})
+        with urllib.request.urlopen(request, timeout=20, context=tls) as response:
+            return response.read().decode()
+
+    def test_after_the_commands_of_the_readme_cron_runs_the_job_on_one_machine(self) -> None:
+        section = (ROOT / "README.md").read_text("utf-8").split("\n## In production")[1]
+        section = section.split("\n## ")[0]
+        at_home, on_each = blocks(section)
+        table, = blocks(section, "crontab")
+        # Stands in for the build, which has its own tests.
+        write_program(self.network.directory / "scripts/package", f"""#!/bin/sh -e
+            mkdir -p build/release
+            cp '{self.network.package}' '{BUILD}/ticketd' build/release""")
+        self.enterContext(self.network.machines(IN_PRODUCTION))
+        self.network.type(at_home)
+        for name in IN_PRODUCTION:
+            self.network.type_at(name, on_each)
+        self.network.type_at(IN_PRODUCTION[0], "timeout 30 sh -c 'until ticketd status --check; "
+                                               "do sleep 0.05; done'")
+        # On the first machine, the job is missing.
+        for name in IN_PRODUCTION[1:]:
+            write_program(self.network.directory / name / "usr/local/bin/send-invoices",
+                          "#!/bin/sh\necho sent\n")
+        failed, ran, gave_up = (self.run_cron(name, table) for name in IN_PRODUCTION)
+        self.assertRegex("\n".join(failed), "ticketd: .*send-invoices")
+        self.assertEqual((["sent"], []), (ran, gave_up))
+
+    def run_cron(self, name: str, table: str) -> list[str]:
+        """Lets cron run the table's job now. Returns the lines that the job has logged."""
+        root = self.network.directory / name
+        for file in CRON_FILES:
+            shutil.copy(Path("/", file), root / file)
+        for folder in ("etc/cron.d", "var/spool/cron/crontabs"):
+            (root / folder).mkdir(parents=True, exist_ok=True)
+        table, jobs = re.subn(r"^([\d*]+ ){5}", "@reboot ", table, flags=re.MULTILINE)
+        self.assertEqual(1, jobs)
+        (root / "etc/cron.d/invoices").write_text(table, "ascii")
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as syslog:
+            syslog.bind(str(root / "dev/log"))
+            syslog.settimeout(30)
+            self.network.type_at(name, "cron")
+            log = ""
+            while "session closed" not in log:
+                log += syslog.recv(4096).decode() + "\n"
+        print(log)
+        return re.findall(r" invoices: (.*)", log)
 
 
 if __name__ == "__main__":

@@ -141,6 +141,33 @@ class Blocks(unittest.TestCase):
             "\x1b[1mLocation\x1b[0m: \x1b]8;;http://x/\x1b\\x\x1b]8;;\x1b\\"))
 
 
+def retries_without_a_key(text):
+    """Returns the curl commands in the text that repeat a POST without an Idempotency-Key."""
+    # Joins lines that are continued in a shell, in a console block, or as C++ string literals.
+    joined = re.sub(r'\\\n(> )?|"\n\s*"', " ", text)
+    return [command for command in re.findall(r"\bcurl [^`\n]*", joined)
+            if "--retry" in command and re.search(r"POST| -[a-zA-Z]*d\b|--data|--json", command)
+            and "idempotency-key:" not in command.lower()]
+
+
+class Retries(unittest.TestCase):
+    def test_a_command_that_repeats_a_post_without_a_key_is_found(self):
+        for text in ("$ curl -d '' --retry 9 URL", "curl --retry 2 \\\n  -X POST URL",
+                     'say("curl -sd x "\n    "--retry 2 URL");'):
+            self.assertEqual(1, len(retries_without_a_key(text)), text)
+        for text in ("curl -d '' URL", "curl --retry 9 URL/readyz",
+                     "curl --retry 9 -d '' \\\n  -H 'Idempotency-Key: a' URL"):
+            self.assertEqual([], retries_without_a_key(text), text)
+
+    def test_no_page_script_or_message_repeats_a_post_without_a_key(self):
+        files = [*ROOT.glob("*.md"), *(file for folder in ROOT.iterdir()
+                                       if folder.name not in ("build", "tests", ".git")
+                                       for file in folder.rglob("*") if file.is_file())]
+        self.assertIn(ROOT / "docs/first-cluster.md", files)
+        self.assertEqual([], [(file, command) for file in files for command in
+                              retries_without_a_key(file.read_text("utf-8", "replace"))])
+
+
 class Readme(ProcessTest):
     @unittest.skipIf(NO_PRIVATE_NETWORK, NO_PRIVATE_NETWORK)
     def test_the_examples_in_the_readme_work(self):
