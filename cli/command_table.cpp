@@ -211,7 +211,8 @@ per line: the first is used, and all are accepted.
     {CommandName::kConfig, "config", "", "print the options of a node, and where each comes from",
      R"(Prints every node option with its value and its source: the command line, the environment
 (TICKETD_RAFT_PORT), the file given with --config, or the default. The first source that sets the
-option wins. The output is a valid configuration file.
+option wins. The output is a valid configuration file. The installed service's file is read only
+if --config names it.
 
   ticketd config --config ticketd.conf
   ticketd config -p 9001 > ticketd.conf

@@ -13,6 +13,7 @@
 #include "base/version.h"
 #include "cli/console.h"
 #include "cli/installed_service.h"
+#include "cli/option_table.h"
 #include "cli/proof.h"
 #include "net/tls/cluster_key.h"
 #include "server/run.h"
@@ -158,7 +159,8 @@ int run_command_line(int argument_count, const char* const* arguments) try {
   }
   surroundings.read_file = [](const std::string& path) { return read_text_file(path); };
   surroundings.service_file = service_configuration();
-  surroundings.has_default_directory = has_default_directory();
+  surroundings.has_default_node =
+      !surroundings.service_file.empty() && holds_node(Option("path")->fallback);
   const ReadAgain read = [given =
                               std::vector<std::string>(arguments + 1, arguments + argument_count),
                           surroundings] { return parse_arguments(given, surroundings); };

@@ -15,8 +15,12 @@
 #include <system_error>
 
 #include "base/escaped.h"
-#include "cli/option_table.h"
 #include "store/access.h"
+#include "store/directory.h"
+#include "store/file.h"
+#include "store/journal_format.h"
+#include "store/layout.h"
+#include "store/verify.h"
 
 namespace ticketd::cli {
 namespace {
@@ -102,7 +106,19 @@ std::string service_configuration() {
   return is_there(file) ? file : "";
 }
 
-bool has_default_directory() { return is_there(Option("path")->fallback); }
+bool holds_node(const std::string& directory) {
+  // After `sudo -u`, the user often may not enter the working directory. That counts as no node.
+  if (!store::exists(directory)) return false;
+  if (store::DirectoryLock::holder(directory) || store::is_half_restored(directory)) return true;
+  const std::string journal = store::in_directory(directory, store::kJournalFile);
+  const std::string database = store::in_directory(directory, store::kDatabaseFile);
+  if (is_closed(journal, R_OK) || is_closed(database, R_OK)) return true;
+  if (!store::holds_data(directory)) return false;
+  const Result<store::File> file = store::File::open(journal, store::File::Mode::kRead);
+  std::string beginning(8, '\0');
+  return (file && file->read(0, beginning).ok() && store::begins_as_journal(beginning)) ||
+         (store::exists(database) && store::holds_our_schema(database));
+}
 
 Status check_as_node_user(const Directory& directory, const std::vector<std::string>& files) {
   const std::optional<User> user = ::geteuid() == 0 ? user_of(directory) : std::nullopt;

@@ -13,8 +13,9 @@ namespace ticketd::cli {
 /// program was installed without the service, or if the file does not exist.
 std::string service_configuration();
 
-/// Returns true if the working directory contains a data directory with the default name.
-bool has_default_directory();
+/// Returns true if the directory contains a node, or if this user lacks the permission to check. A
+/// folder of another program does not count, even if it has the same file names.
+bool holds_node(const std::string& directory);
 
 /// Checks that the user who will run the node can read `files` and use the data directory. Does
 /// nothing unless this process runs as root. The installed service has its own user. Any other node

@@ -293,8 +293,8 @@ Result<Invocation> parse_arguments(const std::vector<std::string>& arguments,
   if (runs) std::get<RunCommand>(invocation.command).ignored = *ignored;
   if (shows) {
     // `ticketd config` does not read key files, because the user may lack permission to read them.
-    invocation.command = ConfigCommand{config_text(settings_of(*given), *ignored), checks,
-                                       directory(values), files_of(*given)};
+    invocation.command =
+        ConfigCommand{config_text(*given, *ignored), checks, directory(values), files_of(*given)};
   }
   return invocation;
 }

@@ -281,8 +281,8 @@ struct Surroundings {
       [](const std::string&) -> Result<std::string> { return Error{"cannot read files here"}; };
   /// Configuration file of the installed service. Empty if no service is installed.
   std::string service_file{};
-  /// True if the working directory contains a data directory with the default name.
-  bool has_default_directory = false;
+  /// True if the default data directory contains a node, which takes precedence over the service.
+  bool has_default_node = false;
 };
 
 /// `arguments` does not contain the program's name. All errors are usage errors.

@@ -68,7 +68,7 @@ bool means_service(const Given& given, const Surroundings& surroundings) {
   constexpr Option kTelling[] = {"config", "path", "peer", "raft_port", "cluster", "verify", "yes"};
   const bool checks = given.command == CommandName::kRejoin && given.flag("check_config");
   const bool finds = checks || (kFindingCommands & only(given.command)) != 0;
-  return finds && !surroundings.has_default_directory &&
+  return finds && !surroundings.has_default_node &&
          std::none_of(std::begin(kTelling), std::end(kTelling),
                       [&](Option option) { return given.has(option); });
 }
@@ -176,10 +176,9 @@ std::string with_origin(std::string line, const std::string& origin) {
 
 }  // namespace
 
-std::string config_text(const std::vector<Setting>& settings,
-                        const std::vector<std::string>& ignored) {
+std::string config_text(const Given& given, const std::vector<std::string>& ignored) {
   std::string text;
-  for (const Setting& setting : settings) {
+  for (const Setting& setting : settings_of(given)) {
     const OptionRow& row = *setting.option;
     for (const std::string& value : setting.values) {
       text += with_origin(config_line(row, value), setting.origin);
@@ -190,6 +189,10 @@ std::string config_text(const std::vector<Setting>& settings,
   }
   for (const std::string& reason : ignored) {
     text += "# ignored in the environment: " + reason + "\n";
+  }
+  if (!given.service_file.empty() && !given.has("config")) {
+    text += "# The installed service has its own options. To see them, run:\n";
+    text += "#   ticketd config --config " + for_shell(given.service_file) + "\n";
   }
   return text;
 }

@@ -24,8 +24,8 @@ Result<std::vector<std::string>> add_sources(Given& given, const Surroundings& s
 /// Returns all options that describe a node, in the order of the table.
 std::vector<Setting> settings_of(const Given& given);
 
-/// Returns the settings as a configuration file. Comments show where each value comes from.
-std::string config_text(const std::vector<Setting>& settings,
-                        const std::vector<std::string>& ignored);
+/// Returns the settings as a configuration file. Comments show where each value comes from, and
+/// name the installed service's file if no file was read.
+std::string config_text(const Given& given, const std::vector<std::string>& ignored);
 
 }  // namespace ticketd::cli

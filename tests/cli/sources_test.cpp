@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "cli/config_file.h"
 #include "cli/option_table.h"
 #include "tests/cli/parsed.h"
 
@@ -238,8 +239,20 @@ TEST_CASE("the service's data directory is not used if the arguments select anot
   CHECK(directory_of(parse_beside_service("drop", {"TICKETD_CONFIG=other"})) == "store");
   Surroundings with_store;
   with_store.service_file = kServiceFile;
-  with_store.has_default_directory = true;
+  with_store.has_default_node = true;
   CHECK(directory_of(parse_arguments({"drop"}, with_store)) == "store");
+}
+
+TEST_CASE("the config command names the installed service's file unless it was given a file") {
+  const auto text = [](const std::string& line) {
+    return std::get<ConfigCommand>(parse_beside_service(line)->command).text;
+  };
+  const std::string without_service = parsed<ConfigCommand>("config").text;
+  REQUIRE(text("config").starts_with(without_service));
+  const std::string added = text("config").substr(without_service.size());
+  CHECK(added.ends_with("ticketd config --config /etc/ticketd/ticketd.conf\n"));
+  CHECK(parse_config(added, "added")->empty());
+  CHECK(text("config --config other").find(kServiceFile) == std::string::npos);
 }
 
 TEST_CASE("client commands ignore the service's config file if they cannot read the key it names") {

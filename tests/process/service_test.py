@@ -52,11 +52,11 @@ class Service(ProcessTest):
         os.chown(self.directory, USER, ACCOUNT.pw_gid)
         return node
 
-    def command(self, *arguments: object, **options) -> Answer:
+    def command(self, *arguments: object, cwd: object = "/", **options) -> Answer:
         """Runs a command as root. Destructive commands (those with --yes) also get --config."""
         if "--yes" in arguments:
             arguments += ("--config", self.configuration)
-        return ticketd(*arguments, program=self.program, cwd="/", **options)
+        return ticketd(*arguments, program=self.program, cwd=cwd, **options)
 
     def owners(self) -> set[int]:
         return {path.stat().st_uid for path in (self.directory, *self.directory.iterdir())}
@@ -91,6 +91,53 @@ class Service(ProcessTest):
         self.assert_keeps_the_owner("restore", backup, "--id", 2, "--forward", 1000, "--yes")
         restored.rejoin()
         self.assertEqual("1002\n", self.assert_exit(0, self.command("next")).out)
+
+    def test_commands_find_the_service_beside_a_store_that_is_not_a_node(self) -> None:
+        self.node.start()
+        names = ("store", "store/cart.php", "store/journal", "store/journal/may", "store/data.mdb")
+        for number, name in enumerate(names, 1):
+            with self.subTest(name):
+                project = self.cluster.directory / f"project{number}"
+                (project / name).parent.mkdir(parents=True)
+                (project / name).write_text("not a file of ticketd\n" * 1000, "ascii")
+                before = set(project.rglob("*"))
+                answer = self.assert_exit(0, self.command("next", cwd=project))
+                self.assertEqual((f"{number}\n", ""), (answer.out, answer.err))
+                self.assertEqual(before, set(project.rglob("*")))
+
+    def test_commands_find_the_service_from_a_directory_that_the_user_may_not_enter(self) -> None:
+        self.node.start()
+        home = self.cluster.directory / "home"
+        home.mkdir(mode=0o700)
+        answer = self.assert_exit(0, self.command("next", cwd=home, under=AS_USER))
+        self.assertEqual(("1\n", ""), (answer.out, answer.err))
+
+    def test_a_node_in_the_working_directory_takes_precedence_over_the_service(self) -> None:
+        self.node.start()
+        self.assert_exit(0, self.command("next", "--count", 10))
+        cluster = self.new_cluster()
+        here = cluster.directory
+        here.chmod(0o755)
+        own = cluster.add(1, directory=here / "store").start()
+        self.assertEqual("1\n", self.assert_exit(0, self.command("next", cwd=here)).out)
+        own.stop()
+        verified = self.assert_exit(0, self.command("verify", cwd=here))
+        self.assertIn("'store' is intact", verified.out)
+        self.assert_exit(1, self.command("verify", cwd=here, under=AS_USER), "may not .* store")
+        # One intact file is enough to recognize a damaged node.
+        for lost in (own.directory / "journal", own.directory / "data.mdb"):
+            moved = lost.rename(here / "moved")
+            self.assert_exit(1, self.command("drop", cwd=here), "destroys the data in 'store'")
+            moved.rename(lost)
+        self.assert_exit(0, ticketd("drop", "--yes", cwd=here))
+        self.assertEqual("11\n", self.assert_exit(0, self.command("next", cwd=here)).out)
+
+    def test_the_config_command_says_how_to_see_the_options_of_the_service(self) -> None:
+        shown = self.assert_exit(0, self.command("config")).out
+        self.assertRegex(shown, r"(?m)^path = store +# default$")
+        suggested = shown.splitlines()[-1].split()[2:]
+        shown = self.assert_exit(0, self.command(*suggested)).out
+        self.assertIn(f"path = {self.directory} ", shown)
 
     def test_the_recover_command_makes_the_service_user_the_owner_of_the_data_files(self) -> None:
         self.node.start()
