@@ -217,11 +217,28 @@ if --config names it.
   ticketd config --config ticketd.conf
   ticketd config -p 9001 > ticketd.conf
 )"},
+    {CommandName::kHelp, "help", "[COMMAND]", "list the commands, or explain one",
+     R"(Lists the commands, like `ticketd --help`. With COMMAND, explains that command and its
+options. `ticketd --help-all` lists all options.
+
+  ticketd help lock
+)"},
+    {CommandName::kVersion, "version", "", "print the version",
+     R"(Prints the version of this program, like `ticketd --version`. To see the versions of a
+cluster's members, use `ticketd status`.
+)"},
 };
 
 }  // namespace
 
 std::span<const CommandRow> command_rows() { return kCommands; }
+
+const CommandRow* find_command(std::string_view word) {
+  for (const CommandRow& row : kCommands) {
+    if (!word.empty() && word == row.word) return &row;
+  }
+  return nullptr;
+}
 
 const CommandRow& row_of(CommandName name) {
   const CommandRow& row = kCommands[static_cast<std::size_t>(name)];

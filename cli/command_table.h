@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <span>
+#include <string_view>
 
 namespace ticketd::cli {
 
@@ -31,6 +32,8 @@ enum class CommandName : std::uint8_t {
   kToken,
   kKey,
   kConfig,
+  kHelp,
+  kVersion,
 };
 
 /// A set of commands, with one bit for each.
@@ -67,5 +70,7 @@ struct CommandRow {
 /// Returns the rows of all commands, in the order of CommandName.
 std::span<const CommandRow> command_rows();
 const CommandRow& row_of(CommandName name);
+/// Returns the command that the user calls `word`, or null.
+const CommandRow* find_command(std::string_view word);
 
 }  // namespace ticketd::cli

@@ -167,7 +167,7 @@ int run_command_line(int argument_count, const char* const* arguments) try {
   const Result<Invocation> invocation = read();
   if (!invocation) {
     print_error(invocation.error().message);
-    print_note("`ticketd --help` lists the commands and options.");
+    print_note("`ticketd --help` lists the commands, and `ticketd --help-all` the options.");
     return server::kExitUsage;
   }
   set_up_log(invocation->log);

@@ -143,7 +143,7 @@ _ticketd() {
       out += "    " + std::string(command.word) + ") words+=' " + names + "' ;;\n";
     }
   }
-  out += "    esac\n  elif [[ $action == word && -z $command ]]; then\n    words='" +
+  out += "    esac\n  elif [[ $action == word && ${command:-help} == help ]]; then\n    words='" +
          words_of(kEveryCommand, " ") + R"('
   fi
   case $action in
@@ -191,7 +191,9 @@ commands=(
     out.pop_back();
     out += ")\nfi\n";
   }
-  return out + "_arguments -s -S $options '1:command:{_describe command commands}' '2: :{true}'\n";
+  return out +
+         "_arguments -s -S $options '1:command:{_describe command commands}' \\\n"
+         "  '2: :{[[ $command != help ]] || _describe command commands}'\n";
 }
 
 std::string fish_completion() {
@@ -201,8 +203,8 @@ complete -c ticketd -n '__fish_seen_subcommand_from lock; and contains -- -- (co
 )fish";
   for (const CommandRow& command : command_rows()) {
     if (*command.word == 0) continue;
-    out += "complete -c ticketd -n __fish_use_subcommand -a " + std::string(command.word) + " -d " +
-           fish_quoted(command.text) + "\n";
+    out += "complete -c ticketd -n '__fish_use_subcommand; or __fish_seen_subcommand_from help'";
+    out += " -a " + std::string(command.word) + " -d " + fish_quoted(command.text) + "\n";
   }
   for (const OptionRow& row : kOptions) {
     out += "complete -c ticketd";

@@ -24,6 +24,16 @@ Error unknown_option(const std::string& typed) {
                (typed.starts_with("--") ? advice(typed, names) : "")};
 }
 
+Error unknown_command(const std::string& typed) {
+  std::vector<std::string> commands;
+  for (const CommandRow& row : command_rows()) {
+    if (*row.word != 0) commands.emplace_back(row.word);
+  }
+  const std::optional<std::string> meant = nearest(typed, commands);
+  return Error{"unknown command " + in_quotes(typed) +
+               (meant ? "; did you mean " + in_quotes(*meant) + "?" : "")};
+}
+
 Error value_missing(const OptionRow& row) {
   return Error{spelled(row) + " needs a value: " + row.value};
 }
@@ -110,18 +120,8 @@ class Reader {
   /// Determines the command and its argument.
   Status take_words() {
     if (words_.empty()) return {};
-    const CommandRow* command = nullptr;
-    std::vector<std::string> commands;
-    for (const CommandRow& row : command_rows()) {
-      if (*row.word == 0) continue;
-      if (words_.front() == row.word) command = &row;
-      commands.emplace_back(row.word);
-    }
-    if (command == nullptr) {
-      const std::optional<std::string> meant = nearest(words_.front(), commands);
-      return Error{"unknown command " + in_quotes(words_.front()) +
-                   (meant ? "; did you mean " + in_quotes(*meant) + "?" : "")};
-    }
+    const CommandRow* command = find_command(words_.front());
+    if (command == nullptr) return unknown_command(words_.front());
     given_.command = command->name;
     const std::size_t expected = *command->argument == 0 ? 1 : 2;
     if (words_.size() > expected) {
@@ -129,6 +129,9 @@ class Reader {
                    in_quotes(command->word)};
     }
     if (words_.size() == 2) given_.argument = words_[1];
+    if (command->name == CommandName::kHelp && given_.argument && !find_command(words_[1])) {
+      return unknown_command(words_[1]);
+    }
     return {};
   }
 
@@ -207,7 +210,8 @@ std::string Given::named(Option option) const {
 
 Result<Given> read_arguments(const std::vector<std::string>& arguments) {
   Result<Given> given = Reader(arguments).read();
-  if (given && !given->flag("help")) {
+  if (given && !given->flag("help") && !given->flag("help_all") &&
+      given->command != CommandName::kHelp) {
     if (Status fits = check_uses(*given); !fits) return fits.error();
   }
   return given;

@@ -77,9 +77,15 @@ std::string NodeCommands::beginning() const {
            " on every node, with the addresses of all nodes: cluster = "
            "HOST:PORT,HOST:PORT,HOST:PORT";
   }
-  return service_file_.empty()
-             ? ""
-             : " To run the node of the installed service, use `systemctl start ticketd`.";
+  std::string advice;
+  if (!service_file_.empty()) {
+    advice = " To run the node of the installed service, use `systemctl start ticketd`.";
+  }
+  // A directory that the user chose may be a volume that is not mounted. A new cluster there would
+  // issue the old numbers again, so do not suggest one.
+  if (!directory_.empty()) return advice;
+  return advice + " To begin with a new cluster, run `" + with_options("ticketd start --id 1") +
+         "`. `ticketd --help` lists the commands.";
 }
 
 std::string NodeCommands::new_cluster(const std::string& address,

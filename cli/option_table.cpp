@@ -68,6 +68,32 @@ std::string command_line(const CommandRow& row) {
 
 namespace {
 
+constexpr const char* kOverview =
+    R"(Usage: ticketd [COMMAND] [OPTIONS]      Issues unique numbers that only grow.
+
+Numbers and locks                       Nodes and members
+  next       take the next number         (none)    run the node in --path
+  get        print the last number        start     start a new cluster
+  list       list the named sequences     join      join a cluster
+  export     print all sequences          status    show a node and its cluster
+  import     move sequences forward       transfer  make a member the leader
+  lock       run a command with a lock    remove    remove a member
+                                          leave     remove and erase this node
+Tools                                     upgrade   use the newest log format
+  key        create a cluster key
+  token      create a user's token      Data
+  config     print a node's options       backup    back up a running cluster
+  bench      measure a cluster            restore   make a cluster from a backup
+  copy-tree  copy from ZooKeeper          recover   make a cluster from one node
+  version    print the version            verify    check a stopped node's data
+  help       explain a command            drop      destroy a node's data
+
+Example:  ticketd start --id 1     runs a cluster of one node, in ./store
+          ticketd next invoices    takes a number, in a second terminal
+
+`ticketd help COMMAND` explains a command. `ticketd --help-all` has all options.
+)";
+
 constexpr const char* kNotes =
     R"(In long names '-' and '_' are the same. Options may stand before or after the command.
 HOST is a name, an IPv4 or an IPv6 address; before a port IPv6 stands in brackets: [::1]:9000.
@@ -95,7 +121,9 @@ Three nodes on one machine:
 
 std::string_view help_notes() { return kNotes; }
 
-std::string help() {
+std::string help() { return kOverview; }
+
+std::string help_all() {
   std::string out =
       "ticketd: a cluster that issues tickets, unique numbers that only grow.\n\nUsage:\n";
   for (const CommandRow& row : command_rows()) {
@@ -117,7 +145,7 @@ std::string help(CommandName command) {
   }
   return out +
          "\nEvery command also takes the options of a node, such as --path, --cluster-key and\n"
-         "--config: see `ticketd --help`.\n";
+         "--config: see `ticketd --help-all`.\n";
 }
 
 std::string spelled(Option option) {

@@ -351,7 +351,9 @@ inline constexpr OptionRow kOptions[] = {
      "log requests that take at least this long, with a breakdown of the time; 0 logs none"},
     {general(Scope::kCommandLine), "version", 'v', nullptr, nullptr, kNoField, "print the version"},
     {general(Scope::kCommandLine), "help", 'h', nullptr, nullptr, kNoField,
-     "print this help, or the help of the given command"},
+     "list the commands, or print the help of the given command"},
+    {general(Scope::kCommandLine), "help_all", 0, nullptr, nullptr, kNoField,
+     "list all commands and all options"},
 };
 
 #undef FIELD
@@ -395,8 +397,10 @@ const OptionRow* find_option(char letter);
 std::string command_line(const CommandRow& row);
 /// The text of the help after the options: paragraphs, and indented examples.
 std::string_view help_notes();
-/// Returns the help of the program, with all options.
+/// Returns an overview of the commands, which fits on a screen of 80 by 24 characters.
 std::string help();
+/// Returns the help of the program, with all options.
+std::string help_all();
 /// Returns the help of one command, with only its own options.
 std::string help(CommandName command);
 

@@ -234,6 +234,10 @@ Command command_of(Values& values) {
       return KeyCommand{};
     case CommandName::kConfig:
       return ConfigCommand{};
+    case CommandName::kHelp:
+      return HelpCommand{given.argument ? help(find_command(*given.argument)->name) : help()};
+    case CommandName::kVersion:
+      return VersionCommand{};
   }
   UNREACHABLE("unknown command");
 }
@@ -264,11 +268,16 @@ Result<Invocation> parse_arguments(const std::vector<std::string>& arguments,
   if (!given) return given.error();
   // Handle help and version first. They must work even if everything else is invalid, including the
   // configuration file.
+  if (given->flag("help_all")) return Invocation{{}, HelpCommand{help_all()}};
   if (given->flag("help")) {
     const bool whole = given->command == CommandName::kRejoin;
     return Invocation{{}, HelpCommand{whole ? help() : help(given->command)}};
   }
   if (given->flag("version")) return Invocation{{}, VersionCommand{}};
+  if (given->command == CommandName::kHelp || given->command == CommandName::kVersion) {
+    Values values(*given);
+    return Invocation{{}, command_of(values)};
+  }
   const Result<std::vector<std::string>> ignored = add_sources(*given, surroundings);
   if (!ignored) return ignored.error();
 

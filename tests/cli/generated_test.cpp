@@ -20,7 +20,7 @@ TEST_CASE("the --print option outputs manual pages, a sample configuration and c
   }
   CHECK(fault("--print pdf") ==
         "--print: must be one of man, man5, conf, bash, zsh, fish, not 'pdf'");
-  CHECK_FALSE(contains(help(), "--print"));
+  CHECK_FALSE(contains(help_all(), "--print"));
 }
 
 TEST_CASE("the sample configuration sets only the path, and lists all other options as comments") {

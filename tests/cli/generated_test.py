@@ -96,6 +96,9 @@ class Generated(unittest.TestCase):
         (self.directory / "data directory").mkdir()
         (self.directory / "data.conf").touch()
         for typed, expected in (("ticketd stat\t", "[status]"),
+                                ("ticketd vers\t", "[version]"),
+                                ("ticketd help tran\t", "[help][transfer]"),
+                                ("ticketd --help-\t", "[--help-all]"),
                                 ("ticketd --elec\t 9", "[--election-timeout][9]"),
                                 ("ticketd next --cou\t 2", "[next][--count][2]"),
                                 ("ticketd -p 1 --durability m\t", "[-p][1][--durability][medium]"),
@@ -133,6 +136,8 @@ class Generated(unittest.TestCase):
         file = self.write("fish")
         (self.directory / "data").mkdir()
         for typed, expected in (("ticketd stat", ["status"]),
+                                ("ticketd help tran", ["transfer"]),
+                                ("ticketd --help-", ["--help-all"]),
                                 ("ticketd --elec", ["--election-timeout"]),
                                 ("ticketd next --cou", ["--count"]),
                                 ("ticketd status --cou", []),

@@ -21,19 +21,47 @@ TEST_CASE("--help and --version work even if the command line is incomplete") {
   parsed<VersionCommand>("start --version");
 }
 
-TEST_CASE("the help lists every option and every command") {
+TEST_CASE("the commands help and version print the same as the options") {
+  CHECK(parsed<HelpCommand>("help").text == help());
+  for (const CommandRow& row : command_rows().subspan(1)) {
+    CHECK(parsed<HelpCommand>(std::string("help ") + row.word).text == help(row.name));
+  }
+  CHECK(parsed<HelpCommand>("help next --count 0 --config none").text == help(CommandName::kNext));
+  CHECK(fault("help me") == "unknown command 'me'");
+  CHECK_FALSE(parse_arguments({"help", ""}).ok());
+  parsed<VersionCommand>("version --config none");
+}
+
+TEST_CASE("--help names every command, and fits on one screen") {
+  const std::string text = help();
+  for (const CommandRow& row : command_rows()) {
+    CAPTURE(row.word);
+    CHECK(text.find(std::string("  ") + row.word + "  ") != std::string::npos);
+  }
+  // The last line of the screen is for the prompt.
+  CHECK(std::count(text.begin(), text.end(), '\n') <= 23);
+  std::istringstream lines(text);
+  for (std::string line; std::getline(lines, line);) {
+    CAPTURE(line);
+    CHECK(line.size() <= 80);
+  }
+}
+
+TEST_CASE("--help-all lists every option and every command") {
+  CHECK(parsed<HelpCommand>("--help-all").text == help_all());
+  CHECK(parsed<HelpCommand>("next --force --help-all").text == help_all());
   for (const OptionRow& row : kOptions) {
     std::string name = "--" + std::string(row.name);
     std::replace(name.begin(), name.end(), '_', '-');
     CAPTURE(name);
-    CHECK(help().find(name) != std::string::npos);
+    CHECK(help_all().find(name) != std::string::npos);
   }
   for (const CommandRow& row : command_rows()) {
-    CHECK(help().find(row.text) != std::string::npos);
+    CHECK(help_all().find(row.text) != std::string::npos);
   }
 }
 
-TEST_CASE("the help of a command lists only its own options, and refers to 'ticketd --help'") {
+TEST_CASE("the help of a command lists only its own options, and refers to --help-all") {
   for (const CommandRow& row : command_rows()) {
     const std::string text = help(row.name);
     CAPTURE(text);
@@ -45,14 +73,14 @@ TEST_CASE("the help of a command lists only its own options, and refers to 'tick
           option.commands != kEveryCommand && (option.commands & only(row.name)) != 0;
       CHECK(is_listed == is_own);
     }
-    CHECK(text.ends_with("see `ticketd --help`.\n"));
+    CHECK(text.ends_with("see `ticketd --help-all`.\n"));
     CHECK(std::count(text.begin(), text.end(), '\n') <= 60);
   }
 }
 
 TEST_CASE("no line of the help is longer than 100 columns") {
   for (const CommandRow& row : command_rows()) {
-    std::istringstream lines(help() + help(row.name));
+    std::istringstream lines(help_all() + help(row.name));
     for (std::string line; std::getline(lines, line);) {
       CAPTURE(line);
       CHECK(line.size() <= 100);

@@ -81,6 +81,11 @@ TEST_CASE("the join command suggests how to restart the node later, without join
       "stop this process and run `systemctl start ticketd`"));
 }
 
+TEST_CASE("a node without data suggests a new cluster only for the default directory") {
+  CHECK(contains(commands_of({"-p1"}).beginning(), "`ticketd start --id 1 --raft-port 1`"));
+  CHECK_FALSE(contains(commands_of({"-P", "volume"}).beginning(), "ticketd start"));
+}
+
 TEST_CASE("'drop' and 'leave' each suggest the command to run next") {
   CHECK(commands_of({"drop"}, kList).after_drop().ends_with("\n  systemctl start ticketd"));
   CHECK(commands_of({"drop", "-P", "p"})

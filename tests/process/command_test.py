@@ -11,7 +11,7 @@ import subprocess
 import isolation
 from harness import Cluster, ProcessTest, close_cleanly, main
 from http_client import curl, ticket
-from node import TICKETD, ticketd
+from node import LEADING, TICKETD, ticketd
 
 
 class ClientCommands(ProcessTest):
@@ -104,15 +104,25 @@ class ClientCommands(ProcessTest):
 
 class Usage(ProcessTest):
     def test_the_version_and_help_options_exit_with_0(self):
-        for option in ("-v", "--version"):
+        for option in ("-v", "--version", "version"):
             self.assertRegex(self.assert_exit(0, ticketd(option)).out, r"^ticketd \d+\.\d+\.\d+")
-        for arguments in (["-h"], ["--help"], ["start", "--help"], ["next", "-h"]):
+        for arguments in (["-h"], ["--help"], ["start", "--help"], ["next", "-h"], ["help"],
+                          ["help", "lock"]):
             answer = self.assert_exit(0, ticketd(*arguments))
             self.assertIn("Usage", answer.out)
         for option in ("--daemonize", "--id", "--path", "--host", "--raft-port", "--http-port",
                        "--db-size", "--pid-file", "--debug", "--version", "--help", "--advertise",
                        "--election-timeout", "--heartbeat", "--redirect", "--force", "--replace"):
-            self.assertIn(option, ticketd("--help").out)
+            self.assertIn(option, ticketd("--help-all").out)
+
+    def test_ticketd_alone_in_an_empty_directory_names_a_command_that_starts_a_cluster(self):
+        cluster = self.new_cluster()
+        node = cluster.add(1)
+        answer = self.assert_exit(1, ticketd(cwd=cluster.directory), "`ticketd --help`")
+        self.assertEqual([], list(cluster.directory.iterdir()))
+        suggested = re.search("To begin.*?`ticketd (.*?)`", answer.err)[1].split()
+        node.rejoin(*suggested).wait_line(LEADING)
+        self.assertEqual(1, ticket(node))
 
     def test_a_command_with_wrong_arguments_exits_with_2_and_prints_an_error(self):
         for arguments in (["begin"], ["start"], ["join", "--id", 1], ["join", "nowhere", "--id", 1],
@@ -129,7 +139,7 @@ class Usage(ProcessTest):
             self.assertEqual("", answer.out, arguments)
 
     def test_a_closed_output_pipe_is_not_an_error(self):
-        done = subprocess.run(f"'{TICKETD}' --help | head -n 1", shell=True, check=False,
+        done = subprocess.run(f"'{TICKETD}' --help-all | head -n 1", shell=True, check=False,
                               capture_output=True)
         self.assertEqual((0, b""), (done.returncode, done.stderr))
 

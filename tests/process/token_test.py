@@ -59,7 +59,8 @@ class Commands(ProcessTest):
                        cwd=self.cluster.directory)
 
     def test_each_command_requires_the_right_permission(self):
-        words = re.findall(r"(?m)^  ticketd ([a-z-]+)", ticketd("--help").out.split("\n\n")[1])
+        words = re.findall(r"(?m)^  ticketd ([a-z-]+)",
+                           ticketd("--help-all").out.split("\n\n")[1])
         accepting = {word for word in words if "--token-file" in ticketd(word, "--help").out}
         self.assertEqual(accepting, {command.split()[0] for command in COMMANDS} | TESTED_ELSEWHERE)
         wrong = []
