@@ -57,7 +57,7 @@ using Field =
 struct Accepted {
   /// The field for the value. Null if the command parses the text itself.
   Field (*field)(Fields&) = nullptr;
-  /// Lower and upper limit of a number or a time, in the unit that the user types. If the option
+  /// Lower and upper limit of a number or a time, in the unit of a bare number. If the option
   /// accepts fractions of a second, the limits are in nanoseconds.
   std::uint64_t least = 0;
   std::uint64_t most = std::numeric_limits<std::uint64_t>::max();
@@ -84,7 +84,8 @@ struct OptionRow : OptionGroup {
   const char* name;
   /// The one-letter name, or 0.
   char letter;
-  /// Placeholder for the value in the help. Null for a flag.
+  /// Placeholder for the value in the help. Null for a flag. Times and sizes accept units if the
+  /// placeholder is TIME (whole seconds), S (fractions too), MS or MB.
   const char* value;
   /// The default, as shown in the help, or null.
   const char* fallback;

@@ -97,6 +97,8 @@ Example:  ticketd start --id 1     runs a cluster of one node, in ./store
 constexpr const char* kNotes =
     R"(In long names '-' and '_' are the same. Options may stand before or after the command.
 HOST is a name, an IPv4 or an IPv6 address; before a port IPv6 stands in brackets: [::1]:9000.
+Times and sizes accept units: 500ms, 1.5s, 10m, 1h30m, 7d; 512M, 10G, 1T (1G is 1024M).
+Without a unit, TIME and S are seconds, MS is milliseconds, and MB is megabytes.
 
 A client command asks the members that --peer names; without it the node that runs in --path,
 else the members that the data there knows, else those of --cluster, else 127.0.0.1:--raft-port.

@@ -110,7 +110,7 @@ inline constexpr OptionRow kOptions[] = {
      "close a Redis connection after this long without a request; 0 means never"},
     {kNode, "db_size", 's', "MB", "1000",
      FIELD(node.map_bytes, .least = 10, .most = 1 << 20, .unit = 1 << 20),
-     "maximum size of log and state"},
+     "maximum size of log and state, in megabytes or with a unit, such as 10G"},
     {kNode, "durability", 0, "LEVEL", "high", FIELD(node.durability, .choices = "high medium low"),
      "when writes reach the disk: high (before the reply), medium (within 200 ms) or low (by the "
      "next checkpoint). With medium or low, a node must rejoin after a power cut"},
@@ -123,7 +123,8 @@ inline constexpr OptionRow kOptions[] = {
      "interval of the leader's heartbeats; at most a third of --election-timeout"},
     {kNode, "request_timeout", 0, "MS", "5000",
      FIELD(node.request_timeout, .least = 10, .most = 3'600'000, .unit = 1'000),
-     "time limit for each request and each client command"},
+     "time limit for each request and each client command, in milliseconds or with a unit, such as "
+     "5s"},
     {kNode, "redirect", 0, "HOW", nullptr, FIELD(node.redirect, .choices = "301 307 308 proxy"),
      "how a follower handles requests that need the leader: 301, 307 or 308 to redirect, or proxy "
      "to forward [301 for /, proxy for /seq]"},
@@ -260,7 +261,8 @@ inline constexpr OptionRow kOptions[] = {
      "maximum number of pending requests per connection, up to 10000"},
     {kBenchmark, "time", 0, "S", "10",
      FIELD(bench.load.time, .least = load::kMillisecond, .most = kDay),
-     "seconds to measure, 0.001 to 86400; no limit if only --requests is given"},
+     "seconds to measure, 0.001 to 86400, or a time such as 5m; no limit if only --requests is "
+     "given"},
     {kBenchmark, "requests", 0, "N", nullptr,
      FIELD(bench.load.requests, .least = 1, .most = 1'000'000'000'000),
      "number of requests to measure; --time may end the run earlier"},

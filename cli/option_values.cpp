@@ -32,7 +32,10 @@ std::uint64_t Values::number(Option option) {
                                     std::chrono::nanoseconds(most));
     return static_cast<std::uint64_t>(parsed(option, time).count());
   }
-  return parsed(option, parse_number(text(option), least, most)) * unit;
+  const auto parse = form == "MS"   ? parse_milliseconds
+                     : form == "MB" ? parse_megabytes
+                                    : parse_number;
+  return parsed(option, parse(text(option), least, most)) * unit;
 }
 
 std::size_t Values::choice(Option option) {

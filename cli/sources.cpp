@@ -6,6 +6,7 @@
 
 #include "base/escaped.h"
 #include "cli/config_file.h"
+#include "cli/values.h"
 
 namespace ticketd::cli {
 namespace {
@@ -126,6 +127,20 @@ Status check_switches(const Given& given) {
   return {};
 }
 
+/// Returns a time or a size in the form that scripts expect from `ticketd config`: a bare number.
+/// A TIME may also be a whole number with one letter. Returns any other value unchanged.
+std::string canonical(const OptionRow& row, const std::string& text) {
+  const std::string_view form = row.value == nullptr ? "" : row.value;
+  if (form == "MS" || form == "MB") {
+    const auto number = (form == "MS" ? parse_milliseconds : parse_megabytes)(text, 0, UINT64_MAX);
+    if (number) return std::to_string(*number);
+  }
+  if (form == "TIME" && text.find_first_not_of("0123456789") < text.size() - 1) {
+    if (const auto time = parse_duration(text, {})) return std::to_string(time->count());
+  }
+  return text;
+}
+
 std::string origin_text(const Given& given, const OptionRow& row) {
   if (!given.has(row)) return "default";
   const Origin& origin = given.origin(row);
@@ -156,6 +171,7 @@ std::vector<Setting> settings_of(const Given& given) {
   for (const OptionRow& row : kOptions) {
     if (!is_setting(row)) continue;
     Setting setting{&row, given.all(row), origin_text(given, row), given.has(row)};
+    for (std::string& value : setting.values) value = canonical(row, value);
     if (!setting.given) {
       if (row.value == nullptr) setting.values = {"no"};
       if (row.fallback != nullptr) setting.values = {row.fallback};

@@ -4,6 +4,9 @@
 #include <array>
 #include <charconv>
 #include <cstdio>
+#include <numeric>
+#include <optional>
+#include <span>
 #include <utility>
 
 #include "access/file.h"
@@ -91,51 +94,138 @@ Result<std::string> parse_site(std::string_view text) {
   return site;
 }
 
+namespace {
+
+struct Unit {
+  /// The spellings, each between spaces.
+  std::string_view names;
+  /// In nanoseconds or bytes.
+  std::uint64_t size;
+};
+
+constexpr std::uint64_t kMillisecondNs = 1'000'000;
+constexpr std::uint64_t kSecondNs = 1'000 * kMillisecondNs;
+constexpr std::uint64_t kMegabyte = 1 << 20;
+
+constexpr Unit kTimeUnits[] = {{" d day days ", 86'400 * kSecondNs},
+                               {" h hr hour hours ", 3'600 * kSecondNs},
+                               {" m min mins minute minutes ", 60 * kSecondNs},
+                               {" s sec secs second seconds ", kSecondNs},
+                               {" ms msec millisecond milliseconds ", kMillisecondNs}};
+constexpr Unit kSizeUnits[] = {{" t tb ti tib ", kMegabyte << 20},
+                               {" g gb gi gib ", kMegabyte << 10},
+                               {" m mb mi mib ", kMegabyte},
+                               {" k kb ki kib ", 1 << 10},
+                               {" b ", 1}};
+
+/// Multiplies a decimal number such as "1.5" by `unit`. Returns nullopt unless the product is a
+/// whole number that fits in 63 bits.
+std::optional<std::uint64_t> product(std::string_view number, std::uint64_t unit) {
+  constexpr std::size_t kPlacesMax = 9;
+  const std::size_t point = number.find('.');
+  const std::string_view places = point == std::string_view::npos ? "0" : number.substr(point + 1);
+  const auto whole = parse_number(number.substr(0, point), 0, (UINT64_MAX / 2) / unit - 1);
+  const auto numerator = parse_number(places, 0, UINT64_MAX);
+  if (!whole || !numerator || places.size() > kPlacesMax) return std::nullopt;
+  std::uint64_t denominator = 1;
+  for (std::size_t i = 0; i < places.size(); ++i) denominator *= 10;
+  const std::uint64_t common = std::gcd(unit, denominator);
+  if (*numerator % (denominator / common) != 0) return std::nullopt;
+  return *whole * unit + *numerator / (denominator / common) * (unit / common);
+}
+
+/// Removes the leading characters that are in `set` from `text`, and returns them.
+std::string_view take_leading(std::string_view& text, std::string_view set) {
+  const std::string_view taken = text.substr(0, text.find_first_not_of(set));
+  text.remove_prefix(taken.size());
+  return taken;
+}
+
+/// Parses numbers with units in descending order, such as "1h30m". Returns their sum.
+std::optional<std::uint64_t> with_units(std::string_view text, std::span<const Unit> units) {
+  std::uint64_t sum = 0;
+  auto unit = units.begin();
+  do {
+    const std::string_view number = take_leading(text, "0123456789.");
+    take_leading(text, " ");
+    const std::string name(take_leading(text, "abcdefghijklmnopqrstuvwxyz"));
+    unit = std::find_if(unit, units.end(), [&](const Unit& known) {
+      return known.names.find(' ' + name + ' ') != std::string_view::npos;
+    });
+    if (unit == units.end()) return std::nullopt;
+    const std::optional<std::uint64_t> part = product(number, unit++->size);
+    if (!part || *part > UINT64_MAX - sum) return std::nullopt;
+    sum += *part;
+    take_leading(text, " ");
+  } while (!text.empty());
+  return sum;
+}
+
+/// Returns the text as a whole number of `step`, which is also the unit of a bare number. A bare
+/// number has no decimal point, so that "30.000" cannot be misread.
+std::optional<std::uint64_t> whole_steps(std::string_view text, std::span<const Unit> units,
+                                         std::uint64_t step) {
+  if (const auto bare = parse_number(text, 0, UINT64_MAX)) return *bare;
+  const std::optional<std::uint64_t> sum = with_units(text, units);
+  return sum && *sum % step == 0 ? std::optional(*sum / step) : std::nullopt;
+}
+
+Result<std::uint64_t> in_range(std::optional<std::uint64_t> number, std::uint64_t least,
+                               std::uint64_t most, const std::string& expected,
+                               std::string_view text) {
+  if (number && *number >= least && *number <= most) return *number;
+  return Error{"must be " + expected + ", not " + in_quotes(text)};
+}
+
+std::string whole_range(std::uint64_t least, std::uint64_t most) {
+  return "a whole number from " + std::to_string(least) + " to " + std::to_string(most);
+}
+
+}  // namespace
+
 Result<std::chrono::seconds> parse_duration(std::string_view text, std::chrono::seconds least) {
-  constexpr std::uint64_t kDay = 24 * 60 * 60;
-  constexpr std::uint64_t kMost = 3650 * kDay;
-  std::string_view digits = text;
-  std::uint64_t unit = 1;
-  for (const auto& [suffix, seconds] :
-       {std::pair('s', std::uint64_t{1}), {'m', 60}, {'h', 60 * 60}, {'d', kDay}}) {
-    if (text.ends_with(suffix)) {
-      digits.remove_suffix(1);
-      unit = seconds;
-    }
-  }
-  const Result<std::uint64_t> number =
-      parse_number(digits, static_cast<std::uint64_t>(least.count()), kMost / unit);
-  if (!number) {
-    return Error{"must be whole seconds, or a whole number followed by s, m, h or d, from " +
-                 std::to_string(least.count()) + "s to " + std::to_string(kMost / kDay) +
-                 "d, not '" + std::string(text) + "'"};
-  }
-  return std::chrono::seconds(*number * unit);
+  constexpr std::chrono::seconds kMost = std::chrono::days(3650);
+  const auto seconds = in_range(whole_steps(text, kTimeUnits, kSecondNs),
+                                static_cast<std::uint64_t>(least.count()), kMost.count(),
+                                "whole seconds (as a number, or with ms, s, m, h or d), from " +
+                                    std::to_string(least.count()) + "s to 3650d",
+                                text);
+  if (!seconds) return seconds.error();
+  return std::chrono::seconds(*seconds);
 }
 
 Result<std::chrono::nanoseconds> parse_seconds(std::string_view text,
                                                std::chrono::nanoseconds least,
                                                std::chrono::nanoseconds most) {
-  constexpr std::size_t kDigits = 9;
-  constexpr std::uint64_t kSecondsMax = 1'000'000'000;
   const auto as_text = [](std::chrono::nanoseconds time) {
     std::array<char, 32> buffer{};
     std::snprintf(buffer.data(), buffer.size(), "%g", static_cast<double>(time.count()) / 1e9);
     return std::string(buffer.data());
   };
-  const std::size_t point = text.find('.');
-  std::string fraction(point == std::string_view::npos ? "0" : text.substr(point + 1));
-  const bool short_enough = fraction.size() <= kDigits;
-  fraction.resize(kDigits, '0');
-  const auto whole = parse_number(text.substr(0, point), 0, kSecondsMax);
-  const auto part = parse_number(fraction, 0, kSecondsMax);
-  const bool has_digits = point == std::string_view::npos || point + 1 < text.size();
-  if (whole && part && short_enough && has_digits) {
-    const auto time = std::chrono::nanoseconds(*whole * kSecondsMax + *part);
-    if (time >= least && time <= most) return time;
-  }
-  return Error{"must be a number of seconds from " + as_text(least) + " to " + as_text(most) +
-               ", not '" + std::string(text) + "'"};
+  const std::optional<std::uint64_t> bare = product(text, kSecondNs);
+  const auto time =
+      in_range(bare ? bare : with_units(text, kTimeUnits),
+               static_cast<std::uint64_t>(least.count()), static_cast<std::uint64_t>(most.count()),
+               "a number of seconds from " + as_text(least) + " to " + as_text(most) +
+                   " (or the same time with ms, s, m, h or d)",
+               text);
+  if (!time) return time.error();
+  return std::chrono::nanoseconds(*time);
+}
+
+Result<std::uint64_t> parse_milliseconds(std::string_view text, std::uint64_t least,
+                                         std::uint64_t most) {
+  return in_range(whole_steps(text, kTimeUnits, kMillisecondNs), least, most,
+                  whole_range(least, most) + " milliseconds (or the same time with ms, s, m or h)",
+                  text);
+}
+
+Result<std::uint64_t> parse_megabytes(std::string_view text, std::uint64_t least,
+                                      std::uint64_t most) {
+  return in_range(
+      whole_steps(access::in_small_letters(text), kSizeUnits, kMegabyte), least, most,
+      whole_range(least, most) + " megabytes (or the same size with M, G or T, where 1G is 1024M)",
+      text);
 }
 
 Result<std::size_t> parse_choice(std::string_view text, std::string_view choices) {

@@ -41,14 +41,25 @@ Result<Address> parse_advertised(std::string_view text);
 /// Parses an origin as browsers send it: http://HOST or https://HOST, with an optional :PORT.
 Result<std::string> parse_site(std::string_view text);
 
-/// Parses a number of seconds, or a number with the suffix "s", "m", "h" or "d". The duration must
-/// be between `least` and ten years. `least` must be 0 or 1 second.
+// Each of the next functions parses a time or a size from `least` to `most`. The text is a bare
+// number, or has units, as in "1.5s", "1h30m" and "10 GB". Values are never rounded.
+
+/// Parses whole seconds, up to ten years. A bare number means seconds.
 Result<std::chrono::seconds> parse_duration(std::string_view text, std::chrono::seconds least);
 
-/// Parses seconds with up to nine decimal places, such as "0.25", between `least` and `most`.
+/// Parses a time with up to nine decimal places. A bare number, such as "0.25", means seconds.
 Result<std::chrono::nanoseconds> parse_seconds(std::string_view text,
                                                std::chrono::nanoseconds least,
                                                std::chrono::nanoseconds most);
+
+/// Parses whole milliseconds, which is also the unit of a bare number and of the limits.
+Result<std::uint64_t> parse_milliseconds(std::string_view text, std::uint64_t least,
+                                         std::uint64_t most);
+
+/// Parses whole megabytes, which is also the unit of a bare number and of the limits. All units of
+/// size are powers of 1024.
+Result<std::uint64_t> parse_megabytes(std::string_view text, std::uint64_t least,
+                                      std::uint64_t most);
 
 /// Returns the index of the text in `choices`, which are separated by blanks.
 Result<std::size_t> parse_choice(std::string_view text, std::string_view choices);

@@ -49,7 +49,7 @@ class Reload(ProcessTest):
         node.terminate(signal.SIGHUP)
         node.wait_line("No such file or directory; keeping the current options")
         self.assertEqual(1, ticket(node))
-        self.file.write_text("db_size = 64\n", "ascii")
+        self.file.write_text("db_size = 64 MB\n", "ascii")
         self.assertEqual(0, node.stop())
         node.rejoin()
         self.assertEqual(64 << 20, node.status()["space"]["map_bytes"])
