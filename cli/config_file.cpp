@@ -44,14 +44,12 @@ bool is_quoted(std::string_view value) {
 }
 
 /// Returns the option with that name. Fails if there is none, or if it is not allowed in a file.
-Result<const OptionRow*> setting(const std::string& name) {
+Result<const OptionRow*> setting(const std::string& name, std::string_view value) {
   const OptionRow* row = find_option(name);
   if (row == nullptr) {
-    std::vector<std::string> names;
-    for (const OptionRow& known : kOptions) {
-      if (is_setting(known)) names.emplace_back(known.name);
-    }
-    return Error{"unknown option " + in_quotes(name) + advice(name, names)};
+    const OptionRow* meant = meant_option(name, std::string(value), Scope::kSetting);
+    return Error{"unknown option " + in_quotes(name) +
+                 (meant != nullptr ? "; did you mean " + std::string(meant->name) + "?" : "")};
   }
   if (!is_setting(*row)) {
     return Error{std::string(row->name) + " is not allowed in a file; use " + spelled(*row) +
@@ -65,9 +63,9 @@ Result<ConfigLine> parse_line(std::string_view line) {
   if (equals == std::string_view::npos) {
     return Error{in_quotes(line) + " has no '='; write NAME = VALUE"};
   }
-  const Result<const OptionRow*> row = setting(std::string(trimmed(line.substr(0, equals))));
-  if (!row) return row.error();
   const std::string_view value = trimmed(line.substr(equals + 1));
+  const Result<const OptionRow*> row = setting(std::string(trimmed(line.substr(0, equals))), value);
+  if (!row) return row.error();
   const std::string name = (*row)->name;
   const char* expected = (*row)->value == nullptr ? "yes or no" : (*row)->value;
   if (value.empty()) {

@@ -4,35 +4,13 @@
 #include <cstddef>
 #include <utility>
 
+#include "access/file.h"
 #include "base/escaped.h"
+#include "cli/option_values.h"
 #include "cli/values.h"
 
 namespace ticketd::cli {
 namespace {
-
-Error unknown_option(const std::string& typed) {
-  if (typed == "--token") {
-    return Error{
-        "--token: other users can see command-line arguments: use --token-file, or set "
-        "TICKETD_TOKEN"};
-  }
-  std::vector<std::string> names;
-  for (const OptionRow& row : kOptions) {
-    names.push_back(spelled(row));
-  }
-  return Error{"unknown option " + in_quotes(typed) +
-               (typed.starts_with("--") ? advice(typed, names) : "")};
-}
-
-Error unknown_command(const std::string& typed) {
-  std::vector<std::string> commands;
-  for (const CommandRow& row : command_rows()) {
-    if (*row.word != 0) commands.emplace_back(row.word);
-  }
-  const std::optional<std::string> meant = nearest(typed, commands);
-  return Error{"unknown command " + in_quotes(typed) +
-               (meant ? "; did you mean " + in_quotes(*meant) + "?" : "")};
-}
 
 Error value_missing(const OptionRow& row) {
   return Error{spelled(row) + " needs a value: " + row.value};
@@ -55,14 +33,14 @@ class Reader {
         // After the command name, "--" ends the options. Before the command name, "--" only means
         // that the next argument is not an option.
         const std::size_t end = words_.empty() ? at_ + 2 : arguments_.size();
-        while (at_ + 1 < std::min(end, arguments_.size())) words_.push_back(arguments_[++at_]);
+        while (at_ + 1 < std::min(end, arguments_.size())) add_word(++at_);
         continue;
       }
       if (argument.size() < 2 || argument.front() != '-') {
         if (is_lock() && words_.size() == 2) {
           return Error{"put -- before the command: ticketd lock NAME -- " + escaped(argument)};
         }
-        words_.push_back(argument);
+        add_word(at_);
         continue;
       }
       const Status read = argument[1] == '-' ? read_long(argument) : read_letters(argument);
@@ -72,7 +50,26 @@ class Reader {
     return std::move(given_);
   }
 
+  /// If read() failed because of an unknown option or command, the index of that argument.
+  std::optional<std::size_t> unknown_option_at;
+  std::optional<std::size_t> unknown_command_at;
+
  private:
+  Error unknown_option(const std::string& typed) {
+    unknown_option_at = at_;
+    return Error{"unknown option " + in_quotes(typed)};
+  }
+
+  Error unknown_command(std::size_t word) {
+    unknown_command_at = places_[word];
+    return Error{"unknown command " + in_quotes(words_[word])};
+  }
+
+  void add_word(std::size_t at) {
+    words_.push_back(arguments_[at]);
+    places_.push_back(at);
+  }
+
   bool is_lock() const { return !words_.empty() && words_[0] == row_of(CommandName::kLock).word; }
 
   Status read_long(const std::string& argument) {
@@ -95,7 +92,10 @@ class Reader {
   Status read_letters(const std::string& argument) {
     for (std::size_t i = 1; i < argument.size(); ++i) {
       const OptionRow* row = find_option(argument[i]);
-      if (row == nullptr) return unknown_option(i == 1 ? argument : std::string("-") + argument[i]);
+      if (row == nullptr) {
+        const bool is_long = i == 1 || find_option(std::string_view(argument).substr(1)) != nullptr;
+        return unknown_option(is_long ? argument : std::string("-") + argument[i]);
+      }
       if (row->value != nullptr) {
         return i + 1 == argument.size() ? add_next(*row) : add(*row, argument.substr(i + 1));
       }
@@ -121,7 +121,7 @@ class Reader {
   Status take_words() {
     if (words_.empty()) return {};
     const CommandRow* command = find_command(words_.front());
-    if (command == nullptr) return unknown_command(words_.front());
+    if (command == nullptr) return unknown_command(0);
     given_.command = command->name;
     const std::size_t expected = *command->argument == 0 ? 1 : 2;
     if (words_.size() > expected) {
@@ -130,7 +130,7 @@ class Reader {
     }
     if (words_.size() == 2) given_.argument = words_[1];
     if (command->name == CommandName::kHelp && given_.argument && !find_command(words_[1])) {
-      return unknown_command(words_[1]);
+      return unknown_command(1);
     }
     return {};
   }
@@ -139,6 +139,8 @@ class Reader {
   std::size_t at_ = 0;
   /// Arguments that are not options.
   std::vector<std::string> words_;
+  /// The index of each word in the arguments.
+  std::vector<std::size_t> places_;
   Given given_;
 };
 
@@ -152,9 +154,23 @@ std::string command_list(CommandSet commands) {
   return list;
 }
 
+/// Returns true if the command takes the option, with the values that it has in `given`.
+bool fits(const Given& given, Option option) {
+  return (option->commands & only(given.command)) != 0 &&
+         (option->accepts.repeats || given.all(option).size() == 1) &&
+         !has_fault(given, spelled(option) + ":") && !has_fault(given, spelled(option) + " ");
+}
+
 Status check_uses(const Given& given) {
-  if (given.command == CommandName::kLock && given.has("ttl")) {
-    return Error{"--ttl is only valid with 'copy-tree'; did you mean --time-to-live?"};
+  if (given.flag("help") || given.flag("help_all") || given.command == CommandName::kHelp) {
+    return {};
+  }
+  if (given.command == CommandName::kLock && given.has("ttl") && !given.has("time_to_live")) {
+    Given meant = given;
+    meant.set("time_to_live", given.all("ttl"), {});
+    if (fits(meant, "time_to_live")) {
+      return Error{"--ttl is only valid with 'copy-tree'; did you mean --time-to-live?"};
+    }
   }
   for (const OptionRow& row : kOptions) {
     if (given.has(row) && (row.commands & only(given.command)) == 0) {
@@ -166,9 +182,6 @@ Status check_uses(const Given& given) {
   }
   return {};
 }
-
-/// A "did you mean" suggestion allows one typo for every kLettersForSlip letters.
-constexpr std::size_t kLettersForSlip = 3;
 
 /// Returns the number of typos between `a` and `b` (the optimal string alignment distance).
 /// slips[i][j] is the distance between the first i letters of `a` and the first j letters of `b`.
@@ -191,6 +204,66 @@ std::size_t slips_between(std::string_view a, std::string_view b) {
   return slips[a.size()][b.size()];
 }
 
+/// Returns the options that the user may have meant. Ignores case, and the kind of dashes.
+std::vector<const OptionRow*> nearest_options(std::string_view typed) {
+  std::string name(typed);
+  std::replace(name.begin(), name.end(), '-', '_');
+  std::vector<std::string> names;
+  for (const OptionRow& row : kOptions) names.emplace_back(row.name);
+  std::vector<const OptionRow*> rows;
+  for (const std::string& near : nearest(name, names)) rows.push_back(find_option(near));
+  return rows;
+}
+
+/// Returns the option with which the command line would work in place of the unknown one at index
+/// `at`, or null.
+const OptionRow* option_in_place_of(std::size_t at, const std::vector<std::string>& arguments) {
+  const std::string& typed = arguments[at];
+  const std::size_t begin = typed.starts_with("--") ? 2 : 1;
+  const std::size_t end = std::min(typed.find('='), typed.size());
+  for (const OptionRow* row : nearest_options(typed.substr(begin, end - begin))) {
+    std::vector<std::string> corrected = arguments;
+    corrected[at] = spelled(*row) + typed.substr(end);
+    // Stop at a second unknown option, because we cannot tell whether it takes a value.
+    Reader first(corrected);
+    if (!first.read() && first.unknown_option_at) corrected.resize(*first.unknown_option_at);
+    const Result<Given> given = Reader(corrected).read();
+    if (given && fits(*given, *row)) return row;
+  }
+  return nullptr;
+}
+
+/// Like option_in_place_of(), for an unknown command. Returns an empty string if none fits.
+std::string command_in_place_of(std::size_t at, std::vector<std::string> arguments) {
+  std::vector<std::string> words;
+  for (const CommandRow& row : command_rows()) words.emplace_back(row.word);
+  for (const std::string& word : nearest(arguments[at], words)) {
+    arguments[at] = word;
+    const Result<Given> given = Reader(arguments).read();
+    if (given && check_uses(*given) && !has_fault(*given, word + ":")) return word;
+  }
+  return "";
+}
+
+/// Adds a hint to the error of `reader`, if it has met a typo.
+Error with_hint(Error error, const Reader& reader, const std::vector<std::string>& arguments) {
+  if (const auto at = reader.unknown_command_at) {
+    const std::string meant = command_in_place_of(*at, arguments);
+    if (!meant.empty()) error.message += "; did you mean " + in_quotes(meant) + "?";
+  }
+  if (const auto at = reader.unknown_option_at) {
+    const OptionRow* meant = option_in_place_of(*at, arguments);
+    if (meant == nullptr) return error;
+    if (arguments[*at] == "--token" || arguments[*at].starts_with("--token=")) {
+      return Error{
+          "--token: other users can see command-line arguments: use --token-file, or set "
+          "TICKETD_TOKEN"};
+    }
+    error.message += "; did you mean " + spelled(*meant) + "?";
+  }
+  return error;
+}
+
 }  // namespace
 
 std::string Given::named(Option option) const {
@@ -209,34 +282,53 @@ std::string Given::named(Option option) const {
 }
 
 Result<Given> read_arguments(const std::vector<std::string>& arguments) {
-  Result<Given> given = Reader(arguments).read();
-  if (given && !given->flag("help") && !given->flag("help_all") &&
-      given->command != CommandName::kHelp) {
-    if (Status fits = check_uses(*given); !fits) return fits.error();
-  }
+  Reader reader(arguments);
+  Result<Given> given = reader.read();
+  if (!given) return with_hint(given.error(), reader, arguments);
+  if (Status used = check_uses(*given); !used) return used.error();
   return given;
 }
 
-std::optional<std::string> nearest(std::string_view typed, const std::vector<std::string>& words) {
-  std::optional<std::string> best;
-  std::size_t fewest = 0;
+std::vector<std::string> nearest(std::string_view typed, const std::vector<std::string>& words) {
+  constexpr std::size_t kAbbreviationMin = 4;
+  const std::string lower = access::in_small_letters(typed);
+  std::vector<std::string> abbreviated;
+  std::vector<std::string> best;
+  std::size_t fewest = SIZE_MAX;
   for (const std::string& word : words) {
-    const std::size_t letters = std::max(typed.size(), word.size());
+    if (lower.size() >= kAbbreviationMin && word.starts_with(lower)) abbreviated.push_back(word);
+    const std::size_t letters = std::max(lower.size(), word.size());
+    // A shared first part does not make "peer_port" similar to "peer_cert".
+    const std::string_view first_part = std::string_view(word).substr(0, word.find('_') + 1);
+    const std::size_t shared = lower.starts_with(first_part) ? first_part.size() : 0;
+    const std::size_t allowed = letters - shared >= 9 ? 2 : letters >= 3 ? 1 : 0;
     // First skip words whose length is too different, because the comparison is slow for long
     // input.
-    if (letters - std::min(typed.size(), word.size()) > letters / kLettersForSlip) continue;
-    const std::size_t slips = slips_between(typed, word);
-    if (slips <= letters / kLettersForSlip && (!best || slips < fewest)) {
-      best = word;
-      fewest = slips;
-    }
+    if (lower.empty() || letters - std::min(lower.size(), word.size()) > allowed) continue;
+    // A different first letter counts twice. It usually makes another word, as in "set" and "get".
+    const bool begins_alike = word.find(lower.front()) < 2;
+    const std::size_t slips = slips_between(lower, word) + (begins_alike ? 0 : 1);
+    if (slips > std::min(allowed, fewest)) continue;
+    if (slips < fewest) best.clear();
+    fewest = slips;
+    best.push_back(word);
+  }
+  if (abbreviated.size() == 1) {
+    std::erase(best, abbreviated.front());
+    best.insert(best.begin(), abbreviated.front());
   }
   return best;
 }
 
-std::string advice(const std::string& typed, const std::vector<std::string>& words) {
-  const std::optional<std::string> meant = nearest(typed, words);
-  return meant ? "; did you mean " + *meant + "?" : "";
+const OptionRow* meant_option(std::string_view name, const std::string& value, Scope scope) {
+  for (const OptionRow* row : nearest_options(name)) {
+    Given given;
+    given.set(*row, {value}, {});
+    const bool is_valid = row->value == nullptr ? value == "yes" || value == "no"
+                                                : !has_fault(given, spelled(*row) + ":");
+    if (row->scope >= scope && is_valid) return row;
+  }
+  return nullptr;
 }
 
 }  // namespace ticketd::cli

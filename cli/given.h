@@ -58,11 +58,13 @@ struct Given {
 /// values, and for options that the command does not accept.
 Result<Given> read_arguments(const std::vector<std::string>& arguments);
 
-/// Returns the word that is most similar to `typed`. A missing, additional or wrong letter counts
-/// as one typo, and so do two swapped letters. Returns nullopt if there are too many typos for the
-/// length of the word.
-std::optional<std::string> nearest(std::string_view typed, const std::vector<std::string>& words);
-/// Returns "; did you mean X?", or an empty string if none of `words` is similar.
-std::string advice(const std::string& typed, const std::vector<std::string>& words);
+/// Returns the words that the user may have meant by `typed`: first the only word that it
+/// abbreviates, then the words with the fewest typos. A missing, additional or wrong letter counts
+/// as one typo, and so do two swapped letters. Only long words may have two typos.
+std::vector<std::string> nearest(std::string_view typed, const std::vector<std::string>& words);
+
+/// Returns the option that a line of a file or a variable with the unknown `name` probably means.
+/// Returns null unless that option has at least this scope, and accepts the value.
+const OptionRow* meant_option(std::string_view name, const std::string& value, Scope scope);
 
 }  // namespace ticketd::cli

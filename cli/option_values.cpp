@@ -80,7 +80,7 @@ void Values::read(Option option, Address& to) {
 void Values::read(Option option, server::Tls& to) {
   // Convert the value with the full list of TLS modes, whose order matches the enum. The option's
   // own list of choices may omit some modes.
-  if (choice(option); !fault_) {
+  if (choice(option); faults_.empty()) {
     to = static_cast<server::Tls>(parse_choice(text(option), "off accept prefer require").value());
   }
 }

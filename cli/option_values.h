@@ -13,7 +13,7 @@
 
 namespace ticketd::cli {
 
-/// Reads every option that is given, or has a default, into its field. Keeps the first error, so
+/// Reads every option that is given, or has a default, into its field. Collects the errors, so
 /// callers only have to check for an error at the end.
 class Values {
  public:
@@ -40,10 +40,12 @@ class Values {
     wrong(given.named(option) + ": " + result.error().message);
     return T{};
   }
-  void wrong(std::string message) {
-    if (!fault_) fault_ = Error{std::move(message)};
+  void wrong(std::string message) { faults_.push_back(std::move(message)); }
+  /// Returns the first error.
+  std::optional<Error> fault() const {
+    return faults_.empty() ? std::nullopt : std::optional(Error{faults_.front()});
   }
-  const std::optional<Error>& fault() const { return fault_; }
+  const std::vector<std::string>& faults() const { return faults_; }
 
  private:
   void read(Option option, bool& to);
@@ -57,8 +59,12 @@ class Values {
   template <class T>
   void read(Option option, T& to);
 
-  std::optional<Error> fault_;
+  std::vector<std::string> faults_;
 };
+
+/// Returns true if a value or the command's own rules cause an error whose message begins with
+/// `subject`, such as "--count:" (options.cpp).
+bool has_fault(const Given& given, const std::string& subject);
 
 /// Sets node options whose defaults depend on other options (options_node.cpp).
 void complete_node(Values& values);

@@ -257,6 +257,13 @@ std::vector<std::string> files_of(const Given& given) {
 
 }  // namespace
 
+bool has_fault(const Given& given, const std::string& subject) {
+  Values values(given);
+  if (!values.fault()) command_of(values);
+  return std::any_of(values.faults().begin(), values.faults().end(),
+                     [&](const std::string& fault) { return fault.starts_with(subject); });
+}
+
 Result<Invocation> parse_arguments(const std::vector<std::string>& arguments,
                                    const Surroundings& surroundings) {
   // --print is used only to build packages, so the help does not mention it.

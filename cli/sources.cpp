@@ -24,11 +24,9 @@ std::string reason_to_ignore(const OptionRow* row, const std::string& name,
                              const std::string& value) {
   if (is_of_kubernetes(value)) return name + " is set by Kubernetes for a Service";
   if (row == nullptr) {
-    std::vector<std::string> names;
-    for (const OptionRow& known : kOptions) {
-      if (known.scope != Scope::kCommandLine) names.push_back(variable_of(known));
-    }
-    return name + " is not an option" + advice(name, names);
+    const OptionRow* meant = meant_option(name.substr(kPrefix.size()), value, Scope::kEnvironment);
+    return name + " is not an option" +
+           (meant != nullptr ? "; did you mean " + variable_of(*meant) + "?" : "");
   }
   return row->scope == Scope::kCommandLine ? name + " is only allowed on the command line" : "";
 }
