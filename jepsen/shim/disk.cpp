@@ -105,7 +105,7 @@ const char* name_in_data(const char* path) {
 bool path_of(int descriptor, char (&path)[kPathBytes]) {
   char link[64];
   std::snprintf(link, sizeof link, "/proc/self/fd/%d", descriptor);
-  const long size = ::syscall(SYS_readlink, link, path, sizeof path - 1);
+  const long size = ::syscall(SYS_readlinkat, AT_FDCWD, link, path, sizeof path - 1);
   path[size < 0 ? 0 : size] = '\0';
   return size > 0;
 }
@@ -206,7 +206,7 @@ void drop_kept(std::uint64_t from, std::uint64_t to) {
     char path[kPathBytes + kNameBytes];
     std::snprintf(path, sizeof path, "%s/%s%llu", state().shim, kRemovedPrefix,
                   static_cast<unsigned long long>(sequence));
-    ::syscall(SYS_unlink, path);
+    ::syscall(SYS_unlinkat, AT_FDCWD, path, 0);
   }
 }
 
@@ -358,23 +358,26 @@ int rename_file(const char* from, const char* to) {
   const char* const other = name_in_data(to);
   struct stat status = {};
   const bool known = name != nullptr && other != nullptr && ::stat(from, &status) == 0;
-  if (control() == nullptr || !known) return static_cast<int>(::syscall(SYS_rename, from, to));
+  const auto rename = [&] {
+    return static_cast<int>(::syscall(SYS_renameat, AT_FDCWD, from, AT_FDCWD, to));
+  };
+  if (control() == nullptr || !known) return rename();
   if (const int error = fault(kName)) return refused(error);
   const Lock lock;
   note_name(UndoKind::kRenamed, status.st_ino, name, other);
-  return static_cast<int>(::syscall(SYS_rename, from, to));
+  return rename();
 }
 
 int remove_file(const char* path) {
   const char* const name = name_in_data(path);
   struct stat status = {};
   if (control() == nullptr || name == nullptr || ::stat(path, &status) != 0) {
-    return static_cast<int>(::syscall(SYS_unlink, path));
+    return static_cast<int>(::syscall(SYS_unlinkat, AT_FDCWD, path, 0));
   }
   if (const int error = fault(kName)) return refused(error);
   const Lock lock;
   note_name(UndoKind::kRemoved, status.st_ino, name, "");
-  return static_cast<int>(::syscall(SYS_unlink, path));
+  return static_cast<int>(::syscall(SYS_unlinkat, AT_FDCWD, path, 0));
 }
 
 int stat_space(const char* path, struct statvfs* out) {
