@@ -3,6 +3,7 @@
 purged. Then a clone is built, installed and used the same way."""
 
 import os
+import platform
 import re
 import shutil
 import subprocess
@@ -50,7 +51,8 @@ def build_clone(clone: Path) -> subprocess.Popen:
 
 
 class BareDebian:
-    """A minimal Debian system in a directory, with apt and the packages that ticketd depends on."""
+    """A minimal Debian system in a directory, of the release that built the package. It has apt and
+    the packages that ticketd depends on."""
 
     def __init__(self, directory: Path, package: Path) -> None:
         self.root = directory / "root"
@@ -60,7 +62,8 @@ class BareDebian:
         subprocess.run(
             ["mmdebstrap", "--quiet", "--variant=apt", f"--include={libraries.strip()}",
              "--aptopt=Acquire::Languages \"none\"", "--dpkgopt=force-unsafe-io",
-             "--format=directory", "bookworm", self.root], check=True)
+             "--format=directory", platform.freedesktop_os_release()["VERSION_CODENAME"], self.root],
+            check=True)
 
     def run(self, *command: str, user: str = "root") -> str:
         """Runs a command in the system and returns its output."""
