@@ -1,10 +1,18 @@
-# After `cpack` (see docs/installing.md):
+# Compiles ticketd, and installs it in an image of its own. In a clone:
 #
-#   docker build -f package/Dockerfile -t ticketd build/release
-FROM debian:bookworm-slim
+#   docker build -f package/Dockerfile -t ticketd .
+FROM debian:trixie-slim AS build
+WORKDIR /source
+# A step of its own, so that a change of the sources does not install the compiler again.
+COPY scripts/setup scripts/
+RUN scripts/setup --only package
+COPY . .
+RUN scripts/package
+
+FROM debian:trixie-slim
 # A fixed uid, so that new images can use existing volumes.
 RUN useradd --system --user-group --uid 990 --home-dir /var/lib/ticketd --no-create-home --shell /usr/sbin/nologin ticketd
-COPY ticketd_*.deb /tmp/ticketd.deb
+COPY --from=build /source/build/release/ticketd_*.deb /tmp/ticketd.deb
 RUN apt-get update && apt-get install -y --no-install-recommends /tmp/ticketd.deb && rm -rf /var/lib/apt/lists/* /tmp/ticketd.deb
 ENV TICKETD_PATH=/var/lib/ticketd
 ENV TICKETD_HOST=0.0.0.0

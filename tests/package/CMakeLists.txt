@@ -10,12 +10,16 @@ package_test(install)
 package_test(version)
 # Builds with a sanitizer are not packaged.
 if(NOT TICKETD_SANITIZE)
+  package_test(container tools long)
   package_test(deb tools long)
   package_test(root tools long)
   package_test(first_cluster tools long)
+  package_test(setup tools)
   package_test(tarball tools long)
   # Compiles a clone, which takes long if the compiler cache is empty.
   set_tests_properties(package_root PROPERTIES TIMEOUT 900)
+  # Compiles without the cache, on all cores.
+  set_tests_properties(package_container PROPERTIES TIMEOUT 1200 RUN_SERIAL TRUE)
   # Downloads a Debian system.
   set_tests_properties(package_first_cluster PROPERTIES TIMEOUT 600)
 endif()
