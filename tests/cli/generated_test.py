@@ -148,7 +148,9 @@ class Generated(unittest.TestCase):
                 ["fish", "--no-config", "-c", f"source {file}; complete -C '{typed}'"],
                 check=True, capture_output=True, text=True, cwd=self.directory,
                 env={**os.environ, "HOME": str(self.directory)})
-            found = [line.split("\t")[0] for line in done.stdout.splitlines()]
+            # fish 4 also offers words that only contain the typed letters.
+            found = [line.split("\t")[0] for line in done.stdout.splitlines()
+                     if line.startswith(typed.rsplit(" ", 1)[1])]
             with self.subTest(typed):
                 self.assertEqual("", done.stderr)
                 self.assertEqual(expected, sorted(found))

@@ -34,9 +34,21 @@ TEST_CASE("a chunked body is read to its end, and not beyond") {
       "POST /4 HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n"
       "5;a;c=\"d e\"\r\n\r\n\r\n1\r\nA\r\n0123456789\r\n0\r\n\r\n"
       "HEAD /5 HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: Chunked\r\n\r\n"
-      "0\r\nA-Trailer: b\r\nHost: x\r\nContent-Length: 3\r\n\r\n"
+      "0\r\nA-Trailer: b\r\nHost: x\r\n\r\n"
       "GET /6 HTTP/1.1\r\nHost: h\r\n\r\n",
       {"POST /4 host=h keep", "HEAD /5 host=h keep", "GET /6 host=h keep"});
+}
+
+TEST_CASE("Content-Length in a trailer never moves the start of the next request") {
+  // HTTP forbids this trailer. llhttp 8 ignores it, and later versions refuse it.
+  const std::vector<std::string> ignored{"POST /5 host=h keep", "GET /6 host=h keep"};
+  const std::vector<std::string> refused{
+      "400 malformed request: Content-Length can't be present with Transfer-Encoding"};
+  check_every_cut(
+      "POST /5 HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n"
+      "0\r\nContent-Length: 3\r\n\r\n"
+      "GET /6 HTTP/1.1\r\nHost: h\r\n\r\n",
+      LLHTTP_VERSION_MAJOR < 9 ? ignored : refused);
 }
 
 TEST_CASE("empty lines before a request are ignored") {

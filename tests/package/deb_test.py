@@ -59,7 +59,8 @@ class Package(unittest.TestCase):
             if program.name != "dpkg-shlibdeps":
                 (programs / program.name).symlink_to(program)
         done = subprocess.run(
-            ["cpack", "--config", BUILD / "CPackConfig.cmake", "-B", self.directory / "none"],
+            ["cpack", "--config", BUILD / "CPackConfig.cmake", "-B", self.directory / "none",
+             "-D", "CMAKE_IGNORE_PATH=/usr/bin;/bin"],
             env={"PATH": str(programs)}, check=False, capture_output=True, text=True)
         self.assertNotEqual(0, done.returncode)
         self.assertIn("install dpkg-dev", done.stderr)

@@ -50,13 +50,15 @@ class Authority:  # pylint: disable=too-few-public-methods
         (self.directory / "index").touch()
         (self.directory / "settings").write_text(SETTINGS, "ascii")
         self._openssl("req", "-x509", *NEW_KEY, "-subj", f"/CN={name}", "-keyout", "ca.key",
-                      "-out", "ca.pem")
+                      "-addext", "keyUsage=critical,keyCertSign", "-out", "ca.pem")
 
     def issue(self, name, begins=-1, ends=30, names=NAMES):
         """Issues a certificate that is valid from `begins` to `ends`, in days from now. Returns the
         files of the certificate and its key."""
         file = self.directory / f"{name}.pem"
-        (self.directory / "extensions").write_text(names + "\n", "ascii")
+        # Strict clients, such as Python 3.13, require critical names if the subject is empty.
+        (self.directory / "extensions").write_text(names.replace("=", "=critical,", 1) + "\n",
+                                                   "ascii")
         self._openssl("req", *NEW_KEY, "-subj", "/", "-keyout", file.with_suffix(".key"), "-out",
                       "request")
         first, last = (time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + days * DAY_S))

@@ -210,7 +210,9 @@ class ThreeNodes(ProcessTest):
         with Redis(follower.host, follower.redis_port) as client:
             pipeline = client.pipeline()
             pipeline.execute_command("TICKET")
-            self.assertRaisesRegex(ResponseError, "MOVED 0 ", pipeline.execute)
+            # redis-py 6 drops the word MOVED from the message.
+            self.assertRaisesRegex(ResponseError, f"error: (MOVED )?0 .*:{leader.redis_port}",
+                                   pipeline.execute)
         self.assertEqual(str(first + 5), redis_cli(leader, "TICKET"))
 
     # --- Followers --------------------------------------------------------------------------------

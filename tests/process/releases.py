@@ -5,9 +5,11 @@ To add a release, run: tests/process/releases.py PROGRAM NAME
 
 import json
 import lzma
+import platform
 import sys
 import tarfile
 import tempfile
+import unittest
 from pathlib import Path
 from urllib.parse import quote
 
@@ -24,7 +26,11 @@ SEQUENCES = ("orders", "rows", "moved", "nearly", 'a/b é"', *(f"many-{n:03}" fo
 
 
 def unpack_program(name, directory):
-    """Unpacks the binary of a release into `directory` and returns its path."""
+    """Unpacks the binary of a release into `directory` and returns its path. Skips the test on
+    systems for which the release was not built."""
+    system = platform.freedesktop_os_release().get("VERSION_CODENAME"), platform.machine()
+    if system != ("bookworm", "x86_64"):
+        raise unittest.SkipTest("earlier releases need the libraries of Debian 12 on x86-64")
     program = Path(directory) / f"ticketd-{name}"
     program.write_bytes(lzma.decompress((FOLDER / name / "ticketd.xz").read_bytes()))
     program.chmod(0o755)
