@@ -1,5 +1,6 @@
 #include "cli/load/generator.h"
 
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -230,7 +231,12 @@ void Generator::wait() {
   const Nanos rest = until - std::min(until, at);
   const timespec limit{static_cast<time_t>(rest / kSecond), static_cast<long>(rest % kSecond)};
   std::array<epoll_event, kEventsMax> events;
-  const int count = ::epoll_pwait2(epoll_, events.data(), kEventsMax, &limit, nullptr);
+  int count = ::epoll_pwait2(epoll_, events.data(), kEventsMax, &limit, nullptr);
+  if (count < 0 && errno == ENOSYS) {  // Linux before 5.11, and some emulators
+    pollfd ready{epoll_, POLLIN, 0};
+    ::ppoll(&ready, 1, &limit, nullptr);
+    count = ::epoll_wait(epoll_, events.data(), kEventsMax, 0);
+  }
   if (count < 0 && errno != EINTR) {
     fault_ = Error{std::string("cannot wait for sockets: ") + std::strerror(errno)};
   }

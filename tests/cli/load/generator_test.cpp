@@ -2,8 +2,15 @@
 #include "cli/load/generator.h"
 
 #include <doctest/doctest.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include <atomic>
+#include <cerrno>
+#include <thread>
 
 #include "tests/cli/load/stand_in.h"
 
@@ -49,6 +56,23 @@ TEST_CASE("a benchmark without a fixed rate counts each request exactly once") {
       CHECK(report.duration > 0);
     }
   }
+}
+
+TEST_CASE("a benchmark runs on a kernel without epoll_pwait2") {
+  std::uint64_t given = 0;
+  StandIn leader(kTicketBytes, [&] { return simple(++given); });
+  const std::jthread filtered([&] {  // the filter applies only to this thread
+    sock_filter rules[] = {{BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(seccomp_data, nr)},
+                           {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, SYS_epoll_pwait2},
+                           {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ERRNO | ENOSYS},
+                           {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ALLOW}};
+    const sock_fprog filter{std::size(rules), rules};
+    ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
+    ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter);
+    CHECK((::syscall(SYS_epoll_pwait2, -1, nullptr, 0, nullptr, nullptr) < 0 && errno == ENOSYS));
+    const Result<Report> report = generate(options({leader.name()}, 100), {});
+    CHECK((report && report->done() == 100));
+  });
 }
 
 TEST_CASE("a benchmark sends exactly the requested number of requests, even with pipelining") {
