@@ -33,7 +33,9 @@ std::string as_owner(const std::string& directory) {
 }  // namespace
 
 NodeCommands::NodeCommands(const Given& given)
-    : service_file_(given.service_file), has_list_(given.has("cluster")) {
+    : service_file_(given.service_file),
+      has_list_(given.has("cluster")),
+      may_found_(!given.has("found") || given.all("found").front() != "no") {
   for (const OptionRow& row : kOptions) {
     if (!must_be_typed(given, row) || (!is_setting(row) && row != Option("config"))) continue;
     for (const std::string& value : given.all(row)) {
@@ -82,8 +84,8 @@ std::string NodeCommands::beginning() const {
     advice = " To run the node of the installed service, use `systemctl start ticketd`.";
   }
   // A directory that the user chose may be a volume that is not mounted. A new cluster there would
-  // issue the old numbers again, so do not suggest one.
-  if (!directory_.empty()) return advice;
+  // issue the old numbers again, so do not suggest one. `--found no` also rules one out.
+  if (!directory_.empty() || !may_found_) return advice;
   return advice + " To begin with a new cluster, run `" + with_options("ticketd start --id 1") +
          "`. `ticketd --help` lists the commands.";
 }

@@ -53,6 +53,7 @@ class NodeCommands {
   bool is_service_ = false;
   /// True if the node has a --cluster list.
   bool has_list_ = false;
+  bool may_found_ = true;
 };
 
 }  // namespace ticketd::cli
