@@ -45,7 +45,7 @@ install(FILES ticketd-backup.timer DESTINATION lib/systemd/system)
 install(FILES ${PROJECT_SOURCE_DIR}/contrib/prometheus/alerts.yml
         DESTINATION ${CMAKE_INSTALL_DATADIR}/ticketd)
 # The other files depend on the prefix, which is known only at install time.
-install(CODE "set(made ${CMAKE_CURRENT_BINARY_DIR})\nset(package ${CMAKE_CURRENT_SOURCE_DIR})")
+install(CODE "set(made [[${CMAKE_CURRENT_BINARY_DIR}]])\nset(package [[${CMAKE_CURRENT_SOURCE_DIR}]])")
 install(SCRIPT by_prefix.cmake)
 include(Debian.cmake)
 

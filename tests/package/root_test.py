@@ -43,8 +43,8 @@ def process_tests():
 
 def build_clone(clone: Path) -> subprocess.Popen:
     """Starts building a clone as in docs/installing.md. The compiler cache makes that fast."""
-    steps = (f"git clone -q file://{ROOT} {clone} && cd {clone} && cmake --preset release && "
-             "cmake --build --preset release --target installable")
+    steps = (f"git clone -q 'file://{ROOT}' '{clone}' && cd '{clone}' && "
+             "cmake --preset release && cmake --build --preset release --target installable")
     # The build runs in the background while the Debian system is created.
     return subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "sh", "-c", steps],
                             stdout=subprocess.DEVNULL)
@@ -96,7 +96,7 @@ class Package(unittest.TestCase):
             self.skipTest(reason)
         directory = Path(tempfile.mkdtemp(prefix="ticketd-test-", dir=FAST))
         self.addCleanup(shutil.rmtree, directory)
-        self.clone = directory / "clone"
+        self.clone = directory / "my clone"
         building = build_clone(self.clone)
         self.addCleanup(building.wait)
         self.package = make(directory / "package")
