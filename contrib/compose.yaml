@@ -22,7 +22,7 @@ services:
   # Builds the image, and creates the cluster key at the first start.
   key:
     image: ticketd
-    pull_policy: build
+    pull_policy: never
     build: {context: .., dockerfile: package/Dockerfile}
     entrypoint:
       - sh
