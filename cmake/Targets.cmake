@@ -59,6 +59,16 @@ endforeach()
 option(TICKETD_UNITY_BUILD "Compile the sources of each target as one file" ON)
 set(ticketd_unity UNITY_BUILD ${TICKETD_UNITY_BUILD} UNITY_BUILD_BATCH_SIZE 0)
 
+# The compiler needs up to 1.4 GB for a library. Without this limit, a machine with many cores and
+# little memory, such as Docker's on a laptop, would kill it.
+cmake_host_system_information(RESULT memory_mb QUERY TOTAL_PHYSICAL_MEMORY)
+math(EXPR compilers "${memory_mb} / 1500")
+if(compilers EQUAL 0)
+  set(compilers 1)
+endif()
+set_property(GLOBAL APPEND PROPERTY JOB_POOLS compilers=${compilers})
+set(CMAKE_JOB_POOL_COMPILE compilers)
+
 function(ticketd_library name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;LINKS")
   ticketd_planted_sources(sources ${arg_SOURCES})
