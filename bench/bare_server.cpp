@@ -26,6 +26,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/wait_for_events.h"
 
 namespace {
 
@@ -198,7 +199,7 @@ class Leader {
   /// Returns false if the timeout has expired without an event.
   bool take_events(const timespec* timeout) {
     std::array<epoll_event, kEventsMax> events;
-    const int count = ::epoll_pwait2(epoll_, events.data(), kEventsMax, timeout, nullptr);
+    const int count = ticketd::wait_for_events(epoll_, events.data(), kEventsMax, timeout);
     ENSURE(count >= 0 || errno == EINTR);
     for (int i = 0; i < count; ++i) {
       const int socket = events[static_cast<std::size_t>(i)].data.fd;

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/wait_for_events.h"
 
 namespace ticketd::jepsen {
 
@@ -95,7 +96,7 @@ void Router::run() {
     const std::int64_t wait_ns = deliver_due();
     const timespec timeout = {wait_ns / kNanosecondsPerSecond, wait_ns % kNanosecondsPerSecond};
     const int count =
-        ::epoll_pwait2(poll_.get(), events, kEventsMax, wait_ns < 0 ? nullptr : &timeout, nullptr);
+        wait_for_events(poll_.get(), events, kEventsMax, wait_ns < 0 ? nullptr : &timeout);
     ENSURE_MSG(count >= 0 || errno == EINTR, std::strerror(errno));
     for (int at = 0; at < count; ++at) {
       if (events[at].data.u64 == tuns_.size()) return;

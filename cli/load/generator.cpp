@@ -1,6 +1,5 @@
 #include "cli/load/generator.h"
 
-#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -13,6 +12,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/wait_for_events.h"
 
 namespace ticketd::load {
 namespace {
@@ -231,12 +231,7 @@ void Generator::wait() {
   const Nanos rest = until - std::min(until, at);
   const timespec limit{static_cast<time_t>(rest / kSecond), static_cast<long>(rest % kSecond)};
   std::array<epoll_event, kEventsMax> events;
-  int count = ::epoll_pwait2(epoll_, events.data(), kEventsMax, &limit, nullptr);
-  if (count < 0 && errno == ENOSYS) {  // Linux before 5.11, and some emulators
-    pollfd ready{epoll_, POLLIN, 0};
-    ::ppoll(&ready, 1, &limit, nullptr);
-    count = ::epoll_wait(epoll_, events.data(), kEventsMax, 0);
-  }
+  const int count = wait_for_events(epoll_, events.data(), kEventsMax, &limit);
   if (count < 0 && errno != EINTR) {
     fault_ = Error{std::string("cannot wait for sockets: ") + std::strerror(errno)};
   }
