@@ -42,7 +42,7 @@ ip link set lo up
 """
 
 
-class Image:
+class Image:  # pylint: disable=too-few-public-methods
     """The image of package/Dockerfile, unpacked in `root`."""
 
     def __init__(self, directory: Path, build: dict) -> None:
@@ -158,7 +158,7 @@ class Compose(unittest.TestCase):
         self.addCleanup(container.process.kill)
         return container
 
-    def up(self) -> list[Container]:
+    def start_all(self) -> list[Container]:
         """Works like `docker compose up --wait`."""
         self.assertEqual(0, self.start("key").process.wait(20))
         nodes = [self.start(name) for name in self.services if name != "key"]
@@ -170,13 +170,13 @@ class Compose(unittest.TestCase):
         return nodes
 
     def test_three_containers_form_a_cluster_and_keep_their_data(self) -> None:
-        nodes = self.up()
+        nodes = self.start_all()
         key = (self.directory / "key/cluster.key").read_bytes()
         self.assertEqual(["1", "2", "3"], [node.take() for node in nodes])
         self.assertIn("Read-only file system", nodes[0].run("touch", "/tmp/file").stderr)
         self.assertEqual([0, 0, 0], [node.stop() for node in nodes])
 
-        self.assertEqual(["4", "5", "6"], [node.take() for node in self.up()])
+        self.assertEqual(["4", "5", "6"], [node.take() for node in self.start_all()])
         self.assertEqual(key, (self.directory / "key/cluster.key").read_bytes())
         self.assertFalse((self.image.root / "usr/bin/g++").exists())
 

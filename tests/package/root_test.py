@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""ticketd in a minimal Debian system. The package is installed, used as in the README, upgraded, and
-purged. Then a clone is built, installed and used the same way."""
+"""ticketd in a minimal Debian system. The package is installed, used as in the README, upgraded,
+and purged. Then a clone is built, installed and used the same way."""
 
 import os
 import platform
@@ -62,8 +62,8 @@ class BareDebian:
         subprocess.run(
             ["mmdebstrap", "--quiet", "--variant=apt", f"--include={libraries.strip()}",
              "--aptopt=Acquire::Languages \"none\"", "--dpkgopt=force-unsafe-io",
-             "--format=directory", platform.freedesktop_os_release()["VERSION_CODENAME"], self.root],
-            check=True)
+             "--format=directory", platform.freedesktop_os_release()["VERSION_CODENAME"],
+             self.root], check=True)
 
     def run(self, *command: str, user: str = "root") -> str:
         """Runs a command in the system and returns its output."""
@@ -186,7 +186,7 @@ class Package(unittest.TestCase):
             link.parent.mkdir(parents=True, exist_ok=True)
             link.symlink_to(f"/lib/systemd/system/{link.name}")
         self.debian.run("dpkg", "--purge", "ticketd")
-        self.assertRegex(self.debian.systemctl(), r"\bstop ticketd-backup\.timer ticketd\.service\n")
+        self.assertIn("stop ticketd-backup.timer ticketd.service\n", self.debian.systemctl())
         for gone in ("etc/ticketd", "usr/bin/ticketd", "etc/needrestart/conf.d/ticketd.conf"):
             self.assertFalse((self.debian.root / gone).exists(), gone)
         self.assertEqual([], [link for link in enabled if link.is_symlink()])
