@@ -67,7 +67,7 @@ class Proxy:
 
 
 class Nginx(Proxy):
-    title, package = "nginx", "nginx-light"
+    title, package = "nginx", "nginx"
     command = ("nginx", "-e", "stderr", "-c")
     main_file = """
         daemon off; master_process off; pid {directory}/nginx.pid;
