@@ -58,9 +58,10 @@ void Locks::ask(const Request& request, Done done) {
 /// decode the replies.
 void Locks::send(Request request, bool may_be_done, raft::Time deadline, Done done) {
   // Until it has applied an entry, a member does not know the log format. In that case, only the
-  // leader checks that the format supports locks.
-  const bool knows_format = host_->state().position().index != raft::Index(0);
-  if (std::string old = machine_.obstacle(host_->log_format()); knows_format && !old.empty()) {
+  // leader checks that the format supports locks. The same holds for a retry: a member that is
+  // catching up may see an old format by then, and its refusal would deny the first attempt.
+  const bool checks_format = !may_be_done && host_->state().position().index != raft::Index(0);
+  if (std::string old = machine_.obstacle(host_->log_format()); checks_format && !old.empty()) {
     return done(Refusal{Refusal::Why::kBusy, std::move(old)});
   }
   std::string bytes = encode(request);

@@ -1,0 +1,61 @@
+// A member repeats a lock request whose outcome is unknown.
+#include <doctest/doctest.h>
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "services/lock/encoding.h"
+#include "services/lock/locks.h"
+#include "tests/services/tree/alone.h"
+
+namespace ticketd::lock {
+namespace {
+
+using services::NoReply;
+
+/// A member with a leader that replies when the test says so.
+struct Member : tree::Alone {
+  Member() { locks.start(*this); }
+  bool leads() const override { return false; }
+  void ask_leader(const services::StateMachine& /*machine*/, std::string /*request*/,
+                  raft::Micros /*timeout*/, bool /*idempotent*/,
+                  std::function<void(services::LeaderReply)> done) override {
+    pending = std::move(done);
+  }
+  void reply(services::LeaderReply given) {
+    if (pending) std::exchange(pending, nullptr)(std::move(given));
+  }
+
+  Locks locks{Options{}};
+  std::function<void(services::LeaderReply)> pending;
+};
+
+TEST_CASE("a change that may have taken effect is never refused, whatever stops its retry") {
+  const std::vector<std::function<void(Member&)>> obstacles{
+      [](Member& /*member*/) {},
+      [](Member& member) { member.clock = member.clock + 2 * member.timeout(); },
+      [](Member& member) { member.locks.close(); },
+      [](Member& member) {  // a new member has applied entries from before the upgrade
+        member.format = 4;
+        REQUIRE(member.propose(encode(Batch{1, 1, {Take{"other", "bob", 1'000}}})));
+        member.turn(member.locks);
+      }};
+  for (const auto& obstacle : obstacles) {
+    for (const Request& request :
+         std::vector<Request>{Take{"a", "ann", 1'000}, Release{"a", "ann", 1}, Leave{"a", "ann"}}) {
+      Member member;
+      std::optional<Answer> answer;
+      member.locks.ask(request, [&](Answer given) { answer = std::move(given); });
+      obstacle(member);
+      member.reply(NoReply::kUnknown);
+      member.reply(NoReply::kNotDone);
+      CHECK((answer && std::holds_alternative<services::Unknown>(*answer)));
+    }
+  }
+}
+
+}  // namespace
+}  // namespace ticketd::lock
