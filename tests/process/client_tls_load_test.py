@@ -122,11 +122,15 @@ class Cost(ProcessTest):
 
         # Use `ticketd bench`. redis-benchmark is so slow over TLS that the node would flush much
         # smaller batches, which would distort the comparison.
-        def cost(*options, requests=50_000):
+        def cpu_s(requests, options):
             before = node.cpu_s()
             self.assert_exit(0, ticketd("bench", "--redis", node.redis_address, "--clients", 64,
                                         "--requests", requests, "--warmup", 0, *options))
-            return (node.cpu_s() - before) / requests * 1e6
+            return node.cpu_s() - before
+
+        # Leave out the handshakes. With P-384, they take as long as 15,000 requests in plain text.
+        def cost(*options, requests=50_000):
+            return (cpu_s(64 + requests, options) - cpu_s(64, options)) / requests * 1e6
 
         over_tls = ("--tls", "--tls-ca", certificate.file)
         cost(requests=2_000)
