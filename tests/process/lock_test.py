@@ -167,7 +167,8 @@ class OwnCluster(LockTest):
             self.assertGreater(later, number)
             self.name = name
             node.stop()
-            node = cluster.add(node.id + 1)
+            # A restored node delays its first requests by 4 s, which must not use up their time.
+            node = cluster.add(node.id + 1, "--request-timeout", "15s")
             self.assert_exit(0, ticketd(*node.command_line("restore", backup, "--id", node.id,
                                                            "--forward", 0, "--yes")))
             node.rejoin()
