@@ -15,8 +15,18 @@ inline constexpr std::size_t kTextBytesMax = 1 << 20;
 /// Reads the whole file, which may be a pipe. Fails if it is larger than `bytes_max`.
 Result<std::string> read_text_file(const std::string& path, std::size_t bytes_max = kTextBytesMax);
 
-/// Normalizes text from any editor: removes a byte order mark, and replaces CR LF and CR with "\n".
-/// Fails for UTF-16.
+/// Normalizes text from any editor: converts UTF-16 to UTF-8, removes a byte order mark, and
+/// replaces CR LF and CR with "\n". Fails for invalid UTF-16.
 Result<std::string> plain_text(std::string_view saved);
+
+/// Returns the first character of `text` that is invisible or looks like a space, such as a
+/// no-break space that was copied from a web page. Returns an empty view if there is none.
+std::string_view hidden_blank_in(std::string_view text);
+
+/// Like escaped(), but also shows hidden blanks as \xHH.
+std::string revealed(std::string_view text);
+
+/// Returns true if the text begins with one of the quotes that word processors substitute.
+bool has_typographic_quote(std::string_view text);
 
 }  // namespace ticketd

@@ -102,10 +102,12 @@ bytes that are not UTF-8 are printed as \xHH.
 )"},
     {CommandName::kImport, "import", "FILE", "move sequences forward to the numbers of a list",
      R"(Moves each sequence on the list forward to its new last number. Sequences that are already
-higher do not change. The list comes from `ticketd export` or from another system, with a key, a
-tab and a number on each line. Use - for standard input. If a line is invalid, nothing changes.
-The command can be repeated safely.
+higher do not change. The list has a key and a number on each line. It comes from `ticketd export`,
+a database client or a spreadsheet: columns may be separated by tabs, commas, semicolons or bars,
+and may have a header. Use - for standard input. If a line is invalid or ambiguous, nothing
+changes. The command can be repeated safely.
 
+  ticketd import numbers.tsv --dry-run
   ticketd import numbers.tsv
 )"},
     {CommandName::kNext, "next", "[KEY]", "take the next ticket, or several, and print it",

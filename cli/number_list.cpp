@@ -1,11 +1,16 @@
 #include "cli/number_list.h"
 
 #include <algorithm>
+#include <initializer_list>
 #include <limits>
+#include <set>
 #include <utility>
 
+#include "access/file.h"
 #include "base/escaped.h"
 #include "base/text_file.h"
+#include "cli/console.h"
+#include "cli/table_line.h"
 #include "cli/values.h"
 #include "services/ticket/change.h"
 
@@ -14,41 +19,286 @@ namespace {
 
 /// Maximum size of a list, enough for millions of sequences.
 constexpr std::size_t kListBytesMax = std::size_t{1} << 30;
-/// Maximum length of the quoted line in an error message.
-constexpr std::size_t kFaultBytesMax = 200;
+/// Maximum number of titles. A file with more text before its first number is probably no list.
+constexpr std::size_t kTitlesMax = 20;
+constexpr std::string_view kMayBeTruncated =
+    "the last line does not end with a newline, so the list may be truncated";
 
-Result<std::pair<std::string, std::uint64_t>> parse_line(std::string_view line) {
-  const std::size_t tab = line.find('\t');
-  if (tab == std::string_view::npos) return Error{"there is no tab between key and number"};
-  if (line.find('\t', tab + 1) != std::string_view::npos) {
-    return Error{"there is more than one tab; a tab in a key is written \\x09"};
-  }
-  const std::string_view written = line.substr(0, tab);
+bool mentions(std::string_view text, std::initializer_list<std::string_view> words) {
+  const std::string small = access::in_small_letters(text);
+  return std::any_of(words.begin(), words.end(),
+                     [&](std::string_view word) { return small.find(word) != std::string::npos; });
+}
+
+/// Returns true if the cell is empty, or has a placeholder for a missing value.
+bool is_missing(std::string_view cell) {
+  const std::string word = ' ' + access::in_small_letters(cell) + ' ';
+  return std::string_view("  - ? null \\n nil (nil) (null) none nan na n/a #n/a ").find(word) !=
+         std::string_view::npos;
+}
+
+Result<std::uint64_t> parse_last(std::string_view cell) {
+  // Accept 7.0 and 7,00, but not 7.000, which may mean seven thousand.
+  const std::size_t point = std::min(cell.find_first_of(".,"), cell.size());
+  const std::string_view places = cell.substr(std::min(point + 1, cell.size()));
+  const std::string_view whole = places == "0" || places == "00" ? cell.substr(0, point) : cell;
+  const auto last = parse_number(whole, 0, std::numeric_limits<std::uint64_t>::max());
+  if (last) return last;
+  const bool is_formatted = is_digits(cell.substr(0, 1)) && !is_digits(cell);
+  return Error{
+      "the number must be a whole number from 0 to 18446744073709551615, not " + in_quotes(cell) +
+      (is_formatted ? ": write only digits, without separators, decimals or an exponent" : "")};
+}
+
+/// Decodes a key in the notation of number_line().
+Result<std::string> parse_key(std::string_view written) {
   Result<std::string> key = unescaped(written);
-  if (!key) return key.error();
+  if (!key) return Error{key.error().message + ": write a backslash in a key as \\x5c"};
   // Reject raw bytes that number_line() would have escaped. We detect them by escaping the text
   // again. In valid text, that changes only the backslashes, each of which grows by 3 bytes.
   constexpr std::size_t kAddedByEscape = 3;
   const auto escapes = static_cast<std::size_t>(std::count(written.begin(), written.end(), '\\'));
   if (escaped(written).size() != written.size() + kAddedByEscape * escapes) {
-    return Error{"the key '" + escaped(*key).substr(0, kFaultBytesMax) +
-                 "' contains control characters or bytes that are not UTF-8: save the list as "
+    return Error{"the key " + in_quotes(*key) +
+                 " contains control characters or bytes that are not UTF-8: save the list as "
                  "UTF-8. If the bytes are intended, write each of them as \\xHH"};
   }
   if (key->size() > ticket::kMaxNameBytes) {
     return Error{"the key is longer than " + std::to_string(ticket::kMaxNameBytes) + " bytes"};
   }
-  const Result<std::uint64_t> last =
-      parse_number(line.substr(tab + 1), 0, std::numeric_limits<std::uint64_t>::max());
-  if (!last) return Error{"the number " + escaped(last.error().message.substr(0, kFaultBytesMax))};
-  return std::pair(*std::move(key), *last);
+  return key;
 }
 
-Result<Numbers> read_file(const std::string& path, Result<Numbers> parse(std::string_view text)) {
+/// Returns why a key is probably not the one that clients use, or an empty string.
+std::string doubt_about(std::string_view key, std::string_view separator) {
+  if (key.empty()) return "";
+  if (!hidden_blank_in(key).empty()) return "contains an invisible character";
+  if (key.front() == ' ' || key.back() == ' ') return "begins or ends with a space";
+  if (has_typographic_quote(key)) return "begins with a typographic quote";
+  // Between spaces, "orders: 7" and redis-cli's "1) 7" would look like a key and a number.
+  const std::string_view ends = separator == " " ? ",;|:=)" : ",;|";
+  return ends.find(key.back()) != std::string_view::npos ? "ends with a separator" : "";
+}
+
+/// Returns true for a line such as "orders 1,500", which a comma would split in the wrong place.
+bool has_grouped_number(std::string_view line) {
+  const std::string_view word = line.substr(line.rfind(' ') + 1);
+  const std::size_t comma = word.find(',');
+  return word.size() < line.size() && comma <= 3 && word.size() == comma + 4 &&
+         is_digits(word.substr(0, comma)) && is_digits(word.substr(comma + 1));
+}
+
+/// Reads a list line by line. A line that is misread makes a sequence start again at 0, so the
+/// reader skips only lines that cannot have a number, and refuses the list if it is in doubt.
+class ListReader {
+ public:
+  explicit ListReader(std::string_view text)
+      : rest_(text),
+        is_export_(text.starts_with('\t') && is_digits(text.substr(1, text.find('\n') - 1))),
+        separator_(is_export_ ? "\t" : separator_of(text)) {}
+
+  Result<NumberList> read() {
+    const bool is_complete = rest_.ends_with('\n');
+    while (!rest_.empty()) {
+      ++line_number_;
+      line_ = take_line(rest_);
+      // Files that were joined with `cat` have a byte order mark in the middle.
+      if (!is_export_ && line_.starts_with("\ufeff")) line_.remove_prefix(3);
+      if (Status read = read_line(); !read) return Error{at_line(read.error().message)};
+    }
+    if (!doubtful_title_.empty()) return Error{doubtful_title_};
+    if (list_.numbers.empty()) {
+      return Error{(list_.warnings.empty() ? "the list is empty"
+                                           : "the list has no line with a key and a number") +
+                   std::string(": check the command that wrote it")};
+    }
+    if (!grouped_number_.empty() && !has_plain_row_) return Error{grouped_number_};
+    if (!is_complete) warn(std::string(kMayBeTruncated) + ". Check its number");
+    return std::move(list_);
+  }
+
+ private:
+  std::string at_line(const std::string& text) const {
+    return "line " + std::to_string(line_number_) + ": " + text;
+  }
+  void warn(const std::string& text) { list_.warnings.push_back(at_line(text)); }
+  void warn_once(const std::string& text) {
+    if (warned_.insert(text).second) warn(text);
+  }
+
+  Result<std::vector<Cell>> split() const {
+    if (!is_export_) return cells_of(line_, separator_);
+    const std::size_t tab = line_.find('\t');
+    if (tab == std::string_view::npos) return std::vector<Cell>{{std::string(line_)}};
+    auto cells = cells_of(line_.substr(tab + 1), "\t");
+    if (cells) cells->insert(cells->begin(), {std::string(line_.substr(0, tab))});
+    return cells;
+  }
+
+  Status read_line() {
+    if (is_decoration(line_)) return {};
+    const Result<std::vector<Cell>> cells = split();
+    if (!cells) return cells.error();
+    std::vector<std::size_t> used;
+    for (std::size_t column = 0; column < cells->size(); ++column) {
+      if (!without_padding((*cells)[column].text).empty()) used.push_back(column);
+    }
+    if (used.empty()) return {};
+    const Cell& first = (*cells)[used.front()];
+    const Cell& last = (*cells)[used.back()];
+    const std::string_view value = without_padding(last.text);
+    const bool is_alone = used.size() == 1;
+    if (is_alone && used.front() > 0 && is_digits(value)) {
+      return add(cells->front(), last, cells->size(), used.back());
+    }
+    if (is_alone) return read_text(value);
+    // Spaces also separate the words of a title.
+    if (separator_ == " " && used.size() > 2 && !has_digit(line_)) {
+      return read_text(without_padding(line_));
+    }
+    if (used.size() > 2) {
+      return Error{"found " + std::to_string(used.size()) + " columns in " + in_quotes(line_) +
+                   ": keep only the key and its last number, without thousands separators"};
+    }
+    if (is_missing(value)) return without_number(without_padding(first.text));
+    if (has_digit(value)) return add(first, last, cells->size(), used.back());
+    return read_header(without_padding(first.text), value);
+  }
+
+  static Error without_number(std::string_view key) {
+    return Error{"the key " + in_quotes(key) +
+                 " has no number. If the sequence was never used, delete the line"};
+  }
+
+  /// Reads a line with only one column: a comment, a title or a mistake.
+  Status read_text(std::string_view text) {
+    if (is_digits(text)) {
+      return Error{
+          "the line has only a number. If keys and numbers are on alternate lines, join them with "
+          "`paste - -`"};
+    }
+    if (text.starts_with("# ") || text == "#") return {};
+    if (text.starts_with("-[ RECORD")) return Error{"this is expanded output: run psql without -x"};
+    const bool is_split = separator_ != " " && line_.find(separator_) != std::string_view::npos;
+    const std::string name = separator_ == "\t"  ? "tab"
+                             : separator_ == " " ? "space"
+                                                 : in_quotes(separator_);
+    const Error unsplit{"there is no " + name + " between key and number in " + in_quotes(line_)};
+    if (!list_.numbers.empty() || !header_.empty() || list_.warnings.size() == kTitlesMax) {
+      return is_split ? without_number(text) : unsplit;
+    }
+    if (is_digits(text.substr(text.size() - 1)) && doubtful_title_.empty()) {
+      doubtful_title_ = at_line(unsplit.message + ". If the line is a title, delete it");
+    }
+    warn("skipped the title " + in_quotes(text));
+    return {};
+  }
+
+  /// Reads a line with two columns, the second of which has no digit.
+  Status read_header(std::string_view key, std::string_view value) {
+    if (!header_.empty() && line_ == header_) return {};
+    const auto means_number = [](std::string_view title) {
+      return mentions(title, {"last", "max", "value", "auto_increment"});
+    };
+    if (is_digits(key) || (means_number(key) && mentions(value, {"name", "key", "_id"}))) {
+      return Error{"the number comes first in " + in_quotes(line_) + ": swap the columns"};
+    }
+    if (!list_.numbers.empty() || !header_.empty()) return parse_last(value).error();
+    header_ = line_;
+    doubtful_title_.clear();
+    warn("skipped the header " + in_quotes(key) + ", " + in_quotes(value));
+    if (mentions(value, {"next", "auto_increment"})) {
+      warn("if " + in_quotes(value) + " is the next number, subtract 1 to avoid a gap");
+    }
+    return {};
+  }
+
+  Status add(const Cell& key_cell, const Cell& number, std::size_t columns, std::size_t column) {
+    const Result<std::uint64_t> last = parse_last(without_padding(number.text));
+    if (!last) {
+      const bool may_be_header = list_.numbers.empty() && header_.empty();
+      return Error{last.error().message +
+                   (may_be_header ? ". If the line is a header or a title, delete it" : "")};
+    }
+    // If a column is empty only in some lines, it is probably the one with the last numbers.
+    if (number_columns_.emplace(columns, column).first->second != column) {
+      return Error{
+          "the number is not in the same column as in earlier lines: keep only the key "
+          "and its last number"};
+    }
+    // In an aligned table the number is padded too. Elsewhere a space may belong to the key.
+    const bool is_padded = !is_export_ && !key_cell.is_quoted && number.text.starts_with(' ');
+    const std::string_view written = is_padded ? without_padding(key_cell.text) : key_cell.text;
+    Result<std::string> key = parse_key(written);
+    if (!key) return key.error();
+    if (Status checked = check_key(written, key_cell.is_quoted); !checked) return checked;
+    std::uint64_t& highest = list_.numbers[*std::move(key)];
+    highest = std::max(highest, *last);
+    return {};
+  }
+
+  Status check_key(std::string_view written, bool is_quoted) {
+    const std::string doubt = doubt_about(written, separator_);
+    if (is_export_) {
+      if (!doubt.empty() || written.starts_with('"')) {
+        warn_once("spaces, quotes and other marks are part of the keys, as in every export");
+      }
+      return {};
+    }
+    if (!doubt.empty()) {
+      return Error{"the key " + shown_key(unescaped(written).value()) + " " + doubt +
+                   ": remove it. If it is part of the key, write its bytes as \\xHH"};
+    }
+    if (is_quoted && separator_ == "\t") {
+      warn_once("removed the quotes around keys. If they are part of a key, write them as \\xHH");
+    }
+    if (written.empty() && !is_quoted) warn_once("an empty key means the unnamed sequence");
+    if (separator_ != "," || !header_.empty() || !has_grouped_number(line_)) {
+      has_plain_row_ = true;
+    } else if (grouped_number_.empty()) {
+      grouped_number_ = at_line("the comma in " + in_quotes(line_) +
+                                " may be a thousands separator: remove it, or quote the key");
+    }
+    return {};
+  }
+
+  std::string_view rest_;
+  const bool is_export_;
+  const std::string_view separator_;
+  std::string_view line_;
+  std::size_t line_number_ = 0;
+  std::string_view header_;
+  /// For each number of columns that a line had, the column of its number.
+  std::map<std::size_t, std::size_t> number_columns_;
+  /// The error for a title that ends with a digit, and so may be a key and a number with the wrong
+  /// separator. A header below the title clears it.
+  std::string doubtful_title_;
+  /// The error for the first line like "orders 1,500". It counts only if all lines are like that.
+  std::string grouped_number_;
+  bool has_plain_row_ = false;
+  std::set<std::string> warned_;
+  NumberList list_;
+};
+
+Result<NumberList> parse_list(std::string_view saved, bool needs_final_newline) {
+  if (saved.starts_with("PK\x03\x04") || saved.starts_with("\xd0\xcf\x11\xe0")) {
+    return Error{"this is a workbook or an archive, not text: save the list as CSV"};
+  }
+  const Result<std::string> text = plain_text(saved);
+  if (!text) return text.error();
+  if (needs_final_newline && !text->empty() && !text->ends_with('\n')) {
+    return Error{std::string(kMayBeTruncated) + ". If the list is complete, add the newline"};
+  }
+  return ListReader(*text).read();
+}
+
+Result<Numbers> read_file(const std::string& path, Result<NumberList> parse(std::string_view)) {
   const Result<std::string> text = read_text_file(path == "-" ? "/dev/stdin" : path, kListBytesMax);
   if (!text) return text.error();
-  Result<Numbers> numbers = parse(*text);
-  return numbers ? std::move(numbers) : Error{"'" + path + "': " + numbers.error().message};
+  Result<NumberList> list = parse(*text);
+  if (!list) return Error{"'" + path + "': " + list.error().message};
+  for (const std::string& warning : list->warnings) print_note("'" + path + "': " + warning);
+  return std::move(list->numbers);
 }
 
 }  // namespace
@@ -57,32 +307,13 @@ std::string number_line(std::string_view key, std::uint64_t last) {
   return escaped(key) + "\t" + std::to_string(last) + "\n";
 }
 
-Result<Numbers> parse_numbers(std::string_view text) {
-  const Result<std::string> plain = plain_text(text);
-  if (!plain) return plain.error();
-  text = *plain;
-  Numbers numbers;
-  for (std::size_t number = 1; !text.empty(); ++number) {
-    const std::size_t end = text.find('\n');
-    const std::string_view line = text.substr(0, end);
-    text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
-    if (line.empty()) continue;
-    Result<std::pair<std::string, std::uint64_t>> parsed = parse_line(line);
-    if (!parsed) return Error{"line " + std::to_string(number) + ": " + parsed.error().message};
-    std::uint64_t& last = numbers[std::move(parsed->first)];
-    last = std::max(last, parsed->second);
-  }
-  return numbers;
+std::string shown_key(std::string_view key) {
+  return key.empty() ? "(unnamed)" : "'" + revealed(key) + "'";
 }
 
-Result<Numbers> parse_floors(std::string_view text) {
-  if (!text.empty() && !text.ends_with('\n') && !text.ends_with('\r')) {
-    return Error{
-        "the last line does not end with a newline, so the list may be truncated. If the list is "
-        "complete, add the newline"};
-  }
-  return parse_numbers(text);
-}
+Result<NumberList> parse_numbers(std::string_view text) { return parse_list(text, false); }
+
+Result<NumberList> parse_floors(std::string_view text) { return parse_list(text, true); }
 
 Result<Numbers> read_numbers(const std::string& path) { return read_file(path, parse_numbers); }
 

@@ -1,11 +1,12 @@
-// Parses the lists of sequences that `list` and `export` print. Each line has a key, a tab and the
-// last number of that sequence.
+// Lists of sequences, with a key and the last number of that sequence on each line. They come from
+// `export` and `list`, or from databases and spreadsheets.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 
@@ -13,17 +14,27 @@ namespace ticketd::cli {
 
 using Numbers = std::map<std::string, std::uint64_t>;
 
+struct NumberList {
+  Numbers numbers;
+  /// Lines that the user should check, such as those that were skipped as a header.
+  std::vector<std::string> warnings;
+};
+
 std::string number_line(std::string_view key, std::uint64_t last);
 
-/// Parses lines in the format of number_line(), with any style of line ending (see plain_text()).
-/// Accepts empty lines and a missing final newline. If a key occurs twice, uses the higher number.
-/// The error contains the line number.
-Result<Numbers> parse_numbers(std::string_view text);
+/// Returns a key for messages: in quotes, and with invisible characters as \xHH.
+std::string shown_key(std::string_view key);
 
-/// Like parse_numbers(), but requires a final newline, which proves that the list is complete.
-Result<Numbers> parse_floors(std::string_view text);
+/// Parses a table with two columns in any common form; docs/cli.md lists them. A list that starts
+/// with the unnamed sequence is an export, and its keys are taken literally. If a key occurs twice,
+/// uses the higher number. Fails if the list is empty or ambiguous, and names the line.
+Result<NumberList> parse_numbers(std::string_view text);
 
-/// Reads a file. "-" means standard input.
+/// Like parse_numbers(), but a missing final newline is an error, not a warning. An import can be
+/// repeated with the complete list, but a restore cannot.
+Result<NumberList> parse_floors(std::string_view text);
+
+/// Reads a file, and prints the warnings. "-" means standard input.
 Result<Numbers> read_numbers(const std::string& path);
 Result<Numbers> read_floors(const std::string& path);
 

@@ -207,7 +207,7 @@ Command command_of(Values& values) {
     case CommandName::kExport:
       return ExportCommand{target(values)};
     case CommandName::kImport:
-      return ImportCommand{target(values), file_argument(values)};
+      return ImportCommand{target(values), file_argument(values), given.flag("dry_run")};
     case CommandName::kNext:
       return next_command(values);
     case CommandName::kGet:

@@ -129,6 +129,7 @@ struct ImportCommand {
   Target target;
   /// "-" means standard input.
   std::string file;
+  bool dry_run = false;
 };
 
 struct NextCommand {

@@ -11,14 +11,14 @@
 
 #include "access/file.h"
 #include "base/address.h"
-#include "base/escaped.h"
+#include "base/text_file.h"
 #include "base/unix_address.h"
 
 namespace ticketd::cli {
 
 std::string in_quotes(std::string_view text) {
   constexpr std::size_t kBytesMax = 60;
-  return "'" + escaped(text.substr(0, kBytesMax)) + (text.size() > kBytesMax ? "...'" : "'");
+  return "'" + revealed(text.substr(0, kBytesMax)) + (text.size() > kBytesMax ? "...'" : "'");
 }
 
 Result<std::uint64_t> parse_number(std::string_view text, std::uint64_t least, std::uint64_t most) {
