@@ -32,21 +32,6 @@ class Count {
   std::uint64_t done_ = 0;
 };
 
-std::optional<Tables> open_tables_to_read(const Transaction& transaction) {
-  Tables tables;
-  const std::pair<const char*, Table*> names[] = {{"meta", &tables.meta},
-                                                  {"log.0", &tables.logs[0]},
-                                                  {"log.1", &tables.logs[1]},
-                                                  {"state.0", &tables.states[0]},
-                                                  {"state.1", &tables.states[1]}};
-  for (const auto& [name, table] : names) {
-    if (mdb_dbi_open(transaction.handle(), name, 0, table) != MDB_SUCCESS) {
-      return std::nullopt;
-    }
-  }
-  return tables;
-}
-
 Result<std::string> get_required(const Transaction& transaction, const Tables& tables,
                                  std::string_view key) {
   Result<std::optional<std::string>> value = get_value(transaction, tables.meta, key);
@@ -154,11 +139,39 @@ Status verify_state(const Transaction& transaction, const Tables& tables, const 
   return machines.match(census, record.position);
 }
 
-Status check_journal(const std::string& directory, const Transaction& view, const Tables& tables,
-                     const MetaRecord& record) {
+}  // namespace
+
+Result<Environment::Options> options_to_read(const std::string& path) {
+  const Result<File> file = File::open(path, File::Mode::kRead);
+  if (!file) {
+    return file.error();
+  }
+  return Environment::Options{
+      .path = path, .map_bytes = file->size(), .read_only = true, .bare_file = true};
+}
+
+std::optional<Tables> open_tables_to_read(const Transaction& transaction) {
+  Tables tables;
+  const std::pair<const char*, Table*> names[] = {{"meta", &tables.meta},
+                                                  {"log.0", &tables.logs[0]},
+                                                  {"log.1", &tables.logs[1]},
+                                                  {"state.0", &tables.states[0]},
+                                                  {"state.1", &tables.states[1]}};
+  for (const auto& [name, table] : names) {
+    if (mdb_dbi_open(transaction.handle(), name, 0, table) != MDB_SUCCESS) {
+      return std::nullopt;
+    }
+  }
+  return tables;
+}
+
+Result<Batch> read_journal(const std::string& directory, const Transaction& view,
+                           const Tables& tables) {
+  const MetaRecord record = read_record(view, tables);
   const std::string path = in_directory(directory, kJournalFile);
   if (!exists(path)) {
-    return record.journal.epoch == 0 ? Status() : Error{"the journal " + path + " is missing"};
+    if (record.journal.epoch == 0) return Batch{};
+    return Error{"the journal " + path + " is missing"};
   }
   const Result<File> journal = File::open(path, File::Mode::kRead);
   if (!journal) {
@@ -170,20 +183,10 @@ Status check_journal(const std::string& directory, const Transaction& view, cons
   }
   const bool lost_some = *unflushed && (**unflushed != running_boot() ||
                                         exists(in_directory(directory, kFlushFailedFile)));
-  const Result<Recovered> recovered =
+  Result<Recovered> recovered =
       recover(*journal, record, lost_some ? Ending::kPower : Ending::kProcess);
-  return recovered ? Status() : recovered.error();
-}
-
-}  // namespace
-
-Result<Environment::Options> options_to_read(const std::string& path) {
-  const Result<File> file = File::open(path, File::Mode::kRead);
-  if (!file) {
-    return file.error();
-  }
-  return Environment::Options{
-      .path = path, .map_bytes = file->size(), .read_only = true, .bare_file = true};
+  if (!recovered) return recovered.error();
+  return std::move(recovered->batch);
 }
 
 Status verify_schema(const Transaction& transaction) {
@@ -233,7 +236,7 @@ Result<std::string> verify_journal(const std::string& directory, const Environme
   ReadTransaction view(environment);
   const Tables tables = open_tables_to_read(view).value();
   const MetaRecord record = read_record(view, tables);
-  if (Status journal = check_journal(directory, view, tables, record); !journal) {
+  if (const Result<Batch> journal = read_journal(directory, view, tables); !journal) {
     return journal.error();
   }
   return machines.summary(record.position) + ", and the log up to entry " +

@@ -3,11 +3,14 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "base/result.h"
 #include "services/state_machine.h"
+#include "store/batch.h"
 #include "store/database.h"
+#include "store/schema.h"
 
 namespace ticketd::store {
 
@@ -21,6 +24,11 @@ struct Refused {
 };
 
 Result<Environment::Options> options_to_read(const std::string& path);
+/// Returns nullopt if a table is missing.
+std::optional<Tables> open_tables_to_read(const Transaction& transaction);
+/// Returns the saves that a starting node would move from the journal into the database.
+Result<Batch> read_journal(const std::string& directory, const Transaction& view,
+                           const Tables& tables);
 
 /// Checks only the schema, which determines the format of everything else.
 Status verify_schema(const Transaction& transaction);

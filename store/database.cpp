@@ -97,6 +97,10 @@ void ReadTransaction::renew() {
   live_ = true;
 }
 
+void ReadTransaction::commit() {
+  check(mdb_txn_commit(std::exchange(transaction_, nullptr)), "opening the tables of the database");
+}
+
 WriteTransaction::WriteTransaction(const Environment& environment) : seal_(environment.seal()) {
   check(mdb_txn_begin(environment.handle(), nullptr, 0, &transaction_),
         "starting to write the database");

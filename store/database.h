@@ -69,6 +69,8 @@ class ReadTransaction : public Transaction {
   void reset();
   /// Opens a view of the newest state.
   void renew();
+  /// Ends the transaction, and keeps the tables that it has opened open for other transactions.
+  void commit();
 
  private:
   bool live_ = true;

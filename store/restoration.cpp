@@ -74,8 +74,9 @@ Status write(const DiskOptions& options, SnapshotReader& snapshot, const Foundin
 }  // namespace
 
 bool may_restore(const std::string& path) {
-  return !holds_data(path) || is_half_restored(path) ||
-         holds_no_member(in_directory(path, kDatabaseFile));
+  if (!holds_data(path) || is_half_restored(path)) return true;
+  const std::optional<Identity> identity = identity_in(in_directory(path, kDatabaseFile));
+  return identity && identity->incarnation.value == 0;
 }
 
 Status restore(DirectoryLock lock, const DiskOptions& options, SnapshotReader& snapshot,

@@ -39,25 +39,27 @@ Verdict look_for_schema(const std::string& path) {
   }
 }
 
-Verdict look_for_member(const std::string& path) {
-  const Verdict kMember{kRefusedExit, {}};
+/// Reports the encoded identity. A database without one has the default identity.
+Verdict look_for_identity(const std::string& path) {
+  const Verdict kUnreadable{kRefusedExit, {}};
   try {
     const Result<Environment::Options> options = options_to_read(path);
-    if (!options) return kMember;
+    if (!options) return kUnreadable;
     Environment environment(*options);
     ReadTransaction transaction(environment);
     Table meta = 0;
     if (!verify_schema(transaction) ||
         mdb_dbi_open(transaction.handle(), "meta", 0, &meta) != MDB_SUCCESS) {
-      return kMember;
+      return kUnreadable;
     }
     const auto value = get_value(transaction, meta, kIdentityKey);
-    if (!value) return kMember;
-    if (!*value) return {};
-    const Result<Identity> identity = decode_identity(**value);
-    return identity && identity->incarnation.value == 0 ? Verdict{} : kMember;
+    if (!value) return kUnreadable;
+    Result<Identity> identity = *value ? decode_identity(**value) : Identity{};
+    if (!identity) return kUnreadable;
+    identity->contacts.clear();  // they may not fit into the report
+    return {0, encode_identity(*identity)};
   } catch (...) {
-    return kMember;
+    return kUnreadable;
   }
 }
 
@@ -80,8 +82,7 @@ Verdict verify_in_this_process(const std::string& path, const services::StateMac
   }
 }
 
-bool succeeds(const std::function<Verdict()>& look, const std::string& path) {
-  const Result<Ended> ended = run_in_child(look, path);
+bool has_succeeded(const Result<Ended>& ended) {
   return ended && WIFEXITED(ended->status) && WEXITSTATUS(ended->status) == 0;
 }
 
@@ -158,11 +159,13 @@ Result<std::string> verify_directory(const std::string& directory,
 }
 
 bool holds_our_schema(const std::string& path) {
-  return succeeds([&] { return look_for_schema(path); }, path);
+  return has_succeeded(run_in_child([&] { return look_for_schema(path); }, path));
 }
 
-bool holds_no_member(const std::string& path) {
-  return succeeds([&] { return look_for_member(path); }, path);
+std::optional<Identity> identity_in(const std::string& path) {
+  const Result<Ended> ended = run_in_child([&] { return look_for_identity(path); }, path);
+  if (!has_succeeded(ended)) return std::nullopt;
+  return decode_identity(ended->report).value();
 }
 
 }  // namespace ticketd::store

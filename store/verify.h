@@ -1,6 +1,7 @@
 // Verifies a database before it is used.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "base/result.h"
@@ -29,9 +30,9 @@ Status verify_schema(const Environment& environment, const std::string& path);
 /// in a child process, because the file may be damaged or belong to a different program.
 bool holds_our_schema(const std::string& path);
 
-/// Returns true if the node in that database never joined a cluster, and so has never voted or
-/// acknowledged anything. Runs in a child process.
-bool holds_no_member(const std::string& path);
+/// Returns the identity of the node in that database, without its contacts, or nullopt if the
+/// database cannot be read. Runs in a child process.
+std::optional<Identity> identity_in(const std::string& path);
 
 /// Returns an error with the text `what`, followed by advice for the operator. Also makes the next
 /// start verify the whole database.
