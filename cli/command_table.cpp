@@ -55,6 +55,9 @@ all others, and join them with --force:
   ticketd --path store2
   ticketd join tickets-2.example:9000 --id 1 --path store1 --force
 
+Sequences in --floor continue without a gap. If a running member, or a data directory or backup
+next to --path, has higher numbers, --forward counts from those. Make a new backup afterwards.
+
 From then on, all new named sequences start at --forward, because the first numbers of a
 sequence may have been lost. Each further recovery adds its own --forward. Idempotency keys of
 lost requests count as new.
@@ -85,7 +88,8 @@ since, at the highest rate of the day before the backup. auto requires that a no
 whole day. If a sequence was moved by hand since the backup, put its true last number into
 --floor. The command shows what it will do, and asks first. Then start the node, and let the
 others join it. Nothing is restored while anything listens at the address of a member of the old
-cluster.
+cluster, except an empty node that waits for data. If a data directory or a backup next to --path
+or FILE has higher numbers, --forward counts from those.
 
   ticketd restore tickets --path store1 --id 1 --forward auto
   ticketd restore tickets --path store1 --id 1 --forward 5000000 --floor invoices.tsv

@@ -58,10 +58,12 @@ Status print_sequences(const MemberSnapshot& member) {
 }
 
 /// Imports one batch of sequences. Retries until the deadline, because imports are idempotent.
-Result<ticket::Imported> move_some(const std::vector<ticket::Move>& moves, const Target& target,
-                                   const Addresses& contacts, RpcClient& rpc) {
-  const auto timeout_us = static_cast<std::uint64_t>(target.timeout.count()) * 1000;
-  const net::ServiceCall call{ticket::kCommandType, ticket::encode_import(moves), timeout_us};
+Result<ticket::Imported> move_some(const std::vector<ticket::Move>& moves,
+                                   const ImportCommand& command, const Addresses& contacts,
+                                   RpcClient& rpc) {
+  const auto timeout_us = static_cast<std::uint64_t>(command.target.timeout.count()) * 1000;
+  const ticket::Kind kind = command.never_used ? ticket::Kind::kCreate : ticket::Kind::kAdvance;
+  const net::ServiceCall call{ticket::kCommandType, ticket::encode_import(moves, kind), timeout_us};
   rpc.renew();
   while (true) {
     const Result<net::Reply> answer = rpc.call_leader(contacts, call);
@@ -69,6 +71,7 @@ Result<ticket::Imported> move_some(const std::vector<ticket::Move>& moves, const
     if (is_forbidden(answer)) return reply.error();
     Result<ticket::Imported> done = reply ? ticket::decode_imported(reply->reply) : reply.error();
     if (done && done->fault.empty()) return done;
+    if (done && done->fault == services::kNeedsNewerFormat) return Error{done->fault};
     rpc.pause(kPause);
     if (rpc.is_over()) return done ? Error{done->fault} : done.error();
   }
@@ -100,12 +103,12 @@ struct Compared {
   std::string text() const {
     const std::string key = shown_key(listed.sequence) + "  ";
     const std::string number = std::to_string(listed.last);
-    if (is_higher()) {
-      return key +
-             (last ? "stays at " + std::to_string(*last)
-                   : "starts at " + std::to_string(beginning) + " since a recovery") +
-             ", higher than " + number;
+    if (is_higher() && !last) {
+      return key + "starts at " + std::to_string(beginning) +
+             " since a recovery or a restore, higher than " + number +
+             ". If the name was never used, add --never-used";
     }
+    if (is_higher()) return key + "stays at " + std::to_string(*last) + ", higher than " + number;
     if (last == listed.last) return key + "stays at " + number;
     return key + (last ? std::to_string(*last) : "(new)") + " -> " + number;
   }
@@ -114,10 +117,12 @@ struct Compared {
 /// Compares batches of a list with the cluster. One is used for a whole list.
 class Comparison {
  public:
-  Comparison(const Target& target, const Addresses& contacts, RpcClient& rpc)
-      : timeout_us_(static_cast<std::uint64_t>(target.timeout.count()) * 1000),
+  Comparison(const ImportCommand& command, const Addresses& contacts, RpcClient& rpc)
+      : timeout_us_(static_cast<std::uint64_t>(command.target.timeout.count()) * 1000),
         contacts_(contacts),
-        rpc_(rpc) {}
+        rpc_(rpc) {
+    if (command.never_used) beginning_ = 0;
+  }
 
   Result<std::vector<Compared>> compare(const std::vector<ticket::Move>& moves) {
     ticket::Lookup lookup;
@@ -175,15 +180,15 @@ struct LeftAlone {
 };
 
 /// Moves each sequence forward to its listed number.
-Result<LeftAlone> move_all(const Numbers& numbers, const Target& target, const Addresses& contacts,
-                           RpcClient& rpc) {
+Result<LeftAlone> move_all(const Numbers& numbers, const ImportCommand& command,
+                           const Addresses& contacts, RpcClient& rpc) {
   Progress progress;
-  Comparison comparison(target, contacts, rpc);
+  Comparison comparison(command, contacts, rpc);
   std::uint64_t done = 0;
   LeftAlone left_alone;
   for (auto next = numbers.begin(); next != numbers.end();) {
     const std::vector<ticket::Move> moves = next_batch(next, numbers.end());
-    const Result<ticket::Imported> moved = move_some(moves, target, contacts, rpc);
+    const Result<ticket::Imported> moved = move_some(moves, command, contacts, rpc);
     if (!moved) {
       return Error{"the import stopped after " + std::to_string(done) + " of " +
                    std::to_string(numbers.size()) + " sequences: " + moved.error().message +
@@ -203,9 +208,9 @@ Result<LeftAlone> move_all(const Numbers& numbers, const Target& target, const A
 }
 
 /// Prints what move_all() would do to each sequence.
-int dry_run(const Numbers& numbers, const Target& target, const Addresses& contacts,
+int dry_run(const Numbers& numbers, const ImportCommand& command, const Addresses& contacts,
             RpcClient& rpc) {
-  Comparison comparison(target, contacts, rpc);
+  Comparison comparison(command, contacts, rpc);
   std::uint64_t higher = 0;
   for (auto next = numbers.begin(); next != numbers.end();) {
     const auto compared = comparison.compare(next_batch(next, numbers.end()));
@@ -263,8 +268,8 @@ int import_numbers(const ImportCommand& command, RpcClient& rpc) {
   if (!numbers) return fail(Error{"nothing was changed: " + numbers.error().message});
   const Result<Addresses> contacts = contacts_of(command.target);
   if (!contacts) return fail(contacts.error());
-  if (command.dry_run) return dry_run(*numbers, command.target, *contacts, rpc);
-  const Result<LeftAlone> left_alone = move_all(*numbers, command.target, *contacts, rpc);
+  if (command.dry_run) return dry_run(*numbers, command, *contacts, rpc);
+  const Result<LeftAlone> left_alone = move_all(*numbers, command, *contacts, rpc);
   if (!left_alone) return fail(left_alone.error());
   for (const std::string& note : left_alone->notes) print_note(note);
   return print(

@@ -10,14 +10,18 @@
 #include "cli/console.h"
 #include "cli/membership.h"
 #include "cli/movements.h"
+#include "cli/newer_data.h"
 #include "cli/rpc_client.h"
 #include "net/client.h"
+#include "replica/old_members.h"
 #include "replica/recovery.h"
 #include "replica/services.h"
 #include "server/run.h"
 #include "store/access.h"
 #include "store/as_owner.h"
 #include "store/directory.h"
+#include "store/layout.h"
+#include "store/verify.h"
 
 namespace ticketd::cli {
 namespace {
@@ -60,7 +64,32 @@ Status check_others(const replica::RecoveryPlan& plan, const net::Security& secu
   return {};
 }
 
-std::string described(const replica::RecoveryPlan& plan, const Directory& directory) {
+/// Reads the numbers of the members that still run. Fails if one of them belongs to a working
+/// cluster with the same data, which is the result of an earlier recovery or restore.
+Status ask_members(replica::RecoveryPlan& plan, NewerData& newer,
+                   const net::Security& security) {
+  for (const OldPlace& place : ask_old_places(plan, security)) {
+    const net::StatusReply* status = place.status();
+    if (status == nullptr ||
+        !replica::have_same_origin(status->cluster_id, plan.before.cluster_id)) {
+      continue;
+    }
+    if (status->leader && status->cluster_id != plan.before.cluster_id) {
+      const std::string at = escaped(place.address);
+      return Error{node_name(status->self.node) + " at " + at +
+                   " belongs to another cluster with the same data, which has a leader. Both "
+                   "clusters would issue the same numbers. If that cluster is the result of an "
+                   "earlier `recover` or `restore`, run `ticketd drop` on this directory, and let "
+                   "this node join it. If it is an older cluster, stop it first"};
+    }
+    newer.read_member(place.address, *status, security);
+  }
+  newer.add_to(plan);
+  return {};
+}
+
+std::string described(const replica::RecoveryPlan& plan, const NewerData& newer,
+                      const Directory& directory) {
   std::string text =
       "Node " + std::to_string(plan.before.node.value) + " in " + directory.in_words() +
       " has a log up to index " + std::to_string(plan.last_index.value) + " of term " +
@@ -69,11 +98,12 @@ std::string described(const replica::RecoveryPlan& plan, const Directory& direct
       (plan.must_rejoin ? ". The node may have lost later entries.\n" : ".\n");
   text += "Other members: " + others(plan) + ".\n\n";
   text +=
-      "recover makes this node the only member of a new cluster, and ignores the others' data.\n"
+      "recover makes this node the only member of a new cluster, without the others' data.\n"
       "Numbers will repeat if another member is ahead by more than --forward (" +
       std::to_string(plan.forward) +
       "),\n"
-      "so recover the node with the highest term and index.\n"
+      "so recover the node with the highest term and index.\n" +
+      newer.report() +
       "Other members may have issued numbers from named sequences that this node never saw.\n"
       "To skip those numbers, all new named sequences will start at " +
       std::to_string(plan.beginning) +
@@ -83,21 +113,25 @@ std::string described(const replica::RecoveryPlan& plan, const Directory& direct
   return text + movements(plan);
 }
 
-int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command,
+int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, NewerData& newer,
                  const net::Security& security) {
-  const Result<replica::RecoveryPlan> plan = replica::plan_recovery(disk, command.forward);
+  Result<replica::RecoveryPlan> plan = replica::plan_recovery(disk, command.forward);
   if (!plan) return fail(plan.error());
-  if (Status alone = check_others(*plan, security); !alone) {
-    return fail("nothing was changed: " + alone.error().message);
-  }
-  print_note(described(*plan, command.directory));
+  if (Status read = read_floors_into(*plan, command.floor); !read) return fail(read.error());
+  newer.add_to(*plan);
+  Status alone = check_others(*plan, security);
+  if (alone) alone = ask_members(*plan, newer, security);
+  if (!alone) return fail("nothing was changed: " + alone.error().message);
+  print_note(described(*plan, newer, command.directory));
   if (Status agreed = ask_to_go_ahead(command.yes); !agreed) return fail(agreed.error());
   if (Status recovered = replica::recover(disk, *plan); !recovered) {
     return fail("nothing was changed: " + recovered.error().message);
   }
   const raft::Member* self = plan->members.find_node(plan->before.node);
   print_note(command.directory.commands.new_cluster(self->addresses.peer,
-                                                    ids_besides(plan->members, plan->before.node)));
+                                                    ids_besides(plan->members, plan->before.node)) +
+             "Make a new backup as soon as the node runs. Earlier backups do not know of this\n"
+             "jump, so restoring one of them could repeat numbers.\n");
   return print("recovered: start the node, then let the other nodes join its new cluster\n");
 }
 
@@ -117,6 +151,8 @@ int recover(const RecoverCommand& command, const net::Security& security) {
     return fail("the node in '" + path +
                 "' is running: " + command.directory.commands.stop_first());
   }
+  const auto identity = store::identity_in(store::in_directory(path, store::kDatabaseFile));
+  NewerData newer(identity.value_or(store::Identity{}).cluster_id, path, "");
   store::DiskOptions options;
   options.path = path;
   options.map_bytes = command.directory.map_bytes;
@@ -125,7 +161,7 @@ int recover(const RecoverCommand& command, const net::Security& security) {
   const auto no_loop = [](const std::function<void()>&) {};
   auto disk = store::LmdbDisk::open(std::move(**lock), options, no_loop);
   if (!disk) return fail(disk.error());
-  const int code = recover_disk(**disk, command, security);
+  const int code = recover_disk(**disk, command, newer, security);
   (*disk)->close();
   return code;
 }

@@ -1,11 +1,8 @@
 // restore: creates a new cluster from a backup.
 #include <algorithm>
-#include <chrono>
-#include <future>
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "base/escaped.h"
 #include "base/hex.h"
@@ -15,11 +12,12 @@
 #include "cli/console.h"
 #include "cli/membership.h"
 #include "cli/movements.h"
-#include "cli/number_list.h"
-#include "net/exchange.h"
+#include "cli/newer_data.h"
+#include "replica/old_members.h"
 #include "replica/restoration.h"
 #include "replica/services.h"
 #include "server/join/advertised.h"
+#include "server/join/prober.h"
 #include "server/run.h"
 #include "store/access.h"
 #include "store/as_owner.h"
@@ -28,8 +26,6 @@
 namespace ticketd::cli {
 namespace {
 
-/// Time limit for checking whether members of the old cluster are alive.
-constexpr std::chrono::seconds kMemberSearchTime{2};
 /// Maximum clock skew between two machines.
 constexpr std::uint64_t kClockSkewS = 60;
 /// --forward auto needs traffic statistics for at least a full day, so that they include the
@@ -75,16 +71,11 @@ Result<Forward> forward_of(const RestoreCommand& command, const store::BackupPre
                      " numbers). It also includes a safety margin.\n"};
 }
 
-net::Outcome ask_for_status(const std::string& address, const net::Security& security) {
-  const net::Clock::time_point deadline = net::Clock::now() + kMemberSearchTime;
-  return net::ask(address, net::StatusCall{}, std::nullopt, deadline, deadline, security);
-}
-
 /// Returns the error to report if something still accepts connections at an old member's address.
-Error alive(const std::string& address, const Result<net::Reply>& reply,
-            std::uint64_t old_cluster) {
-  const std::string at = escaped(address);
-  const auto* status = reply ? std::get_if<net::StatusReply>(&*reply) : nullptr;
+Error alive(const OldPlace& place, std::uint64_t old_cluster) {
+  const std::string at = escaped(place.address);
+  const Result<net::Reply>& reply = place.outcome.reply;
+  const net::StatusReply* status = place.status();
   if (status == nullptr) {
     return Error{"nothing was changed: something listens at " + at +
                  ", an address of the old cluster. That process cannot be identified" +
@@ -95,7 +86,8 @@ Error alive(const std::string& address, const Result<net::Reply>& reply,
     return Error{node + "cluster " + hex(status->cluster_id) + " answers at " + at +
                  ", an address of the old cluster. If the running cluster has already replaced "
                  "the old one (through `ticketd recover` or `ticketd restore`), keep using it. "
-                 "Otherwise stop the node at that address first"};
+                 "To replace it too, put a backup of it next to this backup, so that its numbers "
+                 "are not repeated. Then stop the node at that address"};
   }
   if (status->leader) {
     return Error{
@@ -111,32 +103,41 @@ Error alive(const std::string& address, const Result<net::Reply>& reply,
       "If they are lost for good, stop that node and run `ticketd recover` on its data"};
 }
 
-/// Checks all members in parallel. A member counts as gone only if it accepts no connection.
-Status check_old_cluster_is_gone(const raft::Configuration& members, std::uint64_t cluster_id,
-                                 const net::Security& security) {
-  std::vector<std::pair<std::string, std::future<net::Outcome>>> asked;
-  for (const raft::Member& member : members.members()) {
-    const std::string& address = member.addresses.peer;
-    asked.emplace_back(address, std::async(std::launch::async, ask_for_status, address, security));
+/// Returns true if the node at `address` has never issued a number, and waits for a cluster.
+bool is_waiting(const std::string& address, const net::Security& security) {
+  const std::optional<net::Probed> node = server::probe_all({address}, security).front().answer;
+  return node && node->state <= net::Probed::State::kClosed;
+}
+
+/// A member of the backup counts as gone only if it accepts no connection, or if a waiting node has
+/// taken its place. At other addresses, only data of the same origin is an obstacle.
+Status check_old_cluster_is_gone(const replica::RecoveryPlan& plan, const net::Security& security) {
+  const std::uint64_t cluster_id = plan.before.cluster_id;
+  for (const OldPlace& place : ask_old_places(plan, security)) {
+    const bool was_member = std::ranges::any_of(plan.members.members(), [&](const auto& member) {
+      return member.addresses.peer == place.address;
+    });
+    const net::StatusReply* status = place.status();
+    const bool has_same_data =
+        status != nullptr && replica::have_same_origin(status->cluster_id, cluster_id);
+    if (has_same_data ||
+        (was_member && place.outcome.connected && !is_waiting(place.address, security))) {
+      return alive(place, cluster_id);
+    }
   }
-  Status gone;
-  for (auto& [address, answer] : asked) {
-    const net::Outcome outcome = answer.get();
-    if (outcome.connected) gone = alive(address, outcome.reply, cluster_id);
-  }
-  return gone;
+  return {};
 }
 
 std::string described(const replica::RecoveryPlan& plan, const store::BackupPreface& preface,
-                      const Forward& forward, const Directory& directory) {
+                      const Forward& forward, const NewerData& newer, const Directory& directory) {
   return "The backup is from " + origin(preface) + ".\n\n" +
          "restore creates a new one-node cluster from this backup, in " + directory.in_words() +
          ".\nEvery sequence moves forward by " + std::to_string(forward.numbers) + ".\n" +
          forward.reason +
          "If a sequence has advanced further than that since the backup, it will repeat numbers.\n"
-         "To prevent this, give the last numbers of such sequences with --floor LIST.\n"
-         "If this backup was restored before, --forward must also cover the numbers issued\n"
-         "since then. Sequential names of ZooKeeper nodes always continue from the backup,\n"
+         "To prevent this, give the last numbers of such sequences with --floor LIST.\n" +
+         newer.report() +
+         "Sequential names of ZooKeeper nodes always continue from the backup,\n"
          "and may repeat. Make a new backup right after the restore.\n\n"
          "Named sequences that are not in the backup will start at " +
          std::to_string(plan.beginning) + ". The others move forward (" +
@@ -172,20 +173,14 @@ Status write_node(const RestoreCommand& command, const BackupReader& backup,
 
 Result<replica::RecoveryPlan> plan_of(const RestoreCommand& command, const BackupReader& backup,
                                       std::uint64_t forward) {
-  Numbers floors;
-  if (!command.floor.empty()) {
-    Result<Numbers> read = read_floors(command.floor);
-    if (!read) return Error{"--floor: " + read.error().message};
-    floors = *std::move(read);
-  }
   Result<store::SnapshotReader> snapshot = backup.snapshot();
   if (!snapshot) return snapshot.error();
   if (Status possible = replica::check_forward(snapshot->header(), forward); !possible) {
     return possible.error();
   }
-  auto plan = replica::plan_restoration(*snapshot, forward, std::move(floors));
+  auto plan = replica::plan_restoration(*snapshot, forward);
   if (!plan) return backup.unusable(plan.error());
-  if (Status newer = check_floors(*plan); !newer) return newer.error();
+  if (Status read = read_floors_into(*plan, command.floor); !read) return read.error();
   plan->before.cluster_id = backup.preface().cluster_id;
   return plan;
 }
@@ -203,13 +198,12 @@ int restore(const RestoreCommand& command, const net::Security& security) {
   if (!backup) return fail(backup.error());
   const Result<Forward> forward = forward_of(command, (*backup)->preface());
   if (!forward) return fail(forward.error());
-  const auto plan = plan_of(command, **backup, forward->numbers);
+  auto plan = plan_of(command, **backup, forward->numbers);
   if (!plan) return fail(plan.error());
-  const std::uint64_t old_cluster = (*backup)->preface().cluster_id;
-  if (Status gone = check_old_cluster_is_gone(plan->members, old_cluster, security); !gone) {
-    return fail(gone.error());
-  }
-  print_note(described(*plan, (*backup)->preface(), *forward, command.directory));
+  NewerData newer(plan->before.cluster_id, path, command.file);
+  newer.add_to(*plan);
+  if (Status gone = check_old_cluster_is_gone(*plan, security); !gone) return fail(gone.error());
+  print_note(described(*plan, (*backup)->preface(), *forward, newer, command.directory));
   if (Status agreed = ask_to_go_ahead(command.yes); !agreed) return fail(agreed.error());
   if (Status written = write_node(command, **backup, *plan); !written) {
     return fail(Error{"nothing was restored: " + written.error().message});

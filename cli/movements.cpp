@@ -2,61 +2,78 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <limits>
+#include <utility>
 
 #include "base/escaped.h"
+#include "cli/number_list.h"
 
 namespace ticketd::cli {
 namespace {
 
-/// Maximum number of sequences to list.
+/// Maximum number of sequences to list under one heading.
 constexpr std::size_t kShown = 20;
 
-bool is_used_up(std::uint64_t last) { return last == std::numeric_limits<std::uint64_t>::max(); }
-
-std::string name_of(const ticket::Found& found) {
-  return found.sequence.empty() ? "(unnamed)" : escaped(found.sequence);
+std::string name_of(const std::string& sequence) {
+  return sequence.empty() ? "(unnamed)" : escaped(sequence);
 }
 
-std::string movement(const ticket::Found& found, const replica::RecoveryPlan& plan) {
-  const std::string before = found.last ? std::to_string(*found.last) : "(unknown)";
-  const std::uint64_t moved = plan.moved(found);
-  return "    " + name_of(found) + "  " + before + " -> " + std::to_string(moved) +
-         (is_used_up(moved) ? ", used up\n" : "\n");
-}
+/// Sequences under a common heading.
+class MovementList {
+ public:
+  explicit MovementList(std::string heading) : text_(std::move(heading)) {}
 
-/// Lists up to kShown sequences: the exhausted ones if `used_up` is true, otherwise the others.
-std::string movements(const replica::RecoveryPlan& plan, bool used_up) {
-  std::string text;
-  std::size_t count = 0;
-  for (const ticket::Found& found : plan.sequences) {
-    if (is_used_up(plan.moved(found)) == used_up && ++count <= kShown) {
-      text += movement(found, plan);
-    }
+  void add(const std::string& sequence, const std::string& change) {
+    if (++count_ <= kShown) text_ += "    " + name_of(sequence) + change + "\n";
   }
-  if (count > kShown) text += "    ... and " + std::to_string(count - kShown) + " more\n";
-  return text;
-}
+  /// Returns an empty string if the list is empty.
+  std::string text() const {
+    if (count_ == 0) return "";
+    if (count_ <= kShown) return text_;
+    return text_ + "    ... and " + std::to_string(count_ - kShown) + " more\n";
+  }
+
+ private:
+  std::string text_;
+  std::size_t count_ = 0;
+};
 
 }  // namespace
 
 std::string movements(const replica::RecoveryPlan& plan) {
-  const std::string used_up = movements(plan, true);
-  return movements(plan, false) +
-         (used_up.empty()
-              ? ""
-              : "These sequences would run out of numbers, because the maximum is 2^64 - 1:\n" +
-                    used_up);
+  MovementList usual("");
+  MovementList used_up(
+      "These sequences would run out of numbers, because the maximum is 2^64 - 1:\n");
+  MovementList back("Warning: --floor sets these sequences back, so they may repeat numbers:\n");
+  MovementList unused(
+      "--floor cannot start these unknown sequences so low, because of an earlier recovery or\n"
+      "restore. Before clients use them, run `ticketd import --never-used` with their numbers:\n");
+  for (const ticket::Found& found : plan.sequences) {
+    const std::uint64_t moved = plan.moved(found);
+    const std::string change = "  " + (found.last ? std::to_string(*found.last) : "(unknown)") +
+                               " -> " + std::to_string(moved);
+    if (moved == replica::kLastNumber) {
+      used_up.add(found.sequence, change + ", used up");
+    } else {
+      (moved < found.last ? back : usual).add(found.sequence, change);
+    }
+  }
+  for (const std::string& sequence : plan.unused_floors) unused.add(sequence, "");
+  return usual.text() + used_up.text() + back.text() + unused.text();
 }
 
-Status check_floors(const replica::RecoveryPlan& plan) {
+Status read_floors_into(replica::RecoveryPlan& plan, const std::string& path) {
+  if (path.empty()) return {};
+  Result<Numbers> floors = read_floors(path);
+  if (!floors) return Error{"--floor: " + floors.error().message};
   for (const ticket::Found& found : plan.sequences) {
-    const auto floor = plan.floors.find(found.sequence);
-    if (!found.last || floor == plan.floors.end() || floor->second >= *found.last) continue;
-    return Error{"--floor has " + std::to_string(floor->second) + " for " + name_of(found) +
-                 ", but in the backup that sequence is already at " + std::to_string(*found.last) +
+    const auto floor = floors->find(found.sequence);
+    if (floor == floors->end() || floor->second >= found.last) continue;
+    return Error{"--floor has " + std::to_string(floor->second) + " for " +
+                 name_of(found.sequence) + ", but that sequence is already at " +
+                 std::to_string(*found.last) +
                  ". Correct the number in the list, or delete that line to use --forward instead"};
   }
+  plan.set_floors(*std::move(floors));
   return {};
 }
 

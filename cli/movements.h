@@ -1,4 +1,4 @@
-// Describes how far `recover` and `restore` move each sequence forward.
+// How far `recover` and `restore` move each sequence forward.
 #pragma once
 
 #include <string>
@@ -8,12 +8,12 @@
 
 namespace ticketd::cli {
 
-/// Returns one line for each sequence, up to a limit. Sequences that would have no numbers left
-/// after the move are listed last.
+/// Returns one line for each sequence, up to a limit. Sequences that need the operator's attention
+/// are listed last.
 std::string movements(const replica::RecoveryPlan& plan);
 
-/// Fails if a number from --floor is outdated, that is, lower than the last number that its
-/// sequence is known to have issued. The error names the first such sequence.
-Status check_floors(const replica::RecoveryPlan& plan);
+/// Reads the --floor file into the plan. Does nothing if `path` is empty. Fails if a number is
+/// outdated, that is, lower than the last number of its sequence.
+Status read_floors_into(replica::RecoveryPlan& plan, const std::string& path);
 
 }  // namespace ticketd::cli

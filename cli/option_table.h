@@ -195,13 +195,16 @@ inline constexpr OptionRow kOptions[] = {
     {membership(only(kRecover, kRestore)), "forward", 0, "N", "1000000", kNoField,
      "how far to advance every sequence; must be far enough to skip all numbers that were already "
      "issued. `restore` requires this option, and also accepts auto"},
-    {membership(only(kRestore)), "floor", 0, "LIST", nullptr, FIELD(restore.floor),
+    {membership(only(kRecover, kRestore)), "floor", 0, "LIST", nullptr, FIELD(restore.floor),
      "file with the last issued numbers of some sequences, in the format of `ticketd export`. "
      "These sequences continue after those numbers instead of using --forward"},
     {client(only(kBackup)), "verify", 0, nullptr, nullptr, kNoField,
      "check an existing backup instead of making one"},
     {client(only(kImport, kCopyTree)), "dry_run", 0, nullptr, nullptr, FIELD(copy.copy.dry_run),
      "change nothing, and print what would be imported or copied"},
+    {client(only(kImport)), "never_used", 0, nullptr, nullptr, kNoField,
+     "declare that the listed names were never used, so that new sequences may begin low even "
+     "after `recover` or `restore`"},
     {client(kClientCommands), "peer", 0, "HOST:PORT", nullptr, FIELD(peers, .repeats = true),
      "peer address of a member; may be repeated, or a list separated by commas"},
     {client(kProven), "token_file", 0, "FILE", nullptr, FIELD(token.file),

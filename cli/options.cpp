@@ -196,7 +196,8 @@ Command command_of(Values& values) {
     case CommandName::kDrop:
       return DropCommand{directory(values), given.flag("yes")};
     case CommandName::kRecover:
-      return RecoverCommand{directory(values), values.number("forward"), given.flag("yes")};
+      return RecoverCommand{directory(values), values.number("forward"),
+                            values.fields.restore.floor, given.flag("yes")};
     case CommandName::kVerify:
       return VerifyCommand{values.fields.node.path};
     case CommandName::kBackup:
@@ -207,7 +208,8 @@ Command command_of(Values& values) {
     case CommandName::kExport:
       return ExportCommand{target(values)};
     case CommandName::kImport:
-      return ImportCommand{target(values), file_argument(values), given.flag("dry_run")};
+      return ImportCommand{target(values), file_argument(values), given.flag("dry_run"),
+                           given.flag("never_used")};
     case CommandName::kNext:
       return next_command(values);
     case CommandName::kGet:

@@ -74,6 +74,8 @@ struct LeaveCommand {
 struct RecoverCommand {
   Directory directory;
   std::uint64_t forward = 0;
+  /// Path of the --floor file, or an empty string.
+  std::string floor;
   bool yes = false;
 };
 
@@ -130,6 +132,7 @@ struct ImportCommand {
   /// "-" means standard input.
   std::string file;
   bool dry_run = false;
+  bool never_used = false;
 };
 
 struct NextCommand {

@@ -12,10 +12,11 @@ namespace ticketd::raft {
 ///   4  commands of other services; configurations with any front end, and with learners that stay
 ///      learners
 ///   5  more ephemeral nodes for each session of the tree; commands of the lock service
+///   6  ticket commands that create a sequence below the start value of new sequences
 using LogFormat = std::uint32_t;
 
 inline constexpr LogFormat kOldestLogFormat = 3;
-inline constexpr LogFormat kNewestLogFormat = 5;
+inline constexpr LogFormat kNewestLogFormat = 6;
 /// The first log format that supports permanent learners. Older releases would promote such a
 /// learner if it rejoined with an empty disk.
 inline constexpr LogFormat kLearnersStaySince = 4;

@@ -1,6 +1,6 @@
 // After `ticketd recover` or `ticketd restore`, members of the old cluster may still run and issue
-// the same numbers as the new cluster. So the new cluster issues no numbers as long as a member of
-// the old one answers.
+// the same numbers as the new cluster. So a cluster issues no numbers as long as it hears from
+// another one with the same data.
 #pragma once
 
 #include <cstdint>
@@ -21,17 +21,21 @@ namespace ticketd::replica {
 ///   bits 40 to 63   random
 std::uint64_t successor_of(std::uint64_t before);
 
-/// Returns true if cluster `own` must not issue numbers while a member of `other` is running. This
-/// is the case if `own` was recovered or restored from the data of `other`, or if both were
-/// recovered or restored from the same data.
-bool yields_to(std::uint64_t own, std::uint64_t other);
+/// Returns true if the clusters are the same, or if recoveries and restores have made both from the
+/// same cluster. The generations do not tell which one is older, because a restore that finds no
+/// newer data continues the count of its backup.
+bool have_same_origin(std::uint64_t one, std::uint64_t other);
+
+/// Returns true if cluster `one` has the origin of `other`, and at least its generation.
+bool may_be_later(std::uint64_t one, std::uint64_t other);
 
 /// Returns the peer addresses of the old cluster's members if this disk was recovered or restored.
 /// A non-empty result does not prove a recovery: the first members of a cluster that was
 /// bootstrapped with --cluster may also have such addresses.
 std::vector<std::string> old_addresses(const store::Identity& identity);
 
-/// Members of the old cluster that have recently contacted this node, or answered it.
+/// Members of other clusters with the same origin that have recently contacted this node, or
+/// answered it.
 class OldMembers {
  public:
   /// Forgets an old member after `timeout` without contact.
@@ -39,7 +43,7 @@ class OldMembers {
       : cluster_id_(cluster_id), timeout_(timeout) {}
 
   /// Call this after any contact with a member of a different cluster. `address` is that member's
-  /// peer address. Returns true if the member belongs to the old cluster.
+  /// peer address. Returns true if its cluster has the same origin.
   bool heard(std::uint64_t cluster_id, raft::NodeId node, const std::string& address,
              raft::Time now);
   /// Returns a message that says which nodes to stop, and why. Returns an empty string if no old
@@ -53,6 +57,9 @@ class OldMembers {
   struct Heard {
     raft::NodeId node;
     raft::Time at;
+    /// True unless the member's generation is lower than ours. Its cluster may then have jumped
+    /// further than ours.
+    bool may_be_ahead = false;
   };
   const std::uint64_t cluster_id_;
   const raft::Micros timeout_;

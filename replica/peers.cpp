@@ -94,8 +94,8 @@ std::optional<net::Refused> Peers::check_hello(const net::Hello& hello) {
     if (!why.empty()) core_.end(End::kForeignCluster, why);
     if (told_of_other_cluster(hello.cluster_id, hello.from.node, hello.addresses.peer)) {
       refused->message =
-          "this node belongs to a recovered or restored cluster. It issues no numbers until all "
-          "members of the old cluster are stopped";
+          "this node belongs to another cluster with the same data, after a recovery or a "
+          "restore. It issues no numbers until one of the two clusters is stopped";
     }
   }
   if (!refused && hello.log_format > core_.options.newest_format) {

@@ -43,8 +43,8 @@ class Peers {
   // --- Reports from other nodes ------------------------------------------------------------------
   void told_of(const std::vector<net::Peer>& peers);
   /// Call this when a member of another cluster answers at `address`. Returns true if that member
-  /// belongs to the old cluster (see old_members.h). In that case, this node issues no numbers
-  /// until the old member has been silent for a while.
+  /// has data of the same origin (see old_members.h). In that case, this node issues no numbers
+  /// until that member has been silent for a while.
   bool told_of_other_cluster(std::uint64_t cluster_id, raft::NodeId node,
                              const std::string& address);
   /// Returns the old cluster's peer addresses, except those that members of this cluster use now.

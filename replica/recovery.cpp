@@ -4,6 +4,7 @@
 #include <chrono>
 #include <iterator>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -20,6 +21,15 @@ namespace {
 /// Maximum number of operations in one entry, which limits its size.
 constexpr std::size_t kOperationsPerEntry = 1'000;
 constexpr std::size_t kRecordsPerPage = 1'000;
+/// Maximum number of addresses at which the new cluster looks for old members.
+constexpr std::size_t kOldAddressesMax = 64;
+
+/// Returns the highest number that a sequence without a record may have issued before an earlier
+/// recovery, or nullopt if there was none.
+std::optional<std::uint64_t> last_of_unknown(const RecoveryPlan& plan) {
+  if (plan.beginning == plan.forward) return std::nullopt;
+  return plan.beginning - plan.forward - 1;
+}
 
 /// Applies the rest of the log, because even an entry that looks uncommitted here may have been
 /// acknowledged to a client.
@@ -129,15 +139,66 @@ std::uint64_t RecoveryPlan::moved(const ticket::Found& found) const {
   return floor == floors.end() ? moved(*found.last) : floor->second;
 }
 
+void RecoveryPlan::set_floors(std::map<std::string, std::uint64_t> last_numbers) {
+  floors = last_numbers;
+  for (const ticket::Found& found : sequences) last_numbers.erase(found.sequence);
+  for (const auto& [name, floor] : last_numbers) {
+    if (floor >= last_of_unknown(*this)) {
+      sequences.push_back({name, std::nullopt});
+    } else {
+      floors.erase(name);
+      unused_floors.push_back(name);
+    }
+  }
+}
+
+bool RecoveryPlan::include(const RecoveryPlan& other) {
+  for (std::string& address : other.addresses()) old_addresses.insert(std::move(address));
+  if (may_be_later(other.before.cluster_id, predecessor()))
+    later_cluster_id = other.before.cluster_id;
+  if (other.before.cluster_id == before.cluster_id && other.last_term <= last_term &&
+      other.last_index <= last_index) {
+    return false;
+  }
+  const std::optional<std::uint64_t> unknown_here = last_of_unknown(*this);
+  const std::optional<std::uint64_t> unknown_there = last_of_unknown(other);
+  bool is_ahead = unknown_there > unknown_here;
+  if (is_ahead) beginning = moved(*unknown_there + 1);
+  std::map<std::string, std::optional<std::uint64_t>> there;
+  for (const auto& [name, last] : other.sequences) there.emplace_hint(there.end(), name, last);
+  for (auto& [name, last] : sequences) {
+    const auto found = there.extract(name);
+    const std::optional<std::uint64_t> last_there = found ? found.mapped() : unknown_there;
+    is_ahead = is_ahead || last_there > last;
+    last = std::max(last, last_there);
+  }
+  for (const auto& [name, last] : there) {
+    if (last <= unknown_here) continue;  // `beginning` covers it
+    sequences.push_back({name, last});
+    is_ahead = true;
+  }
+  return is_ahead;
+}
+
+std::vector<std::string> RecoveryPlan::addresses() const {
+  std::vector<std::string> all;
+  const auto add = [&all](const std::string& address) {
+    const bool is_new = !address.empty() && std::ranges::find(all, address) == all.end();
+    if (is_new && all.size() < kOldAddressesMax) all.push_back(address);
+  };
+  for (const raft::Member& member : members.members()) add(member.addresses.peer);
+  for (const std::string& address : old_addresses) add(address);
+  return all;
+}
+
 store::Founding new_cluster(const RecoveryPlan& plan, raft::Member self, raft::Term term) {
   self.id.incarnation = raft::Incarnation((plan.last_index + 1).value);
   self.voter = true;
   store::Founding founding;
   founding.identity.node = self.id.node;
   founding.identity.incarnation = self.id.incarnation;
-  founding.identity.cluster_id = successor_of(plan.before.cluster_id);
-  for (const raft::Member& member : plan.members.members()) {
-    const std::string& address = member.addresses.peer;
+  founding.identity.cluster_id = successor_of(plan.predecessor());
+  for (const std::string& address : plan.addresses()) {
     if (address == self.addresses.peer) continue;
     founding.identity.contacts += (founding.identity.contacts.empty() ? "" : ",") + address;
   }
@@ -172,6 +233,9 @@ Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Record
         "recovery on another node"};
   }
   plan.members = *members;
+  for (std::string& address : old_addresses(plan.before)) {
+    plan.old_addresses.insert(std::move(address));
+  }
   services::StateStore state_store(records, opened.applied.position);
   if (auto applied = apply_rest(opened, state_store); !applied) return applied.error();
   plan.stamp_us = state_store.position().time_us;

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <limits>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -34,13 +35,15 @@ struct RecoveryPlan {
   raft::Index commit_index;
   bool must_rejoin = false;
   std::uint64_t forward = 0;
-  /// Every sequence with its last number, assuming that the whole log is committed. The number is
-  /// unset for a sequence that is known only from `floors`.
+  /// Every sequence with its last known number, assuming that the whole log is committed. The
+  /// number is unset for a sequence that is known only from `floors`.
   std::vector<ticket::Found> sequences;
   /// Maps a sequence to its floor, which is the last issued number according to the operator. Such
-  /// a sequence continues at floor + 1 instead of skipping `forward` numbers. A floor must not be
-  /// lower than the sequence's last number in `sequences`.
+  /// a sequence continues at floor + 1 instead of skipping `forward` numbers.
   std::map<std::string, std::uint64_t> floors;
+  /// Unknown sequences whose floor has no effect, because it is below the number at which new
+  /// sequences started before this recovery.
+  std::vector<std::string> unused_floors;
   /// The first number of named sequences that are created after this recovery. It is raised by
   /// `forward`, because a name that looks new may have been in use on the lost nodes.
   std::uint64_t beginning = 0;
@@ -49,6 +52,20 @@ struct RecoveryPlan {
   std::vector<services::Record> records;
   /// The replicated clock's value in the state from which `records` were read.
   std::uint64_t stamp_us = 0;
+  /// Peer addresses at which the new cluster looks for old members, besides those in `members`.
+  std::set<std::string> old_addresses;
+  /// The cluster with the highest generation among the included ones (old_members.h).
+  std::optional<std::uint64_t> later_cluster_id;
+
+  /// Returns the id of the cluster that the new one succeeds.
+  std::uint64_t predecessor() const { return later_cluster_id.value_or(before.cluster_id); }
+  /// Call this once, before include().
+  void set_floors(std::map<std::string, std::uint64_t> last_numbers);
+  /// Makes this plan continue after all numbers that `other` knows. `other` describes a directory,
+  /// a backup or a running member of the same origin. Returns false if it has no higher number.
+  bool include(const RecoveryPlan& other);
+  /// Returns the peer addresses of `members`, followed by the other `old_addresses`.
+  std::vector<std::string> addresses() const;
 
   /// Returns the new last number for a sequence whose last number was `last`. Saturates at
   /// kLastNumber, because an exhausted sequence is better than a number issued twice.

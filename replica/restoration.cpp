@@ -21,16 +21,6 @@ void add(const services::Record& record, RecoveryPlan& plan) {
   }
 }
 
-/// Adds the sequences that are in `floors` but not in the backup. A floor below `beginning` is
-/// skipped, because such a sequence will start at `beginning` anyway.
-void add_unknown(std::uint64_t beginning, RecoveryPlan& plan) {
-  std::map<std::string, std::uint64_t> unknown = plan.floors;
-  for (const ticket::Found& found : plan.sequences) unknown.erase(found.sequence);
-  for (const auto& [sequence, floor] : unknown) {
-    if (floor >= beginning) plan.sequences.push_back({sequence, std::nullopt});
-  }
-}
-
 }  // namespace
 
 std::uint64_t forward_after(std::uint64_t age_s, std::uint64_t busiest_minute) {
@@ -49,8 +39,7 @@ Status check_forward(const store::SnapshotHeader& header, std::uint64_t forward)
                ", and adding --forward to that number would exceed the maximum of 2^64 - 1"};
 }
 
-Result<RecoveryPlan> plan_restoration(store::SnapshotReader& snapshot, std::uint64_t forward,
-                                      std::map<std::string, std::uint64_t> floors) {
+Result<RecoveryPlan> plan_restoration(store::SnapshotReader& snapshot, std::uint64_t forward) {
   const store::AppliedState& state = snapshot.header().state;
   RecoveryPlan plan;
   plan.members = state.configuration.configuration;
@@ -58,7 +47,6 @@ Result<RecoveryPlan> plan_restoration(store::SnapshotReader& snapshot, std::uint
   plan.last_index = state.position.index;
   plan.commit_index = state.position.index;
   plan.forward = forward;
-  plan.floors = std::move(floors);
   plan.stamp_us = state.position.time_us;
   while (true) {
     const Result<store::Records> records = snapshot.next();
@@ -70,9 +58,7 @@ Result<RecoveryPlan> plan_restoration(store::SnapshotReader& snapshot, std::uint
   if (plan.sequences.empty() || !plan.sequences.front().sequence.empty()) {
     plan.sequences.insert(plan.sequences.begin(), ticket::Found{"", 0});
   }
-  const std::uint64_t beginning = ticket::counters_of(state.position).beginning;
-  add_unknown(beginning, plan);
-  plan.beginning = beginning + forward;
+  plan.beginning = ticket::counters_of(state.position).beginning + forward;
   return plan;
 }
 

@@ -3,8 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
-#include <string>
 
 #include "base/result.h"
 #include "raft/configuration.h"
@@ -25,8 +23,7 @@ Status check_forward(const store::SnapshotHeader& header, std::uint64_t forward)
 /// Reads the backup's snapshot. Requires that only its header has been read. Check `forward` with
 /// check_forward() first. The snapshot does not name its cluster, so the caller must set
 /// RecoveryPlan::before.cluster_id. Fails if the snapshot is damaged.
-Result<RecoveryPlan> plan_restoration(store::SnapshotReader& snapshot, std::uint64_t forward,
-                                      std::map<std::string, std::uint64_t> floors);
+Result<RecoveryPlan> plan_restoration(store::SnapshotReader& snapshot, std::uint64_t forward);
 
 /// Creates a node from the backup. See store::restore() for the requirements. `self` must have a
 /// node id and addresses.

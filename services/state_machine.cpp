@@ -14,7 +14,7 @@ void Census::add(std::string_view key, std::string_view value) {
 
 std::string StateMachine::obstacle(raft::LogFormat log_format) const {
   if (log_format >= first_log_format()) return {};
-  return "this feature needs a newer log format: upgrade all members, then run `ticketd upgrade`";
+  return std::string(kNeedsNewerFormat);
 }
 
 void StateMachine::count(std::string_view, std::string_view, Census::Sums&) const {}

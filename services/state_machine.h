@@ -17,6 +17,10 @@
 
 namespace ticketd::services {
 
+/// The error message for a request that the active log format does not allow.
+inline constexpr std::string_view kNeedsNewerFormat =
+    "this feature needs a newer log format: upgrade all members, then run `ticketd upgrade`";
+
 /// The content of a service's log entry.
 class Command {
  public:

@@ -110,6 +110,8 @@ std::string name_of(ticket::Kind kind) {
       return "remove";
     case ticket::Kind::kRaiseBeginning:
       return "raise beginning";
+    case ticket::Kind::kCreate:
+      return "create";
   }
   UNREACHABLE("unknown kind");
 }

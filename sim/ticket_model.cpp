@@ -67,8 +67,9 @@ Outcome TicketModel::change(Kind kind, Histories::value_type& sequence, std::uin
       history.emplace_back(index_, first + (value - 1));
       return {.first = first, .count = value};
     case Kind::kAdvance:
+    case Kind::kCreate:
       if (last && *last > value) return {.result = Outcome::Result::kBehind, .first = *last};
-      if (!last && !name.empty() && first > 0 && value < first - 1) {
+      if (kind == Kind::kAdvance && !last && !name.empty() && first > 0 && value < first - 1) {
         return {.result = Outcome::Result::kBehind, .first = first - 1};
       }
       if (last || !name.empty() || value > 0) history.emplace_back(index_, value);

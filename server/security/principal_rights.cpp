@@ -27,6 +27,7 @@ Permission permission_of(ticket::Kind kind) {
     case ticket::Kind::kRemove:
       return Permission::kDelete;
     case ticket::Kind::kRaiseBeginning:
+    case ticket::Kind::kCreate:
       break;
   }
   return Permission::kAdmin;
@@ -90,8 +91,8 @@ class PrincipalRights final : public net::Rights {
     }
     return std::nullopt;
   }
-  /// A ServiceCall to the ticket service is always an import, and requires permission to advance
-  /// each imported sequence. Calls to services other than tickets and locks require the admin
+  /// A ServiceCall to the ticket service is always an import, and requires the permission for
+  /// each of its changes. Calls to services other than tickets and locks require the admin
   /// permission.
   Refused authorize(const net::ServiceCall& call) {
     if (call.service == lock::kServiceNumber) {
@@ -104,7 +105,7 @@ class PrincipalRights final : public net::Rights {
                            : Result<std::vector<ticket::Request>>(Error{"the import was rejected"});
     if (!moves) return needs(Permission::kAdmin);
     for (const ticket::Request& move : *moves) {
-      if (auto refusal = needs(Permission::kAdvance, {move.sequence})) return refusal;
+      if (auto refusal = needs(permission_of(move.kind), {move.sequence})) return refusal;
     }
     return std::nullopt;
   }

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/result.h"
+#include "raft/log_format.h"
 
 namespace ticketd::ticket {
 
@@ -25,7 +26,13 @@ enum class Kind : std::uint8_t {
   kRemove = 3,
   /// Raises the number at which new named sequences start. Written only by a recovery.
   kRaiseBeginning = 4,
+  /// Like kAdvance, but creates a missing sequence even below the number at which new sequences
+  /// start. An administrator has declared that no lost sequence had this name.
+  kCreate = 5,
 };
+
+/// The first log format that allows Kind::kCreate.
+inline constexpr raft::LogFormat kCreateSince = 6;
 
 /// Fails unless the name consists of 1 to kMaxNameBytes bytes of valid UTF-8. The error is a
 /// message for the client.

@@ -36,6 +36,7 @@ bool is_valid(const Operation& operation) {
       return std::all_of(values.begin(), values.end(),
                          [](std::uint64_t count) { return count >= 1 && count <= kMaxCount; });
     case Kind::kAdvance:
+    case Kind::kCreate:
       return values.size() == 1;
     case Kind::kRemove:
       return values.size() == 1 && values.front() == 0 && !sequence.empty();

@@ -24,6 +24,7 @@ struct Operation {
   /// One value for each request. Its meaning depends on `kind`:
   ///   kTake            number of tickets, 1 to kMaxCount
   ///   kAdvance         the new last number; exactly one value
+  ///   kCreate          the same
   ///   kRemove          0; exactly one value
   ///   kRaiseBeginning  the new first number; exactly one value, and `sequence` is empty
   std::vector<std::uint64_t> values;
@@ -69,7 +70,7 @@ struct Batch {
 ///     u8 kind, plus 128 if it has a key
 ///     string sequence
 ///     kTake: varint number of values, then each value as a varint
-///     kAdvance, kRaiseBeginning: varint value
+///     kAdvance, kCreate, kRaiseBeginning: varint value
 ///     string key, if it has one
 std::string encode(const Batch& batch);
 /// Decodes a batch. Fails for bytes that encode() cannot have written, and for an unknown type or

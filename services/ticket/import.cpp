@@ -11,6 +11,8 @@ namespace {
 
 /// Version of the request and reply formats.
 constexpr std::uint8_t kImportVersion = 1;
+/// Replaces the version in a request for Kind::kCreate, so that earlier releases refuse it.
+constexpr std::uint8_t kCreateVersion = 2;
 constexpr std::size_t kFaultBytesMax = 1 << 10;
 
 bool is_behind(const Answer& answer) {
@@ -20,10 +22,11 @@ bool is_behind(const Answer& answer) {
 
 }  // namespace
 
-std::string encode_import(std::span<const Move> moves) {
+std::string encode_import(std::span<const Move> moves, Kind kind) {
   ENSURE(!moves.empty() && moves.size() <= kMaxMoves);
+  ENSURE(kind == Kind::kAdvance || kind == Kind::kCreate);
   ByteWriter out;
-  out.u8(kImportVersion);
+  out.u8(kind == Kind::kCreate ? kCreateVersion : kImportVersion);
   out.varint(moves.size());
   for (const Move& move : moves) {
     out.string(move.sequence);
@@ -36,7 +39,8 @@ Result<std::vector<Request>> decode_import(std::string_view bytes) {
   ByteReader in(bytes);
   const std::uint8_t version = in.u8();
   const std::uint64_t count = in.varint();
-  if (!in.ok() || version != kImportVersion || count == 0 || count > kMaxMoves) {
+  const bool is_known = version == kImportVersion || version == kCreateVersion;
+  if (!in.ok() || !is_known || count == 0 || count > kMaxMoves) {
     return Error{
         "the leader runs a different version of ticketd and cannot read this import. Run the "
         "import again with the same ticketd version as the cluster"};
@@ -44,7 +48,7 @@ Result<std::vector<Request>> decode_import(std::string_view bytes) {
   std::vector<Request> requests;
   for (std::uint64_t i = 0; i < count && in.ok(); ++i) {
     Request& request = requests.emplace_back();
-    request.kind = Kind::kAdvance;
+    request.kind = version == kCreateVersion ? Kind::kCreate : Kind::kAdvance;
     request.sequence = in.string(kMaxNameBytes);
     request.value = in.varint();
   }

@@ -36,8 +36,9 @@ struct Imported {
   bool operator==(const Imported&) const = default;
 };
 
-/// Encodes an import request. `moves` must have 1 to kMaxMoves elements.
-std::string encode_import(std::span<const Move> moves);
+/// Encodes an import request. `moves` must have 1 to kMaxMoves elements. `kind` is kAdvance or
+/// kCreate.
+std::string encode_import(std::span<const Move> moves, Kind kind = Kind::kAdvance);
 /// Decodes an import into one request per move. The error message is meant for the sender.
 Result<std::vector<Request>> decode_import(std::string_view bytes);
 

@@ -10,6 +10,26 @@
 #include "services/ticket/import.h"
 
 namespace ticketd::ticket {
+namespace {
+
+/// Adds advice to a refusal of `request` that may be due to `beginning`, the start value of new
+/// sequences. Without it, a sequence that does not exist would be reported as already ahead.
+void explain_beginning(const Request& request, std::uint64_t beginning, Waiter& waiter) {
+  if (request.kind != Kind::kAdvance || request.sequence.empty() || request.value >= beginning) {
+    return;
+  }
+  waiter.done = [beginning, done = std::move(waiter.done)](Answer answer) {
+    auto* refusal = std::get_if<NotDone>(&answer);
+    if (refusal != nullptr && refusal->why == NotDone::Why::kBehind) {
+      refusal->message += ". Since a recovery or a restore, new sequences start at " +
+                          std::to_string(beginning) +
+                          ". If this name was never used, run `ticketd import --never-used`";
+    }
+    done(std::move(answer));
+  };
+}
+
+}  // namespace
 
 void Issuer::start(services::Host& host) {
   host_ = &host;
@@ -21,14 +41,19 @@ void Issuer::start(services::Host& host) {
 
 void Issuer::change(raft::Time now, Request&& request, raft::Micros timeout, AnswerDone done) {
   if (auto refusal = refusal_of({&request, 1})) return done(std::move(*refusal));
-  const std::uint32_t times = request.times;
-  proposer_.add(now, std::move(request), {std::move(done), now + timeout, times});
+  Waiter waiter{std::move(done), now + timeout, request.times};
+  explain_beginning(request, counters().beginning, waiter);
+  proposer_.add(now, std::move(request), std::move(waiter));
 }
 
 void Issuer::change(raft::Time now, std::vector<Request>&& requests, raft::Micros timeout,
                     GroupDone done) {
   if (auto refusal = refusal_of(requests)) return done(std::move(*refusal));
   Waiters waiters = wait_for_group(requests, now + timeout, std::move(done));
+  const std::uint64_t beginning = counters().beginning;
+  for (std::size_t i = 0; i < requests.size(); ++i) {
+    explain_beginning(requests[i], beginning, waiters[i]);
+  }
   proposer_.add_together(std::move(requests), std::move(waiters));
 }
 
@@ -42,6 +67,9 @@ std::optional<NotDone> Issuer::refusal_of(std::span<const Request> requests) {
       return NotDone{NotDone::Why::kForbidden,
                      "deleting is disabled, because a deleted sequence starts over and repeats its "
                      "numbers; to allow it, start the nodes with --allow-delete"};
+    }
+    if (request.kind == Kind::kCreate && host_->log_format() < kCreateSince) {
+      return NotDone{NotDone::Why::kForbidden, std::string(services::kNeedsNewerFormat)};
     }
     const std::uint32_t times = request.times;
     ENSURE(times == 1 || (times > 1 && request.kind == Kind::kTake && request.key.empty()));

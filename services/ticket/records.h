@@ -32,6 +32,7 @@ struct Outcome {
     /// The request was carried out. The meaning of `first` and `count` depends on its kind:
     ///   kTake            the client gets the numbers from first to first + count - 1
     ///   kAdvance         `first` is the new last number, `count` is 0
+    ///   kCreate          the same
     ///   kRemove          `first` was the last number, `count` is 1; both are 0 if there was no
     ///                    such sequence
     ///   kRaiseBeginning  `first` is the new first number, `count` is 0

@@ -20,7 +20,7 @@ inline constexpr std::uint32_t kMaxTimes = 1'024;
 inline constexpr std::uint32_t kMaxGroup = 4'096;
 
 struct Request {
-  /// Must not be kRaiseBeginning, which only a recovery uses.
+  /// Must not be kRaiseBeginning, which only a recovery uses. Only an import uses kCreate.
   Kind kind = Kind::kTake;
   /// Name of the sequence. Empty means the unnamed sequence, which starts at 1 and cannot be
   /// removed.

@@ -73,6 +73,7 @@ void Execution::apply(const Operation& operation, std::vector<Outcome>& outcomes
     case Kind::kTake:
       return take(operation, outcomes);
     case Kind::kAdvance:
+    case Kind::kCreate:
       return outcomes.push_back(advance(operation));
     case Kind::kRemove:
       return outcomes.push_back(remove(operation));
@@ -185,7 +186,8 @@ Outcome Execution::advance(const Operation& operation) {
   }
   // If a named sequence has no record, the record may have been lost in a recovery. The sequence
   // may then have issued any number below `beginning`.
-  const std::uint64_t beginning = operation.sequence.empty() ? 0 : counters_.beginning;
+  const bool may_be_lost = !operation.sequence.empty() && operation.kind != Kind::kCreate;
+  const std::uint64_t beginning = may_be_lost ? counters_.beginning : 0;
   if (!before && beginning > 0 && target < beginning - 1) {
     return {.result = Outcome::Result::kBehind, .first = beginning - 1};
   }

@@ -4,7 +4,6 @@
 #include <doctest/doctest.h>
 
 #include "base/escaped.h"
-#include "cli/movements.h"
 
 namespace ticketd::cli {
 namespace {
@@ -40,19 +39,6 @@ TEST_CASE("a --floor file is refused if its last line may be truncated") {
   CHECK(parse_floors("a\t15\r").value() == Numbers{{"a", 15}});
   CHECK(parse_floors("").value().empty());
   CHECK(parse_floors("a\t1500\nb\t15").error().message.find("may be truncated") !=
-        std::string::npos);
-}
-
-TEST_CASE("a number from --floor is refused if the backup already has a higher one") {
-  replica::RecoveryPlan plan;
-  plan.sequences = {{"", 7}, {"invoices", 1'000}, {"new", std::nullopt}};
-  plan.floors = {{"", 7}, {"invoices", 1'000}, {"new", 1}};
-  CHECK(check_floors(plan).ok());
-  plan.floors["invoices"] = 900;
-  const Status old = check_floors(plan);
-  REQUIRE_FALSE(old.ok());
-  CHECK(old.error().message.find(
-            "has 900 for invoices, but in the backup that sequence is already at 1000") !=
         std::string::npos);
 }
 

@@ -19,7 +19,7 @@ from node import ticketd
 
 FOLDER = Path(__file__).parent / "released"
 # Names of the earlier releases, oldest first.
-NAMES = ("47ce03f", "173d1f1")
+NAMES = ("47ce03f", "173d1f1", "6514a30")
 
 FORWARD = 1000
 SEQUENCES = ("orders", "rows", "moved", "nearly", 'a/b é"', *(f"many-{n:03}" for n in range(200)))

@@ -70,7 +70,7 @@ class Cluster(ProcessTest):
     def test_nodes_can_be_upgraded_in_any_order_and_downgraded_during_the_rollout(self):
         orders = list(itertools.permutations((1, 2, 3)))
         runs = list(zip(orders, itertools.cycle(releases.NAMES)))
-        for order, release in runs[:scaled(len(runs), at_least=2)]:
+        for order, release in runs[:scaled(len(runs), at_least=len(releases.NAMES))]:
             with self.subTest(order=order, release=release):
                 cluster, old = self.old_cluster(release=release)
                 with Load(cluster.nodes.values()) as load:
@@ -98,18 +98,22 @@ class Cluster(ProcessTest):
         wait_until(lambda: cluster[1].ticketd("transfer", 1).code == 0, "node 1 leads", 20)
         # Wait for this refusal, because the new leader must first learn which log formats the
         # members support.
-        self.wait_refused(cluster[1], "which only reads log formats up to 4, not 5")
-        self.wait_formats(cluster[1], 4, [5, 5, 4])
+        self.wait_refused(cluster[1], "which only reads log formats up to 5, not 6")
+        self.wait_formats(cluster[1], 5, [6, 6, 5])
         self.assertEqual(0, cluster[3].stop())
         self.wait_refused(cluster[1], "node 3 does not respond")
         cluster[3].program = TICKETD
         cluster[3].rejoin()
-        self.wait_formats(cluster[1], 4, [5, 5, 5])
+        self.wait_formats(cluster[1], 5, [6, 6, 6])
+        names = cluster.directory / "names"
+        names.write_text("new\t0\n", encoding="ascii")
+        self.assert_exit(1, cluster[1].ticketd("import", "--never-used", names), "ticketd upgrade")
         self.assertIn("is now active", self.assert_exit(0, cluster[2].ticketd("upgrade")).out)
         self.assertIn("already", self.assert_exit(0, cluster[2].ticketd("upgrade")).out)
+        self.assert_exit(0, cluster[1].ticketd("import", "--never-used", names))
         cluster.wait_equal()
         for node, end in ((cluster[2], Node.stop), (cluster[3], Node.kill)):
-            self.wait_formats(node, 5, [5, 5, 5])
+            self.wait_formats(node, 6, [6, 6, 6])
             end(node)
             self.assert_refuses_data(old, node)
             node.rejoin()

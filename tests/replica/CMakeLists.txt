@@ -1,7 +1,7 @@
 ticketd_library(replica_fixture SOURCES cluster.cpp fakes.cpp LINKS replica spdlog::spdlog)
 
 ticketd_test(replica_recovery
-  SOURCES recovery_test.cpp restoration_test.cpp
+  SOURCES recovery_history_test.cpp recovery_test.cpp restoration_test.cpp
   LINKS replica store_fixture store
   LABELS replica)
 

@@ -3,6 +3,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/random.h"
 #include "tests/replica/cluster.h"
 
 namespace ticketd::replica::testing {
@@ -10,33 +11,34 @@ namespace {
 
 constexpr std::uint64_t kOld = 0x1234'5678'9abc'def0;
 
-TEST_CASE("a recovered cluster must pause while the old cluster runs, but not vice versa") {
-  const std::uint64_t next = successor_of(kOld);
-  const std::uint64_t second = successor_of(next);
-  CHECK(yields_to(next, kOld));
-  CHECK(yields_to(second, kOld));
-  CHECK(yields_to(second, next));
-  CHECK_FALSE(yields_to(kOld, next));
-  CHECK_FALSE(yields_to(kOld, second));
-  CHECK_FALSE(yields_to(next, next));
-  CHECK_FALSE(yields_to(next, kOld + 1));
+/// Returns what cluster `own` says after a contact with cluster `other`.
+std::string after_contact(std::uint64_t own, std::uint64_t other) {
+  OldMembers members(own, kSecond);
+  members.heard(other, raft::NodeId(3), "other:1", raft::Time(0));
+  return members.present(raft::Time(0));
 }
 
-TEST_CASE(
-    "if two clusters were recovered from the same data, each must pause while the other runs") {
-  const std::uint64_t one = successor_of(kOld);
-  const std::uint64_t other = successor_of(kOld);
-  REQUIRE(one != other);
-  CHECK(yields_to(one, other));
-  CHECK(yields_to(other, one));
+TEST_CASE("a cluster pauses for any other cluster with its data, however the two are related") {
+  Random random(1);
+  std::vector clusters{kOld};
+  for (int i = 0; i < 40; ++i) {
+    clusters.push_back(successor_of(clusters[random.below(clusters.size())]));
+  }
+  for (const std::uint64_t own : clusters) {
+    for (const std::uint64_t other : clusters) {
+      CHECK(after_contact(own, other).empty() == (own == other));
+    }
+    CHECK(after_contact(own, kOld + 1).empty());
+  }
 }
 
-TEST_CASE("a cluster recognizes its predecessor even after more than 255 recoveries") {
+TEST_CASE("a cluster advises to drop only the members of an earlier generation, also after 255") {
   std::uint64_t cluster = kOld;
   for (int i = 0; i < 600; ++i) {
     const std::uint64_t next = successor_of(cluster);
-    REQUIRE(yields_to(next, cluster));
-    REQUIRE_FALSE(yields_to(cluster, next));
+    REQUIRE(after_contact(next, cluster).find("ticketd drop") != std::string::npos);
+    REQUIRE(after_contact(cluster, next).find("may have higher numbers") != std::string::npos);
+    REQUIRE(after_contact(next, next ^ 1ULL << 63).find("ticketd drop") == std::string::npos);
     cluster = next;
   }
 }

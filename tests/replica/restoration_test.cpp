@@ -46,7 +46,9 @@ store::testing::MemoryFile snapshot_after(std::vector<ticket::Operation> operati
 RecoveryPlan plan_of(const store::ReadableFile& snapshot, std::uint64_t forward,
                      std::map<std::string, std::uint64_t> floors = {}) {
   auto reader = store::SnapshotReader::open(snapshot, store::testing::machines());
-  return plan_restoration(*reader, forward, std::move(floors)).value();
+  RecoveryPlan plan = plan_restoration(*reader, forward).value();
+  plan.set_floors(std::move(floors));
+  return plan;
 }
 
 /// Restores the snapshot as node 7.
@@ -153,6 +155,7 @@ TEST_CASE("a restored sequence continues after its floor, the last number that t
 TEST_CASE("a restore ignores the floor of a new sequence if it is below the start value") {
   const auto snapshot = snapshot_after({{Kind::kRaiseBeginning, "", {500}, ""}});
   Restored node(snapshot, 1'000, {{"new", 400}, {"further", 600}});
+  CHECK(node.plan.unused_floors == std::vector<std::string>{"new"});
   CHECK(node.next("new") == 1'500);
   CHECK(node.next("further") == 601);
 }

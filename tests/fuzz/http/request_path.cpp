@@ -63,7 +63,8 @@ void check_change(const Route& route, const ticket::Request& request) {
       ENSURE(request.value == 0 && request.key.empty());
       return;
     case ticket::Kind::kRaiseBeginning:
-      UNREACHABLE("no client can ask for a recovery's change");
+    case ticket::Kind::kCreate:
+      UNREACHABLE("no HTTP client can ask for this change");
   }
 }
 

@@ -51,8 +51,8 @@ TEST_CASE("a batch that reaches every limit survives encoding and decoding") {
 rc::Gen<Operation> any_operation() {
   return rc::gen::exec([] {
     Operation operation;
-    operation.kind =
-        *rc::gen::element(Kind::kTake, Kind::kAdvance, Kind::kRemove, Kind::kRaiseBeginning);
+    operation.kind = *rc::gen::element(Kind::kTake, Kind::kAdvance, Kind::kRemove,
+                                       Kind::kRaiseBeginning, Kind::kCreate);
     operation.sequence = *rc::gen::arbitrary<std::string>();
     const bool may_have_key = operation.kind == Kind::kTake || operation.kind == Kind::kAdvance;
     const bool keyed = may_have_key && *rc::gen::arbitrary<bool>();
@@ -70,6 +70,7 @@ rc::Gen<Operation> any_operation() {
         break;
       }
       case Kind::kAdvance:
+      case Kind::kCreate:
         operation.values = {*rc::gen::arbitrary<std::uint64_t>()};
         break;
       case Kind::kRemove:

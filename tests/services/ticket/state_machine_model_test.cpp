@@ -87,8 +87,10 @@ class Model {
         cursors_[name] = cursor;
         return {Verdict::kDone, first, value};
       case Kind::kAdvance:
+      case Kind::kCreate:
         if (known && first - 1 > value) return {Verdict::kBehind, first - 1, 0};
-        if (!known && !name.empty() && first > 0 && first - 1 > value) {
+        if (operation.kind == Kind::kAdvance && !known && !name.empty() && first > 0 &&
+            first - 1 > value) {
           return {Verdict::kBehind, first - 1, 0};
         }
         if (!known && name.empty() && value == 0) return {Verdict::kDone, 0, 0};
@@ -135,14 +137,18 @@ rc::Gen<std::uint64_t> any_number() {
 rc::Gen<Operation> any_change() {
   return rc::gen::exec([] {
     Operation operation;
-    operation.kind = *rc::gen::weightedElement<Kind>(
-        {{24, Kind::kTake}, {6, Kind::kAdvance}, {3, Kind::kRemove}, {1, Kind::kRaiseBeginning}});
+    operation.kind = *rc::gen::weightedElement<Kind>({{24, Kind::kTake},
+                                                      {6, Kind::kAdvance},
+                                                      {3, Kind::kCreate},
+                                                      {3, Kind::kRemove},
+                                                      {1, Kind::kRaiseBeginning}});
     const bool raises = operation.kind == Kind::kRaiseBeginning;
     operation.sequence = raises ? ""
                          : operation.kind == Kind::kRemove
                              ? *rc::gen::element<std::string>("a", "b")
                              : *rc::gen::element<std::string>("", "a", "b");
-    if (!raises && operation.kind != Kind::kRemove && *rc::gen::inRange(0, 3) == 0) {
+    const bool may_have_key = operation.kind == Kind::kTake || operation.kind == Kind::kAdvance;
+    if (may_have_key && *rc::gen::inRange(0, 3) == 0) {
       operation.key = *rc::gen::element<std::string>("1", "2", "3", "4", "5", "6", "7", "8");
     }
     switch (operation.kind) {
@@ -154,6 +160,7 @@ rc::Gen<Operation> any_change() {
                                : std::vector{*rc::gen::element<std::uint64_t>(1, 7)};
         break;
       case Kind::kAdvance:
+      case Kind::kCreate:
       case Kind::kRaiseBeginning:
         operation.values = {*any_number()};
         break;
