@@ -21,11 +21,15 @@ namespace {
 constexpr std::uint64_t kCompactFactor = 4;
 constexpr std::uint64_t kCompactBytesMin = 1 << 20;
 constexpr std::uint64_t kFreedLogBytes = 8 << 20;
+constexpr std::uint64_t kFreedLogDivisor = 16;
 constexpr std::size_t kClearRecords = 10'000;
 constexpr std::uint64_t kClearBytes = 4 << 20;
 /// A disk with less free space than this is treated as full.
 constexpr std::uint64_t kFullDiskBytes = 1 << 20;
 constexpr std::uint64_t kReserveDivisor = 10;
+/// Maximum disk space to keep for the pages that a checkpoint copies. It is enough for twice as
+/// many changed records as make a checkpoint due, each on its own page.
+constexpr std::uint64_t kKeptForCopiesMax = 512 << 20;
 
 /// Returns the number of bytes that this thread has passed to write calls, or 0 if unknown. LMDB
 /// writes its pages with such calls, not through the map. So this counter measures how much a
@@ -160,11 +164,20 @@ CommitResult Checkpointer::store(const Batch& batch) {
 }
 
 CommitResult Checkpointer::free_space() {
-  WriteTransaction transaction(environment_);
-  MetaRecord record = read_record(transaction, tables_);
-  const raft::Index compacted_before = record.compacted.index;
-  compact_log(transaction, tables_, record, record.position.index, kFreedLogBytes);
-  return commit(transaction, record, compacted_before);
+  // Deleting needs pages too: LMDB lists the freed pages in a record, whose own pages must be
+  // contiguous. If there is no room for that, delete less, and finally nothing. Even an empty step
+  // helps, because it makes the pages that earlier transactions have freed reusable.
+  for (std::uint64_t bytes = kFreedLogBytes;; bytes /= kFreedLogDivisor) {
+    try {
+      WriteTransaction transaction(environment_);
+      MetaRecord record = read_record(transaction, tables_);
+      const raft::Index compacted_before = record.compacted.index;
+      compact_log(transaction, tables_, record, record.position.index, bytes);
+      return commit(transaction, record, compacted_before);
+    } catch (const DatabaseError& error) {
+      if (bytes == 0 || !is_full(error, options_.path)) throw;
+    }
+  }
 }
 
 CommitResult Checkpointer::compact_backlog() {
@@ -236,6 +249,11 @@ void Checkpointer::load(const Records& records) {
   for (const services::Record& each : records) {
     transaction.append(state, each.key, each.value);
   }
+  if (transaction.bytes_of(state) + transaction.bytes_of(tables_.state(record.generation)) +
+          transaction.bytes_of(tables_.log(record.generation)) >
+      options_.map_bytes) {
+    throw DatabaseError(MDB_MAP_FULL, "writing the database");
+  }
   durable_step("install: commit");
   transaction.commit();
 }
@@ -243,6 +261,8 @@ void Checkpointer::load(const Records& records) {
 SpaceReport Checkpointer::space() {
   reader_.renew();
   const MapUse use = environment_.map_use(reader_);
+  const std::uint64_t state_bytes =
+      reader_.bytes_of(tables_.state(read_record(reader_, tables_).generation));
   reader_.reset();
   SpaceReport report;
   report.map_bytes = options_.map_bytes;
@@ -255,7 +275,9 @@ SpaceReport Checkpointer::space() {
   }
   if (available_bytes_) {
     // Free pages in the database file can be reused without additional disk space.
-    const std::uint64_t disk_free = *available_bytes_ + use.free_pages * use.page_bytes;
+    std::uint64_t disk_free = *available_bytes_ + use.free_pages * use.page_bytes;
+    // Writes that add no data are never refused, and may make a checkpoint copy the whole state.
+    disk_free -= std::min({disk_free, state_bytes, kKeptForCopiesMax});
     report.free_bytes = std::min(map_free, disk_free);
     report.disk_short = disk_free < map_free;
   }

@@ -33,7 +33,8 @@ class Checkpointer {
   /// Deletes a limited amount of data from the inactive generation of tables. Returns true once
   /// that generation is empty.
   bool clear_other_generation();
-  /// Appends snapshot records to the next generation's state table. Requires ascending keys.
+  /// Appends snapshot records to the next generation's state table. Requires ascending keys. Unlike
+  /// a checkpoint, a snapshot can be refused, so it must fit into `map_bytes`.
   void load(const Records& records);
 
   SpaceReport space();

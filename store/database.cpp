@@ -77,6 +77,11 @@ MDB_stat Transaction::stat(Table table) const {
   return stat;
 }
 
+std::uint64_t Transaction::bytes_of(Table table) const {
+  const MDB_stat pages = stat(table);
+  return (pages.ms_branch_pages + pages.ms_leaf_pages + pages.ms_overflow_pages) * pages.ms_psize;
+}
+
 ReadTransaction::ReadTransaction(const Environment& environment) {
   check(mdb_txn_begin(environment.handle(), nullptr, MDB_RDONLY, &transaction_),
         "starting to read the database");
@@ -205,12 +210,6 @@ void Environment::keep_seal(const std::string& path, const std::string& boot_id)
 bool Environment::has_name() const {
   int descriptor = -1;
   return mdb_env_get_fd(environment_, &descriptor) != 0 || store::has_name(descriptor);
-}
-
-std::uint64_t Environment::map_bytes() const {
-  MDB_envinfo info{};
-  check(mdb_env_info(environment_, &info), "reading the database");
-  return info.me_mapsize;
 }
 
 MapUse Environment::map_use(const Transaction& transaction) const {

@@ -48,6 +48,8 @@ class Transaction {
 
   std::optional<std::string_view> get(Table table, std::string_view key) const;
   MDB_stat stat(Table table) const;
+  /// Total size of the table's pages.
+  std::uint64_t bytes_of(Table table) const;
   MDB_txn* handle() const { return transaction_; }
 
  protected:
@@ -153,7 +155,6 @@ class Environment {
   Environment& operator=(const Environment&) = delete;
 
   MapUse map_use(const Transaction& transaction) const;
-  std::uint64_t map_bytes() const;
   MDB_env* handle() const { return environment_; }
   /// Maintains a seal in the file `path`, so that the next start can detect changes by other
   /// programs (seal.h).

@@ -16,8 +16,8 @@ namespace ticketd::store {
 
 struct DiskOptions {
   std::string path;
-  /// Size of the memory map, which limits the total size of log and state. Fixed while the database
-  /// is open.
+  /// The size that log and state should not exceed together (--db-size). Checkpoints may use more:
+  /// see file_bytes_max(). Fixed while the database is open.
   std::uint64_t map_bytes = 1000ull << 20;
   /// Total size of the applied entries to keep for followers that lag behind. 0 means map_bytes /
   /// 8.

@@ -104,11 +104,14 @@ Status prepare_database(const DiskOptions& options) {
   return verify_database(path, *options.machines);
 }
 
+/// Fails if --db-size is too small for the database. The log does not count, because it can be
+/// compacted, and a node may have stored more of it than --db-size allows.
 Status check_map(const OpenStore& store, const DiskOptions& options) {
   ReadTransaction view(*store.environment);
   const MapUse use = store.environment->map_use(view);
   const std::uint64_t needed = use.pages * use.page_bytes;
-  if (needed > options.map_bytes) {
+  if (view.bytes_of(store.tables.state(store.record.generation)) > options.map_bytes ||
+      needed > file_bytes_max(options.map_bytes)) {
     constexpr std::uint64_t kMegabyte = 1 << 20;
     return Error{"the database in " + options.path + " is larger than --db-size " +
                  std::to_string(options.map_bytes / kMegabyte) +
@@ -251,8 +254,8 @@ void mark_unflushed(const OpenStore& store, const DiskOptions& options) {
 
 Result<OpenStore> open_prepared(const DiskOptions& options) {
   OpenStore store;
-  store.environment =
-      std::make_unique<Environment>(Environment::Options{options.path, options.map_bytes});
+  store.environment = std::make_unique<Environment>(
+      Environment::Options{options.path, file_bytes_max(options.map_bytes)});
   if (Status known = verify_schema(*store.environment, in_directory(options.path, kDatabaseFile));
       !known) {
     return known.error();

@@ -290,9 +290,11 @@ TEST_CASE_FIXTURE(Filled,
     Filled large;
     large.options.map_bytes = 16 << 20;
     TestReplica replica(large.options);
-    for (std::uint64_t i = 61; i < 90; ++i) {
-      replica.append_and_apply({large_entry(i, 1, 60'000)});
+    std::vector<std::string> names;
+    while (names.size() < 4000) {
+      names.push_back(std::to_string(names.size()) + std::string(240, 'x'));
     }
+    replica.append_and_apply({take_entry(61, 1, names)});
     replica.close();
     large.options.map_bytes = 1 << 20;
     CHECK(contains(large.error(), "--db-size"));

@@ -203,6 +203,31 @@ DiskOptions small_options(const std::string& path) {
   return options;
 }
 
+std::vector<std::string> fill_until_low(TestReplica& replica, raft::Entries& log) {
+  std::vector<std::string> all;
+  while (!replica.disk().space().low) {
+    std::vector<std::string> names;
+    while (names.size() < 200) {
+      names.push_back(std::to_string(1'000'000 + all.size()) + std::string(240, 'x'));
+      all.push_back(names.back());
+    }
+    log.push_back(take_entry(log.size() + 1, 1, names));
+    replica.append_and_apply({log.back()});
+    replica.checkpoint();
+  }
+  return all;
+}
+
+const raft::Entry& touch_every_page(raft::Entries& log, const std::vector<std::string>& names,
+                                    ticket::Kind kind, std::size_t round) {
+  constexpr std::size_t kStride = 7;  // a page has at least this many records
+  std::vector<ticket::Operation> operations;
+  for (std::size_t i = round % kStride; i < names.size(); i += kStride) {
+    operations.push_back({kind, names[i], {kind == ticket::Kind::kTake ? 1U : 0U}, ""});
+  }
+  return log.emplace_back(command_entry(log.size() + 1, 1, std::move(operations)));
+}
+
 Result<std::unique_ptr<LmdbDisk>> open_disk(const DiskOptions& options, TestLoop& loop) {
   Result<std::optional<DirectoryLock>> lock = DirectoryLock::acquire(options.path, true);
   if (!lock) {

@@ -123,6 +123,14 @@ class TestReplica {
   raft::Term term_;
 };
 
+/// Creates sequences until space is low, as clients do until they are refused. Appends the entries
+/// to `log`, and returns the names.
+std::vector<std::string> fill_until_low(TestReplica& replica, raft::Entries& log);
+/// Appends an entry to `log` that adds no record, but changes every page of the state: it takes a
+/// number from some of these sequences, or removes them. `round` selects the sequences.
+const raft::Entry& touch_every_page(raft::Entries& log, const std::vector<std::string>& names,
+                                    ticket::Kind kind, std::size_t round);
+
 Result<std::unique_ptr<LmdbDisk>> open_disk(const DiskOptions& options, TestLoop& loop);
 
 /// Compares the disk's state and records with `log`, which starts at index 1. The disk's log may be

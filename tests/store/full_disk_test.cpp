@@ -114,6 +114,21 @@ TEST_CASE("saves wait while the disk is full, and continue once there is space")
   });
 }
 
+TEST_CASE("space becomes low while the disk still has room to copy every page of the state") {
+  on_small_disk("5m", [](const std::string& path) {
+    DiskOptions options = small_options(path + "/node");
+    options.map_bytes = 5 << 20;
+    TestReplica replica(options);
+    raft::Entries log;
+    const std::vector<std::string> names = fill_until_low(replica, log);
+    require(replica.disk().space().disk_short, "the disk is the limit");
+    for (std::size_t round = 0; round < 3; ++round) {
+      replica.append_and_apply({touch_every_page(log, names, ticket::Kind::kTake, round)});
+      replica.checkpoint();
+    }
+  });
+}
+
 TEST_CASE("a data directory cannot be opened until there is space for its journal") {
   on_small_disk("2m", [](const std::string& path) {
     const std::string filler = path + "/filler";

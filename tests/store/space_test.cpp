@@ -8,6 +8,7 @@
 #include <filesystem>
 
 #include "store/layout.h"
+#include "store/limits.h"
 #include "tests/store/fixture.h"
 
 namespace {
@@ -161,6 +162,49 @@ TEST_CASE(
   CHECK(replica.disk().counters().snapshots_made > 1);
 }
 
+TEST_CASE("a nearly full database finishes checkpoints that change every page") {
+  TemporaryDirectory directory;
+  DiskOptions options = small_options(directory.path());
+  options.map_bytes = 2 << 20;
+  raft::Entries log;
+  std::optional<TestReplica> replica(std::in_place, options);
+  const std::vector<std::string> names = fill_until_low(*replica, log);
+  CHECK(database_bytes(options) < options.map_bytes * 5 / 4);
+  for (std::size_t round = 0; round < 6; ++round) {
+    const ticket::Kind kind = round < 4 ? ticket::Kind::kTake : ticket::Kind::kRemove;
+    const std::uint64_t before = replica->disk().counters().checkpoints;
+    replica->append_and_apply({touch_every_page(log, names, kind, round)});
+    replica->loop().run_until([&] {
+      return replica->disk().counters().checkpoints > before || replica->disk().space().full;
+    });
+    REQUIRE_FALSE(replica->disk().space().full);
+  }
+  replica.reset();
+  CHECK(database_bytes(options) > options.map_bytes);
+  replica.emplace(options);
+  CHECK(replica->opened().applied.position.index == log.back().index);
+  CHECK(difference(replica->disk(), log) == "");
+}
+
+TEST_CASE("a checkpoint stores writes that were admitted before space became low") {
+  TemporaryDirectory directory;
+  DiskOptions options = small_options(directory.path());
+  options.map_bytes = 2 << 20;
+  raft::Entries log;
+  {
+    TestReplica replica(options);
+    fill_until_low(replica, log);
+    log.push_back(large_entry(log.size() + 1, 1, 800'000));
+    const std::uint64_t before = replica.disk().counters().checkpoints;
+    replica.save(save_of({log.back()}));
+    replica.loop().run_until([&] { return replica.disk().counters().checkpoints > before; });
+    CHECK(replica.disk().space().used_bytes > options.map_bytes);
+    CHECK(replica.disk().space().free_bytes == 0);
+  }
+  TestReplica replica(options);
+  CHECK(difference(replica.disk(), log) == "");
+}
+
 TEST_CASE("saves wait while the map is full, and continue once there is space") {
   TemporaryDirectory directory;
   DiskOptions options = small_options(directory.path());
@@ -213,7 +257,7 @@ TEST_CASE("a full database recovers by itself if the log can be compacted") {
   options.log_tail_bytes = 100 << 20;  // more than the map can hold
   TestReplica replica(options);
   bool was_full = false;
-  for (std::uint64_t index = 1; index < 600; ++index) {
+  for (std::uint64_t index = 1; index < 800; ++index) {
     bool saved = false;
     replica.disk().save(save_of({large_entry(index, 1, 20'000)}), [&] { saved = true; });
     replica.loop().run_until([&] {
@@ -282,7 +326,7 @@ TEST_CASE("opening a full database makes room by compacting more of the log than
   TemporaryDirectory directory;
   TemporaryDirectory copied;
   DiskOptions options = small_options(directory.path());
-  options.map_bytes = 4 << 20;
+  options.map_bytes = 2 << 20;
   options.log_tail_bytes = 100 << 20;  // more than the map can hold
   raft::Entries log;
   const auto next = [&] {
@@ -291,7 +335,7 @@ TEST_CASE("opening a full database makes room by compacting more of the log than
   };
   {
     TestReplica replica(options);
-    while (replica.disk().space().free_bytes > 180'000) {
+    while (replica.disk().space().used_bytes + 180'000 < file_bytes_max(options.map_bytes)) {
       replica.append_and_apply(next());
       replica.checkpoint();
     }
