@@ -99,9 +99,8 @@ class Exchange {
       barred_ = refused->reason == Refused::Reason::kUnknownMember;
       return Error{"the node at " + name_ + " refuses the connection: " + refused->message};
     }
-    const auto* welcome = std::get_if<Welcome>(&*answer);
-    if (welcome != nullptr) cluster_id_ = welcome->cluster_id;
-    if (cluster_id && cluster_id_ != cluster_id) {
+    welcome_ = std::get<Welcome>(*answer);
+    if (cluster_id && welcome_.cluster_id != *cluster_id) {
       return Error{"the node at " + name_ + " belongs to another cluster"};
     }
     decoder_.expect(Expected::kResponses);
@@ -142,8 +141,8 @@ class Exchange {
   bool connected() const { return connected_; }
   /// Returns true if a node answered, but does not use the caller's cluster key.
   bool barred() const { return barred_; }
-  /// Cluster id of the node that answered the handshake.
-  std::optional<std::uint64_t> cluster_id() const { return cluster_id_; }
+  /// Requires that handshake() has succeeded.
+  const Welcome& welcome() const { return welcome_; }
 
   Result<Reply> request(const Call& call, Clock::time_point deadline) {
     if (!check(call, version_)) {
@@ -272,7 +271,7 @@ class Exchange {
   bool stays_here_ = false;
   bool connected_ = false;
   bool barred_ = false;
-  std::optional<std::uint64_t> cluster_id_;
+  Welcome welcome_;
 };
 
 /// Advice for the user after a failed TLS handshake.
@@ -291,22 +290,25 @@ const char* advice(const Security& security) {
 Status open(std::optional<Exchange>& exchange, const std::string& name,
             const asio::ip::tcp::endpoint& endpoint, std::optional<std::uint64_t> cluster_id,
             Clock::time_point deadline, const Security& security, bool speaks_tls) {
-  const std::uint8_t oldest = speaks_tls ? kOldestVersionOverTls : kOldestProtocolVersion;
-  Status status;
+  std::uint8_t oldest = speaks_tls ? kOldestVersionOverTls : kOldestProtocolVersion;
   std::uint8_t version = kProtocolVersion;
-  do {
+  while (true) {
     exchange.emplace(name, version, security, speaks_tls);
-    status = exchange->connect(endpoint, deadline);
-    if (!status) {
-      continue;
+    if (Status connected = exchange->connect(endpoint, deadline); !connected) {
+      return connected;
     }
     if (const Status secured = exchange->secure(deadline); !secured) {
       return Error{"no TLS with the node at " + name + ": " + secured.error().message +
                    (exchange->is_refused() ? "" : advice(security))};
     }
-    status = exchange->handshake(cluster_id, deadline);
-  } while (!status && exchange->hung_up() && version-- > oldest);
-  return status;
+    const Status status = exchange->handshake(cluster_id, deadline);
+    if (status && version < newest_version_of(exchange->welcome())) {
+      // Something other than the node has closed the earlier connections.
+      version = oldest = newest_version_of(exchange->welcome());
+    } else if (status || !exchange->hung_up() || version-- == oldest) {
+      return status;
+    }
+  }
 }
 
 /// Connects and completes the handshake. A caller with a token falls back to plain text if the node
@@ -331,43 +333,44 @@ Outcome request(Exchange& exchange, const std::string& name, const Call& call,
   if (!reply) {
     return {Error{"no reply from the node at " + name + " (" + reply.error().message +
                   "); the request may still take effect"},
-            true, true, exchange.cluster_id()};
+            true, true, exchange.welcome().cluster_id};
   }
-  return {std::move(reply), false, true, exchange.cluster_id()};
-}
-
-Result<Probed> probe_released(const std::string& name, const asio::ip::tcp::endpoint& endpoint,
-                              Clock::time_point deadline, const Security& security) {
-  const Outcome outcome =
-      ask(name, {endpoint}, StatusCall{}, std::nullopt, deadline, deadline, security);
-  const auto* status = outcome.reply ? std::get_if<StatusReply>(&*outcome.reply) : nullptr;
-  if (status == nullptr) {
-    return outcome.reply ? Error{"unexpected reply"} : outcome.reply.error();
-  }
-  Probed probed;
-  probed.process = status->cluster_id ^ status->self.node.value;
-  probed.state = Probed::State::kOpen;
-  probed.cluster_id = status->cluster_id;
-  probed.member = status->self;
-  return probed;
+  return {std::move(reply), false, true, exchange.welcome().cluster_id};
 }
 
 Result<Probed> probe_at(const std::string& name, const asio::ip::tcp::endpoint& endpoint,
                         Clock::time_point deadline, const Security& security) {
-  for (std::uint8_t version = kProtocolVersion; version >= kOldestVersionOfProbes; --version) {
-    Exchange exchange(name, version, security, security.dials_tls());
-    if (const asio::error_code error = exchange.reach(endpoint, deadline)) {
+  std::optional<Exchange> exchange;
+  const auto probe_in = [&](std::uint8_t version) -> Result<Probed> {
+    exchange.emplace(name, version, security, security.dials_tls());
+    if (const asio::error_code error = exchange->reach(endpoint, deadline)) {
       return Error{error.message()};
     }
-    if (Status secured = exchange.secure(deadline); !secured) {
+    if (Status secured = exchange->secure(deadline); !secured) {
       return secured.error();
     }
-    Result<Probed> probed = exchange.probe(deadline);
-    if (probed || !exchange.hung_up()) {
+    return exchange->probe(deadline);
+  };
+  for (std::uint8_t version = kProtocolVersion; version >= kOldestVersionOfProbes; --version) {
+    Result<Probed> probed = probe_in(version);
+    if (probed || !exchange->hung_up() || exchange->declined()) {
       return probed;
     }
   }
-  return probe_released(name, endpoint, deadline, security);
+  // The node may be too old for probes. Then it is a member of an open cluster, if it answers.
+  if (Status opened = open(exchange, name, endpoint, std::nullopt, deadline, security); !opened) {
+    return opened.error();
+  }
+  const Welcome welcome = exchange->welcome();
+  if (newest_version_of(welcome) >= kOldestVersionOfProbes) {
+    return probe_in(newest_version_of(welcome));
+  }
+  Probed probed;
+  probed.process = welcome.cluster_id ^ welcome.self.node.value;
+  probed.state = Probed::State::kOpen;
+  probed.cluster_id = welcome.cluster_id;
+  probed.member = welcome.self;
+  return probed;
 }
 
 }  // namespace

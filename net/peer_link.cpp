@@ -195,11 +195,14 @@ void PeerLink::welcomed(const Welcome& welcome) {
                           text_of(welcome.self) + " of cluster " +
                           std::to_string(welcome.cluster_id));
   }
-  state_ = State::kReady;
   lost_at_.reset();
+  speaks_newest_ = newest_version_of(welcome) == kProtocolVersion || version_ == kProtocolVersion;
+  if (version_ < newest_version_of(welcome)) {
+    return attempt_failed("connections were closed during the handshake");
+  }
+  state_ = State::kReady;
   ready_at_ = last_sent_ = Clock::now();
   std::swap(endpoints_[0], endpoints_[next_ - 1]);
-  speaks_newest_ = version_ == kProtocolVersion;
   told_.clear();
   late_.reset();
   if (lane_ == Lane::kControl) {
@@ -301,8 +304,8 @@ void PeerLink::on_broken(const std::string& reason) {
   if (state_ == State::kHandshake &&
       version_ > (by_tls ? kOldestVersionOverTls : kOldestProtocolVersion)) {
     // An older release silently closes the connection if it does not support our protocol version,
-    // so retry with an older version. But if the previous connection used the newest version, give
-    // that version one more try first.
+    // so retry with an older version. But if the peer supported the newest version last time, give
+    // that version one more try first. welcomed() notices if the version ends up too old.
     if (!std::exchange(speaks_newest_, false)) --version_;
     return connect();
   }

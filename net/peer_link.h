@@ -165,8 +165,8 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
 
   /// Protocol version of the current handshake.
   std::uint8_t version_ = kProtocolVersion;
-  /// True if the last connection used the newest protocol version. A failed handshake is then
-  /// retried once with the same version, because a proxy may have caused the failure.
+  /// True if the peer supported the newest protocol version at its last Welcome. A failed handshake
+  /// is then retried once with the same version, because a proxy may have caused the failure.
   bool speaks_newest_ = false;
 
   /// Frames to send once the link is ready. They use the oldest protocol version, because the

@@ -154,6 +154,59 @@ TEST_CASE("a probe tries an older protocol version if the node closes the connec
   CHECK(versions == std::vector<int>{4, 3});
 }
 
+/// Plays a node of this release behind a proxy that closes the first `broken` connections. Returns
+/// the protocol version of the request or probe that it answered, or 0 if there was none.
+int answer_after_broken_handshakes(asio::io_context& loop, BareListener& listener, int broken) {
+  std::optional<BareSocket> client;
+  const bool answered = run_until(loop, [&] {
+    if (std::optional<BareSocket> next = listener.accept()) {
+      client = std::move(next);
+      client->expect(Expected::kHello);
+    }
+    const std::optional<Frame> frame = client ? client->next() : std::nullopt;
+    if (!frame) return false;
+    client->speak(client->heard_version());
+    if (broken-- > 0) {
+      client.reset();
+    } else if (std::holds_alternative<ClientHello>(*frame)) {
+      client->write(Welcome{kCluster, member(1), raft::kNewestLogFormat, raft::Index(1)});
+      client->expect(Expected::kRequests);
+    } else {
+      const bool is_probe = std::holds_alternative<Probe>(*frame);
+      client->write(is_probe ? sample("Probed") : Frame(Response{1, ChangeReply{1000, 17}}));
+      return true;
+    }
+    return false;
+  });
+  return answered ? client->heard_version() : 0;
+}
+
+TEST_CASE("closed connections do not make the client take a node for an older release") {
+  for (int broken = 1; broken <= kProtocolVersion - kOldestProtocolVersion; ++broken) {
+    asio::io_context loop;
+    BareListener listener(loop);
+    int version = 0;
+    std::thread node([&] { version = answer_after_broken_handshakes(loop, listener, broken); });
+    const Result<Reply> reply = Client(kTimeout).call(address_of(listener.port()), take(17));
+    node.join();
+    CHECK_MESSAGE(reply.ok(), fault(reply));
+    CHECK(version == kProtocolVersion);
+  }
+}
+
+TEST_CASE("closed connections do not make a probe take a node for a release without probes") {
+  asio::io_context loop;
+  BareListener listener(loop);
+  std::thread node([&] {
+    answer_after_broken_handshakes(loop, listener, kProtocolVersion - kOldestVersionOfProbes + 1);
+  });
+  const auto answers = probe(address_of(listener.port()), Clock::now() + kTimeout, {});
+  node.join();
+  const Result<Probed>& probed = answers.value().at(0).node;
+  REQUIRE_MESSAGE(probed.ok(), probed.error().message);
+  CHECK(*probed == std::get<Probed>(sample("Probed")));
+}
+
 TEST_CASE("the client does not call a node of a different cluster") {
   asio::io_context loop;
   Server server(loop, 1, take_17);

@@ -85,6 +85,40 @@ TEST_CASE("a single broken handshake does not downgrade the protocol version of 
   }
 }
 
+TEST_CASE("a link ends up with the newest version of any release, however many handshakes break") {
+  for (raft::LogFormat format = raft::kOldestLogFormat; format <= raft::kNewestLogFormat;
+       ++format) {
+    const auto newest =
+        static_cast<std::uint8_t>(kOldestProtocolVersion + (format - raft::kOldestLogFormat));
+    for (int broken = 0; broken <= 2 * kProtocolVersion; ++broken) {
+      CAPTURE(format);
+      CAPTURE(broken);
+      asio::io_context loop;
+      BareListener listener(loop);
+      TestNode a(loop, 1);
+      a.transport().set_peers({{member(2), address_of(listener.port())}});
+      std::optional<BareSocket> peer;
+      int handshakes = 0;
+      REQUIRE(run_until(loop, [&] {
+        if (std::optional<BareSocket> next = listener.accept()) {
+          peer = std::move(next);
+          peer->expect(Expected::kHello);
+        }
+        if (peer && peer->next()) {
+          if (handshakes++ < broken || peer->heard_version() > newest) {
+            peer.reset();
+          } else {
+            peer->speak(peer->heard_version());
+            peer->write(Welcome{kCluster, member(2), format, raft::Index(1)});
+          }
+        }
+        return a.ready();
+      }));
+      CHECK(a.transport().speaks(member(2), newest));
+    }
+  }
+}
+
 TEST_CASE("a node does not send a call that the member's protocol version does not support") {
   asio::io_context loop;
   BareListener listener(loop);
