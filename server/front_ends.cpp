@@ -19,6 +19,10 @@ namespace {
 
 /// File descriptors reserved for peers and files.
 constexpr rlim_t kOwnDescriptors = 2'000;
+/// The ZooKeeper server disconnects clients while it has no contact with the leader. So the first
+/// clients of a node wait in the backlog for this contact, for at most kFirstContactMax.
+constexpr std::chrono::seconds kFirstContactMax{3};
+constexpr std::chrono::milliseconds kFirstContactPoll{5};
 
 /// Raises the limit of open files to `needed`, if possible. Returns the new limit.
 rlim_t raise_descriptor_limit(rlim_t needed) {
@@ -141,6 +145,7 @@ Status FrontEnds::add(const std::string& protocol, const std::string& over_tls,
 }
 
 void FrontEnds::turn_away() {
+  if (std::exchange(turned_away_, true)) return;
   for (serve::Server* server : servers_) server->turn_away();
 }
 
@@ -154,10 +159,26 @@ void FrontEnds::start(replica::LocalMember& member, replica::Services& services)
     redis_->start(member.tickets(), redis_operations_.emplace(replica),
                   std::bind_front(&lock::Locks::transact, &services.locks));
   }
-  if (zookeeper_) zookeeper_->start(services.tree, [&replica] { return zookeeper_role(replica); });
+  if (!zookeeper_) return;
+  start_zookeeper_ = [this, &replica, &services] {
+    zookeeper_->start(services.tree, [&replica] { return zookeeper_role(replica); });
+  };
+  start_zookeeper_by(std::chrono::steady_clock::now() + kFirstContactMax, services.tree);
+}
+
+void FrontEnds::start_zookeeper_by(std::chrono::steady_clock::time_point deadline,
+                                   const tree::Tree& tree) {
+  if (turned_away_ || tree.is_serving() || std::chrono::steady_clock::now() >= deadline) {
+    return std::exchange(start_zookeeper_, nullptr)();
+  }
+  zookeeper_timer_.expires_after(kFirstContactPoll);
+  zookeeper_timer_.async_wait([this, deadline, &tree](asio::error_code error) {
+    if (!error && start_zookeeper_) start_zookeeper_by(deadline, tree);
+  });
 }
 
 void FrontEnds::close(const std::function<void()>& closed) {
+  if (start_zookeeper_) std::exchange(start_zookeeper_, nullptr)();
   const auto open = std::make_shared<std::size_t>(servers_.size());
   for (serve::Server* server : servers_) {
     server->close([open, closed] {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -30,14 +31,18 @@ class FrontEnds {
   /// All arguments must outlive this object.
   FrontEnds(asio::io_context& loop, const NodeOptions& options, Monitor& monitor,
             std::shared_ptr<access::Guard> guard)
-      : options_(options), monitor_(monitor), guard_(std::move(guard)), slow_requests_(loop) {
+      : options_(options),
+        monitor_(monitor),
+        guard_(std::move(guard)),
+        slow_requests_(loop),
+        zookeeper_timer_(loop) {
     set_slow_request(options.slow_request);
   }
 
   /// Opens the client ports, and adds their addresses to `addresses`. New connections wait in the
   /// backlog until turn_away() or start() is called. `encryption` must outlive this object.
   Status listen(asio::io_context& loop, raft::Addresses& addresses, serve::Encryption& encryption);
-  /// Tells clients that this node is not ready.
+  /// Tells clients that this node is not ready. May be called more than once.
   void turn_away();
   /// Starts to serve clients. Both arguments must exist until close() calls its callback.
   void start(replica::LocalMember& member, replica::Services& services);
@@ -54,6 +59,8 @@ class FrontEnds {
   Status listen_for_http(asio::io_context& loop, std::size_t connections);
   Status listen_for_redis(asio::io_context& loop, std::size_t connections);
   Status listen_for_zookeeper(asio::io_context& loop, std::size_t connections);
+  /// Starts the ZooKeeper server once the tree is in contact with the leader, or at the deadline.
+  void start_zookeeper_by(std::chrono::steady_clock::time_point deadline, const tree::Tree& tree);
   /// `over_tls` is the protocol's name when it is used over TLS, such as "https". `socket` is the
   /// path of its Unix socket, or empty.
   Status add(const std::string& protocol, const std::string& over_tls, const std::string& socket,
@@ -69,8 +76,12 @@ class FrontEnds {
   std::unique_ptr<redis::Server> redis_;
   /// Null if ZooKeeper's clients are not served.
   std::unique_ptr<zookeeper::Server> zookeeper_;
+  /// Set while the ZooKeeper server is waiting to be started.
+  std::function<void()> start_zookeeper_;
+  asio::steady_timer zookeeper_timer_;
   /// All enabled servers.
   std::vector<serve::Server*> servers_;
+  bool turned_away_ = false;
 };
 
 }  // namespace ticketd::server

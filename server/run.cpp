@@ -92,7 +92,7 @@ class NodeProcess {
  private:
   /// Opens all ports. Returns the advertised addresses, which a --cluster list may override.
   Result<raft::Addresses> listen();
-  void turn_clients_away_during(const std::function<void()>& job);
+  void run_aside(const std::function<void()>& job);
   net::Probed probed() const;
   void wait_for_others();
   void forget_cluster();
@@ -143,7 +143,7 @@ class NodeProcess {
                    begin_,
                    peer_security_,
                    process_,
-                   [this](const std::function<void()>& job) { turn_clients_away_during(job); },
+                   [this](const std::function<void()>& job) { run_aside(job); },
                    {.opened = [this] { transport_->answer_probes([this] { return probed(); }); },
                     .needs_others = [this] { wait_for_others(); },
                     .waits =
@@ -160,7 +160,6 @@ class NodeProcess {
   /// Searches for members of the old cluster if this node was recovered or restored.
   Prober old_members_{context_, peer_security_};
   std::vector<std::string> old_places_;
-  bool turning_away_ = false;
   bool stopping_ = false;
   /// True if the node abandons its cluster. This happens if the cluster never opened, or if it
   /// opened while this node was not a voter.
@@ -233,12 +232,12 @@ Result<raft::Addresses> NodeProcess::listen() {
   return listening;
 }
 
-/// Runs the job on a new thread. Meanwhile the event loop tells clients that the node is not ready.
-void NodeProcess::turn_clients_away_during(const std::function<void()>& job) {
-  if (!std::exchange(turning_away_, true)) {
-    front_ends_.turn_away();
-    transport_->turn_away();
-  }
+/// Runs the job on a new thread, while the event loop answers on the peer port. A member is about
+/// to serve, so its clients wait in the backlog. A node that depends on others may wait for a long
+/// time, so it tells clients that it is not ready.
+void NodeProcess::run_aside(const std::function<void()>& job) {
+  if (!disk_.is_member() || !waits_for_.empty()) front_ends_.turn_away();
+  transport_->turn_away();
   bool done = false;
   std::exception_ptr failure;
   std::thread thread([&] {

@@ -26,6 +26,11 @@ Status MemberDisk::open(store::DirectoryLock lock, const std::string& local,
   return disk_->opened().must_rejoin ? be_readmitted() : be_admitted();
 }
 
+bool MemberDisk::is_member() const {
+  const store::Opened& opened = disk_->opened();
+  return opened.identity && !opened.must_rejoin && !needs_admission(opened);
+}
+
 Status MemberDisk::open_database(store::DirectoryLock lock) {
   // Publish the address, so that commands such as `ticketd status` can find this node.
   if (auto told = lock.announce(local_); !told) return told;

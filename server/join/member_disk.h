@@ -60,6 +60,8 @@ class MemberDisk {
   const raft::Addresses& addresses() const { return addresses_; }
   /// The members that admitted this node.
   const std::vector<net::Peer>& contacts() const { return contacts_; }
+  /// Returns true if the node can serve without being admitted or readmitted first.
+  bool is_member() const;
   /// Returns true while the node is joining a cluster.
   bool is_joining() const { return is_joining_; }
 

@@ -20,19 +20,21 @@ class Conversation:
     A subclass has PORT, request(), large_request(), reply() and number_in()."""
     # pylint: disable=no-member
 
-    def __init__(self, node, tls=None, narrow=False):
-        """`tls` is an SSL context. If `narrow` is true, the socket gets a small receive buffer."""
+    def __init__(self, node, tls=None, narrow=False, path=None):
+        """`tls` is an SSL context. If `narrow` is true, the socket gets a small receive buffer.
+        `path` is a Unix socket to use instead of the port."""
         self.name, self.last = next(_names), None
-        self.socket = socket.socket()
+        self.socket = socket.socket(socket.AF_UNIX if path else socket.AF_INET)
         self.socket.settimeout(15 * SLOWDOWN)
-        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        if not path:
+            self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if narrow:
             self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 4096)
             self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 16384)
         if tls:
             self.socket = tls.wrap_socket(self.socket, server_hostname=node.host)
         try:
-            self.socket.connect((node.host, getattr(node, self.PORT)))
+            self.socket.connect(path or (node.host, getattr(node, self.PORT)))
         except OSError:
             self.socket.close()
             raise

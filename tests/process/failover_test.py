@@ -3,11 +3,14 @@
 issued twice or lost, real-time order is kept, and service resumes quickly."""
 
 import signal
+import socket
 import time
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from functools import partial
 
 from checker import DONE, REFUSED, UNKNOWN, violations
+from conversation import Http, Redis, ZooKeeper
 from harness import SLOWDOWN, TIMING, ProcessTest, main, scaled, wait_until
 from http_client import curl, ticket
 from load import Load, Repeat, take
@@ -177,6 +180,49 @@ class Failover(ProcessTest):
         for other in others:
             self.assertEqual([], other.failures)
             self.assertGreater(other.done, 0)
+
+    def test_a_restarting_member_serves_the_first_clients_that_it_accepts(self):
+        cluster = self.new_cluster(0, "--redirect", "proxy", "--redis-forward")
+        nodes = [cluster.add(number, redis=True, zookeeper=True) for number in (1, 2, 3)]
+        members = ",".join(node.peer for node in nodes)
+        sockets = {}
+        for node in nodes:
+            for kind in (Http, Redis, ZooKeeper):
+                name = kind.__name__.lower()
+                sockets[node, kind] = f"{cluster.directory}/{name}{node.id}.sock"
+                node.options += [f"--{name}-socket", sockets[node, kind]]
+            node.rejoin("--cluster", members, wait=False)
+
+        def first_request(node, kind, path):
+            deadline = time.monotonic() + 20 * SLOWDOWN
+            while time.monotonic() < deadline:
+                try:
+                    conversation = kind(node, path=path)
+                except (ConnectionRefusedError, FileNotFoundError):
+                    time.sleep(0.001)
+                    continue
+                with conversation:
+                    return conversation.number_in(conversation.begin().ask(conversation.request()))
+            raise AssertionError(f"node {node.id} accepts no connection")
+
+        def restart(node, *options):
+            wait_until(lambda: node.ticketd("status", "--check").code == 0, "a healthy cluster")
+            self.assertEqual(0, node.stop())
+            with ThreadPoolExecutor(6) as pool:
+                requests = [pool.submit(first_request, node, kind, path)
+                            for kind in (Http, Redis, ZooKeeper)
+                            for path in (None, sockets[node, kind])]
+                node.rejoin(*options)
+            for each in requests:
+                each.result()
+
+        for node in nodes:
+            restart(node, "--cluster", members)
+        restart(nodes[0])
+        # An address on the list that does not answer makes the start take seconds.
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            restart(nodes[1], "--advertise", nodes[1].host,
+                    "--cluster", f"{members},127.0.0.1:{silent.getsockname()[1]}")
 
     def change_tree(self, nodes):
         """Returns a function that creates and deletes a ZooKeeper node. Either step fails if the
