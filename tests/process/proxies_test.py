@@ -72,21 +72,25 @@ class Proxies(ProcessTest):
                 self.assertEqual({proxy.http_endpoint}, {each.server for each in load.history()},
                                  "a client was redirected past the proxy")
 
-    def test_a_request_reaches_the_node_unchanged(self):
+    def test_a_request_that_got_503_goes_to_another_node_unchanged(self):
         for kind in PROXIES:
             with self.subTest(kind.title):
-                server = ScriptedServer(self, [response(200, "7")])
-                proxy = self.in_front_of(kind, [server.address] * 3)
-                answer = curl("-d", "owner=ann", "-H", "Authorization: Bearer secret",
-                              proxy.url + "lock/a%2Fb%23?ttl_ms=5")
-                self.assertEqual((200, "7"), (answer.status, answer.text))
-                self.assertEqual([("/lock/a%2Fb%23?ttl_ms=5", "Bearer secret", b"owner=ann")],
-                                 [(each.target, each.headers["Authorization"], each.body)
-                                  for each in server.requests])
+                servers = [ScriptedServer(self, [response(status, "7")])
+                           for status in (503, 200, 200)]
+                proxy = self.in_front_of(kind, [server.address for server in servers])
+                for _ in range(6):
+                    answer = curl("-d", "owner=ann", "-H", "Authorization: Bearer secret",
+                                  proxy.url + "lock/a%2Fb%23?ttl_ms=5")
+                    self.assertEqual((200, "7"), (answer.status, answer.text))
+                self.assertTrue(servers[0].requests)
+                self.assertEqual(
+                    [("/lock/a%2Fb%23?ttl_ms=5", "Bearer secret", b"owner=ann")] * 6,
+                    [(each.target, each.headers["Authorization"], each.body)
+                     for server in servers[1:] for each in server.requests])
 
     def test_a_post_with_an_unknown_outcome_is_not_repeated(self):
         for kind in PROXIES:
-            for script, status in (([""], 502), ([response(504)], 504)):
+            for script, status in (([""], 502), ([response(504)], 504), ([response(503), ""], 502)):
                 with self.subTest(kind.title, script=script):
                     server = ScriptedServer(self, script)
                     proxy = self.in_front_of(kind, [server.address] * 3)
