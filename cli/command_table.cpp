@@ -168,10 +168,10 @@ command fails and names it.
   ticketd upgrade
 )"},
     {CommandName::kLock, "lock", "NAME -- COMMAND ...", "run a command while holding a lock",
-     R"(Waits for the lock NAME, runs COMMAND, and releases the lock when the command's process
-group has ended. The variable TICKETD_LOCK_NUMBER has a number that is larger than those of all
-earlier holders. The lock is renewed in the background. If it is lost or cannot be renewed, the
-process group gets SIGTERM, and SIGKILL before the lock expires.
+     R"(Waits for the lock NAME, runs COMMAND, and releases the lock when the command and all its
+processes have ended, except for daemons. The variable TICKETD_LOCK_NUMBER has a number that is
+larger than those of all earlier holders. The lock is renewed in the background. If it is lost or
+cannot be renewed, the processes get SIGTERM, and SIGKILL before the lock expires.
 
 The exit code is that of the command, or 128 + N if it died of signal N. Otherwise it is 75 if the
 lock was not taken, 76 if it was lost, 125 after an error such as an unreachable cluster, 126 if
@@ -179,6 +179,15 @@ the command cannot be executed, and 127 if it was not found.
 
   ticketd lock deploy -- ./deploy.sh production
   ticketd lock nightly --no-wait --hold 10m --quiet -- /usr/local/bin/send-invoices
+)"},
+    {CommandName::kUnlock, "unlock", "NAME", "release a lock that somebody else holds",
+     R"(Releases the lock NAME, and prints who held it. Use it if the holder has died, or to end a
+--hold time early. The next waiter gets the lock at once. If the old holder still runs, it stops
+only at its next renewal, so both may run for a few seconds. With --number, the command cannot
+release the lock of a later holder, and is safe to repeat.
+
+  ticketd unlock nightly
+  ticketd unlock deploy --number 1798224000123001
 )"},
     {CommandName::kBench, "bench", "", "load a cluster and measure it",
      R"(Takes tickets from the leader over many connections, and prints the throughput and the

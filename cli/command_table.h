@@ -27,6 +27,7 @@ enum class CommandName : std::uint8_t {
   kTransfer,
   kUpgrade,
   kLock,
+  kUnlock,
   kBench,
   kCopyTree,
   kToken,
@@ -48,7 +49,7 @@ inline constexpr CommandSet kNodeCommands =
 inline constexpr CommandSet kClientCommands =
     only(CommandName::kNext, CommandName::kGet, CommandName::kList, CommandName::kStatus,
          CommandName::kRemove, CommandName::kTransfer, CommandName::kUpgrade, CommandName::kBackup,
-         CommandName::kExport, CommandName::kImport, CommandName::kLock);
+         CommandName::kExport, CommandName::kImport, CommandName::kLock, CommandName::kUnlock);
 
 /// Commands that default to the node of the installed service. `leave` is not one of them, because
 /// it destroys data without asking for confirmation.

@@ -138,6 +138,11 @@ struct Runner {
   int operator()(const LockCommand& command) const {
     return run_with_lock(command, read_security(security, given_token), [this] { suggest_key(); });
   }
+  int operator()(const UnlockCommand& command) const {
+    return secured([&](const net::Security& read) {
+      return unlock(command, read, [this] { suggest_key(); });
+    });
+  }
 };
 
 std::string describe(const std::exception& fault) {

@@ -37,6 +37,8 @@ int upgrade(const UpgradeCommand& command, RpcClient& rpc);
 /// Calls `on_barred` if a member refused the connection because the key is missing or wrong.
 int run_with_lock(const LockCommand& command, const Result<net::Security>& security,
                   const std::function<void()>& on_barred);
+int unlock(const UnlockCommand& command, const net::Security& security,
+           const std::function<void()>& on_barred);
 int bench(const BenchCommand& command);
 int copy_tree(const CopyTreeCommand& command);
 

@@ -1,10 +1,13 @@
 // lock: runs a command while holding a lock.
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <climits>
 #include <condition_variable>
+#include <cstdlib>
 #include <cstring>
 #include <mutex>
 #include <random>
@@ -12,10 +15,10 @@
 
 #include "base/escaped.h"
 #include "base/hex.h"
-#include "base/times.h"
 #include "cli/commands.h"
 #include "cli/console.h"
 #include "cli/job.h"
+#include "cli/job_processes.h"
 #include "cli/local_node.h"
 #include "cli/lock_client.h"
 #include "cli/values.h"
@@ -31,6 +34,16 @@ constexpr std::chrono::seconds kRenewalIntervalMax{10};
 /// interval is a tenth of the time waited so far.
 constexpr std::chrono::milliseconds kPollIntervalMin{10};
 constexpr std::chrono::milliseconds kPollIntervalMax{500};
+/// A waiter may be killed at any time. So it keeps its place in the queue for only kPlaceMax, and
+/// gets the lock for only kGrantMax. It asks for the full time to live once it has the lock.
+constexpr std::chrono::seconds kPlaceMax{30};
+constexpr std::chrono::seconds kGrantMax{10};
+/// A waiter gives up after this many replies that came too late.
+constexpr int kLateRepliesMax = 3;
+
+// Exit codes, as in a shell.
+constexpr int kExitNotExecutable = 126;
+constexpr int kExitNotFound = 127;
 
 /// Derives the renewal interval and the watchdog's deadlines from the lock's time to live.
 struct Lease {
@@ -42,7 +55,7 @@ struct Lease {
   /// Returns the deadlines for sending SIGTERM and SIGKILL to the job. `sent` is when the last
   /// successful renewal was sent. SIGKILL comes at 90% of the time to live, because a leader with a
   /// fast clock expires the lock early.
-  Watchdog::Deadlines deadlines(BootClock::time_point sent) const {
+  Job::Deadlines deadlines(BootClock::time_point sent) const {
     return {sent + ttl / 3 * 2, sent + ttl / 10 * 9};
   }
 };
@@ -51,20 +64,27 @@ std::uint64_t whole_ms(BootClock::duration time) {
   return static_cast<std::uint64_t>(time / std::chrono::milliseconds(1));
 }
 
+std::string owner_prefix() {
+  std::array<char, HOST_NAME_MAX + 1> host{};
+  ::gethostname(host.data(), HOST_NAME_MAX);
+  return std::string(host.data()) + ":";
+}
+
 /// Returns a unique owner id, HOST:PID:RANDOM. The random part is needed because processes in
 /// different containers may have the same host name and process id.
 std::string new_owner() {
-  std::array<char, HOST_NAME_MAX + 1> host{};
-  ::gethostname(host.data(), HOST_NAME_MAX);
   std::random_device random;
-  return std::string(host.data()) + ":" + std::to_string(::getpid()) + ":" +
+  return owner_prefix() + std::to_string(::getpid()) + ":" +
          hex(std::uint64_t{random()} << 32 | random());
 }
 
-std::string holder_text(const lock::View& view) {
-  if (!view.is_held()) return escaped(view.name) + " is free now";
-  return escaped(view.name) + " is held by " + escaped(view.owner) + " since " +
-         utc(view.since_ms / 1'000) + (view.text.empty() ? "" : ": " + escaped(view.text));
+/// Returns true if `owner` is a `ticketd lock` that waits for this process. The environment is only
+/// a fallback, because it names just the innermost lock, and `sudo` clears it.
+bool runs_under(const std::string& owner) {
+  const std::string prefix = owner_prefix();
+  const char* const inherited = std::getenv("TICKETD_LOCK_OWNER");
+  const pid_t holder = owner.starts_with(prefix) ? std::atoi(owner.c_str() + prefix.size()) : -1;
+  return is_in_job_of(holder).value_or(inherited != nullptr && owner == inherited);
 }
 
 /// Renews the lock on a separate thread, so that a slow member cannot delay the forwarding of
@@ -72,12 +92,10 @@ std::string holder_text(const lock::View& view) {
 class Renewer {
  public:
   Renewer(LockClient& client, lock::Renew renew, Lease lease, BootClock::time_point sent,
-          const Watchdog& watchdog)
-      : client_(client),
-        renew_(std::move(renew)),
-        lease_(lease),
-        watchdog_(watchdog),
-        thread_([this, sent] { keep_renewing(sent); }) {}
+          const Job& job)
+      : client_(client), renew_(std::move(renew)), lease_(lease), job_(job), thread_([this, sent] {
+          keep_renewing(sent);
+        }) {}
   ~Renewer() { finish(); }
 
   /// Stops renewing. Returns the error of the last renewal, or an empty string if it succeeded.
@@ -95,14 +113,13 @@ class Renewer {
   /// Sleeps, and returns false if finish() was called or the watchdog has fired.
   bool sleep(BootClock::duration time) {
     std::unique_lock guard(mutex_);
-    return !finished_.wait_for(guard, time, [this] { return is_finished_; }) &&
-           !watchdog_.has_fired();
+    return !finished_.wait_for(guard, time, [this] { return is_finished_; }) && !job_.has_fired();
   }
 
   void keep_renewing(BootClock::time_point sent) {
     const LockClient::Pause pause = [this](BootClock::duration time) { return sleep(time); };
     for (auto due = sent + lease_.interval(); sleep(due - BootClock::now());) {
-      const Watchdog::Deadlines deadlines = lease_.deadlines(sent);
+      const Job::Deadlines deadlines = lease_.deadlines(sent);
       const auto answer = client_.ask(renew_, deadlines.terminate, pause);
       const BootClock::time_point now = BootClock::now();
       if (!answer) {
@@ -112,13 +129,13 @@ class Renewer {
       }
       if (answer->verdict != Verdict::kDone) {
         failure_ = "the cluster refused to renew the lock; " + holder_text(answer->view);
-        return watchdog_.set({now, std::min(deadlines.kill, now + lease_.interval())});
+        return job_.set({now, std::min(deadlines.kill, now + lease_.interval())});
       }
-      if (watchdog_.has_fired()) return;
+      if (job_.has_fired()) return;
       failure_.clear();
       sent = answer->sent;
       due = sent + lease_.interval();
-      watchdog_.set(lease_.deadlines(sent));
+      job_.set(lease_.deadlines(sent));
       client_.learn_members();
     }
   }
@@ -126,7 +143,7 @@ class Renewer {
   LockClient& client_;
   const lock::Renew renew_;
   const Lease lease_;
-  const Watchdog& watchdog_;
+  const Job& job_;
   std::string failure_;
   std::mutex mutex_;
   std::condition_variable finished_;
@@ -154,6 +171,10 @@ class LockedRun {
     if (answer->verdict == Verdict::kQueueFull) {
       print_error("lock not taken: the wait queue for " + escaped(command_.name) +
                   " is full (limit: " + std::to_string(lock::kQueueMax) + ")");
+    } else if (answer->verdict == Verdict::kQueued && runs_under(answer->view.owner)) {
+      print_error("lock not taken: this command already runs under the lock " +
+                  escaped(command_.name) + ", and would wait for itself. Remove the inner " +
+                  "`ticketd lock`, or give it another name");
     } else if (!command_.quiet) {
       print_error("lock not taken: " + holder_text(answer->view));
     }
@@ -176,28 +197,37 @@ class LockedRun {
   Result<LockClient::Answer> acquire() {
     const BootClock::time_point began = BootClock::now();
     const auto end = command_.wait ? began + *command_.wait : BootClock::time_point::max();
-    // Each request waits no longer than the lock's time to live. This way, a process that dies
-    // while waiting soon loses its place in the queue.
-    const std::uint64_t wait_ms =
-        end == began ? 0 : std::min(whole_ms(lease_.ttl), lock::kWaitMsMax);
-    const lock::Take take{command_.name, owner_, whole_ms(lease_.ttl), wait_ms, command_.text};
+    const std::uint64_t wait_ms = end == began ? 0 : whole_ms(std::min(command_.ttl, kPlaceMax));
+    lock::Take take{command_.name, owner_, whole_ms(std::min(command_.ttl, kGrantMax)), wait_ms,
+                    command_.text};
     bool has_queued = false;
+    int unanswered = 0;
+    int expired = 0;
     while (true) {
       Result<LockClient::Answer> answer = ask(take);
       if (answer) client_.learn_members();
       if (answer && answer->verdict == Verdict::kDone) {
-        // Renew immediately, because the lock may have been granted long ago and be about to
-        // expire. This renewal also extends the lock to cover --hold.
+        // Renew immediately, to get the full time to live and to cover --hold.
         answer = ask(lock::Renew{command_.name, owner_, answer->view.number,
                                  whole_ms(std::max(command_.ttl, command_.hold))});
-        if (answer && answer->verdict == Verdict::kRefused) continue;
+        if (answer && answer->verdict == Verdict::kRefused) {
+          take.ttl_ms = whole_ms(command_.ttl);
+          if (++expired < kLateRepliesMax && sleep({})) continue;
+          return Error{"it expired before the leader's reply arrived; increase --time-to-live"};
+        }
       }
       if (answer && answer->verdict != Verdict::kQueued) return answer;
       // Give up if the very first request fails, or if a retry cannot help. Once this process is in
       // the queue, it keeps retrying through outages.
       if (!answer && (!has_queued || client_.is_rejected())) return answer;
       if (signal_ != 0 || BootClock::now() >= end) return answer;
+      // Unanswered requests may keep renewing the lock, which would block all other waiters.
+      if (!answer && client_.was_unanswered() && ++unanswered == kLateRepliesMax) {
+        return Error{"the leader keeps replying too late; increase --request-timeout"};
+      }
       if (!answer) continue;
+      unanswered = 0;
+      if (runs_under(answer->view.owner)) return answer;
       if (!std::exchange(has_queued, true) && !command_.quiet) {
         print_error("waiting: " + holder_text(answer->view));
       }
@@ -233,45 +263,71 @@ class LockedRun {
                 " was not released, and will expire: " + released.error().message);
   }
 
+  /// Makes the lock expire at `end`. A Renew cannot do that, because it never shortens a lock.
+  void keep_until(std::uint64_t number, BootClock::time_point end) {
+    if (BootClock::now() + lease_.ttl <= end) return;  // no renewal has reached beyond `end`
+    Result<LockClient::Answer> answer = ask(lock::Show{command_.name});
+    while (answer && answer->view.number == number) {
+      const BootClock::duration left = end - BootClock::now();
+      if (left.count() <= 0) return release(number);
+      answer = ask(lock::Commit{{{command_.name, number, answer->view.expires_us,
+                                  lock::Step::Action::kPut, owner_, whole_ms(left) + 1}}});
+      if (answer && answer->verdict == Verdict::kDone) return;
+    }
+    if (answer) return;
+    print_error("the lock " + escaped(command_.name) +
+                " may outlast --hold: " + answer.error().message);
+  }
+
   int run_command(const LockClient::Answer& held) {
     const std::uint64_t number = held.view.number;
-    std::optional<Job> job(std::in_place, interrupts_);
+    const std::string children = "/proc/self/task/" + std::to_string(::getpid()) + "/children";
+    if (::access(children.c_str(), R_OK) != 0) {
+      print_error("warning: cannot read " + children +
+                  ", so the lock does not cover the command's children; mount /proc");
+    }
+    Job job(interrupts_);
     const Status started =
-        job->start(command_.words,
-                   {"TICKETD_LOCK_OWNER=" + owner_, "TICKETD_LOCK_NAME=" + command_.name,
-                    "TICKETD_LOCK_NUMBER=" + std::to_string(number)},
-                   lease_.deadlines(held.sent));
+        job.start(command_.words,
+                  {"TICKETD_LOCK_OWNER=" + owner_, "TICKETD_LOCK_NAME=" + command_.name,
+                   "TICKETD_LOCK_NUMBER=" + std::to_string(number)},
+                  lease_.deadlines(held.sent));
     if (!started) {
-      job.reset();
       print_error(started.error().message);
       release(number);
       return kExitLockError;
     }
+    const BootClock::time_point began = BootClock::now();
+    const BootClock::time_point hold_end = began + command_.hold;
     Renewer renewer(client_, {command_.name, owner_, number, whole_ms(lease_.ttl)}, lease_,
-                    held.sent, job->watchdog());
-    const Job::Ending ending = job->wait();
-    const bool is_lost = job->watchdog().has_fired();
-    const int exec_error = job->exec_error();
-    const bool has_run = job->has_run();
+                    held.sent, job);
+    const Watchdog::Report& report = job.wait();
+    const bool is_lost = job.has_fired();
     const std::string failure = renewer.finish();
-    job.reset();
 
-    if (exec_error != 0) {
+    if (report.error != 0) {
       print_error("cannot run " + in_quotes(command_.words.front()) + ": " +
-                  std::strerror(exec_error));
-    } else if (is_lost) {
+                  std::strerror(report.error));
+      release(number);
+      if (!report.has_run) return kExitLockError;
+      return report.error == ENOENT ? kExitNotFound : kExitNotExecutable;
+    }
+    if (is_lost || !report.has_run) {
       print_error("lost the lock " + escaped(command_.name) + ", and ended the command: " +
                   (failure.empty()
                        ? "ticketd was suspended for too long, or its watchdog process died"
                        : failure));
+      if (!report.has_run || BootClock::now() >= hold_end) release(number);
+      return kExitLockLost;
     }
-    if (!has_run || BootClock::now() >= held.sent + command_.hold) release(number);
-    if (is_lost) return kExitLockLost;
-    // Ctrl-C reached only the child's process group. Send SIGINT to our own group too, so that a
-    // script that started `ticketd lock` is also interrupted.
-    if (ending.by_keyboard) ::kill(0, SIGINT);
-    if (ending.died_of_sigint) Interrupts::die_of(SIGINT);
-    return ending.code;
+    if (BootClock::now() < hold_end) {
+      keep_until(number, std::max(hold_end, began + lease_.ttl));
+    } else {
+      release(number);
+    }
+    if (WIFEXITED(report.status)) return WEXITSTATUS(report.status);
+    if (WTERMSIG(report.status) == SIGINT) Interrupts::die_of(SIGINT);
+    return kExitBySignal + WTERMSIG(report.status);
   }
 
   const LockCommand& command_;

@@ -1,8 +1,9 @@
 #include "cli/job.h"
 
-#include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -11,19 +12,14 @@
 #include <cerrno>
 #include <cstring>
 #include <initializer_list>
+#include <new>
 #include <string_view>
+
+#include "base/check.h"
+#include "cli/job_processes.h"
 
 namespace ticketd::cli {
 namespace {
-
-// Exit codes, as in a shell.
-constexpr int kExitNotExecutable = 126;
-constexpr int kExitNotFound = 127;
-constexpr int kExitBySignal = 128;
-
-/// Interval for polling whether the job still has processes. Polling is needed because no signal is
-/// sent when a process leaves the job.
-constexpr std::chrono::milliseconds kGroupCheck{100};
 
 void mask_signals(int how, std::initializer_list<int> signals) {
   sigset_t set;
@@ -51,8 +47,6 @@ std::vector<char*> null_terminated(std::vector<std::string>& texts) {
 
 }  // namespace
 
-// --- Interrupts ----------------------------------------------------------------------------------
-
 Interrupts::Interrupts() {
   ::sigemptyset(&signals_);
   for (const int signal : {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2}) {
@@ -63,7 +57,7 @@ Interrupts::Interrupts() {
   ::pthread_sigmask(SIG_BLOCK, &signals_, &original_mask_);
   // Block SIGCHLD before any thread starts, so that only Job::wait() receives it. Block SIGPIPE, so
   // that writing to a closed standard error does not kill this process.
-  mask_signals(SIG_BLOCK, {SIGCHLD, SIGCONT, SIGPIPE});
+  mask_signals(SIG_BLOCK, {SIGCHLD, SIGPIPE});
   std::signal(SIGCHLD, SIG_DFL);  // the kernel discards exit codes if SIGCHLD is ignored
 }
 
@@ -80,142 +74,83 @@ void Interrupts::die_of(int signal) {
   ::_exit(kExitBySignal + signal);
 }
 
-// --- Starting and ending -------------------------------------------------------------------------
-
 Job::~Job() {
-  if (group_ > 0) {
-    processes_.signal(SIGKILL);
-    take_terminal_back();
+  for (const int descriptor : {watchdog_.terminate_timer, watchdog_.kill_timer, socket_}) {
+    if (descriptor >= 0) ::close(descriptor);
   }
-  if (terminal_ >= 0) ::close(terminal_);
+  if (watchdog_.report != nullptr) ::munmap(watchdog_.report, sizeof(Watchdog::Report));
 }
 
 Status Job::start(std::vector<std::string> words, std::vector<std::string> variables,
-                  const Watchdog::Deadlines& deadlines) {
+                  const Deadlines& deadlines) {
   const auto failure = [](int error) {
-    return Error{std::string("cannot start a process: ") + std::strerror(error)};
+    return Error{std::string("cannot start the watchdog: ") + std::strerror(error)};
   };
-  inherit_environment(variables);
-  const std::vector<char*> arguments = null_terminated(words);
-  const std::vector<char*> environment = null_terminated(variables);
-  // Block SIGTTOU, so that this process can reclaim the terminal while it is in the background.
-  mask_signals(SIG_BLOCK, {SIGTSTP, SIGTTOU});
-  // Adopt the command's orphaned processes, so that we see them exit and can reap them.
-  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
-  terminal_ = ::open("/dev/tty", O_RDWR | O_CLOEXEC);
-  // In a pipeline, another process such as a pager may need the terminal. So in that case, the
-  // command gets the terminal only once it tries to use it.
-  wants_terminal_ = ::isatty(STDIN_FILENO) != 0 && ::isatty(STDOUT_FILENO) != 0;
-
+  void* const shared = ::mmap(nullptr, sizeof(Watchdog::Report), PROT_READ | PROT_WRITE,
+                              MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  if (shared == MAP_FAILED) return failure(errno);
+  watchdog_.report = new (shared) Watchdog::Report;
+  watchdog_.terminate_timer = ::timerfd_create(BootClock::kId, TFD_CLOEXEC);
+  watchdog_.kill_timer = ::timerfd_create(BootClock::kId, TFD_CLOEXEC);
   std::array<int, 2> ends{};
-  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) return failure(errno);
-  group_ = ::fork();
-  if (group_ == 0) {
-    ::close(ends[0]);
-    execute(arguments.data(), environment.data(), ends[1]);
+  if (watchdog_.terminate_timer < 0 || watchdog_.kill_timer < 0 ||
+      ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
+    return failure(errno);
   }
-  Status status = group_ < 0 ? Status(failure(errno)) : Status();
-  ::close(ends[1]);
-  if (status) {
-    ::setpgid(group_, group_);
-    processes_ = {group_, ::getsid(0), variables.front()};
-    status = watchdog_.start(processes_, deadlines);
+  socket_ = ends[0];
+  watchdog_.socket = ends[1];
+  set(deadlines);
+  inherit_environment(variables);
+  // Adopt the job if the watchdog is killed.
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+  strangers_ = children_of(::getpid());
+  watchdog_process_ = ::fork();
+  if (watchdog_process_ == 0) {
+    ::close(socket_);
+    watchdog_.run(null_terminated(words).data(), null_terminated(variables).data(),
+                  interrupts_.original_mask_);
   }
-  // The child waits for a byte from us before it runs the command. This ensures that the watchdog
-  // is running first.
-  if (status && !watchdog_.has_fired()) {
-    resume();
-    ::send(ends[0], "!", 1, MSG_NOSIGNAL);
-    ::recv(ends[0], &exec_error_, sizeof exec_error_, MSG_WAITALL);
-    has_run_ = exec_error_ == 0;
-  }
-  ::shutdown(ends[0], SHUT_RDWR);  // close() is not enough, because the watchdog has a copy
-  ::close(ends[0]);
-  return status;
-}
-
-/// Runs after fork(), so it may only make system calls.
-void Job::execute(char* const* words, char* const* environment, int socket) const {
-  // Have the kernel kill the command if the parent dies. Normally the watchdog does that, but it
-  // may be killed together with the parent.
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  char go = 0;
-  if (::recv(socket, &go, 1, 0) != 1) ::_exit(kExitNotExecutable);
-  ::sigprocmask(SIG_SETMASK, &interrupts_.original_mask_, nullptr);
-  ::execvpe(words[0], words, environment);
   const int error = errno;
-  ::send(socket, &error, sizeof error, MSG_NOSIGNAL);
-  ::_exit(error == ENOENT ? kExitNotFound : kExitNotExecutable);
+  ::close(watchdog_.socket);
+  return watchdog_process_ < 0 ? Status(failure(error)) : Status();
 }
 
-Job::Ending Job::wait() {
+const Watchdog::Report& Job::wait() {
+  Watchdog::Report& report = *watchdog_.report;
   sigset_t awaited = interrupts_.signals_;
-  for (const int signal : {SIGCHLD, SIGCONT, SIGTSTP}) ::sigaddset(&awaited, signal);
-  const timespec check = to_timespec(kGroupCheck);
-  while (true) {
-    reap();
-    if (ending_ && !processes_.signal(0)) {
-      take_terminal_back();
-      group_ = 0;
-      return *ending_;
-    }
-    const int signal = ::sigtimedwait(&awaited, nullptr, ending_ ? &check : nullptr);
-    if (signal == SIGCONT) {
-      resume();
-    } else if (signal > 0 && signal != SIGCHLD) {
-      has_forwarded_sigint_ = has_forwarded_sigint_ || signal == SIGINT;
-      processes_.signal(signal);
-      if (signal != SIGTSTP) processes_.signal(SIGCONT);  // wake stopped processes to handle it
-    }
-  }
-}
-
-void Job::reap() {
+  ::sigaddset(&awaited, SIGCHLD);
   int status = 0;
-  for (pid_t child = 0; (child = ::waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0;) {
-    if (WIFSTOPPED(status)) {
-      if (::getpgid(child) == group_) on_stop(WSTOPSIG(status));
-    } else if (watchdog_.note_exit(child)) {
-      processes_.signal(SIGKILL);
-    } else if (child == group_ && WIFEXITED(status)) {
-      ending_ = Ending{WEXITSTATUS(status)};
-    } else if (child == group_) {
-      const bool is_sigint = WTERMSIG(status) == SIGINT;
-      ending_ = Ending{kExitBySignal + WTERMSIG(status), is_sigint,
-                       is_sigint && !has_forwarded_sigint_ && is_foreground(group_)};
+  while (::waitpid(watchdog_process_, &status, WNOHANG) == 0) {
+    const int signal = ::sigwaitinfo(&awaited, nullptr);
+    const auto byte = static_cast<unsigned char>(signal);
+    if (signal > 0 && signal != SIGCHLD) ::send(socket_, &byte, 1, MSG_NOSIGNAL | MSG_DONTWAIT);
+  }
+  if (status == 0) return report;
+
+  report.has_fired = true;
+  JobProcesses job{.strangers = strangers_,
+                   .daemons = {report.daemons.begin(), std::ranges::find(report.daemons, 0)}};
+  const timespec interval = to_timespec(std::chrono::milliseconds(100));
+  while (!job.roots().empty()) {
+    for (const pid_t process : job.claim()) ::kill(process, SIGKILL);
+    ::sigtimedwait(&awaited, nullptr, &interval);
+    while (::waitpid(-1, nullptr, WNOHANG) > 0) {
     }
   }
+  return report;
 }
 
-// --- The terminal --------------------------------------------------------------------------------
-
-/// If the command was stopped from the terminal (as with Ctrl-Z), also stops our own process group,
-/// so that the shell shows its prompt. The lock is not renewed until the shell continues the job.
-void Job::on_stop(int signal) {
-  if (terminal_ < 0 || (signal == SIGSTOP && !is_foreground(group_))) return;
-  const bool needs_terminal = signal == SIGTTIN || signal == SIGTTOU;
-  wants_terminal_ = wants_terminal_ || needs_terminal;
-  if (needs_terminal && is_foreground(::getpgrp())) return resume();
-  take_terminal_back();
-  ::kill(0, SIGTSTP);
-  mask_signals(SIG_UNBLOCK, {SIGTSTP});  // the process stops here
-  mask_signals(SIG_BLOCK, {SIGTSTP});
-  // Resume the command now, because without a parent shell nobody would send us SIGCONT. But leave
-  // it stopped if it is waiting for the terminal, because it would just stop again.
-  if (!needs_terminal) resume();
+void Job::set(const Deadlines& deadlines) const {
+  const auto set_timer = [](int timer, BootClock::time_point at) {
+    const itimerspec once{{}, to_timespec(at.time_since_epoch())};
+    ENSURE_EQ(::timerfd_settime(timer, TFD_TIMER_ABSTIME, &once, nullptr), 0);
+  };
+  set_timer(watchdog_.kill_timer, deadlines.kill);
+  set_timer(watchdog_.terminate_timer, deadlines.terminate);
 }
 
-void Job::resume() {
-  if (wants_terminal_ && is_foreground(::getpgrp())) ::tcsetpgrp(terminal_, group_);
-  if (!watchdog_.has_fired()) processes_.signal(SIGCONT);
-}
-
-bool Job::is_foreground(pid_t group) const {
-  return terminal_ >= 0 && ::tcgetpgrp(terminal_) == group;
-}
-
-void Job::take_terminal_back() const {
-  if (is_foreground(group_)) ::tcsetpgrp(terminal_, ::getpgrp());
+bool Job::has_fired() const {
+  return watchdog_.report->has_fired || has_expired(watchdog_.terminate_timer);
 }
 
 }  // namespace ticketd::cli

@@ -78,19 +78,19 @@ Numbers and locks                       Nodes and members
   export     print all sequences          status    show a node and its cluster
   import     move sequences forward       transfer  make a member the leader
   lock       run a command with a lock    remove    remove a member
-                                          leave     remove and erase this node
-Tools                                     upgrade   use the newest log format
-  key        create a cluster key
-  token      create a user's token      Data
-  config     print a node's options       backup    back up a running cluster
-  bench      measure a cluster            restore   make a cluster from a backup
-  copy-tree  copy from ZooKeeper          recover   make a cluster from one node
-  version    print the version            verify    check a stopped node's data
-  help       explain a command            drop      destroy a node's data
+  unlock     release anybody's lock       leave     remove and erase this node
+                                          upgrade   use the newest log format
+Tools
+  key        create a cluster key       Data
+  token      create a user's token        backup    back up a running cluster
+  config     print a node's options       restore   make a cluster from a backup
+  bench      measure a cluster            recover   make a cluster from one node
+  copy-tree  copy from ZooKeeper          verify    check a stopped node's data
+  version    print the version            drop      destroy a node's data
+  help       explain a command
 
 Example:  ticketd start --id 1     runs a cluster of one node, in ./store
           ticketd next invoices    takes a number, in a second terminal
-
 `ticketd help COMMAND` explains a command. `ticketd --help-all` has all options.
 )";
 

@@ -249,6 +249,8 @@ inline constexpr OptionRow kOptions[] = {
      "text that others see while the lock is held, such as an address"},
     {kLocking, "quiet", 0, nullptr, nullptr, FIELD(lock.quiet),
      "print nothing if somebody else holds the lock"},
+    {client(only(kUnlock)), "number", 0, "N", nullptr, kNoField,
+     "release the lock only if its holder has this number, which `ticketd status` shows"},
     {kBenchmark, "http", 0, "ADDRESS", nullptr, FIELD(bench.load.nodes, .repeats = true),
      "HTTP address of a node, HOST:PORT or unix:PATH; may be repeated, or a list separated by "
      "commas [127.0.0.1:8000]"},

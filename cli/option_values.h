@@ -77,5 +77,6 @@ void check_files(const Surroundings& surroundings, Values& values);
 BenchCommand bench_command(Values& values);
 CopyTreeCommand copy_tree_command(Values& values);
 LockCommand lock_command(Values& values, Target target);
+UnlockCommand unlock_command(Values& values, Target target);
 
 }  // namespace ticketd::cli

@@ -226,6 +226,8 @@ Command command_of(Values& values) {
       return UpgradeCommand{target(values)};
     case CommandName::kLock:
       return lock_command(values, target(values));
+    case CommandName::kUnlock:
+      return unlock_command(values, target(values));
     case CommandName::kBench:
       return bench_command(values);
     case CommandName::kCopyTree:

@@ -205,6 +205,13 @@ struct LockCommand {
   bool quiet = false;
 };
 
+struct UnlockCommand {
+  Target target;
+  std::string name;
+  /// If set, the lock is released only if its holder has this fencing number.
+  std::optional<std::uint64_t> number;
+};
+
 struct BenchCommand {
   /// The parser leaves `stop`, `tls` and the token unset. They are filled in when the command runs.
   load::Options load;
@@ -252,7 +259,8 @@ using Command =
                  BackupCommand, VerifyBackupCommand, RestoreCommand, ExportCommand, ImportCommand,
                  NextCommand, GetCommand, ListCommand, StatusCommand, LiveCommand, RemoveCommand,
                  TransferCommand, UpgradeCommand, BenchCommand, CopyTreeCommand, TokenCommand,
-                 HelpCommand, VersionCommand, ConfigCommand, KeyCommand, LockCommand>;
+                 HelpCommand, VersionCommand, ConfigCommand, KeyCommand, LockCommand,
+                 UnlockCommand>;
 
 /// The token with which the user of a client command authenticates, instead of a cluster key.
 struct TokenOptions {

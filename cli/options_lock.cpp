@@ -1,4 +1,4 @@
-// Parses the options of `ticketd lock`.
+// Parses the options of `ticketd lock` and `ticketd unlock`.
 #include <utility>
 
 #include "base/utf8.h"
@@ -34,6 +34,16 @@ LockCommand lock_command(Values& values, Target target) {
     if (command.wait) values.wrong("--no-wait cannot be combined with --wait");
     command.wait = std::chrono::seconds(0);
   }
+  return command;
+}
+
+UnlockCommand unlock_command(Values& values, Target target) {
+  UnlockCommand command{std::move(target), values.given.argument.value_or(""), std::nullopt};
+  if (!values.given.argument) values.wrong("unlock needs the name of a lock: ticketd unlock NAME");
+  if (const Status named = lock::check_name(command.name); !named) {
+    values.wrong(named.error().message);
+  }
+  if (values.given.has("number")) command.number = values.number("number");
   return command;
 }
 

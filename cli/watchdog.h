@@ -1,47 +1,44 @@
-// Ends the processes of a job at a deadline, even if this process is stopped or killed.
+// The process between `ticketd lock` and its command.
 #pragma once
 
 #include <sys/types.h>
 
-#include "base/result.h"
-#include "cli/boot_clock.h"
-#include "cli/job_processes.h"
+#include <array>
+#include <atomic>
+#include <csignal>
 
 namespace ticketd::cli {
 
-/// A child process that ends the job if the lock is not renewed in time. It sends SIGTERM when the
-/// first of two timers expires. It sends SIGKILL when the second timer expires or `ticketd lock`
-/// dies. `ticketd lock` postpones both timers after each renewal. Owned by a Job. set() and
-/// has_fired() may be called from any thread.
-class Watchdog {
- public:
-  struct Deadlines {
-    BootClock::time_point terminate;
-    BootClock::time_point kill;
+/// Starts the command, adopts its orphans, and exits when all processes of the job have exited.
+/// The command stays in the process group of `ticketd lock`, so terminals and shells treat it like
+/// any other command. The watchdog moves to its own session, so it keeps working if that group is
+/// stopped or killed. A Job fills in this struct, and calls run() in a child process.
+struct Watchdog {
+  /// Results, in memory that is shared with `ticketd lock`.
+  struct Report {
+    /// True once the watchdog has begun to end the job.
+    std::atomic<bool> has_fired = false;
+    bool has_run = false;
+    /// The errno of fork() or execvp(), or 0.
+    int error = 0;
+    /// The wait status of the command's first process.
+    int status = 0;
+    /// The job's daemons, followed by a 0. `ticketd lock` spares them if the watchdog is killed.
+    std::array<pid_t, 1'000> daemons{};
   };
 
-  Watchdog() = default;
-  /// Ends the watchdog's process. Sends no signal to the job.
-  ~Watchdog();
-  Watchdog(const Watchdog&) = delete;
-  Watchdog& operator=(const Watchdog&) = delete;
+  [[noreturn]] void run(char* const* words, char* const* environment, const sigset_t& mask) const;
 
-  Status start(const JobProcesses& job, const Deadlines& deadlines);
-  void set(const Deadlines& deadlines) const;
-  /// Returns true if the time for SIGTERM has come, or if the watchdog has died.
-  bool has_fired() const;
-  /// Call this for each child that was reaped. Returns true if the child was the watchdog.
-  bool note_exit(pid_t child);
-
- private:
-  [[noreturn]] void watch(const JobProcesses& job, int socket) const;
-
-  pid_t process_ = 0;
-  int terminate_timer_ = -1;
-  int kill_timer_ = -1;
-  /// Socket connected to the watchdog process. The watchdog sends a byte when it fires, and sees
-  /// end-of-file if this process dies.
-  int socket_ = -1;
+  /// The job gets SIGTERM when the first timer expires, and SIGKILL when the second one does.
+  int terminate_timer = -1;
+  int kill_timer = -1;
+  /// Each byte on this socket is a signal to forward. End-of-file means that `ticketd lock` has
+  /// died, and the job gets SIGKILL.
+  int socket = -1;
+  Report* report = nullptr;
 };
+
+/// Returns true if the timer has expired.
+bool has_expired(int timer);
 
 }  // namespace ticketd::cli

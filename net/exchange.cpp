@@ -443,6 +443,7 @@ Outcome ask(const std::string& name, const Endpoints& endpoints, const Call& cal
             Clock::time_point deadline, const Security& security) {
   Error failure{"the host name in " + name + " does not resolve to an address"};
   bool connected = false, barred = false;
+  std::optional<std::uint64_t> other_cluster;
   for (std::size_t i = 0; i < endpoints.size(); ++i) {
     const Clock::time_point now = Clock::now();
     const auto left = static_cast<Clock::rep>(endpoints.size() - i);
@@ -452,11 +453,12 @@ Outcome ask(const std::string& name, const Endpoints& endpoints, const Call& cal
       failure = status.error();
       connected = connected || exchange->connected();
       barred = barred || exchange->barred();
+      if (exchange->cluster_id()) other_cluster = exchange->cluster_id();
       continue;
     }
     return request(*exchange, name, call, deadline);
   }
-  return {failure, false, connected, {}, barred};
+  return {failure, false, connected, other_cluster, barred};
 }
 
 }  // namespace ticketd::net

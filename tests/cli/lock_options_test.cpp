@@ -1,4 +1,4 @@
-// The command line of `ticketd lock`.
+// The command line of `ticketd lock` and `ticketd unlock`.
 #include <doctest/doctest.h>
 
 #include "tests/cli/parsed.h"
@@ -29,7 +29,7 @@ TEST_CASE("options of the lock command may come before or after the lock's name"
   CHECK(parsed<LockCommand>("lock a --no-wait -- b").wait == seconds(0));
 }
 
-TEST_CASE("the lock command refuses invalid arguments, and gives advice") {
+TEST_CASE("lock and unlock refuse invalid arguments, and give advice") {
   const std::string too_long(256, 'x');
   for (const auto& row : std::vector<std::pair<std::string, std::string>>{
            {"lock a", "needs a name and a command"},
@@ -44,6 +44,9 @@ TEST_CASE("the lock command refuses invalid arguments, and gives advice") {
            {"lock a --time-to-live 0 -- b", "--time-to-live: must be"},
            {"lock a --time-to-live 31d -- b", "--time-to-live: must be at most 30d"},
            {"lock a --hold 31d -- b", "--hold: must be at most 30d"},
+           {"unlock", "needs the name of a lock"},
+           {"unlock " + too_long, "1 to 255 bytes"},
+           {"unlock a --number last", "--number: must be"},
            {"lock a --wait soon -- b", "--wait: must be"},
            {"lock a --wait 1 --no-wait -- b", "cannot be combined"}}) {
     const std::string message = fault(row.first);

@@ -70,7 +70,7 @@ TEST_CASE("a hint is left out if it is far-fetched, or does not fit the command 
                                  "start --id 1 --fork",
                                  "start --pid 1",
                                  "restart",
-                                 "unlock a",
+                                 "release a",
                                  "leader",
                                  "set a",
                                  "status --cuont 2",

@@ -1,35 +1,28 @@
 #!/usr/bin/python3
-"""`ticketd lock`: exit codes, queues, signals, terminals, failover, and lost locks."""
+"""`ticketd lock` and `ticketd unlock`: exit codes, queues, failover, and lost locks."""
 
 import contextlib
-import json
 import os
-import pty
 import re
-import select
 import shlex
 import signal
+import socket
+import socketserver
 import sqlite3
-import subprocess
 import sys
+import threading
 import time
-from pathlib import Path
+import unittest
 
 import isolation
-from harness import SLOWDOWN, TICKETD, Cluster, ProcessTest, close_cleanly, main, wait_until
+from contender import (ERROR, LOST, NOT_TAKEN, SHORT_TTL, STUBBORN, WAITS, Contender, LockTest,
+                       shown)
+from harness import SLOWDOWN, TICKETD, ProcessTest, main, wait_until
 from http_client import curl
-from node import LEADING, ROOT, Log, spawn, ticketd
+from node import LEADING, ROOT, ticketd
+from pace import TIMING
 from users import Users
 
-NOT_TAKEN, LOST, ERROR = 75, 76, 125
-# A short time to live, for tests that wait for a lock to expire. Longer in slow builds.
-SHORT_TTL = ("--time-to-live", 3 if SLOWDOWN == 1 else 5)
-
-# A command that runs until its standard input is closed.
-WAITS = ("sh", "-c", 'echo "started $$ $TICKETD_LOCK_NUMBER"; cat')
-# Like WAITS, but waits in a child process that survives SIGTERM.
-STUBBORN = ("sh", "-c", '''(trap "echo terminated" TERM; echo "started $$ $TICKETD_LOCK_NUMBER"
-                            read -r line; read -r line); true''')
 # A job that writes each input line to a database, which rejects outdated fencing numbers.
 FENCED = """
 import os, sqlite3, sys
@@ -43,118 +36,7 @@ for line in sys.stdin:
 """
 
 
-def state_of(pid):
-    """Returns the letter for the state of a process, or "" if it has ended."""
-    try:
-        state = Path(f"/proc/{pid}/stat").read_text("utf-8").rpartition(")")[2].split()[0]
-    except (FileNotFoundError, ProcessLookupError):
-        return ""
-    return "" if state in "ZX" else state
-
-
-def children_of(pid):
-    return [int(word) for word in
-            Path(f"/proc/{pid}/task/{pid}/children").read_text("ascii").split()]
-
-
-def shown(node, name):
-    return json.loads(curl("-H", "Accept: application/json", f"{node.url}lock/{name}").body)
-
-
-class Contender:
-    """A `ticketd lock` in the background."""
-
-    def __init__(self, test, *arguments):
-        self.process = spawn(["lock", *arguments], stdin=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self.log = Log()
-        self.log.follow(self.process.stdout)
-        self.command = self.number = None
-        test.addCleanup(self.close)
-
-    def expect(self, pattern):
-        found = self.log.wait(lambda: self.log.find(pattern), 20)
-        assert found, f"{pattern!r} is not in {self.log.lines}"
-        return found
-
-    def started(self):
-        self.command, self.number = map(int, self.expect(r"started (\d+) (\d+)").groups())
-        return self
-
-    def waiting(self):
-        self.expect("waiting: ")
-        return self
-
-    def watchdog(self):
-        return next(pid for pid in children_of(self.process.pid) if pid != self.command)
-
-    def type(self, line):
-        self.process.stdin.write(line.encode() + b"\n")
-        self.process.stdin.flush()
-
-    def wait(self):
-        return self.process.wait(20 * SLOWDOWN)
-
-    def finish(self):
-        self.process.stdin.close()
-        return self.wait()
-
-    def close(self):
-        self.process.kill()
-        self.finish()
-
-
-class Terminal:
-    """An interactive bash with job control."""
-
-    def __init__(self, test):
-        self._screen, terminal = pty.openpty()
-        self._process = subprocess.Popen(  # pylint: disable=consider-using-with
-            ["setpriv", "--pdeathsig", "KILL", "--", "setsid", "--ctty", "bash", "--norc", "-i"],
-            stdin=terminal, stdout=terminal, stderr=terminal,
-            env={**os.environ, "PS1": "<prompt>", "TERM": "dumb", "HISTFILE": ""})
-        os.close(terminal)
-        isolation.started.add(self._process.pid)
-        self._unread = ""
-        test.addCleanup(self.close)
-        self.type("", "<prompt>")
-
-    def type(self, keys, pattern):
-        """Types the keys, and waits for output that matches."""
-        os.write(self._screen, keys.encode())
-        while not (found := re.search(pattern, self._unread, re.DOTALL)):
-            ready, _, _ = select.select([self._screen], [], [], 20 * SLOWDOWN)
-            assert ready, f"{pattern!r} is not in {self._unread!r}"
-            self._unread += os.read(self._screen, 4096).decode(errors="replace")
-        self._unread = self._unread[found.end():]
-
-    def close(self):
-        os.close(self._screen)
-        self._process.kill()
-        self._process.wait()
-
-
-class OneNode(ProcessTest):
-    """Each test uses its own lock."""
-
-    @classmethod
-    def setUpClass(cls):
-        cls.cluster = Cluster()
-        cls.addClassCleanup(close_cleanly, cls.cluster)
-        cls.node = cls.cluster.begin(1)[1]
-
-    def setUp(self):
-        self.name = self.id().rpartition(".")[2]
-        self.lock = (self.name, "--peer", self.node.peer)
-
-    def run_locked(self, *arguments, **options):
-        return ticketd("lock", *self.lock, *arguments, **options)
-
-    def contend(self, *options, command=WAITS):
-        return Contender(self, *self.lock, *options, "--", *command)
-
-    def shown(self):
-        return shown(self.node, self.name)
-
+class OneNode(LockTest):
     def test_ticketd_lock_releases_the_lock_and_returns_the_exit_code_of_its_command(self):
         for code, message, command in ((0, None, ["true"]), (7, None, ["sh", "-c", "exit 7"]),
                                        (137, None, ["sh", "-c", "kill -9 $$"]),
@@ -201,27 +83,6 @@ class OneNode(ProcessTest):
                          [(answer.code, answer.out, answer.err) for answer in answers])
         self.assertGreater(self.shown()["expires_in_ms"], 300_000)
 
-    def test_after_sigterm_the_lock_is_held_until_the_whole_process_group_has_exited(self):
-        holder = self.contend(command=STUBBORN).started()
-        holder.process.terminate()
-        holder.expect("terminated")
-        wait_until(lambda: not state_of(holder.command), "the first process to end")
-        self.assert_exit(NOT_TAKEN, self.run_locked("--no-wait", "--", "true"))
-        self.assertEqual(128 + signal.SIGTERM, holder.finish())
-        self.assertFalse(self.shown()["held"])
-
-    def test_ticketd_lock_also_signals_and_waits_for_a_child_in_another_process_group(self):
-        # timeout(1) moves itself and its command into a new process group.
-        stubborn = '''trap "echo terminated" TERM; echo "started $$ $TICKETD_LOCK_NUMBER"
-                      while true; do sleep 600 & wait; done'''
-        holder = self.contend(command=("sh", "-c", 'timeout 600 sh -c "$0"; true', stubborn))
-        holder.started()
-        holder.process.terminate()
-        holder.expect("terminated")
-        self.assert_exit(NOT_TAKEN, self.run_locked("--no-wait", "--", "true"))
-        holder.process.kill()
-        wait_until(lambda: not state_of(holder.command), "the watchdog to kill the child", 10)
-
     def test_the_command_is_terminated_if_a_lock_renewal_is_refused(self):
         holder = self.contend(*SHORT_TTL, command=STUBBORN).started()
         curl("-X", "DELETE", "-d", f"owner={self.shown()['owner']}", "-d",
@@ -230,44 +91,132 @@ class OneNode(ProcessTest):
         self.assertEqual(LOST, holder.wait())
         holder.expect("lost the lock .* refused to renew")
 
-    def test_the_child_of_a_suspended_ticketd_lock_is_killed_before_the_lock_expires(self):
-        holder = self.contend(*SHORT_TTL, command=STUBBORN).started()
-        (child,) = children_of(holder.command)
-        os.killpg(holder.process.pid, signal.SIGSTOP)
-        holder.expect("terminated")
-        self.contend().started()
-        self.assertEqual("", state_of(child))
-        holder.process.send_signal(signal.SIGCONT)
+    def test_a_killed_waiter_gets_the_lock_only_briefly(self):
+        holder = self.contend("--time-to-live", "1h").started()
+        self.assertGreater(self.shown()["expires_in_ms"], 3_000_000)
+        waiter = self.contend("--time-to-live", "1h", "--hold", "1h").waiting()
+        waiter.close()
+        holder.finish()
+        self.assertLessEqual(self.shown().get("expires_in_ms", 0), 10_000)
+
+    def test_the_lock_expires_after_the_hold_time_or_the_time_to_live_whichever_is_later(self):
+        for time_to_live, expected_ms in (("5m", 600_000), ("1h", 3_600_000)):
+            self.assert_exit(0, self.run_locked("--hold", "10m", "--time-to-live", time_to_live,
+                                                "--text", "kept", "--", "true"))
+            lock = self.shown()
+            self.assertTrue(-100_000 < lock["expires_in_ms"] - expected_ms <= 1000, lock)
+            self.assertEqual("kept", lock["text"])
+            self.assert_exit(0, self.node.ticketd("unlock", self.name))
+
+    def test_a_renewal_shortly_before_the_job_ends_does_not_extend_the_hold_time(self):
+        holder = self.contend("--hold", "1m", "--time-to-live", "1m").started()
+        ended_ms = (time.monotonic() + 60) * 1000
+        # This has the effect of a renewal in the last seconds of the hold time.
+        lock = self.shown()
+        renewal = f"owner={lock['owner']}&number={lock['number']}&ttl_ms=120000"
+        self.assertEqual(200, curl("-X", "PUT", f"{self.node.url}lock/{self.name}?{renewal}").status)
+        self.assertEqual(0, holder.finish())
+        left_ms = ended_ms - time.monotonic() * 1000
+        self.assertLess(self.shown()["expires_in_ms"], left_ms + 30_000)
+
+    def test_a_job_that_asks_for_its_own_lock_fails_but_its_daemon_waits(self):
+        again = (TICKETD, "lock", *self.lock, "--")
+        other = (TICKETD, "lock", "other", "--peer", self.node.peer, "--")
+        for between in ((), other, ("env", "-u", "TICKETD_LOCK_OWNER", "setsid", "-wf")):
+            self.assert_exit(NOT_TAKEN, self.run_locked("--", *between, *again, "true"),
+                             "already runs under the lock")
+            self.assertFalse(self.shown()["held"])
+        later = shlex.join(map(str, (*again, "echo", "followed")))
+        script = 'setsid -f sh -c "read -r line; $0"; echo "started $$ 0"; exec sleep 600'
+        holder = self.contend(command=("sh", "-c", script, later)).started()
+        holder.type("go")
+        holder.waiting().process.terminate()
+        holder.expect("followed")
+
+    def test_unlock_names_the_holder_ends_its_job_and_spares_a_later_holder(self):
+        def unlock(*options):
+            return self.node.ticketd("unlock", self.name, *options)
+        holder = self.contend(*SHORT_TTL, "--text", "stuck").started()
+        waiter = self.contend().waiting()
+        self.assertRegex(self.assert_exit(0, unlock("--number", holder.number)).out,
+                         rf"released .*:{holder.process.pid}:.* {holder.number} .*stuck\n"
+                         rf".* is held by \S+:{waiter.process.pid}:")
         self.assertEqual(LOST, holder.wait())
+        self.assert_exit(1, unlock("--number", holder.number), "nothing was released")
+        self.assertEqual(0, waiter.started().finish())
+        self.assertIn("is not held", self.assert_exit(0, unlock()).out)
 
-    def test_the_child_process_is_killed_if_ticketd_lock_or_its_watchdog_dies(self):
-        for victim, code in ((Contender.watchdog, LOST), (lambda each: each.process.pid, -9)):
-            holder = self.contend(command=STUBBORN).started()
-            (child,) = children_of(holder.command)
-            os.kill(victim(holder), signal.SIGKILL)
-            self.assertEqual(code, holder.wait())
-            wait_until(lambda pid=child: not state_of(pid), "the command's child to end", 10)
 
-    def test_the_child_of_ticketd_lock_can_use_the_terminal_with_job_control(self):
-        terminal = Terminal(self)
-        locked = shlex.join([str(TICKETD), "lock", *self.lock, "--", "sed", "-u", "s/^/got-/"])
-        for pipe in ("", " | cat"):
-            terminal.type(f"{locked}{pipe}\n", r"got-/.*\n")
-            terminal.type("one\n", "got-one")
-            terminal.type("\x1a", "Stopped.*<prompt>")
-            terminal.type("fg\n", r"got-/.*\n")
-            terminal.type("two\n", "got-two")
-            terminal.type("\x04", "<prompt>")
-        # A calling script gets the terminal back after the command. Ctrl-C ends both the script and
-        # the command.
-        script = f"{locked}; read -r line; echo read-$line; {locked}; exit 0"
-        terminal.type(f"bash -c {shlex.quote(script)}\n", r"exit 0.*\n")
-        terminal.type("three\n", "got-three")
-        terminal.type("\x04four\n", "read-four")
-        terminal.type("five\n", "got-five")
-        terminal.type("\x03", "<prompt>")
-        terminal.type("echo code-$?\n", "code-130")
-        self.assertFalse(self.shown()["held"])
+class NewCluster(ProcessTest):
+    def replace_cluster(self, replace):
+        """Returns a holder and a waiter after `replace` has put a new cluster at their address."""
+        cluster = self.new_cluster(1)
+        node = cluster[1]
+        self.assert_exit(0, node.ticketd("backup", cluster.directory / "backup"))
+        arguments = ("nightly", "--peer", node.peer, "--time-to-live", 9 * SLOWDOWN, "--", *WAITS)
+        holder = Contender(self, *arguments).started()
+        waiter = Contender(self, *arguments).waiting()
+        node.stop()
+        replace(node, cluster.directory)
+        return holder, waiter
+
+    def test_after_a_recovery_or_a_restore_the_holder_stops_and_the_waiter_runs(self):
+        def recover(node, _):
+            self.assert_exit(0, ticketd(*node.command_line("recover", "--yes")))
+            node.rejoin()
+        def restore(node, directory):
+            node.directory = directory / "restored"
+            self.assert_exit(0, ticketd(*node.command_line(
+                "restore", directory / "backup", "--id", 1, "--forward", 1000, "--yes")))
+            node.rejoin()
+        for replace in (recover, restore):
+            holder, waiter = self.replace_cluster(replace)
+            self.assertEqual(LOST, holder.wait())
+            holder.expect("refused to renew")
+            self.assertLess(holder.number, waiter.started().number)
+            self.assertEqual(0, waiter.finish())
+
+    def test_an_unrelated_cluster_at_the_same_address_gives_no_lock_to_a_waiter(self):
+        _, waiter = self.replace_cluster(lambda node, _: node.start("--force"))
+        self.assertEqual(ERROR, waiter.wait())
+        waiter.expect("belongs to another cluster")
+
+
+class LateReplies(socketserver.BaseRequestHandler):
+    """A proxy for the peer port that delays all replies except for the handshake."""
+
+    def handle(self):
+        with contextlib.suppress(OSError), socket.create_connection(self.server.target) as node:
+            for delay_s in (0, self.server.delay_s):
+                node.sendall(self.request.recv(65536))
+                reply = node.recv(65536)
+                time.sleep(delay_s)
+                self.request.sendall(reply)
+
+
+@unittest.skipUnless(TIMING, "needs replies within a fraction of a second")
+class SlowLeader(ProcessTest):
+    def wait_behind_proxy(self, delay_s, *options):
+        """Returns a waiter whose turn comes when the leader's replies have become slow."""
+        node = self.new_cluster().add(1, advertise="127.0.0.2").start()
+        proxy = self.enterContext(
+            socketserver.ThreadingTCPServer(("127.0.0.2", node.raft_port), LateReplies))
+        proxy.target, proxy.delay_s = ("127.0.0.1", node.raft_port), 0
+        threading.Thread(target=proxy.serve_forever, args=(0.05,), daemon=True).start()
+        self.addCleanup(proxy.shutdown)
+        curl("-d", "owner=ann", f"http://127.0.0.1:{node.http_port}/lock/a")
+        waiter = Contender(self, "a", "--peer", node.peer, *options, "--", "true").waiting()
+        proxy.delay_s = delay_s
+        self.assert_exit(0, ticketd("unlock", "a", "--peer", node.listens_at))
+        return waiter
+
+    def test_a_waiter_waits_longer_for_slow_replies(self):
+        self.assertEqual(0, self.wait_behind_proxy(0.65, "--time-to-live", 3).wait())
+
+    def test_a_waiter_gives_up_if_all_replies_come_too_late(self):
+        waiter = self.wait_behind_proxy(1, "--time-to-live", 2, "--request-timeout", 700)
+        self.assertEqual(ERROR, waiter.wait())
+        waiter.expect("too late; increase --request-timeout")
 
 
 class Credentials(ProcessTest):
@@ -281,6 +230,8 @@ class Credentials(ProcessTest):
         token = {"TICKETD_TOKEN": users.secrets["cron"]}
         self.assert_exit(0, attempt("jobs/a", env=token))
         self.assert_exit(ERROR, attempt("other", env=token), "user cron may not lock other")
+        for name, code, message in (("jobs/a", 0, None), ("other", 1, "may not lock other")):
+            self.assert_exit(code, node.ticketd("unlock", name, env=token), message)
         self.assert_exit(ERROR, attempt("a", "--token-file", "missing"), "missing")
         node.stop()
         self.assert_exit(ERROR, attempt("a", "--request-timeout", 200), "no node answers")

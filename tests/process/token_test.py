@@ -25,7 +25,7 @@ COMMANDS = {
     "status": "observe", "status --check": "observe",
     "remove 9": "admin", "transfer 9": "admin", "upgrade": "admin", "backup all.backup": "admin",
 }
-TESTED_ELSEWHERE = {"bench", "leave", "lock"}
+TESTED_ELSEWHERE = {"bench", "leave", "lock", "unlock"}
 
 
 class Commands(ProcessTest):

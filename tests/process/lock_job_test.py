@@ -1,0 +1,224 @@
+#!/usr/bin/python3
+"""The job of `ticketd lock`: its processes, its signals, and the terminal."""
+
+import os
+import pty
+import re
+import select
+import shlex
+import signal
+import subprocess
+import sys
+
+import isolation
+from contender import LOST, NOT_TAKEN, SHORT_TTL, STUBBORN, LockTest, children_of, state_of
+from harness import SLOWDOWN, TICKETD, main, wait_until
+
+# Survives all signals, and prints each one. SIGUSR2 ends it.
+COUNTS = (sys.executable, "-c", """
+import os, signal
+awaited = {signal.SIGHUP, signal.SIGINT, signal.SIGTERM, signal.SIGUSR1, signal.SIGUSR2}
+signal.pthread_sigmask(signal.SIG_BLOCK, awaited)
+def say(line):
+    os.write(1, f"{line}\\n".encode())
+say(f"started {os.getpid()} 0")
+seen = []
+while (number := signal.sigwait(awaited)) != signal.SIGUSR2:
+    seen.append(number.name)
+    say(f"got {len(seen)}")
+say(f"all: {' '.join(seen)} end")
+""")
+# Like `su -c`, runs a command in a new session and waits for it. Also clears the environment.
+NEW_SESSION = ("setsid", "-wf", "env", "-i")
+
+
+class Terminal:
+    """An interactive bash with job control."""
+
+    def __init__(self, test):
+        self._screen, terminal = pty.openpty()
+        self._process = subprocess.Popen(  # pylint: disable=consider-using-with
+            ["setpriv", "--pdeathsig", "KILL", "--", "setsid", "--ctty", "bash", "--norc", "-i"],
+            stdin=terminal, stdout=terminal, stderr=terminal,
+            env={**os.environ, "PS1": "<prompt>", "TERM": "dumb", "HISTFILE": ""})
+        os.close(terminal)
+        isolation.started.add(self._process.pid)
+        self._unread = ""
+        test.addCleanup(self.close)
+        self.type("", "<prompt>")
+
+    def type(self, keys, pattern):
+        """Types the keys, and waits for output that matches."""
+        os.write(self._screen, keys.encode())
+        while not (found := re.search(pattern, self._unread, re.DOTALL)):
+            ready, _, _ = select.select([self._screen], [], [], 20 * SLOWDOWN)
+            assert ready, f"{pattern!r} is not in {self._unread!r}"
+            self._unread += os.read(self._screen, 4096).decode(errors="replace")
+        self._unread = self._unread[found.end():]
+
+    def foreground(self):
+        return os.tcgetpgrp(self._screen)
+
+    def close(self):
+        os.close(self._screen)
+        self._process.kill()
+        self._process.wait()
+
+
+class Processes(LockTest):
+    def test_after_sigterm_the_lock_is_held_until_the_whole_job_has_exited(self):
+        holder = self.contend(command=STUBBORN).started()
+        holder.process.terminate()
+        holder.expect("terminated")
+        wait_until(lambda: not state_of(holder.command), "the first process to end")
+        self.assert_exit(NOT_TAKEN, self.run_locked("--no-wait", "--", "true"))
+        self.assertEqual(128 + signal.SIGTERM, holder.finish())
+        self.assertFalse(self.shown()["held"])
+
+    def test_ticketd_lock_also_signals_and_waits_for_a_child_in_another_process_group(self):
+        # timeout(1) moves itself and its command into a new process group.
+        stubborn = '''trap "echo terminated" TERM; echo "started $$ $TICKETD_LOCK_NUMBER"
+                      while true; do sleep 600 & wait; done'''
+        holder = self.contend(command=("sh", "-c", 'timeout 600 sh -c "$0"; true', stubborn))
+        holder.started()
+        holder.process.terminate()
+        holder.expect("terminated")
+        self.assert_exit(NOT_TAKEN, self.run_locked("--no-wait", "--", "true"))
+        holder.process.kill()
+        wait_until(lambda: not state_of(holder.command), "the watchdog to kill the child", 10)
+
+    def test_the_child_of_a_suspended_ticketd_lock_is_killed_before_the_lock_expires(self):
+        holder = self.contend(*SHORT_TTL, command=STUBBORN).started()
+        (child,) = children_of(holder.command)
+        os.killpg(holder.process.pid, signal.SIGSTOP)
+        holder.expect("terminated")
+        self.contend().started()
+        self.assertEqual("", state_of(child))
+        holder.process.send_signal(signal.SIGCONT)
+        self.assertEqual(LOST, holder.wait())
+
+    def test_a_process_in_its_own_session_keeps_the_lock_after_a_signal_has_killed_its_parent(self):
+        for send in (lambda holder: holder.process.terminate(),
+                     lambda holder: os.killpg(holder.process.pid, signal.SIGTERM),
+                     lambda holder: os.kill(children_of(holder.watchdog())[0], signal.SIGTERM)):
+            holder = self.contend(command=(*NEW_SESSION, *COUNTS)).started()
+            parent = children_of(holder.watchdog())[0]
+            send(holder)
+            wait_until(lambda pid=parent: not state_of(pid), "the parent to end")
+            self.assert_exit(NOT_TAKEN, self.run_locked("--no-wait", "--", "true"))
+            holder.process.send_signal(signal.SIGUSR2)
+            self.assertEqual(128 + signal.SIGTERM, holder.wait())
+            holder.expect("all:")
+
+    def start_with_daemon(self):
+        """Returns a holder whose command runs in its own session, and the pid of its daemon."""
+        # When the watchdog has reaped a later orphan, it has also seen the daemon.
+        script = '''setsid sh -c 'sleep 600 >/dev/null 2>&1 & echo daemon $!'
+                    orphan=$(sleep 600 >/dev/null & echo $!); kill $orphan
+                    while [ -e /proc/$orphan ]; do sleep 0.01; done; "$@"; true'''
+        holder = self.contend(command=("sh", "-c", script, "sh", *NEW_SESSION, *COUNTS)).started()
+        daemon = int(holder.expect(r"daemon (\d+)")[1])
+        self.addCleanup(os.kill, daemon, signal.SIGKILL)
+        return holder, daemon
+
+    def test_a_daemon_gets_no_signals_and_does_not_keep_the_lock(self):
+        holder, daemon = self.start_with_daemon()
+        holder.process.send_signal(signal.SIGUSR2)
+        self.assertEqual(128 + signal.SIGUSR2, holder.wait())
+        self.assertFalse(self.shown()["held"])
+        self.assertTrue(state_of(daemon))
+
+    def test_sigkill_ends_the_job_in_all_its_sessions_but_spares_daemons(self):
+        for victim, code in ((lambda holder: holder.process.pid, -signal.SIGKILL),
+                             (lambda holder: -holder.process.pid, -signal.SIGKILL),
+                             (lambda holder: holder.watchdog(), LOST)):
+            holder, daemon = self.start_with_daemon()
+            os.kill(victim(holder), signal.SIGKILL)
+            wait_until(lambda pid=holder.command: not state_of(pid), "the job to end")
+            self.assertEqual(code, holder.wait())
+            self.assertTrue(state_of(daemon))
+            self.assert_exit(0, self.node.ticketd("unlock", self.name))
+
+    def test_an_exited_process_that_its_parent_never_reaps_does_not_keep_the_lock(self):
+        script = "(true & exec setsid sleep 600 >/dev/null 2>&1) & echo $!"
+        daemon = int(self.assert_exit(0, self.run_locked("--", "sh", "-c", script)).out)
+        os.kill(daemon, signal.SIGKILL)
+        self.assertFalse(self.shown()["held"])
+
+    def test_each_signal_reaches_the_command_once_however_it_was_sent(self):
+        for wrapper in ((), ("setsid",)):
+            holder = self.contend(command=(*wrapper, *COUNTS)).started()
+            pid = holder.process.pid
+            # `pkill -f` matches these processes.
+            namesakes = [*children_of(holder.watchdog())[1:], holder.watchdog(), pid]
+            cases = (([-pid], signal.SIGTERM), ([pid], signal.SIGHUP), ([-pid], signal.SIGINT),
+                     (namesakes, signal.SIGUSR1), ([pid], signal.SIGTERM))
+            for count, (receivers, number) in enumerate(cases, 1):
+                for receiver in receivers:
+                    os.kill(receiver, number)
+                holder.expect(f"got {count}")
+            holder.process.send_signal(signal.SIGUSR1)
+            holder.expect("got 6")
+            holder.process.send_signal(signal.SIGUSR2)
+            holder.expect("all: SIGTERM SIGHUP SIGINT SIGUSR1 SIGTERM SIGUSR1 end")
+
+
+class Terminals(LockTest):
+    def locked(self, *command, name=None):
+        return shlex.join([str(TICKETD), "lock", name or self.name, *self.lock[1:], "--", *command])
+
+    def test_the_child_of_ticketd_lock_can_use_the_terminal_with_job_control(self):
+        terminal = Terminal(self)
+        locked = self.locked("sed", "-u", "s/^/got-/")
+        for pipe in ("", " | cat"):
+            terminal.type(f"{locked}{pipe}\n", r"got-/.*\n")
+            terminal.type("one\n", "got-one")
+            command = children_of(children_of(terminal.foreground())[0])[0]
+            terminal.type("\x1a", "Stopped.*<prompt>")
+            wait_until(lambda pid=command: state_of(pid) == "T", "the command to stop")
+            terminal.type("fg\n", r"got-/.*\n")
+            terminal.type("two\n", "got-two")
+            terminal.type("\x04", "<prompt>")
+        # Ctrl-C ends both the command and the calling script.
+        script = f"{locked}; read -r line; echo read-$line; {locked}; exit 0"
+        terminal.type(f"bash -c {shlex.quote(script)}\n", r"exit 0.*\n")
+        terminal.type("three\n", "got-three")
+        terminal.type("\x04four\n", "read-four")
+        terminal.type("five\n", "got-five")
+        terminal.type("\x03", "<prompt>")
+        terminal.type("echo code-$?\n", "code-130")
+        self.assertFalse(self.shown()["held"])
+
+
+    def test_the_command_shares_the_terminal_with_its_caller_and_with_a_pager(self):
+        terminal = Terminal(self)
+        prompt = "echo ask-$((1+1)) >&2; read -r word </dev/tty; echo $word"
+        terminal.type(f"echo said-$({self.locked('sh', '-c', prompt)})\n", "ask-2")
+        terminal.type("yes\n", "said-yes.*<prompt>")
+        # In both cases, the command runs until Ctrl-C.
+        reader = "echo ready-$((1+1)); read -r key </dev/tty; echo key-$key; wait"
+        command = self.locked("sh", "-c", prompt + "; exec sleep 600")
+        terminal.type(f"{command} | (read -r line; {reader})\n", "ask-2")
+        terminal.type("secret\n", "ready-2")
+        terminal.type("q\n", "key-q")
+        terminal.type("\x03", "<prompt>")
+        command = self.locked("sh", "-c", "echo runs-$((1+1)); exec sleep 600")
+        caller = f"env --default-signal {command} </dev/tty & read -r line; {reader}"
+        terminal.type(f"sh -c {shlex.quote(caller)}\n", "runs-2")
+        terminal.type("\n", "ready-2")
+        terminal.type("y\n", "key-y")
+        terminal.type("\x03", "<prompt>")
+        wait_until(lambda: not self.shown()["held"], "the release")
+
+    def test_ctrl_c_reaches_each_of_several_parallel_jobs_once(self):
+        terminal = Terminal(self)
+        jobs = (self.locked(*COUNTS, name=name) + " >&2" for name in "ab")
+        terminal.type(" | ".join(jobs) + "\n", r"started \d")
+        terminal.type("", r"started \d")
+        terminal.type("\x03", "got 1.*got 1")
+        os.killpg(terminal.foreground(), signal.SIGUSR2)
+        terminal.type("", "(all: SIGINT end.*){2}<prompt>")
+
+
+if __name__ == "__main__":
+    main()
