@@ -30,11 +30,22 @@ bool mentions(std::string_view text, std::initializer_list<std::string_view> wor
                      [&](std::string_view word) { return small.find(word) != std::string::npos; });
 }
 
-/// Returns true if the cell is empty, or has a placeholder for a missing value.
+/// Returns true if the text is in `words`, which has a space around each word. Ignores case.
+bool is_one_of(std::string_view text, std::string_view words) {
+  return words.find(' ' + access::in_small_letters(text) + ' ') != std::string_view::npos;
+}
+
+/// Returns true if the cell has a placeholder for a missing value.
 bool is_missing(std::string_view cell) {
-  const std::string word = ' ' + access::in_small_letters(cell) + ' ';
-  return std::string_view("  - ? null \\n nil (nil) (null) none nan na n/a #n/a ").find(word) !=
-         std::string_view::npos;
+  return is_one_of(cell, " - ? null \\n nil (nil) (null) none nan na n/a #n/a #value! ");
+}
+
+/// Returns true if the cells name the columns. Otherwise they may be a key with a broken number.
+bool is_header(std::string_view key, std::string_view value) {
+  const std::string_view word = key.substr(key.find_last_of(" _") + 1);
+  return is_one_of(word, " name key sequencename relname ") ||
+         is_one_of(key, " sequence seq table counter nom nombre nome ") ||
+         mentions(value, {"last", "max", "value", "num", "count", "current", "next", "increment"});
 }
 
 Result<std::uint64_t> parse_last(std::string_view cell) {
@@ -112,6 +123,9 @@ class ListReader {
                                            : "the list has no line with a key and a number") +
                    std::string(": check the command that wrote it")};
     }
+    if (rows_ > 1 && list_.numbers.size() == 1 && list_.numbers.contains("")) {
+      return Error{at_line("the key is empty here and in all lines above: check the first column")};
+    }
     if (!grouped_number_.empty() && !has_plain_row_) return Error{grouped_number_};
     if (!is_complete) warn(std::string(kMayBeTruncated) + ". Check its number");
     return std::move(list_);
@@ -136,7 +150,7 @@ class ListReader {
   }
 
   Status read_line() {
-    if (is_decoration(line_)) return {};
+    if (!is_export_ && is_decoration(line_)) return {};
     const Result<std::vector<Cell>> cells = split();
     if (!cells) return cells.error();
     std::vector<std::size_t> used;
@@ -165,6 +179,13 @@ class ListReader {
     return read_header(without_padding(first.text), value);
   }
 
+  bool may_be_header() const { return list_.numbers.empty() && header_.empty(); }
+
+  Error wrong_number(Error error) const {
+    if (may_be_header()) error.message += ". If the line is a header or a title, delete it";
+    return error;
+  }
+
   static Error without_number(std::string_view key) {
     return Error{"the key " + in_quotes(key) +
                  " has no number. If the sequence was never used, delete the line"};
@@ -183,12 +204,12 @@ class ListReader {
     const std::string name = separator_ == "\t"  ? "tab"
                              : separator_ == " " ? "space"
                                                  : in_quotes(separator_);
-    const Error unsplit{"there is no " + name + " between key and number in " + in_quotes(line_)};
-    if (!list_.numbers.empty() || !header_.empty() || list_.warnings.size() == kTitlesMax) {
-      return is_split ? without_number(text) : unsplit;
-    }
-    if (is_digits(text.substr(text.size() - 1)) && doubtful_title_.empty()) {
-      doubtful_title_ = at_line(unsplit.message + ". If the line is a title, delete it");
+    const Error fault =
+        is_split ? without_number(text)
+                 : Error{"there is no " + name + " between key and number in " + in_quotes(line_)};
+    if (!may_be_header() || list_.warnings.size() == kTitlesMax) return fault;
+    if ((is_split || is_digits(text.substr(text.size() - 1))) && doubtful_title_.empty()) {
+      doubtful_title_ = at_line(wrong_number(fault).message);
     }
     warn("skipped the title " + in_quotes(text));
     return {};
@@ -203,7 +224,10 @@ class ListReader {
     if (is_digits(key) || (means_number(key) && mentions(value, {"name", "key", "_id"}))) {
       return Error{"the number comes first in " + in_quotes(line_) + ": swap the columns"};
     }
-    if (!list_.numbers.empty() || !header_.empty()) return parse_last(value).error();
+    std::string_view below = rest_;
+    if (!may_be_header() || !(is_header(key, value) || is_decoration(take_line(below)))) {
+      return wrong_number(parse_last(value).error());
+    }
     header_ = line_;
     doubtful_title_.clear();
     warn("skipped the header " + in_quotes(key) + ", " + in_quotes(value));
@@ -215,11 +239,7 @@ class ListReader {
 
   Status add(const Cell& key_cell, const Cell& number, std::size_t columns, std::size_t column) {
     const Result<std::uint64_t> last = parse_last(without_padding(number.text));
-    if (!last) {
-      const bool may_be_header = list_.numbers.empty() && header_.empty();
-      return Error{last.error().message +
-                   (may_be_header ? ". If the line is a header or a title, delete it" : "")};
-    }
+    if (!last) return wrong_number(last.error());
     // If a column is empty only in some lines, it is probably the one with the last numbers.
     if (number_columns_.emplace(columns, column).first->second != column) {
       return Error{
@@ -234,6 +254,7 @@ class ListReader {
     if (Status checked = check_key(written, key_cell.is_quoted); !checked) return checked;
     std::uint64_t& highest = list_.numbers[*std::move(key)];
     highest = std::max(highest, *last);
+    ++rows_;
     return {};
   }
 
@@ -252,6 +273,7 @@ class ListReader {
     if (is_quoted && separator_ == "\t") {
       warn_once("removed the quotes around keys. If they are part of a key, write them as \\xHH");
     }
+    if (is_one_of(written, " total sum ")) warn_once("this total is read as a sequence");
     if (written.empty() && !is_quoted) warn_once("an empty key means the unnamed sequence");
     if (separator_ != "," || !header_.empty() || !has_grouped_number(line_)) {
       has_plain_row_ = true;
@@ -267,11 +289,13 @@ class ListReader {
   const std::string_view separator_;
   std::string_view line_;
   std::size_t line_number_ = 0;
+  /// Number of lines with a key and a number.
+  std::size_t rows_ = 0;
   std::string_view header_;
   /// For each number of columns that a line had, the column of its number.
   std::map<std::size_t, std::size_t> number_columns_;
-  /// The error for a title that ends with a digit, and so may be a key and a number with the wrong
-  /// separator. A header below the title clears it.
+  /// The error for a title that may be a sequence with a missing number or the wrong separator. A
+  /// header below the title clears it.
   std::string doubtful_title_;
   /// The error for the first line like "orders 1,500". It counts only if all lines are like that.
   std::string grouped_number_;

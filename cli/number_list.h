@@ -16,7 +16,7 @@ using Numbers = std::map<std::string, std::uint64_t>;
 
 struct NumberList {
   Numbers numbers;
-  /// Lines that the user should check, such as those that were skipped as a header.
+  /// Messages about lines that the user should check, such as a skipped header.
   std::vector<std::string> warnings;
 };
 

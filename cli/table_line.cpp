@@ -85,6 +85,7 @@ std::string_view separator_of(std::string_view table) {
 
 bool is_decoration(std::string_view line) {
   line = without_padding(line);
+  if (line.starts_with("Time: ") && line.ends_with(" ms")) return true;  // psql's \timing
   const bool is_in_parentheses = line.starts_with('(') && line.ends_with(')');
   const std::string_view count = line.substr(is_in_parentheses ? 1 : 0);
   const std::size_t space = count.find(' ');

@@ -34,6 +34,7 @@ TEST_CASE("the commands 'backup', 'import' and 'export' accept their file and pe
   CHECK(parsed<BackupCommand>("backup -").file == "-");
   CHECK(parsed<VerifyBackupCommand>("backup --verify b").file == "b");
   CHECK(parsed<ImportCommand>("import -").file == "-");
+  CHECK(parsed<ImportCommand>("import - --dry-run").dry_run);
   CHECK(parsed<ExportCommand>("export --peer a:1").target.peers.size() == 1);
 }
 

@@ -4,9 +4,17 @@
 #include <doctest/doctest.h>
 
 #include "base/escaped.h"
+#include "base/random.h"
 
 namespace ticketd::cli {
 namespace {
+
+NumberList list_of(const std::string& text) {
+  CAPTURE(text);
+  Result<NumberList> list = parse_numbers(text);
+  REQUIRE_MESSAGE(list.ok(), (list.ok() ? "" : list.error().message));
+  return *std::move(list);
+}
 
 TEST_CASE("a sequence name can be written to a list and read back, whatever bytes it contains") {
   std::string every;
@@ -21,23 +29,107 @@ TEST_CASE("a sequence name can be written to a list and read back, whatever byte
     numbers[key] = ~std::uint64_t{0} - key.size();
     text += number_line(key, numbers[key]);
   }
-  CHECK(parse_numbers(text).value() == numbers);
+  CHECK(list_of(text).numbers == numbers);
+}
+
+TEST_CASE("an export is read exactly, even if its keys look like the syntax of a table") {
+  const std::string pieces[] = {"a",      "7",    " ",      "\t",     "\n",
+                                "\"",     "'",    ",",      ";",      "|",
+                                "#",      "--",   "+",      "(",      ")",
+                                "\\",     "x41",  "\ufeff", "\u00a0", "\xff",
+                                "\u2502", "\r",   "\u201c", " rows)", " rows in set",
+                                "name",   "NULL", "(7"};
+  Random random(1);
+  for (int round = 0; round < 1'000; ++round) {
+    Numbers numbers{{"", random.below(3)}};
+    for (std::uint64_t keys = random.below(6); keys > 0; --keys) {
+      std::string key;
+      for (std::uint64_t size = 1 + random.below(4); size > 0; --size) {
+        key += pieces[random.below(std::size(pieces))];
+      }
+      numbers[key] = random.below(2'000);
+    }
+    std::string text;
+    for (const auto& [key, last] : numbers) text += number_line(key, last);
+    CAPTURE(text);
+    REQUIRE(list_of(text).numbers == numbers);
+  }
+  CHECK(list_of("\t0\n7 rows in set\t1\n").numbers.size() == 2);
 }
 
 TEST_CASE("a list of sequences may use any line endings, and may have a byte order mark") {
   const Numbers two = {{"", 7}, {"a", 0}};
   for (const std::string text : {"\t7\na\t0\n", "\t7\r\na\t0\r\n", "\xef\xbb\xbf\t7\na\t0",
                                  "a\t0\n\n\n\t7\n\n", "a\t0\n\t7\n\t3\n", "\t7\ra\t0\r"}) {
-    CAPTURE(text);
-    CHECK(parse_numbers(text).value() == two);
+    CHECK(list_of(text).numbers == two);
   }
-  CHECK(parse_numbers("").value().empty());
 }
 
-TEST_CASE("a --floor file is refused if its last line may be truncated") {
-  CHECK(parse_floors("a\t15\n").value() == Numbers{{"a", 15}});
-  CHECK(parse_floors("a\t15\r").value() == Numbers{{"a", 15}});
-  CHECK(parse_floors("").value().empty());
+TEST_CASE("a list may be in UTF-16, with either byte order and with or without a mark") {
+  for (const std::u16string text :
+       {u"\ufeffa\u00e9\u20ac\U0001f3ab\t7\r\n", u"a\u00e9\u20ac\U0001f3ab\t7\n"}) {
+    std::string little, big;
+    for (const char16_t unit : text) {
+      little += {static_cast<char>(unit & 0xff), static_cast<char>(unit >> 8)};
+      big += {static_cast<char>(unit >> 8), static_cast<char>(unit & 0xff)};
+    }
+    CHECK(list_of(little).numbers == Numbers{{"a\u00e9\u20ac\U0001f3ab", 7}});
+    CHECK(list_of(big).numbers == list_of(little).numbers);
+  }
+}
+
+TEST_CASE("the tables of database clients and spreadsheets are read") {
+  const Numbers two = {{"invoices", 4711}, {"tax", 12}};
+  for (const char* text :
+       {// psql: by default, with -t, -A, --csv, and with Unicode borders.
+        "   name   | last \n----------+------\n invoices | 4711\n tax      |   12\n(2 rows)\n\n",
+        " invoices | 4711\n tax      |   12\n\n", "name|last\ninvoices|4711\ntax|12\n(2 Zeilen)\n",
+        "name,last\ninvoices,4711\ntax,12\n",
+        "┌──────────┬──────┐\n│ invoices │ 4711 │\n│ tax      │   12 │\n└──────────┴──────┘\n",
+        // mysql: in a pipe, and on a terminal.
+        "name\tlast\ninvoices\t4711\ntax\t12\n",
+        "+--+--+\n| name | n |\n+--+--+\n| invoices | 4711 |\n| tax | 12 |\n+--+--+\n"
+        "2 rows in set (0.00 sec)\n",
+        // Spreadsheets.
+        "sep=;\r\nAs of 2026;\r\n;\r\nName;Stand\r\ninvoices;4711,00\r\ntax;12\r\n;\r\n",
+        "\"invoices\",\"4711\"\n\"tax\",\"12\"\n\"\",\"\"\n", ",invoices,,4711,\n,tax,,12.0,\n",
+        "invoices\t4711\t\n\t\n  \ntax\t12 \n",
+        // Files that were typed or joined.
+        "Last numbers\n\ninvoices, 4711\n# the rest\n'tax', 12\n", "invoices\t4711\ntax\t\t12\n",
+        "NAME      LAST\ninvoices  4711\ntax         12\n",
+        "\ufeffkey,n\ninvoices,4711\n\ufeffkey,n\ntax,12\n",
+        " a | b\n---+---\n invoices | 4711\n tax | 12\nTime: 1.5 ms\n"}) {
+    CAPTURE(text);
+    CHECK(list_of(text).numbers == two);
+  }
+  CHECK(list_of("\"a,\"\"b\"\";c\",1\nit's 5\",2\na\\x20,3\n17,4\n").numbers ==
+        Numbers{{"a,\"b\";c", 1}, {"it's 5\"", 2}, {"a ", 3}, {"17", 4}});
+  CHECK(list_of("a,b;c|d\t1\n#e\t2\n").numbers == Numbers{{"a,b;c|d", 1}, {"#e", 2}});
+}
+
+TEST_CASE("the reader warns of lines that it skips or has to interpret") {
+  const std::pair<const char*, const char*> cases[] = {
+      {"Numbers\na,1\n", "line 1: skipped the title 'Numbers'"},
+      {"name,last\na,1\n", "line 1: skipped the header 'name', 'last'"},
+      {"TABLE_NAME\tAUTO_INCREMENT\na\t1\n", "line 1: if 'AUTO_INCREMENT' is the next number"},
+      {"a,1\nTotal,1\n", "line 2: this total is read as a sequence"},
+      {"a,1\n,1\n", "line 2: an empty key means the unnamed sequence"},
+      {"\"a\"\t1\n", "line 1: removed the quotes"},
+      {"\t1\na \t1\n", "line 2: spaces, quotes and other marks are part of the keys"},
+      {"a\t1200\nb\t47", "line 2: the last line does not end with a newline"}};
+  for (const auto& each : cases) {
+    const NumberList list = list_of(each.first);
+    REQUIRE_FALSE(list.warnings.empty());
+    CHECK_MESSAGE(list.warnings.back().starts_with(each.second), list.warnings.back());
+  }
+  CHECK(list_of("\t1\na\t1\n").warnings.empty());
+  CHECK(list_of("a|1\n").warnings.empty());
+}
+
+TEST_CASE("a --floor file is refused if it is empty, or if its last line may be truncated") {
+  CHECK(parse_floors("a\t15\n").value().numbers == Numbers{{"a", 15}});
+  CHECK(parse_floors("a,15\r").value().numbers == Numbers{{"a", 15}});
+  CHECK_FALSE(parse_floors("").ok());
   CHECK(parse_floors("a\t1500\nb\t15").error().message.find("may be truncated") !=
         std::string::npos);
 }
@@ -50,14 +142,44 @@ TEST_CASE("an invalid line in a list of sequences is reported with its line numb
   for (
       const Bad& bad :
       {Bad{"a\t1\nb 2\n", "line 2: there is no tab between key and number"},
-       Bad{"a\t1\n\nb\tc\t2\n",
-           "line 3: there is more than one tab; a tab in a key is written \\x09"},
+       Bad{"a\t1\n\nb\tc\t2\n", "line 3: found 3 columns"},
+       Bad{"", "the list is empty"},
+       Bad{"\r\n \n", "the list is empty"},
+       Bad{" a | b \n---+---\n(0 rows)\n", "no line with a key and a number"},
+       Bad{"a \t1\n", "line 1: the key 'a ' begins or ends with a space"},
+       Bad{"a|1\n b|1\n", "line 2: the key ' b' begins or ends with a space"},
+       Bad{"\"a \",1\n", "line 1: the key 'a ' begins or ends with a space"},
+       Bad{"a\u00a0\t1\n", "line 1: the key 'a\\xc2\\xa0' contains an invisible character"},
+       Bad{"\u201ca\u201d,1\n", "begins with a typographic quote"},
+       Bad{"a: 1\n", "ends with a separator"},
+       Bad{"1) \"7\"\n", "ends with a separator"},
+       Bad{"\"a\nb\",1\n", "line 1: a quote is not closed"},
+       Bad{"a\n1\nb\n2\n", "line 2: the line has only a number"},
+       Bad{"a;4,711\n", "line 1: the number must be"},
+       Bad{"a;4.000\n", "write only digits"},
+       Bad{"a,4.7E+15\nb,1\n", "write only digits"},
+       Bad{"a,4,711\n", "found 3 columns"},
+       Bad{"a 4,711\n", "line 1: the comma in 'a 4,711' may be a thousands separator"},
+       Bad{"a,INV-7\nb,1\n", "line 1: the number must be"},
+       Bad{"a\tNULL\nb\t1\n", "line 1: the key 'a' has no number"},
+       Bad{"a|1\nb|\n", "line 2: the key 'b' has no number"},
+       Bad{"name,last\na,unknown\nb,1\n", "line 2: the number must be"},
+       Bad{"a 1\nb\t2\n", "line 1: there is no tab between key and number"},
+       Bad{"a,7,\nb,,1\n", "line 2: the number is not in the same column"},
+       Bad{"a|\nb|1\n", "line 1: the key 'a' has no number"},
+       Bad{"a,unknown\nb,1\n", "line 1: the number must be"},
+       Bad{",1\n,2\n", "line 2: the key is empty here and in all lines above"},
+       Bad{"7,a\n", "swap the columns"},
+       Bad{"last,shop_id\n7,1\n", "swap the columns"},
+       Bad{"-[ RECORD 1 ]\nname | a\nlast | 7\n", "without -x"},
+       Bad{"PK\x03\x04", "save the list as CSV"},
+       Bad{"App\\Invoice,1\n", "write a backslash in a key as \\x5c"},
        Bad{"a\t-1\n",
            "line 1: the number must be a whole number from 0 to 18446744073709551615, "
            "not '-1'"},
-       Bad{"a\t1 \n", "line 1: the number must be a whole number"},
        Bad{"a\t18446744073709551616", "line 1: the number must be"},
-       Bad{"a\t\n", "line 1: the number"}, Bad{"a\t\x1b[2J\n", "not '\\x1b[2J'"},
+       Bad{"a\t1\nb\t\n", "line 2: the key 'b' has no number"},
+       Bad{"a\t\x1b[2J\n", "not '\\x1b[2J'"},
        Bad{"a\\tb\t1\n", "line 1: a backslash is only allowed in \\xHH, which stands for one byte"},
        Bad{"a\t1\nM\xfcnchen\t4711\n",
            "line 2: the key 'M\\xfcnchen' contains control characters or bytes that are not UTF-8"},
@@ -66,7 +188,7 @@ TEST_CASE("an invalid line in a list of sequences is reported with its line numb
        Bad{"a\\x4\t1\n", "line 1: a backslash is only allowed"},
        Bad{"a\\x-1\t1\n", "line 1: a backslash is only allowed"},
        Bad{std::string(256, 'a') + "\t1\n", "line 1: the key is longer than 255 bytes"},
-       Bad{"\xff\xfe\x61\n", "the file is encoded in UTF-16: convert it"}}) {
+       Bad{"\xff\xfe\x61\xd8", "the file begins as UTF-16"}}) {
     CAPTURE(bad.text);
     const auto parsed = parse_numbers(bad.text);
     REQUIRE_FALSE(parsed.ok());
