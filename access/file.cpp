@@ -24,6 +24,7 @@ constexpr std::size_t kHostBytesMax = 253;
 constexpr std::size_t kDigestDigits = 64;
 /// In an access file, this name stands for clients without a token.
 constexpr std::string_view kEverybody = "*";
+constexpr std::string_view kHowToComment = "a comment must begin with #";
 
 /// A part of a line, with its position for error messages.
 struct Word {
@@ -70,6 +71,21 @@ bool is_certified_name(std::string_view name) {
          });
 }
 
+bool is_foreign_comment(const Word& word) {
+  return word.text.starts_with(';') || word.text.starts_with("//");
+}
+
+/// Returns why the name of a sequence or lock is not what its author meant, or null.
+const char* mistake_in_pattern(std::string_view name) {
+  if (name.starts_with('"') || name.starts_with('\'') || has_typographic_quote(name)) {
+    return "write names without quotes, and as in a URL: %20 is a space, %22 a quote";
+  }
+  if (name.find(';') != std::string_view::npos) {
+    return "separate names with commas; write %3B if the semicolon is part of the name";
+  }
+  return nullptr;
+}
+
 class File {
  public:
   explicit File(const std::string& name) : name_(name) {}
@@ -99,7 +115,14 @@ class File {
   }
 
   Status read_line(const std::vector<Word>& words) {
+    for (const Word& word : words) {
+      const std::string_view blank = hidden_blank_in(word.text);
+      if (blank.empty()) continue;
+      return wrong({blank, word.column + static_cast<std::size_t>(blank.data() - word.text.data())},
+                   "found a no-break space or another invisible character: type the line again");
+    }
     const Word& name = words[0];
+    if (is_foreign_comment(name)) return wrong(name, std::string(kHowToComment));
     const bool is_everybody = name.text == kEverybody;
     const std::string fault = is_everybody ? "" : fault_of_name(name.text);
     if (!fault.empty()) return wrong(name, fault);
@@ -164,6 +187,7 @@ class File {
 
   Status read_grants(const std::vector<Word>& words, Grants& may) const {
     for (std::size_t i = 2; i < words.size(); ++i) {
+      if (is_foreign_comment(words[i])) return wrong(words[i], std::string(kHowToComment));
       Word patterns = words[i];
       const Word name = take(patterns, ':');
       const std::optional<Permission> permission = permission_named(name.text);
@@ -190,12 +214,15 @@ class File {
       more = rest.text.find(',') != std::string_view::npos;
       Word pattern = take(rest, ',');
       if (pattern.text.empty()) {
-        return wrong(pattern, "a name is missing; write \"\" for the unnamed sequence");
+        return wrong(pattern,
+                     "a name is missing; put no space after ':' or ',', and write \"\" for the "
+                     "unnamed sequence");
       }
       if (pattern.text == "\"\"") {
         may.add_name(permission, "");
         continue;
       }
+      if (const char* mistake = mistake_in_pattern(pattern.text)) return wrong(pattern, mistake);
       const bool is_beginning = pattern.text.ends_with('*');
       if (is_beginning) pattern.text.remove_suffix(1);
       if (const std::size_t star = pattern.text.find('*'); star != std::string_view::npos) {

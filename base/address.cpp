@@ -40,6 +40,8 @@ bool is_ipv6(const std::string& text) {
            text.size() - address.size() - 1 <= kZoneBytesMax));
 }
 
+bool is_url(std::string_view text) { return text.find("://") != std::string_view::npos; }
+
 Error wrong(std::string_view text, const std::string& what) {
   return Error{"'" + std::string(text) + "' is not an address: " + what};
 }
@@ -74,6 +76,7 @@ std::optional<std::uint16_t> parse_port(std::string_view text) {
 }  // namespace
 
 Result<Address> parse_address(std::string_view text) {
+  if (is_url(text)) return wrong(text, "write only HOST:PORT, not a URL");
   const std::size_t colon = text.rfind(':');
   const bool bracketed = !text.empty() && text.front() == '[';
   if (colon == std::string_view::npos || (bracketed && text.back() == ']')) {
@@ -98,6 +101,7 @@ Result<Address> parse_address(std::string_view text) {
 }
 
 Result<std::string> parse_host(std::string_view text) {
+  if (is_url(text)) return wrong(text, "write only the host, not a URL");
   std::string host(text);
   if (host.size() >= 2 && host.front() == '[' && host.back() == ']') {
     host = host.substr(1, host.size() - 2);

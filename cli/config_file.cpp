@@ -1,7 +1,6 @@
 #include "cli/config_file.h"
 
 #include <algorithm>
-#include <iterator>
 
 #include "base/text_file.h"
 #include "cli/given.h"
@@ -27,21 +26,7 @@ std::string_view without_comment(std::string_view line) {
   return line;
 }
 
-/// Returns true if the text contains non-ASCII spaces, such as no-break spaces copied from a web
-/// page. Such spaces would silently become part of a value.
-bool has_hidden_blank(std::string_view text) {
-  constexpr std::string_view kHidden[] = {"\u00a0", "\u2007", "\u200b", "\u202f", "\ufeff"};
-  return std::any_of(std::begin(kHidden), std::end(kHidden), [&](std::string_view blank) {
-    return text.find(blank) != std::string_view::npos;
-  });
-}
-
 bool is_control(unsigned char c) { return (c < ' ' && c != '\t') || c == 0x7f; }
-
-bool is_quoted(std::string_view value) {
-  return value.size() > 1 && value.front() == value.back() &&
-         (value.front() == '"' || value.front() == '\'');
-}
 
 /// Returns the option with that name. Fails if there is none, or if it is not allowed in a file.
 Result<const OptionRow*> setting(const std::string& name, std::string_view value) {
@@ -71,13 +56,60 @@ Result<ConfigLine> parse_line(std::string_view line) {
   if (value.empty()) {
     return Error{name + " needs a value: " + expected + "; to use the default, remove the line"};
   }
-  if (is_quoted(value)) {
-    return Error{name + ": write " + std::string(value) + " without the quotes"};
+  if (Status plain = check_plain(**row, value); !plain) {
+    return Error{name + ": " + plain.error().message};
   }
   return ConfigLine{*row, std::string(value), 0};
 }
 
+/// Returns why a path is not what its author meant, or null.
+const char* mistake_in_path(std::string_view path) {
+  if (path.starts_with('$') || path.find("${") != std::string_view::npos) {
+    return "contains a variable, which ticketd does not expand: write the full path";
+  }
+  if (path.starts_with('=') || path.starts_with('>')) return "follows a wrong sign: write one '='";
+  for (const std::string_view comment : {" #", " ;", " //", "\t;", "\t//"}) {
+    if (path.find(comment) != std::string_view::npos) return "ends with a comment: remove it";
+  }
+  if (path.ends_with(';') || path.ends_with(',')) return "ends with a separator: remove it";
+  return nullptr;
+}
+
+Error wrong_path(const OptionRow& row, std::string_view path, const std::string& mistake) {
+  // A node that starts with an empty directory may issue its numbers again.
+  const bool has_data = Option("path") == row;
+  return Error{in_quotes(path) + " " + mistake +
+               (has_data ? ". If a node has already run with this value, move its data to the "
+                           "new path first"
+                         : "")};
+}
+
+bool is_path(const OptionRow& row) {
+  const std::string_view form = row.value == nullptr ? "" : row.value;
+  return form == "DIR" || form == "FILE" || form == "LIST" || is_socket(row);
+}
+
 }  // namespace
+
+Status check_tilde(const OptionRow& row, std::string_view value) {
+  if (!is_path(row) || !value.starts_with('~')) return {};
+  return wrong_path(row, value, "begins with ~, which only a shell expands: write the full path");
+}
+
+Status check_plain(const OptionRow& row, std::string_view value) {
+  if (!hidden_blank_in(value).empty() || std::any_of(value.begin(), value.end(), is_control)) {
+    return Error{in_quotes(value) + " contains a line break or an invisible character: remove it"};
+  }
+  if (value.starts_with('"') || value.starts_with('\'') || has_typographic_quote(value)) {
+    return Error{"write " + std::string(value) + " without the quotes"};
+  }
+  if (!is_path(row)) return {};
+  if (trimmed(value) != value) {
+    return wrong_path(row, value, "begins or ends with a space: remove it");
+  }
+  if (const char* mistake = mistake_in_path(value)) return wrong_path(row, value, mistake);
+  return check_tilde(row, value);
+}
 
 Result<std::vector<ConfigLine>> parse_config(std::string_view text, const std::string& name) {
   std::vector<ConfigLine> lines;
@@ -93,7 +125,7 @@ Result<std::vector<ConfigLine>> parse_config(std::string_view text, const std::s
     if (std::any_of(line.begin(), line.end(), is_control)) {
       return Error{place + "unexpected control character; check that this is a text file"};
     }
-    if (has_hidden_blank(line)) {
+    if (!hidden_blank_in(line).empty()) {
       return Error{place +
                    "the line contains a no-break space or another invisible blank: type it again"};
     }

@@ -26,4 +26,10 @@ Result<std::vector<ConfigLine>> parse_config(std::string_view text, const std::s
 /// in a file, the line is a comment.
 std::string config_line(const OptionRow& row, const std::string& value);
 
+/// Fails if a value from a file or the environment has syntax that only a shell or another file
+/// format would remove, such as quotes or $HOME. It would silently become part of the value.
+Status check_plain(const OptionRow& row, std::string_view value);
+/// Fails for a path that begins with ~. Even a shell leaves the one in --path=~/data.
+Status check_tilde(const OptionRow& row, std::string_view value);
+
 }  // namespace ticketd::cli

@@ -4,9 +4,32 @@
 #include <type_traits>
 #include <variant>
 
+#include "base/text_file.h"
 #include "base/unix_address.h"
 
 namespace ticketd::cli {
+namespace {
+
+/// Fails if an entry of a list shows that the list has another syntax than A,B,C.
+Result<std::string> plain_entry(const std::string& entry, std::string_view form) {
+  const auto wrong = [&](const char* why) { return Error{in_quotes(entry) + " " + why}; };
+  if (unix_path_of(entry)) return entry;
+  // An empty entry may be an unset variable, which would leave a node out. An empty pattern is
+  // harmless.
+  if (entry.empty() && form != "PATTERN") {
+    return Error{"the list has an empty entry: remove the extra comma, or add what is missing"};
+  }
+  if (!hidden_blank_in(entry).empty()) return wrong("contains an invisible character: remove it");
+  if (entry.find_first_of("\"'") != std::string::npos || has_typographic_quote(entry)) {
+    return wrong("contains a quote: write the list as A,B,C without quotes or brackets");
+  }
+  if (entry.find_first_of(" \t\r\n;|") != std::string::npos) {
+    return wrong("is not a single entry: separate entries with commas, and add nothing after them");
+  }
+  return entry;
+}
+
+}  // namespace
 
 Values::Values(const Given& texts) : given(texts) {
   for (const OptionRow& row : kOptions) {
@@ -56,7 +79,8 @@ void Values::read(Option option, std::string& to) {
 void Values::read(Option option, std::vector<std::string>& to) {
   const std::string_view form = option->value;
   for (const std::string& list : given.all(option)) {
-    for (const std::string& part : parts_of(list)) {
+    for (const std::string& entry : parts_of(list)) {
+      const std::string part = parsed(option, plain_entry(entry, form));
       to.push_back(form == "HOST:PORT" ? parsed(option, parse_peer(part))
                    : form == "ADDRESS" ? parsed(option, parse_server(part))
                    : form == "SITE"    ? parsed(option, parse_site(part))

@@ -1,11 +1,13 @@
 #include "cli/sources.h"
 
 #include <algorithm>
+#include <set>
 #include <string_view>
 #include <utility>
 
 #include "base/escaped.h"
 #include "cli/config_file.h"
+#include "cli/option_values.h"
 #include "cli/values.h"
 
 namespace ticketd::cli {
@@ -97,11 +99,20 @@ Status add_file(Given& given, const Surroundings& surroundings) {
   const Result<std::vector<ConfigLine>> lines = parse_config(*text, name);
   if (!lines) return lines.error();
   Given file;
+  // An option with several lines has only one origin. Errors must point to the line that is wrong.
+  std::set<const OptionRow*> wrong;
   for (const ConfigLine& line : *lines) {
-    std::vector<std::string> values = file.all(*line.row);
+    const OptionRow& row = *line.row;
+    Origin origin{Origin::Source::kFile, name + ":" + std::to_string(line.number)};
+    if (wrong.contains(&row)) origin = file.origin(row);
+    if (row.accepts.repeats) {
+      Given alone;
+      alone.set(row, {line.value}, origin);
+      if (Values(alone).fault()) wrong.insert(&row);
+    }
+    std::vector<std::string> values = file.all(row);
     values.push_back(line.value);
-    file.set(*line.row, std::move(values),
-             {Origin::Source::kFile, name + ":" + std::to_string(line.number)});
+    file.set(row, std::move(values), std::move(origin));
   }
   if (may_do_without && is_closed(file, surroundings)) return {};
   if (is_found) given.set("config", {name}, {Origin::Source::kService, {}});
@@ -109,6 +120,18 @@ Status add_file(Given& given, const Surroundings& surroundings) {
     if (file.has(row) && !given.has(row)) {
       given.set(row, file.all(row), file.origin(row));
     }
+  }
+  return {};
+}
+
+/// Checks the text of the arguments and variables. parse_config() does that for the file.
+Status check_texts(const Given& given) {
+  for (const OptionRow& row : kOptions) {
+    // A list in a variable may have several lines. Its entries are checked when they are parsed.
+    if (row.accepts.repeats || !given.has(row)) continue;
+    const bool is_variable = given.origin(row).source == Origin::Source::kEnvironment;
+    const Status checked = (is_variable ? check_plain : check_tilde)(row, given.all(row).front());
+    if (!checked) return Error{given.named(row) + ": " + checked.error().message};
   }
   return {};
 }
@@ -159,6 +182,7 @@ std::string origin_text(const Given& given, const OptionRow& row) {
 
 Result<std::vector<std::string>> add_sources(Given& given, const Surroundings& surroundings) {
   std::vector<std::string> ignored = add_environment(given, surroundings.environment);
+  if (Status checked = check_texts(given); !checked) return checked.error();
   if (Status added = add_file(given, surroundings); !added) return added.error();
   if (Status checked = check_switches(given); !checked) return checked.error();
   return ignored;

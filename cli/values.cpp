@@ -38,7 +38,7 @@ bool is_any_address(std::string_view host) {
 }
 
 std::vector<std::string> parts_of(std::string_view list) {
-  constexpr std::string_view kSpaces = " \t";
+  constexpr std::string_view kSpaces = " \t\r\n";
   std::vector<std::string> parts;
   while (true) {
     const std::size_t comma = std::min(list.find(','), list.size());

@@ -105,6 +105,25 @@ TEST_CASE("an error names the line and the column") {
         "f:1:10: the name contains a % that is not followed by two hexadecimal digits");
 }
 
+TEST_CASE("marks that would silently become part of a name are refused") {
+  const std::pair<const char*, const char*> cases[] = {
+      {"* - take:a\u00a0read", "f:1:11: found a no-break space"},
+      {"*\u00a0- take", "f:1:2: found a no-break space"},
+      {"* - take\n\ufeffweb cert:a take", "f:2:1: found a no-break space or another invisible"},
+      {"* - take:\"a\"", "f:1:10: write names without quotes"},
+      {"* - take:a,'b'", "f:1:12: write names without quotes"},
+      {"* - take:\u201c\u201d", "f:1:10: write names without quotes"},
+      {"* - take:a;b", "f:1:10: separate names with commas"},
+      {"* - take:a;", "f:1:10: separate names with commas"},
+      {"* - take:a, b", "f:1:12: a name is missing; put no space after"},
+      {"* - take // all", "f:1:10: a comment must begin with #"},
+      {"; users", "f:1:1: a comment must begin with #"}};
+  for (const auto& [content, fault] : cases) CHECK(fault_of(content).starts_with(fault));
+  const Rules rules = rules_of("* - take:%22a%3B%C2%A0,it's # \u00a0; \"");
+  CHECK(rules.everybody.allow(Permission::kTake, {"\"a;\u00a0"}));
+  CHECK(rules.everybody.allow(Permission::kTake, {"it's"}));
+}
+
 TEST_CASE("an error never shows text that may be a token") {
   const std::string token = new_token();
   const std::string lines[] = {"web " + token + " take", token + " " + kOne + " take",

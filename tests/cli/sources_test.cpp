@@ -90,7 +90,7 @@ TEST_CASE("spaces around the commas of a list option are ignored") {
   CHECK(run.node.cluster == List{"a:9000", "b:9000", "c:9000"});
   CHECK(run.node.web_pages == List{"http://a", "https://b"});
   CHECK(run.node.security.peer_names == List{"*.a.example", "b.example"});
-  CHECK(fault_with("--config ticketd.conf", {}, "cluster = a:9000,, b:9000").find("'' is not") !=
+  CHECK(fault_with("--config ticketd.conf", {}, "cluster = a:9000,, b:9000").find("empty entry") !=
         std::string::npos);
 }
 
@@ -180,6 +180,68 @@ TEST_CASE("the --config option overrides the variable TICKETD_CONFIG") {
         3);
   CHECK(fault_with("", {"TICKETD_CONFIG=x"}, "") == "TICKETD_CONFIG: there is no x");
   CHECK(fault_with("--config x", {}, "") == "--config: there is no x");
+}
+
+TEST_CASE("a path with the syntax of a shell or of another file format is refused") {
+  const std::pair<std::string, std::string> cases[] = {
+      {"~/a", "only a shell expands"},    {"~", "only a shell expands"},
+      {"~web/a", "only a shell expands"}, {"$HOME/a", "contains a variable"},
+      {"/a/${B}", "contains a variable"}, {"\"/a\"", "without the quotes"},
+      {"'/a", "without the quotes"},      {"\u201c/a\u201d", "without the quotes"},
+      {"/a;", "ends with a separator"},   {"/a ; b", "ends with a comment"},
+      {"/a // b", "ends with a comment"}, {"= /a", "write one '='"},
+      {"/a\u00a0", "invisible"},          {"\u3000/a", "invisible"}};
+  for (const OptionRow& row : kOptions) {
+    const std::string form = row.value == nullptr ? "" : row.value;
+    if (row.scope == Scope::kCommandLine || (form != "DIR" && form != "FILE" && form != "PATH")) {
+      continue;
+    }
+    const std::string name = row.name;
+    CAPTURE(name);
+    for (const auto& each : cases) {
+      CAPTURE(each.first);
+      const std::string variable = fault_with("", {variable_of(row) + "=" + each.first}, "");
+      CHECK(variable.starts_with(variable_of(row)));
+      CHECK(variable.find(each.second) != std::string::npos);
+      if (!is_setting(row)) continue;
+      const std::string file = fault_with("--config ticketd.conf", {}, name + " = " + each.first);
+      CHECK(file.starts_with("ticketd.conf:1: "));
+      CHECK(file.find(each.second) != std::string::npos);
+    }
+    CHECK(fault_with("next " + spelled(row) + "=~/a", {}, "").find("shell") != std::string::npos);
+  }
+  for (const std::string value : {"/a\r", "/a\n", " /a", "/a ", "/a # b"}) {
+    CHECK(fault_with("", {"TICKETD_PATH=" + value}, "").starts_with("TICKETD_PATH: "));
+  }
+  CHECK(fault_with("--path ~/a", {}, "").find("move its data") != std::string::npos);
+  for (const std::string path : {"./~/a", "/a~", "/a b/c$", "/a;/", "/it's"}) {
+    CHECK(run_with("", {"TICKETD_PATH=" + path}, "").node.path == path);
+    CHECK(run_with("--config ticketd.conf", {}, "path = " + path).node.path == path);
+  }
+}
+
+TEST_CASE("a list with another syntax is refused with its line and the cause") {
+  const std::pair<std::string, std::string> cases[] = {{"a:1 b:1", "separate entries with commas"},
+                                                       {"a:1;b:1", "separate entries with commas"},
+                                                       {"a:1 // b", "add nothing after them"},
+                                                       {"a:1,b:1,", "empty entry"},
+                                                       {"a:1,,b:1", "empty entry"},
+                                                       {"[\"a:1\", \"b:1\"]", "quote"},
+                                                       {"a:1,\u201cb:1\u201d", "quote"},
+                                                       {"a:1,\u00a0b:1", "invisible"},
+                                                       {"http://a:1", "not a URL"}};
+  for (const auto& each : cases) {
+    CAPTURE(each.first);
+    const std::string file = fault_with(
+        "--config ticketd.conf", {}, "cluster = c:1\ncluster = " + each.first + "\ncluster = d:1");
+    CHECK(file.starts_with("ticketd.conf:2: "));
+    CHECK(file.find(each.second) != std::string::npos);
+    CHECK(fault_with("", {"TICKETD_CLUSTER=" + each.first}, "").find(each.second) !=
+          std::string::npos);
+  }
+  CHECK(fault_with("", {"TICKETD_PEER_NAMES=*.a *.b"}, "").find("commas") != std::string::npos);
+  CHECK(run_with("", {"TICKETD_CLUSTER=a:1,\n b:1\r\n"}, "").node.cluster ==
+        std::vector<std::string>{"a:1", "b:1"});
 }
 
 TEST_CASE("client commands also read node options from the environment and a config file") {

@@ -127,7 +127,7 @@ TEST_CASE("every usage error is reported with its cause") {
       {"next --count 0", "--count: must be a whole number from 1 to 1000000"},
       {"next --count 1000001", "--count: must be"},
       {"next --peer a", "--peer: 'a' is not an address"},
-      {"next --peer a:1,", "--peer: '' is not an address"},
+      {"next --peer a:1,", "--peer: the list has an empty entry"},
       {"status -o xml", "--output: must be text or json, not 'xml'"},
       {"remove", "remove needs the id of a member"},
       {"transfer x", "transfer: the id must be a whole number"},
