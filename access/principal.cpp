@@ -126,8 +126,12 @@ std::string Principal::reason(Permission permission, const Subject& subject) {
   const std::string action = in_words(permission, subject);
   if (!has_access_file()) {
     const bool only_here = guard_.rules().this_machine.allow(permission, subject);
-    return (only_here ? "only clients on this machine may " : "nobody may ") + action +
-           ": start the node with --access or --open-access to change that";
+    // Commands use the peer port, so they work without a restart.
+    const char* command = permission == Permission::kAdvance ? "use `ticketd import`, or "
+                          : permission == Permission::kAdmin ? "use the `ticketd` command, or "
+                                                             : "";
+    return (only_here ? "only clients on this machine may " : "nobody may ") + action + ": " +
+           command + "start the node with --access or --open-access to change that";
   }
   const User* known = user();
   const Grants& may = known == nullptr ? guard_.rules().everybody : known->may;

@@ -32,6 +32,9 @@ std::optional<int> weight(std::string_view text) {
 }  // namespace
 
 void Accept::add(std::string_view value) {
+  // Java's HttpURLConnection sends this unless the program sets the header. It is not a browser,
+  // and would take the status page for a number.
+  if (value.starts_with("text/html, image/gif, image/jpeg, *")) return;
   while (!value.empty()) {
     add_range(take_element(value, ','));
   }

@@ -19,6 +19,20 @@ std::string how_to_take_a_ticket(std::string_view server) {
          std::string(server) + "/\n";
 }
 
+/// Recommends %2F only for a slash inside a key. Encoding any other would start a new sequence.
+std::string_view why_not_found(std::string_view path) {
+  if (path.find("//") != std::string_view::npos) {
+    return "Not found. The path has two slashes in a row: remove one, or add the missing part.";
+  }
+  if (path.ends_with('/')) return "Not found. The path ends with a slash: remove it.";
+  if (path.starts_with("/seq/") || path.starts_with("/lock/")) {
+    return "A key must be a single path segment, with nothing after it. If the slash is part of "
+           "the key, encode it as %2F.";
+  }
+  return "Not found. Take tickets with POST / or POST /seq/KEY; /openapi.json describes all "
+         "routes.";
+}
+
 }  // namespace
 
 std::string line(std::string_view text) { return std::string(text) + "\n"; }
@@ -49,13 +63,7 @@ Response of_foreign_page() {
 }
 
 Response not_found(std::string_view path) {
-  if (path.starts_with("/seq/") || (path.starts_with("/lock/") && path != "/lock/")) {
-    return {.status = Status::kNotFound,
-            .body = line("A key must be a single path segment: encode slashes as %2F.")};
-  }
-  return {.status = Status::kNotFound,
-          .body = line("Not found. Take tickets with POST / or POST /seq/KEY; /openapi.json "
-                       "describes all routes.")};
+  return {.status = Status::kNotFound, .body = line(why_not_found(path))};
 }
 
 Response method_not_allowed(std::string_view path, std::string allow, std::string_view server) {

@@ -82,10 +82,13 @@ bool Parser::read_version(std::string_view version) {
 }
 
 bool Parser::read_target(std::string_view target) {
-  const bool visible = std::all_of(target.begin(), target.end(),
-                                   [](char c) { return c > ' ' && c < 0x7f && c != '#'; });
-  if (!visible) {
-    return refuse(Status::kBadRequest, "malformed target");
+  for (const char c : target) {
+    if (c > ' ' && c < 0x7f && c != '#') continue;
+    const char* advice = c == ' '   ? "write a space as %20"
+                         : c == '#' ? "write # as %23"
+                                    : "percent-encode all bytes that are not visible ASCII, as in "
+                                      "/seq/M%C3%BCnchen";
+    return refuse(Status::kBadRequest, std::string("malformed target: ") + advice);
   }
   if (target.starts_with('/') || target == "*") {
     fields_.request.target = target;
@@ -94,7 +97,7 @@ bool Parser::read_target(std::string_view target) {
   const std::size_t colon = target.find("://");
   const std::string_view scheme = target.substr(0, std::min(colon, target.size()));
   if (!equals_ignoring_case(scheme, "http") && !equals_ignoring_case(scheme, "https")) {
-    return refuse(Status::kBadRequest, "malformed target");
+    return refuse(Status::kBadRequest, "malformed target: the path must begin with /");
   }
   target.remove_prefix(colon + 3);
   fields_.authority = target.substr(0, target.find_first_of("/?"));

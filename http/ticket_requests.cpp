@@ -97,6 +97,31 @@ Result<std::uint64_t> number_in(std::string_view body) {
                ": it must be a whole number from 0 to 18446744073709551615"};
 }
 
+/// Returns the count if the body has nothing else, as a form, a multipart form or JSON. Other
+/// bodies are the client's own data, even if they have a field with that name.
+std::optional<std::uint64_t> count_in(std::string_view body) {
+  constexpr std::size_t kBytesMax = 512;
+  if (body.empty() || body.size() > kBytesMax) return std::nullopt;
+  if (body.starts_with("--")) {
+    constexpr std::string_view kName = " name=";
+    const std::size_t name = body.find(kName);
+    const std::size_t blank_line = body.find("\r\n\r\n");
+    if (name >= blank_line || blank_line == std::string_view::npos || name != body.rfind(kName) ||
+        !body.substr(name + kName.size()).starts_with("\"count\"")) {
+      return std::nullopt;
+    }
+    body.remove_prefix(blank_line + 4);
+    return number(body.substr(0, body.find('\r')));
+  }
+  // Shells on Windows add and remove quotes, so ignore all of them.
+  std::string bare(body);
+  std::erase_if(bare, [](char c) {
+    return std::string_view("{}\"' \t\r\n").find(c) != std::string_view::npos;
+  });
+  if (!bare.starts_with("count=") && !bare.starts_with("count:")) return std::nullopt;
+  return number(std::string_view(bare).substr(std::string_view("count=").size()));
+}
+
 }  // namespace
 
 std::variant<ParsedRequest, Response> take_numbers(const Request& request, std::string_view key) {
@@ -104,6 +129,11 @@ std::variant<ParsedRequest, Response> take_numbers(const Request& request, std::
   if (!sequence) return bad_request(sequence.error());
   const auto count = single_number(request.query(), "count", 1, ticket::kMaxCount);
   if (!count) return bad_request(count.error());
+  // The client would use numbers that it did not get, and that others get too.
+  if (const auto meant = count_in(request.body); meant && *meant != count->value_or(1)) {
+    return bad_request(Error{"count belongs in the query, not in the body: add ?count=" +
+                             std::to_string(*meant) + " to the URL"});
+  }
   auto once = idempotency_key_of(request);
   if (!once) return bad_request(once.error());
   const Shape shape = request.prefers_json ? Shape::kTicketJson

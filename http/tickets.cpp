@@ -119,11 +119,10 @@ class Handler {
 std::vector<Route> ticket_routes(ticket::Service& service, const Options& options) {
   std::vector<Route> routes;
   for (const TicketRoute& route : kTicketRoutes) {
-    const bool sends_form = route.method == Method::kPost && route.parse == look_up_sequences;
     routes.push_back({.path = route.path,
                       .method = route.method,
                       .answer = Handler(route, service, options),
-                      .takes_body = route.method == Method::kPut || sends_form});
+                      .takes_body = route.method == Method::kPut || route.method == Method::kPost});
   }
   return routes;
 }

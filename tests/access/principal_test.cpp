@@ -133,7 +133,8 @@ TEST_CASE("without an access file, permissions depend on the address, and tokens
     CHECK(here.may(Permission::kTake));
     CHECK(here.may(Permission::kRead));
     CHECK(answer(here.authorize(Permission::kAdvance, {"a"})) ==
-          "nobody may advance a: start the node with --access or --open-access to change that");
+          "nobody may advance a: use `ticketd import`, or start the node with --access or "
+          "--open-access to change that");
   }
   for (const char* address : {"10.0.0.1", "::2", "::ffff:10.0.0.1", "0.0.0.0", "1127.0.0.1"}) {
     Principal there(guard, address);

@@ -60,7 +60,10 @@ TEST_CASE("HTML is chosen if the Accept header ranks it at least as high as JSON
   CHECK(prefers_html("text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8"));
   CHECK(prefers_html("text/html;q=0.1"));
   for (const char* value : {"", "*/*", "text/*", "text/html;q=0", "application/json",
-                            "text/html;q=0.5, application/json"}) {
+                            "text/html;q=0.5, application/json",
+                            // The defaults of Java's HttpURLConnection.
+                            "text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2",
+                            "text/html, image/gif, image/jpeg, */*; q=0.2"}) {
     CAPTURE(value);
     CHECK_FALSE(prefers_html(value));
   }

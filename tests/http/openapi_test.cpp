@@ -135,7 +135,9 @@ void check_operation(const Route& route, Method method, std::set<std::string>& n
   for (const Json& response : responses) {
     CHECK(resolved(response).contains("description"));
   }
-  CHECK(operation.contains("requestBody") == route.takes_body);
+  // A request for numbers has no body. Its route reads one only to refuse a misplaced count.
+  const bool takes_numbers = asks && tickets->parse == take_numbers;
+  CHECK(operation.contains("requestBody") == (route.takes_body && !takes_numbers));
   if (route.path.ends_with("{key}")) {
     CHECK(parameter(operation, "path", "key")["required"] == true);
   }

@@ -74,6 +74,24 @@ TEST_CASE("an unknown path gets 404 with every method") {
   }
 }
 
+TEST_CASE("a 404 recommends %2F only for a slash inside a key") {
+  const std::pair<const char*, const char*> cases[] = {{"/seq/a/", "ends with a slash"},
+                                                       {"/seq/a/?count=2", "ends with a slash"},
+                                                       {"/lock/a/", "ends with a slash"},
+                                                       {"/status/", "ends with a slash"},
+                                                       {"//seq/a", "two slashes"},
+                                                       {"/seq//a", "two slashes"},
+                                                       {"/seq/a/b", "%2F"},
+                                                       {"/lock/a/b", "%2F"}};
+  for (const auto& each : cases) {
+    CAPTURE(each.first);
+    const auto result = find_route(all_routes(), {.method = Method::kPost, .target = each.first});
+    const std::string& body = std::get<Response>(result).body;
+    CHECK(body.find(each.second) != std::string::npos);
+    CHECK((body.find("%2F") != std::string::npos) == (each.second == std::string("%2F")));
+  }
+}
+
 TEST_CASE("the response to OPTIONS * lists each supported method once") {
   CHECK(routed(Method::kOptions, "*") == "405 POST, PUT, GET, HEAD, DELETE");
   CHECK(found(kTestRoutes, Method::kOptions, "*") == "405 POST, GET, HEAD");
@@ -94,8 +112,8 @@ TEST_CASE("bodies are read only for routes that use them") {
   CHECK(wants_body(all_routes(), {.method = Method::kPut, .target = "/"}));
   CHECK(wants_body(all_routes(), {.method = Method::kPut, .target = "/seq/a?b"}));
   CHECK(wants_body(all_routes(), {.method = Method::kPost, .target = "/seq/?x"}));
-  CHECK_FALSE(wants_body(all_routes(), {.method = Method::kPost, .target = "/"}));
-  CHECK_FALSE(wants_body(all_routes(), {.method = Method::kPost, .target = "/seq/a"}));
+  CHECK(wants_body(all_routes(), {.method = Method::kPost, .target = "/"}));
+  CHECK_FALSE(wants_body(all_routes(), {.method = Method::kDelete, .target = "/seq/a"}));
   CHECK_FALSE(wants_body(all_routes(), {.method = Method::kGet, .target = "/seq/"}));
   CHECK_FALSE(wants_body(all_routes(), {.method = Method::kPut, .target = "/nowhere"}));
 }

@@ -110,6 +110,36 @@ TEST_CASE("the answer is a range if, and only if, a count is given") {
   }
 }
 
+/// Returns a multipart form in which each of the fields has the value 10.
+std::string multipart(const std::vector<std::string>& fields) {
+  std::string body;
+  for (const std::string& field : fields) {
+    body += "--b\r\nContent-Disposition: form-data; name=\"" + field + "\"\r\n\r\n10\r\n";
+  }
+  return body + "--b--\r\n";
+}
+
+TEST_CASE("a body that has only a count is refused, unless that many numbers are taken") {
+  for (const std::string& body : std::vector<std::string>{
+           "count=10", "count=10\n", R"({"count":10})", "{\n  \"count\": \"10\"\n}", "'{count:10}'",
+           multipart({"count"})}) {
+    CAPTURE(body);
+    for (const char* target : {"/", "/seq/a", "/seq/a?count=2"}) {
+      check_bad(kPost, target, "add ?count=10", {.body = body});
+    }
+    CHECK(parsed(kPost, "/?count=10", {.body = body}) == "take '' 10 as range");
+  }
+}
+
+TEST_CASE("any other body of a request for numbers is ignored") {
+  for (const std::string& body : std::vector<std::string>{
+           "count=1", "discount=10", "item=7&count=10", R"({"count":10,"item":7})", "count=", "10",
+           "--", multipart({"item"}), multipart({"count", "item"})}) {
+    CAPTURE(body);
+    CHECK(parsed(kPost, "/seq/a", {.body = body}) == "take 'a' 1 as number");
+  }
+}
+
 TEST_CASE("a sequence name in a URL must be 1 to 255 bytes long after decoding") {
   const std::string longest(255, 'k');
   CHECK(parsed(kPost, "/seq/" + longest) == "take '" + longest + "' 1 as number");

@@ -133,6 +133,24 @@ class Sequences(ProcessTest):
                 self.assert_refused(400, "count", curl("-X", "POST", f"{node.url}?count={count}"))
         self.assert_answer(200, "-1", self.get(self.leader))
 
+    def test_a_count_in_the_body_is_refused(self):
+        for node in self.both:
+            for body in (("-d", "count=10"), ("-d", '{"count": 10}'), ("-F", "count=10")):
+                self.assert_refused(400, r"\?count=10", self.post(node, "", *body))
+        self.assert_answer(200, "0", self.post(self.follower, "", "-d", "item=7&count=10"))
+
+    def test_a_target_that_is_not_encoded_is_refused_with_the_cause(self):
+        for name, why in (("München", "percent-encode"), ("a b", "%20"), ("a#b", "%23")):
+            with Connection(self.leader.http_endpoint) as connection:
+                connection.send(f"POST /seq/{name} HTTP/1.1\r\nHost: h\r\n\r\n".encode())
+                self.assert_refused(400, why, connection.response())
+
+    def test_java_is_not_sent_to_the_status_page(self):
+        java = ("-H", "Accept: text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2")
+        self.assert_refused(405, "changed POST to GET",
+                            curl("-L", "-d", "", *java, self.follower.url))
+        self.assertIn("cluster_id", json.loads(curl(*java, self.leader.url + "status").body))
+
     def test_a_sequence_ends_at_the_largest_64_bit_number(self):
         self.assert_answer(200, str(LAST - 5), self.put(self.leader, LAST - 5))
         self.assert_refused(409, str(LAST), self.post(self.follower, "?count=6"))
@@ -269,6 +287,29 @@ class Sequences(ProcessTest):
             self.assertEqual("3\n", self.ticketd(node, "get", name))
             self.assertEqual("-1\n", self.ticketd(node, "get", name + "?"))
             self.assertEqual(f"{name}\t3\n", self.ticketd(node, "list", "--prefix", name))
+
+    def test_an_import_names_higher_sequences_and_a_dry_run_changes_nothing(self):
+        path = self.cluster.directory / "numbers.csv"
+        path.write_text("list-high,50\nlist-low,1\nlist-same,3\n", encoding="ascii")
+        self.ticketd(self.follower, "import", path)
+        before = self.ticketd(self.leader, "export")
+        # These keys fill more than one lookup.
+        long_keys = "".join(f"{n:0255};1\n" for n in range(300))
+        path.write_text("name;last\nlist-high;7\nlist-low;9\nlist-new;0\nlist-same;3\n" + long_keys,
+                        encoding="utf-16")
+        self.assertEqual(["'list-high'  stays at 50, higher than 7", "'list-low'  1 -> 9",
+                          "'list-new'  (new) -> 0", "'list-same'  stays at 3",
+                          "dry run, nothing was changed",
+                          "sequences that would be at the listed number: 303",
+                          "sequences that are already higher: 1"],
+                         self.ticketd(self.follower, "import", path,
+                                      "--dry-run").splitlines()[300:])
+        self.assertEqual(before, self.ticketd(self.leader, "export"))
+        self.assertRegex(self.assert_exit(0, self.follower.ticketd("import", path)).err,
+                         r"skipped the header.*\n'list-high'  stays at 50, higher than 7\n\Z")
+        self.assertEqual("10\n", self.ticketd(self.leader, "next", "list-low"))
+        path.write_bytes(b"")
+        self.assert_exit(1, self.leader.ticketd("import", path), "the list is empty")
 
     def ticketd(self, node, *arguments):
         answer = node.ticketd(*arguments)
