@@ -157,7 +157,10 @@ class ListReader {
     for (std::size_t column = 0; column < cells->size(); ++column) {
       if (!without_padding((*cells)[column].text).empty()) used.push_back(column);
     }
-    if (used.empty()) return {};
+    if (used.empty()) {
+      if (may_be_header()) doubtful_title_.clear();
+      return {};
+    }
     const Cell& first = (*cells)[used.front()];
     const Cell& last = (*cells)[used.back()];
     const std::string_view value = without_padding(last.text);
@@ -295,7 +298,7 @@ class ListReader {
   /// For each number of columns that a line had, the column of its number.
   std::map<std::size_t, std::size_t> number_columns_;
   /// The error for a title that may be a sequence with a missing number or the wrong separator. A
-  /// header below the title clears it.
+  /// header or an empty row between the title and the first number clears it.
   std::string doubtful_title_;
   /// The error for the first line like "orders 1,500". It counts only if all lines are like that.
   std::string grouped_number_;

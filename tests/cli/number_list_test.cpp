@@ -93,7 +93,7 @@ TEST_CASE("the tables of database clients and spreadsheets are read") {
         // Spreadsheets.
         "sep=;\r\nAs of 2026;\r\n;\r\nName;Stand\r\ninvoices;4711,00\r\ntax;12\r\n;\r\n",
         "\"invoices\",\"4711\"\n\"tax\",\"12\"\n\"\",\"\"\n", ",invoices,,4711,\n,tax,,12.0,\n",
-        "invoices\t4711\t\n\t\n  \ntax\t12 \n",
+        "Report 2026\t\n\t\ninvoices\t4711\t\n\t\n  \ntax\t12 \n",
         // Files that were typed or joined.
         "Last numbers\n\ninvoices, 4711\n# the rest\n'tax', 12\n", "invoices\t4711\ntax\t\t12\n",
         "NAME      LAST\ninvoices  4711\ntax         12\n",
