@@ -351,6 +351,10 @@ void fields(A& wire, M& m) {
   wire("number", m.number);
   wire("since_ms", m.since_ms);
   wire("waiting", m.waiting);
+  if (wire.since(5)) {
+    wire("expires_in_ms", m.expires_in_ms);
+    wire("never_expires", m.never_expires);
+  }
 }
 
 template <class A, Like<StatusReply> M>

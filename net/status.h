@@ -98,6 +98,10 @@ struct HeldLock {
   std::uint64_t number = 0;
   std::uint64_t since_ms = 0;
   std::uint64_t waiting = 0;
+  /// The time that is left. Unset if the lock never expires, or if the node's release does not
+  /// report the time.
+  std::optional<std::uint64_t> expires_in_ms{};
+  bool never_expires = false;
 
   bool operator==(const HeldLock&) const = default;
 };

@@ -236,6 +236,7 @@ void Replica::follow_changes() {
     role_ = node_.role();
     role_term_ = node_.current_term();
     leader_ = node_.leader();
+    if (leads()) time_us();  // start the clock now, because the first command may come much later
     if (leader_) {
       for (services::Service* service : services_.all) service->leader_changed();
     }

@@ -14,8 +14,11 @@ void Services::describe(net::StatusReply& status) const {
   status.locks_held = locks.table().held();
   status.lock_waiters = locks.table().waiting();
   for (const lock::View& view : locks.table().list({"", "", net::kLocksShownMax}).locks) {
+    const bool never_expires = view.expires_us == 0;
     status.locks.push_back(
-        {view.name, view.owner, view.text, view.number, view.since_ms, view.waiting});
+        {view.name, view.owner, view.text, view.number, view.since_ms, view.waiting,
+         never_expires ? std::nullopt : std::optional(view.remaining_ms(locks.time_us())),
+         never_expires});
   }
 }
 

@@ -14,6 +14,12 @@ namespace {
 /// Size limit for the table of locks on the status page. Names, owners and texts may be long.
 constexpr std::size_t kLockRowsBytes = 8'000;
 
+/// Returns "in 25 s" or "never". Returns "-" if the node runs a release that does not report it.
+std::string expiry_text(const net::HeldLock& lock) {
+  if (lock.never_expires) return "never";
+  return lock.expires_in_ms ? "in " + span((*lock.expires_in_ms + 999) / 1'000) : "-";
+}
+
 Html lock_row(const net::HeldLock& lock, std::uint64_t now_s) {
   Html out;
   out << "<tr><th scope=\"row\"><bdi>" << visible(lock.name)
@@ -22,7 +28,8 @@ Html lock_row(const net::HeldLock& lock, std::uint64_t now_s) {
       << "</bdi></td><td class=\"n\" data-is=\"Number\">" << lock.number
       << "</td><td class=\"n\" data-is=\"Held for\">"
       << span(now_s - std::min(now_s, lock.since_ms / 1'000))
-      << "</td><td class=\"n\" data-is=\"Waiting\">" << lock.waiting << "</td></tr>";
+      << "</td><td class=\"n\" data-is=\"Waiting\">" << lock.waiting
+      << "</td><td class=\"n\" data-is=\"Expires\">" << expiry_text(lock) << "</td></tr>";
   return out;
 }
 
@@ -34,10 +41,11 @@ std::string locks_summary(const net::StatusReply& node) {
 
 std::vector<std::vector<std::string>> lock_cells(const net::StatusReply& node) {
   std::vector<std::vector<std::string>> rows{
-      {"LOCK", "OWNER", "NUMBER", "SINCE", "WAITING", "TEXT"}};
+      {"LOCK", "OWNER", "NUMBER", "SINCE", "WAITING", "EXPIRES", "TEXT"}};
   for (const net::HeldLock& lock : node.locks) {
     rows.push_back({escaped(lock.name), escaped(lock.owner), number(lock.number),
-                    utc(lock.since_ms / 1'000), number(lock.waiting), escaped(lock.text)});
+                    utc(lock.since_ms / 1'000), number(lock.waiting), expiry_text(lock),
+                    escaped(lock.text)});
   }
   return rows;
 }
@@ -51,6 +59,8 @@ nlohmann::ordered_json locks_json(const net::StatusReply& node) {
                      {"text", lock.text},
                      {"since", utc(lock.since_ms / 1'000)},
                      {"waiting", lock.waiting}});
+    if (lock.never_expires) first.back()["expires_in_ms"] = nullptr;
+    if (lock.expires_in_ms) first.back()["expires_in_ms"] = *lock.expires_in_ms;
   }
   return {{"held", node.locks_held}, {"waiting", node.lock_waiters}, {"first", std::move(first)}};
 }
@@ -68,7 +78,8 @@ Html locks_html(const net::StatusReply& node, std::uint64_t now_s) {
     out << "<section><h2>Locks</h2><table class=\"members\"><thead><tr><th scope=\"col\">Lock</th>"
            "<th scope=\"col\">Owner</th><th scope=\"col\">Text</th>"
            "<th scope=\"col\" class=\"n\">Number</th><th scope=\"col\" class=\"n\">Held for</th>"
-           "<th scope=\"col\" class=\"n\">Waiting</th></tr></thead><tbody>"
+           "<th scope=\"col\" class=\"n\">Waiting</th>"
+           "<th scope=\"col\" class=\"n\">Expires</th></tr></thead><tbody>"
         << rows << "</tbody></table><p class=\"soft\">" << locks_summary(node) << ".";
     if (shown < node.locks_held) out << " <a href=\"lock\">List the locks</a>";
     out << "</p></section>";

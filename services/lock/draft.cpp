@@ -31,8 +31,9 @@ const std::string* Draft::owner(std::string_view name) {
 
 std::uint64_t Draft::number(std::string_view name) {
   const std::string* holder = owner(name);
-  const View& before = use(name).view;
-  return holder != nullptr && *holder == before.owner ? before.number : 0;
+  Used& used = use(name);
+  used.has_read_number = true;
+  return holder != nullptr && *holder == used.view.owner ? used.view.number : 0;
 }
 
 std::optional<std::uint64_t> Draft::remaining_ms(std::string_view name) {
@@ -66,6 +67,23 @@ Commit Draft::commit(bool has_failed) const {
     if (has_failed || has_guessed_) commit.steps.back().action = Step::Action::kKeep;
   }
   return commit;
+}
+
+bool Draft::has_read_old_number(const Outcome& done) const {
+  return std::ranges::any_of(done.locks, [this](const View& after) {
+    const auto found = used_.find(after.name);
+    if (found == used_.end()) return false;
+    const Used& used = found->second;
+    return used.has_read_number && used.is_extended() && used.view.number != after.number;
+  });
+}
+
+void Draft::rewind(const Outcome& done) {
+  for (auto& [name, used] : used_) {
+    const auto after = std::ranges::find(done.locks, name, &View::name);
+    if (used.is_extended() && after != done.locks.end()) used.view.number = after->number;
+    used.step = {name, used.step.number, used.step.expires_us};
+  }
 }
 
 }  // namespace ticketd::lock

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "services/lock/request.h"
 #include "services/lock/table.h"
@@ -23,8 +24,8 @@ class Draft {
  public:
   /// `refused` is the outcome of the previous attempt. Its lock states may be newer than `table`.
   /// `now_us` is the replicated time. It is unset on followers, which do not know that time.
-  Draft(const Table& table, const Outcome& refused, std::optional<std::uint64_t> now_us)
-      : table_(table), refused_(refused), now_us_(now_us) {}
+  Draft(const Table& table, Outcome refused, std::optional<std::uint64_t> now_us)
+      : table_(table), refused_(std::move(refused)), now_us_(now_us) {}
 
   /// Returns false if the transaction would use more than kStepsMax locks.
   bool has_room_for(std::string_view name) const;
@@ -48,6 +49,12 @@ class Draft {
   /// Returns the Commit for this attempt. If `has_failed` or has_guessed() is true, the Commit
   /// makes no changes, and only checks that the attempt has read current data.
   Commit commit(bool has_failed = false) const;
+  /// Returns true if the Commit, whose outcome is `done`, has replaced a number that this attempt
+  /// has read. That happens if it extends a lock from before a recovery.
+  bool has_read_old_number(const Outcome& done) const;
+  /// Undoes the changes, so that the attempt can run again. It will read the same data as before,
+  /// but with the numbers from `done` for the locks that it has extended.
+  void rewind(const Outcome& done);
 
  private:
   struct Used {
@@ -55,12 +62,17 @@ class Draft {
     View view;
     std::optional<std::uint64_t> read_us;
     Step step;
+    bool has_read_number = false;
+
+    bool is_extended() const {
+      return step.action == Step::Action::kPut && step.owner == view.owner;
+    }
   };
 
   Used& use(std::string_view name);
 
   const Table& table_;
-  const Outcome& refused_;
+  Outcome refused_;
   const std::optional<std::uint64_t> now_us_;
   std::map<std::string, Used, std::less<>> used_;
   bool has_guessed_ = false;

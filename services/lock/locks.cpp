@@ -45,6 +45,15 @@ bool is_inconclusive(const Request& request, const Answer& answer) {
          (outcome->verdict == Verdict::kRefused && std::holds_alternative<Release>(request));
 }
 
+/// Runs a committed attempt again with the numbers that its Commit has assigned, so that its result
+/// contains them. Returns false if the attempt now makes different changes, so that neither result
+/// describes what happened.
+bool replay(const std::function<bool(Draft&)>& run, Draft draft, const Outcome& done) {
+  const std::string committed = encode(draft.commit());
+  draft.rewind(done);
+  return run(draft) && encode(draft.commit()) == committed;
+}
+
 }  // namespace
 
 // --- Requests ------------------------------------------------------------------------------------
@@ -101,10 +110,14 @@ void Locks::attempt(std::function<bool(Draft&)> run, const Outcome& refused, raf
   Commit commit = draft.commit(!run(draft));
   if (commit.steps.empty()) return done(Outcome{});
   auto answered = [this, is_open = is_open_, run = std::move(run), deadline,
-                   has_guessed = draft.has_guessed(), done = std::move(done)](Answer answer) {
+                   draft = std::move(draft), done = std::move(done)](Answer answer) {
     const auto* outcome = std::get_if<Outcome>(&answer);
-    if (outcome == nullptr || (outcome->verdict == Verdict::kDone && !has_guessed)) {
-      return done(std::move(answer));
+    if (outcome == nullptr) return done(std::move(answer));
+    if (outcome->verdict == Verdict::kDone && !draft.has_guessed()) {
+      if (!draft.has_read_old_number(*outcome) || (*is_open && replay(run, draft, *outcome))) {
+        return done(std::move(answer));
+      }
+      return done(Unknown{"the lock has a new number, because the cluster was recovered"});
     }
     if (*is_open && host_->now() < deadline) return attempt(run, *outcome, deadline, done);
     done(Refusal{Refusal::Why::kBusy, "other clients kept changing these locks; try again"});
@@ -150,11 +163,23 @@ void Locks::begin_wait(const Request& request, Wait wait,
           return wait.done(interrupted(wait, kShuttingDown));
         }
         wait.index = outcome->index;
+        if (has_missed_turn(wait)) {
+          return wait.done(Unknown{"the owner left the queue before the leader's reply arrived"});
+        }
         const std::string name = wait.name;
         waits_.add(host_->now(), std::move(wait));
         answer_fulfilled(name);
         host_->wake();
       });
+}
+
+/// Returns true if the owner has left the queue since its Take, and does not hold the lock. While
+/// the leader's reply is under way, the owner may get the lock and lose it again. It would then
+/// wait for nothing. A wait that has timed out ends as usual.
+bool Locks::has_missed_turn(const Wait& wait) const {
+  return !wait.owner.empty() && is_loaded_ && host_->now() < wait.until &&
+         wait.index <= host_->state().position().index.value &&
+         !table_.holds_or_waits(wait.name, wait.owner);
 }
 
 void Locks::answer_fulfilled(const std::string& name) {

@@ -62,10 +62,13 @@ class Locks final : public services::Service {
              Done done);
   /// Runs `attempt` and commits its changes. Runs `attempt` again if a lock that it read has
   /// changed in the meantime. If `done` receives an Outcome, the last attempt took effect
-  /// atomically. If `attempt` returns false, the transaction ends without changes.
+  /// atomically. If `attempt` returns false, the transaction ends without changes. If the commit
+  /// replaces a number that `attempt` has read, `attempt` runs once more to read the new number.
   void transact(std::function<bool(Draft&)> attempt, Done done);
   /// This member's copy of the locks, which may lag behind the leader's.
   const Table& table() const { return table_; }
+  /// The replicated time. A follower knows only the time of the last entry that it has applied.
+  std::uint64_t time_us() const { return host_->time_us(); }
 
   // --- services::Service -------------------------------------------------------------------------
   const services::StateMachine& machine() const override { return machine_; }
@@ -119,6 +122,7 @@ class Locks final : public services::Service {
   /// answers the client immediately.
   void begin_wait(const Request& request, Wait wait,
                   bool (*must_wait)(const Wait&, const Outcome&));
+  bool has_missed_turn(const Wait& wait) const;
   void answer_fulfilled(const std::string& name);
   void end_wait(Wait wait);
   void abandon(Wait wait);

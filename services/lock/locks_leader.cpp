@@ -21,6 +21,9 @@ constexpr std::size_t kReadsMax = 16'384;
 constexpr std::ptrdiff_t kListsMax = 256;
 /// Time to wait before retrying a failed Sweep.
 constexpr raft::Micros kSweepAgain = 100'000;
+/// Maximum time between two log entries while a lock can expire. A new leader continues from the
+/// time of the last entry, so it extends all locks by up to this much.
+constexpr std::uint64_t kUnloggedUsMax = 2'000'000;
 
 bool is_internal(const Request& request) {
   return std::holds_alternative<Sweep>(request) || std::holds_alternative<Resume>(request) ||
@@ -109,11 +112,15 @@ void Locks::propose() {
   });
 }
 
-/// Queues a Sweep if one is due. Otherwise schedules the next Sweep.
+/// Queues a Sweep if one is due. Otherwise schedules the next Sweep. In an idle cluster, a Sweep
+/// may name no lock, and only write the time into the log.
 void Locks::sweep() {
   sweep_at_.reset();
-  const auto due_us = table_.next_sweep_us(options_.locks_max);
+  auto due_us = table_.next_sweep_us(options_.locks_max);
   if (!due_us || is_sweeping_) return;
+  if (table_.has_expiring()) {
+    due_us = std::min(*due_us, host_->state().position().time_us + kUnloggedUsMax);
+  }
   const raft::Time now = host_->now();
   const std::uint64_t now_us = host_->time_us();
   const raft::Time due = std::max(now + (std::max(*due_us, now_us) - now_us), no_sweep_before_);

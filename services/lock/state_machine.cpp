@@ -269,11 +269,18 @@ class Execution {
 
 Summary summary_of(std::string name, const Lock& lock) {
   std::uint64_t due_us = lock.holder ? lock.holder->expires_us : 0;
+  std::vector<std::uint64_t> queue;
+  queue.reserve(lock.queue.size());
   for (const Waiter& waiter : lock.queue) {
     if (due_us == 0 || waiter.until_us < due_us) due_us = waiter.until_us;
+    queue.push_back(hash64(waiter.owner));
   }
-  return {view_of(std::move(name), lock), lock.holder ? lock.holder->only_take : 0,
-          lock.holder || !lock.releases.empty(), lock.released_us, due_us};
+  return {view_of(std::move(name), lock),
+          lock.holder ? lock.holder->only_take : 0,
+          lock.holder || !lock.releases.empty(),
+          lock.released_us,
+          due_us,
+          std::move(queue)};
 }
 
 void BatchCommand::missing(const services::StateStore& state,

@@ -23,6 +23,8 @@ struct Summary {
   std::uint64_t released_us = 0;
   /// Replicated time at which the holder or a waiter expires next. 0 if none of them expires.
   std::uint64_t due_us = 0;
+  /// The hash64() of each owner in the queue.
+  std::vector<std::uint64_t> queue{};
 };
 
 Summary summary_of(std::string name, const Lock& lock);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/hash.h"
+
 namespace ticketd::lock {
 
 void Table::update(Summary summary) {
@@ -36,6 +38,13 @@ const Summary* Table::find(std::string_view name) const {
 View Table::view(std::string_view name) const {
   const Summary* held = find(name);
   return held == nullptr ? View{std::string(name)} : held->view;
+}
+
+bool Table::holds_or_waits(std::string_view name, std::string_view owner) const {
+  const Summary* held = find(name);
+  if (held == nullptr) return false;
+  return held->view.owner == owner ||
+         std::ranges::find(held->queue, hash64(owner)) != held->queue.end();
 }
 
 Outcome Table::list(const List& list) const {

@@ -29,12 +29,16 @@ class Table {
   /// Returns null if the lock is free. The pointer is valid until the next update().
   const Summary* find(std::string_view name) const;
   View view(std::string_view name) const;
+  /// Returns true if `owner` holds the lock or is in its queue.
+  bool holds_or_waits(std::string_view name, std::string_view owner) const;
   /// Returns one page of locks. Sets only Outcome::locks and Outcome::more.
   Outcome list(const List& list) const;
   /// Number of held locks.
   std::size_t held() const { return held_.size(); }
   /// Number of owners in all queues.
   std::size_t waiting() const { return waiting_; }
+  /// Returns true if a holder or a waiter has an expiry time.
+  bool has_expiring() const { return !expiring_.empty(); }
 
   /// Returns the replicated time at which the next Sweep is due, or nullopt if none is needed. If
   /// more than `free_max` free locks have records, a Sweep is due immediately.

@@ -367,11 +367,17 @@ void Tree::sweep_nodes(const std::vector<std::string>& paths) {
   std::vector<std::string> unused;
   if (!leads_ || !host_->leads()) return;
   const std::uint64_t now_us = host_->time_us();
+  // A new leader continues from the time of the last entry. To keep that time recent in an idle
+  // cluster, also sweep one node whose time to live is still running. That changes nothing else.
+  const bool is_quiet = now_us - state().position().time_us >= kSweepEvery / 2;
   for (const std::string& path : paths) {
     const auto stored = state().find(node_key(path));
     if (!stored) continue;
     const Node node = decode_node(*stored).value();
-    if (is_unused(node, now_us)) unused.push_back(encode(Sweep{path, node.created}));
+    const bool is_aging = node.kind == Node::Kind::kTtl && node.children == 0;
+    if (is_unused(node, now_us) || (is_quiet && is_aging && unused.empty())) {
+      unused.push_back(encode(Sweep{path, node.created}));
+    }
   }
   if (leads_ && !unused.empty()) take(std::move(unused), Origin::kOwn);
 }

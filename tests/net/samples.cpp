@@ -78,6 +78,8 @@ StatusReply status_reply() {
   m.locks_held = 21;
   m.lock_waiters = 3;
   m.locks = {{"backup", "host-1", "10.0.0.1:80", 1'700'000'000'000'001, 1'700'000'000'000, 2}};
+  m.locks[0].expires_in_ms = 8'210;
+  m.locks[0].never_expires = true;
   return m;
 }
 

@@ -306,12 +306,12 @@ void FakeTransport::call(raft::MemberId to, net::Call call, raft::Micros timeout
   const bool is_silent = to_service && network_.silent;
   if (is_lost) --network_.lost_replies;
   const auto deliver = [finish, call = std::move(call), is_lost, is_silent,
-                        &world](FakeTransport& peer) {
-    peer.events_->on_request(call, [finish, is_lost, is_silent, &world](net::Reply reply) {
+                        delay = network_.reply_delay, &world](FakeTransport& peer) {
+    peer.events_->on_request(call, [finish, is_lost, is_silent, delay, &world](net::Reply reply) {
       if (is_silent) return;
       net::CallResult result = std::move(reply);
       if (is_lost) result = net::CallFailure::kNoReply;
-      world.after(100, [finish, result = std::move(result)] { finish(result); });
+      world.after(delay, [finish, result = std::move(result)] { finish(result); });
     });
   };
   const bool is_unsent = to_service && network_.unsent_calls > 0;

@@ -153,6 +153,8 @@ class FakeNetwork {
 
   std::map<std::string, FakeTransport*> listening;
   raft::Micros delay = 100;
+  /// Time that the reply to a call takes.
+  raft::Micros reply_delay = 100;
   /// If set, every StatusCall gets this reply instead of the member's own.
   std::optional<net::StatusReply> status;
   /// Number of calls to services so far.

@@ -111,6 +111,63 @@ TEST_CASE("a lock expires on time without any further request") {
   CHECK(cluster.world.now() - sent < 510'000);
 }
 
+TEST_CASE("a new leader extends a lock in an idle cluster by a few seconds at most") {
+  Locking cluster;
+  const raft::Time sent = cluster.world.now();
+  cluster.hold("ann", 30'000);
+  cluster.world.run_for(25'900'000);
+  const std::uint64_t leader = cluster.await_leader();
+  SUBCASE("a leader that hands over leadership") {
+    cluster.at(leader).replica->shut_down([] {});
+  }
+  SUBCASE("a leader that crashes") { cluster.crash(leader); }
+  SUBCASE("all members restart") {
+    for (const std::uint64_t id : {1U, 2U, 3U}) cluster.crash(id);
+    for (const std::uint64_t id : {1U, 2U, 3U}) cluster.restart(id);
+  }
+  cluster.world.run_for(sent + 30 * kSecond - cluster.world.now());
+  CHECK(cluster.show().is_held());
+  cluster.world.run_for(4 * kSecond);
+  CHECK_FALSE(cluster.show().is_held());
+}
+
+TEST_CASE("an idle cluster writes the time into its log only while a lock can expire") {
+  Locking cluster;
+  const Replica& leader = *cluster.at(cluster.await_leader()).replica;
+  const auto entries_in_20_s = [&] {
+    const std::uint64_t before = leader.position().index.value;
+    cluster.world.run_for(20'500'000);
+    return leader.position().index.value - before;
+  };
+  CHECK(entries_in_20_s() == 0);
+  const lock::Step endless{"b", 0, 0, lock::Step::Action::kPut, "bob"};
+  REQUIRE(cluster.outcome(1, lock::Commit{{endless}}).verdict == Verdict::kDone);
+  const lock::View held = cluster.hold("ann");
+  CHECK(entries_in_20_s() == 10);
+  cluster.release(held);
+  CHECK(entries_in_20_s() == 0);
+}
+
+TEST_CASE("replicated time runs from the election, and not from the leader's first command") {
+  Locking cluster;
+  cluster.world.run_for(20 * kSecond);
+  CHECK(cluster.hold("ann", 1).expires_us > 20 * kSecond);
+}
+
+TEST_CASE("a waiter is answered if it got and lost the lock before the leader's reply arrived") {
+  Locking cluster;
+  cluster.hold("ann", 200);
+  cluster.network.reply_delay = kSecond;
+  const raft::Time sent = cluster.world.now();
+  LockCall& brief = cluster.begin(cluster.follower(), Take{"a", "bob", 100, lock::kWaitMsMax});
+  LockCall& next = cluster.enqueue(cluster.follower(), "cy");
+  LockCall& last = cluster.enqueue(cluster.follower(), "dee");
+  CHECK(std::holds_alternative<services::Unknown>(cluster.answer(brief)));
+  CHECK(cluster.world.now() - sent < 2 * kSecond);
+  cluster.release(cluster.outcome(next).locks.at(0));
+  CHECK(cluster.outcome(last).locks.at(0).owner == "dee");
+}
+
 TEST_CASE("a client waiting at a follower gets the lock as soon as it is released") {
   Locking cluster;
   const lock::View first = cluster.hold("ann");

@@ -32,19 +32,29 @@ TEST_CASE("the status shows no table of locks if no lock is held") {
 }
 
 TEST_CASE("the status shows held locks, and says how many are left out") {
-  const Page page = page_with({{"deploy", "ann", "v2", 17, (testing::kNow - 300) * 1'000, 2}}, 4);
+  const Page page =
+      page_with({{"deploy", "ann", "v2", 17, (testing::kNow - 300) * 1'000, 2, 8'210}}, 4);
   const std::string text = status_text(page.view);
   CHECK(contains(text, "\nlocks    4 held, 2 waiting\n"));
   CHECK(text.ends_with(R"(
-LOCK    OWNER  NUMBER  SINCE                 WAITING  TEXT
-deploy  ann    17      2025-12-20T07:25:15Z  2        v2
+LOCK    OWNER  NUMBER  SINCE                 WAITING  EXPIRES  TEXT
+deploy  ann    17      2025-12-20T07:25:15Z  2        in 9 s   v2
 and 3 more; GET /lock lists all
 )"));
   CHECK(nlohmann::json::parse(status_json(page.view))["locks"].dump() ==
-        R"({"first":[{"name":"deploy","number":"17","owner":"ann",)"
+        R"({"first":[{"expires_in_ms":8210,"name":"deploy","number":"17","owner":"ann",)"
         R"("since":"2025-12-20T07:25:15Z","text":"v2","waiting":2}],"held":4,"waiting":2})");
   CHECK(contains(html_of(page), "data-is=\"Held for\">5 min<"));
   CHECK(contains(html_of(page), "4 held, 2 waiting. <a href=\"lock\">"));
+}
+
+TEST_CASE("the status tells a lock without expiry from one whose node does not report it") {
+  const Page page = page_with({{"a", "ann", "", 1, 0, 0, {}, true}, {"b", "bob", "", 2, 0, 0}}, 2);
+  CHECK(contains(html_of(page), "data-is=\"Expires\">never<"));
+  CHECK(contains(html_of(page), "data-is=\"Expires\">-<"));
+  const auto locks = nlohmann::json::parse(status_json(page.view))["locks"]["first"];
+  CHECK(locks[0].at("expires_in_ms").is_null());
+  CHECK_FALSE(locks[1].contains("expires_in_ms"));
 }
 
 TEST_CASE("lock names, owners and texts cannot inject HTML or terminal escapes") {

@@ -38,7 +38,7 @@ class Alone : public services::Host {
     done(services::LeaderHere{});
   }
   void wake() override {}
-  std::uint64_t time_us() override { return 1; }
+  std::uint64_t time_us() override { return 1 + clock.value; }
   Result<services::LogPosition> propose(std::string command) override {
     proposed_.push_back(std::move(command));
     return services::LogPosition{state_.position().index + proposed_.size(), raft::Term(1)};

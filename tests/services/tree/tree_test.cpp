@@ -45,6 +45,27 @@ TEST_CASE("the leader refuses all operations in a member's call if one of them i
   CHECK(leader.tree.totals().sessions == 2);
 }
 
+TEST_CASE("an idle leader writes the time into its log only while a node has a time to live") {
+  Used used;
+  const std::uint64_t session = used.open();
+  used.write(session, Create{"/a", "", {}, Node::Kind::kTtl, false, 150'000});
+  REQUIRE(used.takes({encode(Close{session, 1, 0})}));
+  used.host.turn(used.tree);
+  const std::uint64_t nodes = used.tree.totals().nodes;
+  const auto logged_s_at = [&](std::uint64_t now_s) {
+    used.host.clock = raft::Time(now_s * 1'000'000);
+    used.tree.tick(used.host.clock);
+    used.host.turn(used.tree);
+    return used.host.state().position().time_us / 1'000'000;
+  };
+  CHECK(logged_s_at(60) == 60);
+  CHECK(logged_s_at(120) == 120);
+  CHECK(used.tree.totals().nodes == nodes);
+  CHECK(logged_s_at(180) == 180);
+  CHECK(used.tree.totals().nodes == nodes - 1);
+  CHECK(logged_s_at(240) == 180);
+}
+
 TEST_CASE("the leader closes a session with many ephemeral nodes step by step") {
   Used used;
   used.host.format = kLargeSessionsSince;
