@@ -114,6 +114,11 @@ Response too_many_connections(std::size_t limit) {
   return nothing_done("too many connections (limit: " + std::to_string(limit) + ")");
 }
 
+Response no_room_to_wait() {
+  return nothing_done(
+      "this node has too few free connections for requests that wait. Try another node.");
+}
+
 Response not_yet_admitted() {
   return nothing_done("this node is waiting to be admitted to its cluster. Try another node.");
 }

@@ -50,6 +50,7 @@ Response cut_short();
 Response too_slow(std::chrono::milliseconds limit);
 /// Returns the 503 response for when `limit` connections are already open.
 Response too_many_connections(std::size_t limit);
+Response no_room_to_wait();
 /// Returns the 503 response of a node that is still waiting to join its cluster.
 Response not_yet_admitted();
 /// Returns the 400 response to plain HTTP on a TLS port. `host` is the request's Host header.

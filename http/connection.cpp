@@ -95,14 +95,14 @@ void Connection::answer(const Request& request, const Route& route, Framing fram
   if (const auto refusal = route.needs ? exchange.refuse(*route.needs) : std::nullopt) {
     return push(*refusal, framing);
   }
-  if (connection_.refusal() && !route.is_for_monitors) {
+  if (connection_.refusal() && !route.is_essential) {
     return push(words_for(*connection_.refusal()), framing);
   }
   route.answer(exchange);
 }
 
 /// Handles a request on a connection that the server has refused, for instance at the connection
-/// limit. Only the monitoring routes still work.
+/// limit. Only the essential routes still work.
 void Connection::begin_refused(const Request& request, Framing framing) {
   connection_.end_input();
   framing.persistent = false;
@@ -188,7 +188,8 @@ void Connection::tell_if_slow(std::uint64_t place) {
   slow->tell({.counted = pipeline_.counted(place),
               .protocol = is_secure() ? "https" : "http",
               .client = connection_.client().address(),
-              .subject = {.name = percent_decoded(key, Plus::kPlus).value()}});
+              .subject = {pipeline_.route(place).path.starts_with("/lock") ? "lock" : "sequence",
+                          percent_decoded(key, Plus::kPlus).value()}});
 }
 
 }  // namespace ticketd::http

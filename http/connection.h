@@ -58,7 +58,7 @@ class Connection final : public serve::Protocol {
                          connection_.batch_time());
   }
   void last_words(serve::Reason why) override;
-  /// The monitoring routes work even while the server refuses clients.
+  /// The essential routes work even while the server refuses clients.
   bool answers_refused() const override { return true; }
   void mark_last() override { pipeline_.close_after_last(); }
   void give_back_memory() override {

@@ -41,6 +41,13 @@ bool Exchange::may_redirect() const {
   return framing_.site.empty() && !connection_.connection_.is_unix();
 }
 
+bool Exchange::begin_waiting() const {
+  if (!connection_.connection_.is_crowded()) return true;
+  connection_.connection_.end_input();
+  framing_.persistent = false;
+  return false;
+}
+
 bool Exchange::may(access::Permission permission, const access::Subject& subject) const {
   return connection_.principal_of(request_).may(permission, subject);
 }

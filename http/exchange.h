@@ -53,6 +53,10 @@ class Exchange {
   /// redirect.
   bool may_redirect() const;
 
+  /// Call this before a request waits for an event. Returns false if the server is short of
+  /// connections. The request must then not wait, and its response closes the connection.
+  bool begin_waiting() const;
+
   /// Returns true if the client has the permission.
   bool may(access::Permission permission, const access::Subject& subject = {}) const;
   /// Returns nullopt if the client has the permission. Otherwise counts the refusal, and returns
@@ -72,7 +76,7 @@ class Exchange {
   Connection& connection_;
   const Request& request_;
   const Route& route_;
-  const Framing framing_;
+  mutable Framing framing_;
 };
 
 }  // namespace ticketd::http

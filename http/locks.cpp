@@ -24,6 +24,7 @@ using Json = nlohmann::ordered_json;
 using lock::Outcome;
 using lock::Verdict;
 using lock::View;
+using metrics::Operation;
 
 constexpr std::uint64_t kTtlMsDefault = 30'000;
 constexpr std::uint64_t kListedDefault = 100;
@@ -76,7 +77,7 @@ class Parameters {
   }
   /// If the request is invalid or the client lacks the permission, sends an error response and
   /// returns true.
-  bool refuse(const access::Subject& subject) const {
+  bool refuse(Operation counted, const access::Subject& subject) const {
     const Request& request = exchange_.request();
     std::optional<Response> refusal;
     if (!request.form && !request.body.empty()) {
@@ -87,7 +88,7 @@ class Parameters {
       refusal =
           error_ ? bad_request(*error_) : exchange_.refuse(access::Permission::kLock, subject);
     }
-    if (refusal) exchange_.answer(*refusal);
+    if (refusal) exchange_.answer(*refusal, counted);
     return refusal.has_value();
   }
 
@@ -164,6 +165,11 @@ Response taken(const Outcome& outcome, bool as_json) {
   return held(outcome, as_json, "Not taken: ");
 }
 
+/// Returns the response to a Take that wanted to wait, but was not allowed to.
+Response taken_at_once(const Outcome& outcome, bool as_json) {
+  return outcome.verdict == Verdict::kDone ? taken(outcome, as_json) : no_room_to_wait();
+}
+
 Response renewed(const Outcome& outcome, bool as_json) {
   return held(outcome, as_json, "Not renewed, so stop using the lock: ");
 }
@@ -206,26 +212,45 @@ Response refusal_response(const services::Refusal& refusal) {
   return {.status = Status::kInsufficientStorage, .body = line(refusal.message)};
 }
 
+metrics::Outcome counted_as(Status status) {
+  switch (status) {
+    case Status::kConflict:
+      return metrics::Outcome::kRefused;
+    case Status::kServiceUnavailable:
+    case Status::kInsufficientStorage:
+      return metrics::Outcome::kNotDone;
+    case Status::kGatewayTimeout:
+      return metrics::Outcome::kUnknown;
+    default:
+      return metrics::Outcome::kDone;
+  }
+}
+
 /// Responds to one request when the service has answered.
 struct Responder {
   using Format = Response(const Outcome& outcome, bool as_json);
 
-  Responder(const Exchange& exchange, Format* how, std::size_t locks = 1)
-      : reply(exchange.later(metrics::Operation::kNone, locks * kViewBytes)),
+  Responder(const Exchange& exchange, Operation counted, Format* how, std::size_t locks = 1)
+      : reply(exchange.later(counted, locks * kViewBytes)),
         format(how),
-        as_json(exchange.request().prefers_json) {}
+        as_json(exchange.request().prefers_json),
+        waits(counted == Operation::kLockWait) {}
 
   void operator()(const lock::Answer& answer) const {
-    if (const auto* outcome = std::get_if<Outcome>(&answer)) {
-      return reply.send(format(*outcome, as_json));
-    }
+    const Response response = response_to(answer);
+    // A client that has stopped waiting is no failure of the cluster.
+    const bool has_given_up =
+        waits && !std::holds_alternative<Outcome>(answer) && reply.client_has_left();
+    reply.send(response, has_given_up ? metrics::Outcome::kRefused : counted_as(response.status));
+  }
+  Response response_to(const lock::Answer& answer) const {
+    if (const auto* outcome = std::get_if<Outcome>(&answer)) return format(*outcome, as_json);
     if (const auto* refusal = std::get_if<services::Refusal>(&answer)) {
-      return reply.send(refusal_response(*refusal));
+      return refusal_response(*refusal);
     }
-    reply.send(
-        {.status = Status::kGatewayTimeout,
-         .body = line("outcome unknown: " + std::get<services::Unknown>(answer).message +
-                      ". The request may still take effect. Repeat it with the same owner.")});
+    return {.status = Status::kGatewayTimeout,
+            .body = line("outcome unknown: " + std::get<services::Unknown>(answer).message +
+                         ". The request may still take effect. Repeat it with the same owner.")};
   }
   lock::HasLeft has_left() const {
     return [of = reply] { return of.client_has_left(); };
@@ -234,6 +259,7 @@ struct Responder {
   Reply reply;
   Format* format;
   bool as_json;
+  bool waits;
 };
 
 // --- Handlers ------------------------------------------------------------------------------------
@@ -241,8 +267,13 @@ struct Responder {
 void take_lock(const Exchange& exchange, lock::Locks& locks) {
   Parameters given(exchange);
   lock::Take take{given.name(), given.owner(), given.ttl_ms(), given.wait_ms(), given.text("text")};
-  if (given.refuse({take.name})) return;
-  const Responder responder(exchange, taken);
+  const Operation counted = take.wait_ms == 0 ? Operation::kLock : Operation::kLockWait;
+  if (given.refuse(counted, {take.name})) return;
+  if (take.wait_ms != 0 && !exchange.begin_waiting()) {
+    take.wait_ms = 0;  // the lock may be free, or this may be its holder's renewal
+    return locks.ask(std::move(take), Responder(exchange, counted, taken_at_once));
+  }
+  const Responder responder(exchange, counted, taken);
   locks.take(std::move(take), responder.has_left(), responder);
 }
 
@@ -251,8 +282,8 @@ void renew_lock(const Exchange& exchange, lock::Locks& locks) {
   lock::Renew renew{given.name(), given.owner(),
                     given.number("number", 1, kFencingNumberMax).value_or(0), given.ttl_ms()};
   if (renew.number == 0) given.fail("number is missing: add number=N, your lock's fencing number");
-  if (given.refuse({renew.name})) return;
-  locks.ask(std::move(renew), Responder(exchange, renewed));
+  if (given.refuse(Operation::kLock, {renew.name})) return;
+  locks.ask(std::move(renew), Responder(exchange, Operation::kLock, renewed));
 }
 
 /// Releases the lock. A request without a fencing number instead cancels the owner's wait.
@@ -261,9 +292,10 @@ void release_lock(const Exchange& exchange, lock::Locks& locks) {
   const std::string name = given.name();
   const std::string owner = given.owner();
   const auto number = given.number("number", 1, kFencingNumberMax);
-  if (given.refuse({name})) return;
-  if (!number) return locks.ask(lock::Leave{name, owner}, Responder(exchange, dequeued));
-  locks.ask(lock::Release{name, owner, *number}, Responder(exchange, released));
+  if (given.refuse(Operation::kLock, {name})) return;
+  const Responder responder(exchange, Operation::kLock, number ? released : dequeued);
+  if (!number) return locks.ask(lock::Leave{name, owner}, responder);
+  locks.ask(lock::Release{name, owner, *number}, responder);
 }
 
 void show_lock(const Exchange& exchange, lock::Locks& locks) {
@@ -276,8 +308,12 @@ void show_lock(const Exchange& exchange, lock::Locks& locks) {
         "wait_ms requires number=N, where N is the lock's last known fencing number (0 for a free "
         "lock)");
   }
-  if (given.refuse({name})) return;
-  const Responder responder(exchange, shown);
+  const Operation counted = wait_ms == 0 ? Operation::kLockRead : Operation::kLockWait;
+  if (given.refuse(counted, {name})) return;
+  if (wait_ms != 0 && !exchange.begin_waiting()) {
+    return exchange.later(counted, 0).send(no_room_to_wait(), metrics::Outcome::kNotDone);
+  }
+  const Responder responder(exchange, counted, shown);
   if (wait_ms == 0) return locks.ask(lock::Show{name}, responder);
   locks.watch(name, *number, wait_ms, responder.has_left(), responder);
 }
@@ -286,19 +322,21 @@ void list_locks(const Exchange& exchange, lock::Locks& locks) {
   Parameters given(exchange);
   const lock::List list{given.text("prefix"), given.text("after"),
                         given.number("limit", 1, lock::kPageMax).value_or(kListedDefault)};
-  if (given.refuse({list.prefix, true})) return;
-  locks.ask(list, Responder(exchange, listed, list.limit));
+  if (given.refuse(Operation::kLockRead, {list.prefix, true})) return;
+  locks.ask(list, Responder(exchange, Operation::kLockRead, listed, list.limit));
 }
 
 }  // namespace
 
 std::vector<Route> lock_routes(lock::Locks& locks) {
   const auto route = [&locks](std::string_view path, Method method, auto handler) {
+    // Holders must be able to renew and release even at the limit of connections.
     return Route{
         .path = path,
         .method = method,
         .answer = [&locks, handler](const Exchange& exchange) { handler(exchange, locks); },
-        .takes_body = method != Method::kGet};
+        .takes_body = method != Method::kGet,
+        .is_essential = method == Method::kPut || method == Method::kDelete};
   };
   return {route("/lock/{key}", Method::kPost, take_lock),
           route("/lock/{key}", Method::kPut, renew_lock),

@@ -77,7 +77,7 @@ std::vector<Route> monitor_routes(Monitor& monitor) {
   });
   Route status = get("/status", [&monitor](Exchange& exchange) { show_status(exchange, monitor); });
   metrics.needs = status.needs = access::Permission::kObserve;
-  metrics.is_for_monitors = live.is_for_monitors = ready.is_for_monitors = true;
+  metrics.is_essential = live.is_essential = ready.is_essential = true;
   return {std::move(description), std::move(metrics), std::move(live), std::move(ready),
           std::move(status)};
 }

@@ -30,7 +30,7 @@ struct Route {
   /// request, so `answer` checks them.
   std::optional<access::Permission> needs{};
   /// If true, this route works even while the node refuses other requests.
-  bool is_for_monitors = false;
+  bool is_essential = false;
 };
 
 /// Returns the method's name as it appears in a request line. Requires a method other than kOther.

@@ -16,9 +16,11 @@ Result<std::unique_ptr<Server>> Server::open(asio::io_context& loop, Options opt
 }
 
 Server::Server(std::shared_ptr<Inside> inside, Options options, Monitor& monitor)
-    : serve::Server(std::move(inside), {metrics::Operation::kTake, metrics::Operation::kRead,
-                                        metrics::Operation::kList, metrics::Operation::kAdvance,
-                                        metrics::Operation::kDelete}),
+    : serve::Server(
+          std::move(inside),
+          {metrics::Operation::kTake, metrics::Operation::kRead, metrics::Operation::kList,
+           metrics::Operation::kAdvance, metrics::Operation::kDelete, metrics::Operation::kLock,
+           metrics::Operation::kLockRead, metrics::Operation::kLockWait}),
       options_(std::move(options)),
       routes_(monitor_routes(monitor)),
       writer_(options_.server) {}

@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "http/answers.h"
 #include "http/exchange.h"
 #include "http/ticket_answers.h"
 #include "services/ticket/answers.h"
@@ -93,6 +94,7 @@ class Handler {
     // The metrics omit reads that wait for a sequence to reach a number, because the wait says
     // nothing about the node's speed.
     const bool waits = read != nullptr && read->at_least;
+    if (waits && !exchange.begin_waiting()) return exchange.answer(no_room_to_wait());
     const Answerer done{
         exchange.later(waits ? metrics::Operation::kNone : route_.counted, bytes_at_most(asked)),
         asked.shape, redirect_status(exchange.request().method, mode_)};

@@ -113,6 +113,14 @@ bool is_for_clients(const Command& command, Arguments arguments) {
   }
 }
 
+metrics::Operation operation_of(const Command& command) {
+  using metrics::Operation;
+  if (command.needs == access::Permission::kTake) return Operation::kTake;
+  if (command.needs == access::Permission::kRead) return Operation::kRead;
+  if (command.needs != kLock) return Operation::kNone;
+  return command.flags.starts_with("readonly") ? Operation::kLockRead : Operation::kLock;
+}
+
 bool is_lock_command(const Command& command) {
   return command.needs == kLock && command.keys != Keys::kCounted;
 }

@@ -82,7 +82,7 @@ void Connection::carry_out(const Command& command, Arguments arguments, std::str
     }
     return ask(std::move(*asked));
   }
-  if (is_lock_command(command)) return ask_locks(arguments);
+  if (is_lock_command(command)) return ask_locks(command, arguments);
   if (command.keys == Command::Keys::kCounted) return ask_script(command, arguments);
   reply_at_once(command, arguments);
 }
@@ -93,12 +93,9 @@ void Connection::refuse_asked(const Command& command, std::string_view text) {
 }
 
 void Connection::count_refused(const Command& command) {
-  const auto operation = command.needs == access::Permission::kTake   ? metrics::Operation::kTake
-                         : command.needs == access::Permission::kRead ? metrics::Operation::kRead
-                                                                : metrics::Operation::kNone;
   const auto now = connection_.batch_time();
   owner_.counted_requests(connection_.transport())
-      .answered({operation, metrics::Outcome::kRefused, now}, now);
+      .answered({operation_of(command), metrics::Outcome::kRefused, now}, now);
 }
 
 /// Returns a refusal if the client may not use the command, or nullopt if it may.

@@ -132,9 +132,9 @@ class Connection final : public serve::Protocol, private Clients {
   void answer(std::uint64_t place, Write write);
 
   // Defined in connection_locks.cpp.
-  void ask_locks(Arguments arguments);
+  void ask_locks(const Command& command, Arguments arguments);
   void ask_script(const Command& command, Arguments arguments);
-  void ask_locks(LockCall call);
+  void ask_locks(const Command& command, LockCall call);
   void transact(std::uint64_t place, const std::shared_ptr<LockCall>& call);
 
   // Defined in connection_transaction.cpp.

@@ -62,34 +62,41 @@ std::string lock_failure(const lock::Answer& answer) {
   UNREACHABLE("unknown reason");
 }
 
+metrics::Outcome counted_as(const lock::Answer& answer, const LockCall& call) {
+  if (std::holds_alternative<services::Unknown>(answer)) return metrics::Outcome::kUnknown;
+  if (std::holds_alternative<services::Refusal>(answer)) return metrics::Outcome::kNotDone;
+  return call.reply ? metrics::Outcome::kDone : metrics::Outcome::kRefused;
+}
+
 }  // namespace
 
-void Connection::ask_locks(Arguments arguments) {
-  ask_locks(LockCall{{arguments.begin(), arguments.end()}, principal_});
+void Connection::ask_locks(const Command& command, Arguments arguments) {
+  ask_locks(command, LockCall{{arguments.begin(), arguments.end()}, principal_});
 }
 
 void Connection::ask_script(const Command& command, Arguments arguments) {
   const auto keys = static_cast<std::int64_t>(keys_of(command, arguments).size());
   if (parse_integer(arguments[2]) != keys) {
-    return reply_error("ERR the number of keys must be a whole number from 0 to " +
-                       std::to_string(arguments.size() - 3));
+    return refuse_asked(command, "ERR the number of keys must be a whole number from 0 to " +
+                                     std::to_string(arguments.size() - 3));
   }
   Scripts& scripts = owner_.scripts();
   auto script =
       command.id == CommandId::kEval ? scripts.load(arguments[1]) : scripts.find(arguments[1]);
-  if (!script) return reply_error(script.error().message);
-  ask_locks(LockCall{{arguments.begin() + 3, arguments.end()},
-                     principal_,
-                     *std::move(script),
-                     static_cast<std::size_t>(keys)});
+  if (!script) return refuse_asked(command, script.error().message);
+  ask_locks(command, LockCall{{arguments.begin() + 3, arguments.end()},
+                              principal_,
+                              *std::move(script),
+                              static_cast<std::size_t>(keys)});
 }
 
-void Connection::ask_locks(LockCall call) {
+void Connection::ask_locks(const Command& command, LockCall call) {
   constexpr std::size_t kCommandReplyBytes = 1024;
   std::size_t bytes =
       call.script != nullptr ? call.script->size() + kScriptReplyBytesMax : kCommandReplyBytes;
   for (const std::string& word : call.words) bytes += sizeof(std::string) + word.size();
-  ask(ParsedCommand{Locking{std::make_shared<LockCall>(std::move(call)), bytes}});
+  ask(ParsedCommand{
+      Locking{std::make_shared<LockCall>(std::move(call)), bytes, operation_of(command)}});
 }
 
 /// Runs a lock transaction. It is counted as both a pending read and a pending change, which blocks
@@ -109,6 +116,8 @@ void Connection::transact(std::uint64_t place, const std::shared_ptr<LockCall>& 
     --reads_;
     --changes_;
     if (serving()) {
+      tell_if_slow(place);
+      pipeline_.end_as(place, counted_as(outcome, *call));
       if (!std::holds_alternative<lock::Outcome>(outcome))
         call->reply = Error{lock_failure(outcome)};
       if (call->reply) {

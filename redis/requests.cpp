@@ -113,6 +113,7 @@ Result<ParsedCommand> add_voter(Arguments arguments) { return change<AddVoter>(a
 Result<ParsedCommand> remove_server(Arguments arguments) { return change<RemoveServer>(arguments); }
 
 metrics::Operation operation_of(const ParsedCommand& asked) {
+  if (const auto* locking = std::get_if<Locking>(&asked.what)) return locking->operation;
   const bool changes = std::holds_alternative<ticket::Request>(asked.what);
   if (!changes && !std::holds_alternative<ticket::Query>(asked.what) &&
       !std::holds_alternative<Exec>(asked.what)) {

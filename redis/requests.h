@@ -54,6 +54,7 @@ struct Locking {
   std::shared_ptr<LockCall> call;
   /// Upper bound for the memory of this request and its reply.
   std::size_t bytes = 0;
+  metrics::Operation operation = metrics::Operation::kLock;
 };
 
 struct ParsedCommand {

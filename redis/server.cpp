@@ -17,7 +17,8 @@ Result<std::unique_ptr<Server>> Server::open(asio::io_context& loop, Options opt
 }
 
 Server::Server(asio::io_context& loop, std::shared_ptr<Inside> inside, Options options)
-    : serve::Server(std::move(inside), {metrics::Operation::kTake, metrics::Operation::kRead}),
+    : serve::Server(std::move(inside), {metrics::Operation::kTake, metrics::Operation::kRead,
+                                        metrics::Operation::kLock, metrics::Operation::kLockRead}),
       loop_(loop),
       options_(std::move(options)) {}
 

@@ -20,6 +20,12 @@ std::string_view name_of(Operation operation) {
       return "delete";
     case Operation::kWrite:
       return "write";
+    case Operation::kLock:
+      return "lock";
+    case Operation::kLockRead:
+      return "lock_read";
+    case Operation::kLockWait:
+      return "lock_wait";
   }
   UNREACHABLE("name_of() was called for an operation that is not counted");
 }

@@ -16,7 +16,7 @@ namespace ticketd::metrics {
 using Clock = std::chrono::steady_clock;
 
 enum class Operation : std::uint8_t {
-  /// Not counted, because the request concerns neither a sequence nor the ZooKeeper tree.
+  /// Not counted, because the request concerns no sequence, lock or ZooKeeper node.
   kNone,
   kTake,
   kRead,
@@ -25,8 +25,18 @@ enum class Operation : std::uint8_t {
   kDelete,
   /// A write to the ZooKeeper tree.
   kWrite,
+  /// Takes, renews or releases a lock, or runs a script.
+  kLock,
+  kLockRead,
+  /// A request that may wait for a lock or for a new holder.
+  kLockWait,
 };
-inline constexpr std::size_t kOperations = 7;
+inline constexpr std::size_t kOperations = 10;
+
+/// Returns false if the duration of an operation says nothing about the node's speed.
+inline bool is_timed(Operation operation) {
+  return operation != Operation::kNone && operation != Operation::kLockWait;
+}
 
 enum class Outcome : std::uint8_t {
   kDone,

@@ -280,7 +280,10 @@ void Connection::check_time(Clock::time_point now) {
       protocol_->note_reading();
     }
     const std::optional<Clock::time_point> full_since = socket_.full_since();
-    if (full_since && now - *full_since >= limits_.stalled_time) {
+    // A few hundred small writes fill a Unix socket, while its client may still be sending a long
+    // pipeline. So the client has stalled only once its requests have stopped making progress, too.
+    const bool is_working = is_unix() && idle_time(now) < limits_.stalled_time;
+    if (full_since && now - *full_since >= limits_.stalled_time && !is_working) {
       close();
     } else if (socket_.handshake_time(now) >= limits_.request_time) {
       owner_->turned_away(*this, "the client did not finish the TLS handshake within " +
@@ -318,6 +321,10 @@ void Connection::check_idle(Clock::time_point now) {
 
 bool Connection::give_way(Clock::time_point now) {
   constexpr int kPart = 10;
+  if (closing_ == Closing::kLingering && begun_) {
+    close();
+    return true;
+  }
   const bool is_busy =
       closing_ != Closing::kNo || calls_ > 0 || unsent() > 0 || socket_.shakes_hands();
   if (is_busy || now - opened_ < limits_.authentication_time / kPart) return false;

@@ -39,6 +39,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
     /// Creates the protocol of `connection`. Called by the constructor of Connection.
     virtual std::unique_ptr<Protocol> speak(Connection& connection) = 0;
     virtual const Limits& limits() const = 0;
+    /// Returns true if the server is close to Limits::connections.
+    virtual bool is_crowded() const = 0;
     /// Returns the buffer for reading from sockets. All connections share it, because each one
     /// parses or copies its data before the next one reads.
     virtual std::span<char> read_buffer() = 0;
@@ -71,8 +73,9 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   void resume();
   /// Enforces the timeouts. Call this periodically.
   void check_time(Clock::time_point now);
-  /// Closes the connection if its client is still silent or unauthenticated after a grace period.
-  /// Returns true if it was closed. The server calls this to make room for a new client.
+  /// Closes the connection if its client is still silent or unauthenticated after a grace period,
+  /// or if its last response was sent. Returns true if it was closed. The server calls this to make
+  /// room for a new client.
   bool give_way(Clock::time_point now);
   /// Makes the next response the last one, if the protocol can announce that (HTTP: `Connection:
   /// close`).
@@ -98,8 +101,11 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   /// Returns true if the client has closed the connection, or at least its sending side.
   bool client_has_left() const { return !serving() || socket_.has_hung_up(); }
   const Limits& limits() const { return limits_; }
+  /// Returns true if so few connections are left that a request must not wait for an event. The
+  /// client that causes the event may need one of them. Requires serving().
+  bool is_crowded() const { return owner_->is_crowded(); }
   /// Returns the reason if the client is being refused. In that case the protocol may answer one
-  /// request, without calling a service.
+  /// short request.
   std::optional<Reason> refusal() const { return refusal_; }
   /// Returns the start time of the server's current batch of reads or writes. Cheaper than reading
   /// the clock. Requires serving().

@@ -12,8 +12,8 @@ inline constexpr std::size_t kConnectionsMax = 10'000;
 /// timeout up to two. The check interval is a quarter of the shortest timeout, but at least 5 ms.
 struct Limits {
   /// Maximum number of open connections. At this limit, a new client displaces one that has sent
-  /// nothing yet or has not authenticated. If no such client is found, the new one is refused with
-  /// a message.
+  /// nothing yet, has not authenticated, or has got its last response. If no such client is found,
+  /// the new one is refused with a message. The last tenth is kept for requests that do not wait.
   std::size_t connections = kConnectionsMax;
   /// Maximum number of connections per client address. Further connections are closed without a
   /// message. 0 disables this limit.

@@ -63,8 +63,8 @@ class Protocol {
   virtual void note_reading() {}
   /// Queues a last message with the reason for closing, if the protocol supports that.
   virtual void last_words(Reason why) = 0;
-  /// Returns true if the protocol answers one request from a refused client, without calling a
-  /// service (see Connection::refusal()). If false, such a client only gets last_words().
+  /// Returns true if the protocol answers one request from a refused client (see
+  /// Connection::refusal()). If false, such a client only gets last_words().
   virtual bool answers_refused() const { return false; }
   /// Marks the latest pending request as the final one on this connection. The response to it
   /// announces that the connection will be closed, if the protocol supports that.

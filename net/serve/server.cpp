@@ -63,6 +63,9 @@ class Server::Inside final : public Connection::Owner, public std::enable_shared
     return server_->speak(connection);
   }
   const Limits& limits() const override { return limits_; }
+  bool is_crowded() const override {
+    return connections_.size() > limits_.connections - limits_.connections / 10;
+  }
   std::span<char> read_buffer() override { return read_buffer_; }
   ReadySet& ready_set() override { return *ready_set_; }
   Encryption* encryption() override { return encryption_; }
@@ -175,8 +178,8 @@ void Server::Inside::on_accept(asio::ip::tcp::socket socket) {
   }
 }
 
-/// Makes room for a new client by closing a connection that is silent or unauthenticated. Examines
-/// only a few candidates, to limit the cost.
+/// Makes room for a new client by closing a connection that gives way. Examines only a few
+/// candidates, to limit the cost.
 void Server::Inside::make_room() {
   constexpr std::size_t kCandidates = 16;
   const Connection::Clock::time_point now = Connection::Clock::now();

@@ -18,7 +18,8 @@ std::uint64_t milliseconds(metrics::Clock::duration time) {
 
 /// Returns false for reads, which do not create a log entry.
 bool changes(metrics::Operation operation) {
-  return operation != metrics::Operation::kRead && operation != metrics::Operation::kList;
+  return operation != metrics::Operation::kRead && operation != metrics::Operation::kList &&
+         operation != metrics::Operation::kLockRead;
 }
 
 using Stages = std::vector<std::pair<std::string_view, std::uint64_t>>;

@@ -22,11 +22,10 @@ class SlowRequests {
   /// Maximum number of log lines per second. Further slow requests are counted but not logged.
   static constexpr std::uint64_t kLinesMax = 10;
 
-  /// The sequence or path that a request refers to.
+  /// The sequence, lock or path that a request refers to.
   struct Subject {
     std::string_view kind = "sequence";
-    /// Name of the sequence or path. Empty for the unnamed sequence, and for a request with several
-    /// names.
+    /// Empty for the unnamed sequence, and for a request with several names.
     std::string name{};
   };
   struct Request {
@@ -50,7 +49,7 @@ class SlowRequests {
   /// Returns true if `request`, which is being answered now, has taken too long. To avoid reading
   /// the clock, uses the timestamps from set_entry() when they are available.
   bool is_slow(const metrics::Request& request) const {
-    return limit_.count() > 0 && request.operation != metrics::Operation::kNone &&
+    return limit_.count() > 0 && metrics::is_timed(request.operation) &&
            answered_at(entry()) - request.came >= limit_;
   }
   void tell(const Request& request);

@@ -142,6 +142,7 @@ void Monitor::tell_requests(metrics::Page& page) const {
               "Time from reading a request to writing its response.");
   for (const auto& [protocol, server, transport] : front_ends_) {
     for (const Operation operation : server->requests(transport).operations()) {
+      if (!metrics::is_timed(operation)) continue;
       page.value({{"protocol", protocol}, {"operation", name_of(operation)}},
                  server->requests(transport).durations(operation));
     }

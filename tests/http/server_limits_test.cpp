@@ -159,6 +159,7 @@ class OneConnection final : public serve::Connection::Owner, public Connection::
     ready_set_->stop();
   }
 
+  bool is_crowded() const override { return false; }
   std::span<const Route> routes() const override { return routes_; }
   const Options& options() const override { return options_; }
   const ResponseWriter& writer() override { return writer_; }

@@ -2,6 +2,7 @@
 """Locks over HTTP, at the leader and at followers."""
 
 import json
+import os
 from urllib.parse import quote, urlencode
 
 import isolation
@@ -9,6 +10,7 @@ from harness import Cluster, ProcessTest, close_cleanly, main
 from http_client import Connection, curl, request_bytes
 from node import ticketd
 from pace import wait_until
+from redis_client import redis_cli
 from users import Users
 
 # Use a private network, because a restore fails if anything listens at an old member's address.
@@ -110,6 +112,14 @@ class SharedCluster(LockTest):
         self.take(self.nodes[0], "ann", text="10.0.0.7:80")
         self.assert_answer(200, ": 10.0.0.7:80$", reader.response())
 
+    def test_the_status_of_every_node_says_when_a_lock_expires(self):
+        self.take(self.nodes[0], "ann", ttl_ms=6 * LONG_MS)
+        self.cluster.wait_equal()
+        for node in self.nodes:
+            shown = {lock["name"]: lock for lock in node.status()["locks"]["first"]}
+            self.assertTrue(5 * LONG_MS < shown[self.name]["expires_in_ms"] <= 6 * LONG_MS, shown)
+            self.assertRegex(node.ticketd("status").out, rf"{self.name} .* in \d\d min")
+
     def test_control_characters_do_not_break_the_lines_of_the_lock_list(self):
         prefix = self.name
         for suffix in ("/1\n", "/2\x1b[0m", "/3ä"):
@@ -176,6 +186,77 @@ class OwnCluster(LockTest):
             self.assert_answer(409, "^Not renewed", self.ask("PUT", node, owner="ann", number=old))
             number = self.take(node, "ann")
             self.assertGreater(number, later)
+
+    def test_scripts_and_reads_agree_on_the_number_of_a_lock_after_a_restore(self):
+        number = "redis.call('LOCK.NUMBER', KEYS[1], 'ann')"
+        extend = f"redis.call('PEXPIRE', KEYS[1], redis.call('PTTL', KEYS[1]) + {LONG_MS})"
+        scripts = {"after": f"{extend} return {number}",
+                   "before": f"local n = {number} {extend} return n",
+                   "set": f"redis.call('SET', KEYS[1], 'ann') return {number}",
+                   "checked": f"if {number} == tonumber(ARGV[1]) then return {extend} end"}
+        cluster = self.new_cluster(1)
+        old = {}
+        for self.name in scripts:
+            old[self.name] = self.take(cluster[1], "ann")
+        backup = cluster.directory / "backup"
+        self.assert_exit(0, cluster[1].ticketd("backup", backup))
+        cluster[1].stop()
+        node = cluster.add(2, redis=True)
+        self.assert_exit(0, ticketd(*node.command_line("restore", backup, "--id", node.id,
+                                                       "--forward", 0, "--yes")))
+        node.rejoin()
+
+        def agreed_number():
+            shown = self.show(node)["number"]
+            listed = json.loads(curl(*JSON, node.url + "lock").text)["locks"]
+            for locks in (listed, node.status()["locks"]["first"]):
+                self.assertIn((self.name, shown), [(x["name"], x["number"]) for x in locks])
+            self.assertEqual(f"(integer) {shown}", redis_cli(node, "LOCK.NUMBER", self.name, "ann"))
+            return int(shown)
+
+        for self.name, script in scripts.items():
+            with self.noting(self.name):
+                self.assertEqual(old[self.name], agreed_number())
+                reply = redis_cli(node, "EVAL", script, 1, self.name, old[self.name])
+                new = agreed_number()
+                self.assertGreater(new, max(old.values()))
+                self.assertRegex(reply, "UNKNOWN" if self.name == "checked" else f" {new}$")
+                self.assertEqual(new, self.take(node, "ann"))
+                self.assertLess(self.show(node)["expires_in_ms"] or 0, 2 * LONG_MS + 1_000)
+
+    def start_with_few_connections(self):
+        """Starts a node that allows 100 connections."""
+        # Drop CAP_SYS_RESOURCE, with which root could raise the limit.
+        unprivileged = ["setpriv", "--bounding-set=-sys_resource", "--"] if os.getuid() == 0 else []
+        return self.new_cluster().add(1, under=[*unprivileged, "prlimit", "--nofile=200"]).start()
+
+    def test_requests_that_wait_leave_connections_for_other_clients(self):
+        node = self.start_with_few_connections()
+        number = self.take(node, "ann")
+        with Connection(node.http_endpoint) as observer:
+            def is_queued(count):
+                return f", {count} waiting" in observer.request("GET", f"/lock/{self.name}").text
+            wait_until(lambda: 'connections{protocol="http"} 1\n' in
+                       observer.request("GET", "/metrics").text, "no other connection")
+            waiting = [self.send(node, "POST", owner=i, wait_ms=LONG_MS) for i in range(89)]
+            wait_until(lambda: is_queued(len(waiting)), "all waiters in the queue")
+            for method, target in (("POST", f"/lock/{self.name}?owner=late&wait_ms={LONG_MS}"),
+                                   ("GET", f"/lock/{self.name}?number={number}&wait_ms={LONG_MS}"),
+                                   ("GET", "/seq/a?at_least=1")):
+                with Connection(node.http_endpoint) as late:
+                    self.assert_answer(503, "requests that wait", late.request(method, target))
+                    self.assertTrue(late.closed_by_server())
+            self.assertTrue(is_queued(len(waiting)))
+            self.assertEqual(number, self.take(node, "ann", wait_ms=LONG_MS))
+            self.assertEqual(200, curl("-X", "POST", node.url).status)
+            self.assert_answer(200, "held by", self.ask("DELETE", node, owner="ann", number=number))
+
+    def test_a_holder_can_renew_and_release_while_all_connections_are_in_use(self):
+        node = self.start_with_few_connections()
+        number = self.take(node, "ann")
+        self.assertIn(503, (self.send(node, "GET").response().status for _ in range(101)))
+        self.assert_answer(200, f"^{number}$", self.ask("PUT", node, owner="ann", number=number))
+        self.assert_answer(200, "is free", self.ask("DELETE", node, owner="ann", number=number))
 
     def test_a_user_can_take_only_the_locks_that_match_the_permitted_pattern(self):
         cluster = self.new_cluster()

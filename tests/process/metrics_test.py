@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import unittest
 import urllib.parse
+from collections import Counter
 from pathlib import Path
 
 from certificates import Certificate
@@ -15,6 +16,7 @@ from harness import Cluster, ProcessTest, absent, close_cleanly, main, wait_unti
 from http_client import Connection, NotConnected, curl, ticket
 from isolation import free_port
 from node import spawn, ticketd
+from redis_client import redis_cli
 
 ROOT = Path(__file__).resolve().parents[2]
 ALERTS = ROOT / "contrib/prometheus/alerts.yml"
@@ -118,6 +120,39 @@ class Metrics(ProcessTest):
             # bench may need one more request to find the leader.
             self.assertIn(after[done] - before, (50, 51), protocol)
             self.assertLessEqual(after[done], after[timed], protocol)
+
+    def test_lock_requests_are_counted_by_operation_and_outcome(self):
+        node = self.cluster.followers()[0]
+
+        def http(method, target):
+            return lambda: curl("-X", method, f"{node.url}lock{target}")
+
+        def redis(*words):
+            return lambda: redis_cli(node, *words)
+
+        def counts():
+            return Counter({tuple(label for _, label in key[1:]): count for key, count
+                            in series(node).items() if key[0] == "ticketd_requests_total"})
+
+        for send, *labels in (
+                (http("POST", "/a?owner=ann&ttl_ms=600000"), "lock", "done", "http"),
+                (http("POST", "/a?owner=bob"), "lock", "refused", "http"),
+                (http("PUT", "/a?owner=ann"), "lock", "refused", "http"),
+                (http("DELETE", "/a?owner=bob"), "lock", "done", "http"),
+                (http("POST", "/a?owner=bob&wait_ms=1"), "lock_wait", "refused", "http"),
+                (http("GET", "/b?number=0&wait_ms=1"), "lock_wait", "done", "http"),
+                (http("GET", "/b"), "lock_read", "done", "http"),
+                (http("GET", ""), "lock_read", "done", "http"),
+                (redis("GET", "a"), "lock_read", "done", "redis"),
+                (redis("SET", "a", "bob"), "lock", "refused", "redis"),
+                (redis("EVALSHA", "0" * 40, 0), "lock", "refused", "redis"),
+                (redis("EVAL", "return redis.call('DEL', 'a')", 0), "lock", "done", "redis")):
+            before = counts()
+            send()
+            self.assertEqual({tuple(labels): 1}, counts() - before)
+        timed = "ticketd_request_duration_seconds_count"
+        self.assertEqual(4, value(node, timed, protocol="http", operation="lock"))
+        self.assertNotRegex(page(node), timed + ".*lock_wait")
 
     def test_the_leader_counts_issued_numbers_and_peer_traffic(self):
         before = value(self.leader, "ticketd_tickets_total")

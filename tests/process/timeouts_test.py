@@ -56,6 +56,22 @@ class Streams(TimeoutTest):
             with self.noting(f"{name} at the end"):
                 stream.finish()
 
+    def test_a_unix_socket_stays_open_while_the_node_works_through_a_pipeline(self):
+        cluster = self.new_cluster()
+        node = cluster.add(1, "--redis-socket", cluster.directory / "redis")
+        clock, names = Clock(node), []
+        node.start()
+        with socket.socket(socket.AF_UNIX) as client:
+            client.connect(str(cluster.directory / "redis"))
+            # Each reply is a write of its own, so the first replies fill the socket's buffer.
+            for count in (600, 1, 1, 1):
+                names.extend(range(len(names), len(names) + count))
+                client.sendall(b"".join(request("SET", name, "a", "NX") for name in names[-count:]))
+                wait_until(lambda: node.status()["locks"]["held"] == len(names), "all locks", 60)
+                clock.advance(6)
+            with client.makefile("rb") as replies:
+                self.assertEqual(b"+OK\r\n" * len(names), replies.read(5 * len(names)))
+
 
 class Silence:  # pylint: disable=too-few-public-methods
     """A client that sends one request per step(), and is idle in between."""
