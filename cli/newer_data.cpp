@@ -119,7 +119,7 @@ void NewerData::read_directory(const std::string& path) {
   if (!identity) return note(source, Error{"its database is damaged or inaccessible"});
   if (!replica::have_same_origin(identity->cluster_id, cluster_id_)) return;
   if (const auto running = store::DirectoryLock::holder(path)) {
-    // Its files may change while they are read, so the node is asked instead.
+    // The files of a running node may change at any time, so ask the node instead.
     replica::RecoveryPlan only_address;
     only_address.old_addresses = {running->peer_address};
     return note(source, std::move(only_address));

@@ -25,7 +25,7 @@ class NewerData {
   /// Reads the numbers of the running member at `address`. It need not have a leader.
   void read_member(const std::string& address, const net::StatusReply& status,
                    const net::Security& security);
-  /// Raises the numbers of the plan to those that were read since the last call.
+  /// Raises the plan's numbers to the ones read since the last call.
   void add_to(replica::RecoveryPlan& plan);
   /// Returns lines that name the data that was ahead or unreadable, and that warn of data that was
   /// not found.

@@ -238,7 +238,7 @@ struct Responder {
 
   void operator()(const lock::Answer& answer) const {
     const Response response = response_to(answer);
-    // A client that has stopped waiting is no failure of the cluster.
+    // Do not count it as a failure of the cluster if the client has stopped waiting.
     const bool has_given_up =
         waits && !std::holds_alternative<Outcome>(answer) && reply.client_has_left();
     reply.send(response, has_given_up ? metrics::Outcome::kRefused : counted_as(response.status));

@@ -100,7 +100,7 @@ class Exchange {
       return Error{"the node at " + name_ + " refuses the connection: " + refused->message};
     }
     welcome_ = std::get<Welcome>(*answer);
-    if (cluster_id && welcome_.cluster_id != *cluster_id) {
+    if (cluster_id && welcome_->cluster_id != *cluster_id) {
       return Error{"the node at " + name_ + " belongs to another cluster"};
     }
     decoder_.expect(Expected::kResponses);
@@ -141,8 +141,8 @@ class Exchange {
   bool connected() const { return connected_; }
   /// Returns true if a node answered, but does not use the caller's cluster key.
   bool barred() const { return barred_; }
-  /// Requires that handshake() has succeeded.
-  const Welcome& welcome() const { return welcome_; }
+  /// Unset if no node has answered the handshake.
+  const std::optional<Welcome>& welcome() const { return welcome_; }
 
   Result<Reply> request(const Call& call, Clock::time_point deadline) {
     if (!check(call, version_)) {
@@ -271,7 +271,7 @@ class Exchange {
   bool stays_here_ = false;
   bool connected_ = false;
   bool barred_ = false;
-  Welcome welcome_;
+  std::optional<Welcome> welcome_;
 };
 
 /// Advice for the user after a failed TLS handshake.
@@ -302,9 +302,9 @@ Status open(std::optional<Exchange>& exchange, const std::string& name,
                    (exchange->is_refused() ? "" : advice(security))};
     }
     const Status status = exchange->handshake(cluster_id, deadline);
-    if (status && version < newest_version_of(exchange->welcome())) {
+    if (status && version < newest_version_of(*exchange->welcome())) {
       // Something other than the node has closed the earlier connections.
-      version = oldest = newest_version_of(exchange->welcome());
+      version = oldest = newest_version_of(*exchange->welcome());
     } else if (status || !exchange->hung_up() || version-- == oldest) {
       return status;
     }
@@ -333,9 +333,9 @@ Outcome request(Exchange& exchange, const std::string& name, const Call& call,
   if (!reply) {
     return {Error{"no reply from the node at " + name + " (" + reply.error().message +
                   "); the request may still take effect"},
-            true, true, exchange.welcome().cluster_id};
+            true, true, exchange.welcome()->cluster_id};
   }
-  return {std::move(reply), false, true, exchange.welcome().cluster_id};
+  return {std::move(reply), false, true, exchange.welcome()->cluster_id};
 }
 
 Result<Probed> probe_at(const std::string& name, const asio::ip::tcp::endpoint& endpoint,
@@ -361,7 +361,7 @@ Result<Probed> probe_at(const std::string& name, const asio::ip::tcp::endpoint& 
   if (Status opened = open(exchange, name, endpoint, std::nullopt, deadline, security); !opened) {
     return opened.error();
   }
-  const Welcome welcome = exchange->welcome();
+  const Welcome welcome = *exchange->welcome();
   if (newest_version_of(welcome) >= kOldestVersionOfProbes) {
     return probe_in(newest_version_of(welcome));
   }
@@ -453,7 +453,7 @@ Outcome ask(const std::string& name, const Endpoints& endpoints, const Call& cal
       failure = status.error();
       connected = connected || exchange->connected();
       barred = barred || exchange->barred();
-      if (exchange->cluster_id()) other_cluster = exchange->cluster_id();
+      if (exchange->welcome()) other_cluster = exchange->welcome()->cluster_id;
       continue;
     }
     return request(*exchange, name, call, deadline);

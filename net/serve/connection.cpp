@@ -281,7 +281,7 @@ void Connection::check_time(Clock::time_point now) {
     }
     const std::optional<Clock::time_point> full_since = socket_.full_since();
     // A few hundred small writes fill a Unix socket, while its client may still be sending a long
-    // pipeline. So the client has stalled only once its requests have stopped making progress, too.
+    // pipeline. So the client has not stalled while its requests still make progress.
     const bool is_working = is_unix() && idle_time(now) < limits_.stalled_time;
     if (full_since && now - *full_since >= limits_.stalled_time && !is_working) {
       close();

@@ -101,7 +101,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   /// Returns true if the client has closed the connection, or at least its sending side.
   bool client_has_left() const { return !serving() || socket_.has_hung_up(); }
   const Limits& limits() const { return limits_; }
-  /// Returns true if so few connections are left that a request must not wait for an event. The
+  /// Returns true if few connections are left. A request must then not wait for an event. The
   /// client that causes the event may need one of them. Requires serving().
   bool is_crowded() const { return owner_->is_crowded(); }
   /// Returns the reason if the client is being refused. In that case the protocol may answer one

@@ -19,7 +19,8 @@ target_compile_definitions(test_net PRIVATE TICKETD_SOURCE_DIR="${PROJECT_SOURCE
 
 # Uses threads to resolve names, and to run the nodes that the client calls.
 ticketd_test(net_client
-  SOURCES client_test.cpp client_tls_test.cpp names_test.cpp network.cpp samples.cpp tls_test.cpp
+  SOURCES client_test.cpp client_tls_test.cpp client_versions_test.cpp names_test.cpp network.cpp samples.cpp
+          tls_test.cpp
           ${PROJECT_SOURCE_DIR}/tests/net/tls/authority.cpp
   LINKS net tls
   LABELS threads)
