@@ -71,7 +71,6 @@ Result<ticket::Imported> move_some(const std::vector<ticket::Move>& moves,
     if (is_forbidden(answer)) return reply.error();
     Result<ticket::Imported> done = reply ? ticket::decode_imported(reply->reply) : reply.error();
     if (done && done->fault.empty()) return done;
-    if (done && done->fault == services::kNeedsNewerFormat) return Error{done->fault};
     rpc.pause(kPause);
     if (rpc.is_over()) return done ? Error{done->fault} : done.error();
   }
@@ -268,6 +267,13 @@ int import_numbers(const ImportCommand& command, RpcClient& rpc) {
   if (!numbers) return fail(Error{"nothing was changed: " + numbers.error().message});
   const Result<Addresses> contacts = contacts_of(command.target);
   if (!contacts) return fail(contacts.error());
+  if (command.never_used) {
+    // The leader checks the format too, but not in a dry run, and not if its release is older.
+    const auto leader = expect<net::OverviewReply>(rpc.call_leader(*contacts, net::OverviewCall{}));
+    if (leader && leader->status.log_format < ticket::kCreateSince) {
+      return fail(Error{"--never-used: " + std::string(services::kNeedsNewerFormat)});
+    }
+  }
   if (command.dry_run) return dry_run(*numbers, command, *contacts, rpc);
   const Result<LeftAlone> left_alone = move_all(*numbers, command, *contacts, rpc);
   if (!left_alone) return fail(left_alone.error());

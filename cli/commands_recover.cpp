@@ -70,11 +70,8 @@ Status ask_members(replica::RecoveryPlan& plan, NewerData& newer,
                    const net::Security& security) {
   for (const OldPlace& place : ask_old_places(plan, security)) {
     const net::StatusReply* status = place.status();
-    if (status == nullptr ||
-        !replica::have_same_origin(status->cluster_id, plan.before.cluster_id)) {
-      continue;
-    }
-    if (status->leader && status->cluster_id != plan.before.cluster_id) {
+    if (status != nullptr && status->leader && status->cluster_id != plan.before.cluster_id &&
+        replica::have_same_origin(status->cluster_id, plan.before.cluster_id)) {
       const std::string at = escaped(place.address);
       return Error{node_name(status->self.node) + " at " + at +
                    " belongs to another cluster with the same data, which has a leader. Both "
@@ -82,10 +79,9 @@ Status ask_members(replica::RecoveryPlan& plan, NewerData& newer,
                    "earlier `recover` or `restore`, run `ticketd drop` on this directory, and let "
                    "this node join it. If it is an older cluster, stop it first"};
     }
-    newer.read_member(place.address, *status, security);
+    newer.read_member(place, security);
   }
-  newer.add_to(plan);
-  return {};
+  return newer.add_to(plan);
 }
 
 std::string described(const replica::RecoveryPlan& plan, const NewerData& newer,
@@ -113,15 +109,15 @@ std::string described(const replica::RecoveryPlan& plan, const NewerData& newer,
   return text + movements(plan);
 }
 
-int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, NewerData& newer,
+int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, const Numbers& floors, NewerData& newer,
                  const net::Security& security) {
   Result<replica::RecoveryPlan> plan = replica::plan_recovery(disk, command.forward);
   if (!plan) return fail(plan.error());
-  if (Status read = read_floors_into(*plan, command.floor); !read) return fail(read.error());
-  newer.add_to(*plan);
-  Status alone = check_others(*plan, security);
-  if (alone) alone = ask_members(*plan, newer, security);
-  if (!alone) return fail("nothing was changed: " + alone.error().message);
+  Status possible = set_floors(*plan, floors);
+  if (possible) possible = newer.add_to(*plan);
+  if (possible) possible = check_others(*plan, security);
+  if (possible) possible = ask_members(*plan, newer, security);
+  if (!possible) return fail("nothing was changed: " + possible.error().message);
   print_note(described(*plan, newer, command.directory));
   if (Status agreed = ask_to_go_ahead(command.yes); !agreed) return fail(agreed.error());
   if (Status recovered = replica::recover(disk, *plan); !recovered) {
@@ -144,6 +140,11 @@ int recover(const RecoverCommand& command, const net::Security& security) {
     return fail("No database available in " + command.directory.in_words() +
                 ": there is nothing to recover" + command.directory.commands.for_service());
   }
+  // Read other files first, because the owner of the directory may not have access to them.
+  const Result<Numbers> floors = floors_in(command.floor);
+  if (!floors) return fail(floors.error());
+  const auto identity = store::identity_in(store::in_directory(path, store::kDatabaseFile));
+  NewerData newer(identity.value_or(store::Identity{}).cluster_id, path, "");
   const store::AsOwner as_owner(path);
   Result<std::optional<store::DirectoryLock>> lock = store::DirectoryLock::acquire(path, false);
   if (!lock) return fail(lock.error());
@@ -151,8 +152,6 @@ int recover(const RecoverCommand& command, const net::Security& security) {
     return fail("the node in '" + path +
                 "' is running: " + command.directory.commands.stop_first());
   }
-  const auto identity = store::identity_in(store::in_directory(path, store::kDatabaseFile));
-  NewerData newer(identity.value_or(store::Identity{}).cluster_id, path, "");
   store::DiskOptions options;
   options.path = path;
   options.map_bytes = command.directory.map_bytes;
@@ -161,7 +160,7 @@ int recover(const RecoverCommand& command, const net::Security& security) {
   const auto no_loop = [](const std::function<void()>&) {};
   auto disk = store::LmdbDisk::open(std::move(**lock), options, no_loop);
   if (!disk) return fail(disk.error());
-  const int code = recover_disk(**disk, command, newer, security);
+  const int code = recover_disk(**disk, command, *floors, newer, security);
   (*disk)->close();
   return code;
 }

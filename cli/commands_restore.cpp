@@ -17,7 +17,6 @@
 #include "replica/restoration.h"
 #include "replica/services.h"
 #include "server/join/advertised.h"
-#include "server/join/prober.h"
 #include "server/run.h"
 #include "store/access.h"
 #include "store/as_owner.h"
@@ -103,15 +102,10 @@ Error alive(const OldPlace& place, std::uint64_t old_cluster) {
       "If they are lost for good, stop that node and run `ticketd recover` on its data"};
 }
 
-/// Returns true if the node at `address` has never issued a number, and waits for a cluster.
-bool is_waiting(const std::string& address, const net::Security& security) {
-  const std::optional<net::Probed> node = server::probe_all({address}, security).front().answer;
-  return node && node->state <= net::Probed::State::kClosed;
-}
-
 /// A member of the backup counts as gone only if it accepts no connection, or if a waiting node has
 /// taken its place. At other addresses, only data of the same origin is an obstacle.
-Status check_old_cluster_is_gone(const replica::RecoveryPlan& plan, const net::Security& security) {
+Status check_old_cluster_is_gone(const replica::RecoveryPlan& plan, NewerData& newer,
+                                 const net::Security& security) {
   const std::uint64_t cluster_id = plan.before.cluster_id;
   for (const OldPlace& place : ask_old_places(plan, security)) {
     const bool was_member = std::ranges::any_of(plan.members.members(), [&](const auto& member) {
@@ -120,10 +114,10 @@ Status check_old_cluster_is_gone(const replica::RecoveryPlan& plan, const net::S
     const net::StatusReply* status = place.status();
     const bool has_same_data =
         status != nullptr && replica::have_same_origin(status->cluster_id, cluster_id);
-    if (has_same_data ||
-        (was_member && place.outcome.connected && !is_waiting(place.address, security))) {
+    if (has_same_data || (was_member && place.outcome.connected && !place.is_waiting)) {
       return alive(place, cluster_id);
     }
+    newer.read_member(place, security);  // names a node that does not answer
   }
   return {};
 }
@@ -173,6 +167,8 @@ Status write_node(const RestoreCommand& command, const BackupReader& backup,
 
 Result<replica::RecoveryPlan> plan_of(const RestoreCommand& command, const BackupReader& backup,
                                       std::uint64_t forward) {
+  const Result<Numbers> floors = floors_in(command.floor);
+  if (!floors) return floors.error();
   Result<store::SnapshotReader> snapshot = backup.snapshot();
   if (!snapshot) return snapshot.error();
   if (Status possible = replica::check_forward(snapshot->header(), forward); !possible) {
@@ -180,7 +176,7 @@ Result<replica::RecoveryPlan> plan_of(const RestoreCommand& command, const Backu
   }
   auto plan = replica::plan_restoration(*snapshot, forward);
   if (!plan) return backup.unusable(plan.error());
-  if (Status read = read_floors_into(*plan, command.floor); !read) return read.error();
+  if (Status set = set_floors(*plan, *floors); !set) return set.error();
   plan->before.cluster_id = backup.preface().cluster_id;
   return plan;
 }
@@ -201,8 +197,9 @@ int restore(const RestoreCommand& command, const net::Security& security) {
   auto plan = plan_of(command, **backup, forward->numbers);
   if (!plan) return fail(plan.error());
   NewerData newer(plan->before.cluster_id, path, command.file);
-  newer.add_to(*plan);
-  if (Status gone = check_old_cluster_is_gone(*plan, security); !gone) return fail(gone.error());
+  if (Status added = newer.add_to(*plan); !added) return fail(added.error());
+  if (Status gone = check_old_cluster_is_gone(*plan, newer, security); !gone)
+    return fail(gone.error());
   print_note(described(*plan, (*backup)->preface(), *forward, newer, command.directory));
   if (Status agreed = ask_to_go_ahead(command.yes); !agreed) return fail(agreed.error());
   if (Status written = write_node(command, **backup, *plan); !written) {

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/escaped.h"
-#include "cli/number_list.h"
 
 namespace ticketd::cli {
 namespace {
@@ -61,19 +60,22 @@ std::string movements(const replica::RecoveryPlan& plan) {
   return usual.text() + used_up.text() + back.text() + unused.text();
 }
 
-Status read_floors_into(replica::RecoveryPlan& plan, const std::string& path) {
-  if (path.empty()) return {};
-  Result<Numbers> floors = read_floors(path);
+Result<Numbers> floors_in(const std::string& path) {
+  Result<Numbers> floors = path.empty() ? Numbers{} : read_floors(path);
   if (!floors) return Error{"--floor: " + floors.error().message};
+  return floors;
+}
+
+Status set_floors(replica::RecoveryPlan& plan, const Numbers& floors) {
   for (const ticket::Found& found : plan.sequences) {
-    const auto floor = floors->find(found.sequence);
-    if (floor == floors->end() || floor->second >= found.last) continue;
+    const auto floor = floors.find(found.sequence);
+    if (floor == floors.end() || floor->second >= found.last) continue;
     return Error{"--floor has " + std::to_string(floor->second) + " for " +
                  name_of(found.sequence) + ", but that sequence is already at " +
                  std::to_string(*found.last) +
                  ". Correct the number in the list, or delete that line to use --forward instead"};
   }
-  plan.set_floors(*std::move(floors));
+  plan.set_floors(floors);
   return {};
 }
 

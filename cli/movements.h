@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/result.h"
+#include "cli/number_list.h"
 #include "replica/recovery.h"
 
 namespace ticketd::cli {
@@ -12,8 +13,10 @@ namespace ticketd::cli {
 /// are listed last.
 std::string movements(const replica::RecoveryPlan& plan);
 
-/// Reads the --floor file into the plan. Does nothing if `path` is empty. Fails if a number is
-/// outdated, that is, lower than the last number of its sequence.
-Status read_floors_into(replica::RecoveryPlan& plan, const std::string& path);
+/// Reads the --floor file. Returns no numbers if `path` is empty.
+Result<Numbers> floors_in(const std::string& path);
+
+/// Fails if a floor is outdated, that is, lower than the last number of its sequence.
+Status set_floors(replica::RecoveryPlan& plan, const Numbers& floors);
 
 }  // namespace ticketd::cli

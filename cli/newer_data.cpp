@@ -1,10 +1,11 @@
 #include "cli/newer_data.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <future>
-#include <map>
 #include <set>
 #include <utility>
 
@@ -15,6 +16,7 @@
 #include "replica/old_members.h"
 #include "replica/restoration.h"
 #include "replica/services.h"
+#include "server/join/prober.h"
 #include "store/layout.h"
 #include "store/read_only.h"
 #include "store/verify.h"
@@ -94,30 +96,45 @@ Result<replica::RecoveryPlan> numbers_of_member(const std::string& address,
 
 NewerData::NewerData(std::uint64_t cluster_id, const std::string& path, const std::string& backup)
     : cluster_id_(cluster_id) {
-  std::vector folders{absolute_path(path), absolute_path(path).parent_path()};
+  std::error_code ignored;
+  const fs::path own = absolute_path(path);
+  std::vector folders{own, own.parent_path(), fs::weakly_canonical(own, ignored).parent_path()};
   if (!backup.empty()) folders.push_back(absolute_path(backup).parent_path());
+  // Look into ticketd.old, which may have received another directory from `mv`, and ticketd-backup.
+  const auto is_namesake = [&own](const fs::path& entry) {
+    return entry.filename().native().starts_with(own.filename().native());
+  };
+  for (const fs::path& entry : entries_in(folders)) {
+    if (is_namesake(entry) || fs::exists(entry / store::kDatabaseFile, ignored)) {
+      folders.push_back(entry);
+    }
+  }
   std::vector<std::string> files;
   for (const fs::path& entry : entries_in(folders)) {
-    std::error_code ignored;
-    if (fs::equivalent(entry, path, ignored)) continue;
-    if (fs::is_directory(entry, ignored)) read_directory(entry);
-    if (fs::is_regular_file(entry, ignored) && entry.extension() != ".part") files.push_back(entry);
+    if (fs::equivalent(entry, own, ignored)) continue;
+    if (is_namesake(entry) && ::access(entry.c_str(), R_OK) != 0) {
+      note(escaped(entry.native()), Error{"permission denied"});
+    } else if (fs::is_directory(entry, ignored)) {
+      read_directory(entry);
+    } else if (fs::is_regular_file(entry, ignored) && entry.extension() != ".part") {
+      files.push_back(entry);
+    }
   }
   read_backups(files);
 }
 
 void NewerData::read_directory(const std::string& path) {
   const std::string database = store::in_directory(path, store::kDatabaseFile);
-  // Other programs use the same name for their databases, but have no journal next to them.
   std::error_code ignored;
-  if (!fs::is_regular_file(database, ignored) ||
-      !fs::is_regular_file(store::in_directory(path, store::kJournalFile), ignored)) {
-    return;
-  }
+  if (!fs::is_regular_file(database, ignored)) return;
   const std::string source = "the directory " + escaped(path);
   const std::optional<store::Identity> identity = store::identity_in(database);
-  if (!identity) return note(source, Error{"its database is damaged or inaccessible"});
-  if (!replica::have_same_origin(identity->cluster_id, cluster_id_)) return;
+  if (!identity) {
+    // Other programs use the same name for their databases, but have no journal next to them.
+    if (!fs::exists(store::in_directory(path, store::kJournalFile), ignored)) return;
+    return note(source, Error{"its database is damaged or inaccessible"});
+  }
+  if (identity->incarnation.value == 0 || !is_related(identity->cluster_id, source)) return;
   if (const auto running = store::DirectoryLock::holder(path)) {
     // The files of a running node may change at any time, so ask the node instead.
     replica::RecoveryPlan only_address;
@@ -138,7 +155,7 @@ void NewerData::read_backups(const std::vector<std::string>& paths) {
     const auto backup = BackupReader::open(path);
     if (!backup) continue;
     const store::BackupPreface& preface = (*backup)->preface();
-    if (replica::have_same_origin(preface.cluster_id, cluster_id_)) {
+    if (is_related(preface.cluster_id, "the backup " + escaped(path))) {
       backups.emplace_back(preface, path);
     }
   }
@@ -152,10 +169,21 @@ void NewerData::read_backups(const std::vector<std::string>& paths) {
   }
 }
 
-void NewerData::read_member(const std::string& address, const net::StatusReply& status,
-                            const net::Security& security) {
-  note(node_name(status.self.node) + " at " + escaped(address),
-       numbers_of_member(address, status, security));
+void NewerData::read_member(const OldPlace& place, const net::Security& security) {
+  if (!place.outcome.connected || place.is_waiting) return;
+  const std::string at = " at " + escaped(place.address);
+  const auto status = expect<net::StatusReply>(place.outcome.reply);
+  if (!status) return note("the node" + at, status.error());
+  const std::string source = node_name(status->self.node) + at;
+  if (is_related(status->cluster_id, source)) {
+    note(source, numbers_of_member(place.address, *status, security));
+  }
+}
+
+bool NewerData::is_related(std::uint64_t cluster_id, const std::string& source) {
+  if (replica::have_same_origin(cluster_id, cluster_id_)) return true;
+  unrelated_.emplace(cluster_id, source);
+  return false;
 }
 
 void NewerData::note(std::string source, Result<replica::RecoveryPlan> numbers) {
@@ -166,10 +194,17 @@ void NewerData::note(std::string source, Result<replica::RecoveryPlan> numbers) 
   }
 }
 
-void NewerData::add_to(replica::RecoveryPlan& plan) {
+Status NewerData::add_to(replica::RecoveryPlan& plan) {
   for (const auto& [source, numbers] : std::exchange(found_, {})) {
-    if (plan.include(numbers)) ahead_ += "    " + source + "\n";
+    if (!plan.include(numbers)) continue;
+    ahead_ += "    " + source + "\n";
+    if (plan.beginning < replica::kLastNumber) continue;
+    return Error{"new named sequences already start at " + std::to_string(numbers.beginning) +
+                 " in " + source +
+                 ", and --forward would leave them no numbers. Give a smaller --forward or, if "
+                 "that jump was a mistake, move that data elsewhere"};
   }
+  return {};
 }
 
 std::string NewerData::report() const {
@@ -179,6 +214,9 @@ std::string NewerData::report() const {
   if (!unreadable_.empty()) {
     text += "This data may have higher numbers, but cannot be read:\n" + unreadable_;
   }
+  if (!unrelated_.empty())
+    text += "This data is not used, because its cluster has another origin:\n";
+  for (const auto& [cluster_id, source] : unrelated_) text += "    " + source + "\n";
   return "\n" + text +
          "Warning: every earlier `recover` or `restore` has made the numbers jump. If this data\n"
          "is older than such a jump, numbers will repeat. Then put a data directory or a backup\n"
@@ -195,7 +233,11 @@ std::vector<OldPlace> ask_old_places(const replica::RecoveryPlan& plan,
   std::vector<std::future<OldPlace>> asked;
   for (const std::string& address : plan.addresses()) {
     asked.push_back(std::async(std::launch::async, [address, &security] {
-      return OldPlace{address, ask_old_member(address, net::StatusCall{}, security)};
+      OldPlace place{address, ask_old_member(address, net::StatusCall{}, security)};
+      if (!place.outcome.connected) return place;
+      const auto node = server::probe_all({address}, security).front().answer;
+      place.is_waiting = node && node->state <= net::Probed::State::kClosed;
+      return place;
     }));
   }
   std::vector<OldPlace> places;

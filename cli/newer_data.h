@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,26 +15,44 @@
 
 namespace ticketd::cli {
 
+/// What runs at an address of the old cluster.
+struct OldPlace {
+  std::string address;
+  /// The outcome of a StatusCall.
+  net::Outcome outcome;
+  /// True if the node there has never issued a number, and waits for a cluster.
+  bool is_waiting = false;
+
+  /// Returns null if no member has answered.
+  const net::StatusReply* status() const;
+};
+
+/// Asks all addresses of the plan in parallel, each for at most four seconds.
+std::vector<OldPlace> ask_old_places(const replica::RecoveryPlan& plan,
+                                     const net::Security& security);
+
 /// Data directories, backups and running members with the same origin as the data to continue with.
 /// Changes no file.
 class NewerData {
  public:
-  /// Reads the data directories and the backups that are in the data directory `path`, next to it,
-  /// or next to `backup`, which may be empty. Forks, so call this before any thread is started.
+  /// Reads the data directories and the backups near the data directory `path` and near `backup`,
+  /// which may be empty. docs/recovery.md says where. Forks, so call this before any thread starts.
   NewerData(std::uint64_t cluster_id, const std::string& path, const std::string& backup);
 
-  /// Reads the numbers of the running member at `address`. It need not have a leader.
-  void read_member(const std::string& address, const net::StatusReply& status,
-                   const net::Security& security);
-  /// Raises the plan's numbers to the ones read since the last call.
-  void add_to(replica::RecoveryPlan& plan);
-  /// Returns lines that name the data that was ahead or unreadable, and that warn of data that was
-  /// not found.
+  /// Reads the numbers of the member that runs there, if any. It need not have a leader.
+  void read_member(const OldPlace& place, const net::Security& security);
+  /// Raises the plan's numbers to the ones read since the last call. Fails if that leaves no number
+  /// for new sequences.
+  Status add_to(replica::RecoveryPlan& plan);
+  /// Returns lines that name the data that was ahead or was not used, and that warn of data that
+  /// was not found.
   std::string report() const;
 
  private:
   void read_directory(const std::string& path);
   void read_backups(const std::vector<std::string>& paths);
+  /// Returns false, and notes `source`, if the cluster has another origin.
+  bool is_related(std::uint64_t cluster_id, const std::string& source);
   /// `source` names the data in the report.
   void note(std::string source, Result<replica::RecoveryPlan> numbers);
 
@@ -41,20 +60,8 @@ class NewerData {
   std::vector<std::pair<std::string, replica::RecoveryPlan>> found_;
   std::string ahead_;
   std::string unreadable_;
+  /// One source for each cluster with another origin.
+  std::map<std::uint64_t, std::string> unrelated_;
 };
-
-/// What runs at an address of the old cluster.
-struct OldPlace {
-  std::string address;
-  /// The outcome of a StatusCall.
-  net::Outcome outcome;
-
-  /// Returns null if no member has answered.
-  const net::StatusReply* status() const;
-};
-
-/// Asks all addresses of the plan in parallel, for at most two seconds.
-std::vector<OldPlace> ask_old_places(const replica::RecoveryPlan& plan,
-                                     const net::Security& security);
 
 }  // namespace ticketd::cli

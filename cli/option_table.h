@@ -196,7 +196,7 @@ inline constexpr OptionRow kOptions[] = {
      "how far to advance every sequence; must be far enough to skip all numbers that were already "
      "issued. `restore` requires this option, and also accepts auto"},
     {membership(only(kRecover, kRestore)), "floor", 0, "LIST", nullptr, FIELD(restore.floor),
-     "file with the last issued numbers of some sequences, in the format of `ticketd export`. "
+     "file with the last issued numbers of some sequences, in a form that `import` reads. "
      "These sequences continue after those numbers instead of using --forward"},
     {client(only(kBackup)), "verify", 0, nullptr, nullptr, kNoField,
      "check an existing backup instead of making one"},

@@ -68,7 +68,9 @@ std::string OldMembers::present(raft::Time now) {
            "numbers. Keep all data, and see \"Two clusters with the same data\" in recovery.md";
   }
   return why + ": stop " + nodes +
-         ", and run `ticketd drop` on each stopped node before you restart it";
+         ", and run `ticketd drop` on each stopped node before you restart it. If those nodes have "
+         "served clients in the meantime, first see \"Two clusters with the same data\" in "
+         "recovery.md";
 }
 
 }  // namespace ticketd::replica

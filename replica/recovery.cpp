@@ -164,10 +164,14 @@ bool RecoveryPlan::include(const RecoveryPlan& other) {
   const std::optional<std::uint64_t> unknown_there = last_of_unknown(other);
   bool is_ahead = unknown_there > unknown_here;
   if (is_ahead) beginning = moved(*unknown_there + 1);
+  // A sequence that exists only here may have been created there after that copy was made. But an
+  // earlier cluster says nothing about the sequences that this one has let begin low.
+  const bool may_lack_names = is_ahead || may_be_later(other.before.cluster_id, before.cluster_id);
   std::map<std::string, std::optional<std::uint64_t>> there;
   for (const auto& [name, last] : other.sequences) there.emplace_hint(there.end(), name, last);
   for (auto& [name, last] : sequences) {
     const auto found = there.extract(name);
+    if (!found && !may_lack_names) continue;
     const std::optional<std::uint64_t> last_there = found ? found.mapped() : unknown_there;
     is_ahead = is_ahead || last_there > last;
     last = std::max(last, last_there);

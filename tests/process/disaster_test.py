@@ -108,7 +108,43 @@ class Jumps(DisasterTest):
         self.backup(other)
         other.stop()
         self.assert_exit(0, self.restore(self.new_node(), self.old_backup),
-                         "No data with higher numbers.*\n.*cannot be read:\n.*damaged.*\nWarning")
+                         "No data with higher numbers.*\n.*cannot be read:\n.*damaged.*\n"
+                         f".*another origin:\n.*{other.directory.name}\nWarning")
+
+    def test_data_is_found_in_folders_that_are_named_like_the_data_directory(self):
+        newer = self.backup(self.first)
+        self.first.stop()
+        kept = self.cluster.directory / "far" / "away"
+        kept.mkdir(parents=True)
+        for data in (newer.rename(kept / "backup"), self.first.directory.rename(kept / "data")):
+            node = self.new_node()
+            folder = node.directory.with_suffix(".old")
+            folder.mkdir()
+            data.rename(folder / data.name)
+            self.assert_exit(0, self.restore(node, self.old_backup), f"found in:\n.*{data.name}\n")
+            shutil.rmtree(folder)
+            shutil.rmtree(node.directory)
+
+    def test_a_restore_does_not_take_over_a_jump_that_leaves_no_numbers(self):
+        self.first.stop()
+        self.assert_exit(0, self.recover(self.first, forward=2**64 - 1 - FORWARD))
+        self.assert_exit(1, self.restore(self.new_node(), self.old_backup), "move that data")
+
+    def test_an_earlier_directory_does_not_raise_a_sequence_that_was_declared_unused(self):
+        self.first.stop()
+        shutil.copytree(self.first.directory, self.cluster.directory / "earlier")
+        self.assert_exit(0, self.recover(self.first))
+        self.first.rejoin()
+        self.assert_exit(0, self.first.ticketd("import", "--never-used", self.write_list("x\t0\n")))
+        self.first.stop()
+        self.assert_exit(0, self.recover(self.first), f"x  0 -> {FORWARD}\n")
+
+    def test_a_recovery_names_a_node_that_does_not_answer(self):
+        copy = self.new_node()
+        self.first.stop()
+        shutil.copytree(self.first.directory, copy.directory)
+        self.first.rejoin().pause()
+        self.assert_exit(0, self.recover(copy), f"cannot be read:\n +the node at {self.first.peer}")
 
     def test_a_floor_overrides_newer_data_with_a_warning(self):
         self.first.stop()

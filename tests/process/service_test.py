@@ -92,6 +92,22 @@ class Service(ProcessTest):
         restored.rejoin()
         self.assertEqual("1002\n", self.assert_exit(0, self.command("next")).out)
 
+    def test_recover_reads_a_list_and_a_backup_that_only_root_may_read(self) -> None:
+        self.node.start()
+        self.node.stop()
+        stale = shutil.copytree(self.directory, self.cluster.directory / "far" / "stale")
+        self.node.rejoin()
+        self.assert_exit(0, self.command("next"))
+        backup, floors = self.directory.parent / "backup", self.cluster.directory / "floors"
+        self.assert_exit(0, self.command("backup", backup))
+        self.node.stop()
+        shutil.copytree(stale, self.directory, dirs_exist_ok=True)
+        floors.write_text("invoices\t7\n", "ascii")
+        for path in (backup, floors):
+            path.chmod(0o600)
+        recovered = self.assert_keeps_the_owner("recover", "--yes", "--floor", floors)
+        self.assertRegex(recovered.err, f"(?s)found in:\n +the backup {backup}.*invoices .* -> 7")
+
     def test_commands_find_the_service_beside_a_store_that_is_not_a_node(self) -> None:
         self.node.start()
         names = ("store", "store/cart.php", "store/journal", "store/journal/may", "store/data.mdb")
