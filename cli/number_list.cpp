@@ -40,12 +40,23 @@ bool is_missing(std::string_view cell) {
   return is_one_of(cell, " - ? null \\n nil (nil) (null) none nan na n/a #n/a #value! ");
 }
 
-/// Returns true if the cells name the columns. Otherwise they may be a key with a broken number.
+/// Returns true if the cells name the columns. Otherwise they may be a key with a broken number,
+/// such as an error message.
 bool is_header(std::string_view key, std::string_view value) {
-  const std::string_view word = key.substr(key.find_last_of(" _") + 1);
-  return is_one_of(word, " name key sequencename relname ") ||
-         is_one_of(key, " sequence seq table counter nom nombre nome ") ||
-         mentions(value, {"last", "max", "value", "num", "count", "current", "next", "increment"});
+  constexpr int kWordsMax = 3;
+  bool has_header_word =
+      is_one_of(key.substr(key.find_last_of(" _") + 1), " name key sequencename relname ") ||
+      is_one_of(key, " sequence seq table counter nom nombre nome ");
+  for (int words = 0; !value.empty(); ++words) {
+    const std::string_view word = value.substr(0, value.find_first_of(" _.:()"));
+    if (words == kWordsMax || is_one_of(word, " no not err error unknown invalid missing ")) {
+      return false;
+    }
+    has_header_word |= is_one_of(
+        word, " last lastvalue max value num number count counter current next nextval increment ");
+    value.remove_prefix(std::min(value.find_first_not_of(" _.:()", word.size()), value.size()));
+  }
+  return has_header_word;
 }
 
 Result<std::uint64_t> parse_last(std::string_view cell) {
@@ -86,25 +97,36 @@ std::string doubt_about(std::string_view key, std::string_view separator) {
   if (!hidden_blank_in(key).empty()) return "contains an invisible character";
   if (key.front() == ' ' || key.back() == ' ') return "begins or ends with a space";
   if (has_typographic_quote(key)) return "begins with a typographic quote";
+  if (key.starts_with("=\"")) return "is written as a formula";
+  if (key.size() > 2 && key.front() == key.back() && (key.front() == '`' || key.front() == '*')) {
+    return "has Markdown formatting around it";
+  }
   // Between spaces, "orders: 7" and redis-cli's "1) 7" would look like a key and a number.
   const std::string_view ends = separator == " " ? ",;|:=)" : ",;|";
   return ends.find(key.back()) != std::string_view::npos ? "ends with a separator" : "";
 }
 
-/// Returns true for a line such as "orders 1,500", which a comma would split in the wrong place.
-bool has_grouped_number(std::string_view line) {
+/// Returns true for a line such as "orders 1,500" or "orders 1500,00", which a comma would split in
+/// the wrong place.
+bool has_comma_in_number(std::string_view line) {
+  line = without_padding(line);
   const std::string_view word = line.substr(line.rfind(' ') + 1);
   const std::size_t comma = word.find(',');
-  return word.size() < line.size() && comma <= 3 && word.size() == comma + 4 &&
-         is_digits(word.substr(0, comma)) && is_digits(word.substr(comma + 1));
+  if (word.size() == line.size() || comma == 0 || comma == std::string_view::npos ||
+      word.find_first_not_of("0123456789.',") != std::string_view::npos) {
+    return false;
+  }
+  const std::string_view places = word.substr(comma + 1);
+  return places == "0" || places == "00" || (comma <= 3 && places.size() == 3);
 }
 
 /// Reads a list line by line. A line that is misread makes a sequence start again at 0, so the
 /// reader skips only lines that cannot have a number, and refuses the list if it is in doubt.
 class ListReader {
  public:
-  explicit ListReader(std::string_view text)
+  ListReader(std::string_view text, bool is_floors)
       : rest_(text),
+        is_floors_(is_floors),
         is_export_(text.starts_with('\t') && is_digits(text.substr(1, text.find('\n') - 1))),
         separator_(is_export_ ? "\t" : separator_of(text)) {}
 
@@ -114,19 +136,22 @@ class ListReader {
       ++line_number_;
       line_ = take_line(rest_);
       // Files that were joined with `cat` have a byte order mark in the middle.
-      if (!is_export_ && line_.starts_with("\ufeff")) line_.remove_prefix(3);
+      if (!is_export_ && line_.starts_with("\ufeff")) {
+        line_.remove_prefix(3);
+        warn_once("removed a byte order mark");
+      }
       if (Status read = read_line(); !read) return Error{at_line(read.error().message)};
     }
-    if (!doubtful_title_.empty()) return Error{doubtful_title_};
     if (list_.numbers.empty()) {
       return Error{(list_.warnings.empty() ? "the list is empty"
                                            : "the list has no line with a key and a number") +
                    std::string(": check the command that wrote it")};
     }
+    if (!doubtful_title_.empty()) return Error{doubtful_title_};
     if (rows_ > 1 && list_.numbers.size() == 1 && list_.numbers.contains("")) {
       return Error{at_line("the key is empty here and in all lines above: check the first column")};
     }
-    if (!grouped_number_.empty() && !has_plain_row_) return Error{grouped_number_};
+    if (!comma_in_number_.empty() && !has_plain_row_) return Error{comma_in_number_};
     if (!is_complete) warn(std::string(kMayBeTruncated) + ". Check its number");
     return std::move(list_);
   }
@@ -151,16 +176,14 @@ class ListReader {
 
   Status read_line() {
     if (!is_export_ && is_decoration(line_)) return {};
+    if (!is_export_ && is_comment(line_)) return skip_comment();
     const Result<std::vector<Cell>> cells = split();
-    if (!cells) return cells.error();
+    if (!cells) return wrong_key(cells.error().message);
     std::vector<std::size_t> used;
     for (std::size_t column = 0; column < cells->size(); ++column) {
       if (!without_padding((*cells)[column].text).empty()) used.push_back(column);
     }
-    if (used.empty()) {
-      if (may_be_header()) doubtful_title_.clear();
-      return {};
-    }
+    if (used.empty()) return {};
     const Cell& first = (*cells)[used.front()];
     const Cell& last = (*cells)[used.back()];
     const std::string_view value = without_padding(last.text);
@@ -189,6 +212,22 @@ class ListReader {
     return error;
   }
 
+  /// Returns true if the list may come from `ticketd list`, whose keys are meant literally.
+  bool may_be_literal() const { return !is_export_ && separator_ == "\t" && header_.empty(); }
+
+  Error wrong_key(std::string message) const {
+    // In a list of floors, that line would keep --forward from moving the unnamed sequence.
+    if (may_be_literal() && !is_floors_) {
+      message += ". If `ticketd list` wrote the list, add a first line with only a tab and 0";
+    }
+    return Error{std::move(message)};
+  }
+
+  Status skip_comment() {
+    if (has_digit(line_)) warn("skipped the comment " + in_quotes(line_) + ", which has a number");
+    return {};
+  }
+
   static Error without_number(std::string_view key) {
     return Error{"the key " + in_quotes(key) +
                  " has no number. If the sequence was never used, delete the line"};
@@ -201,7 +240,7 @@ class ListReader {
           "the line has only a number. If keys and numbers are on alternate lines, join them with "
           "`paste - -`"};
     }
-    if (text.starts_with("# ") || text == "#") return {};
+    if (is_comment(text)) return skip_comment();
     if (text.starts_with("-[ RECORD")) return Error{"this is expanded output: run psql without -x"};
     const bool is_split = separator_ != " " && line_.find(separator_) != std::string_view::npos;
     const std::string name = separator_ == "\t"  ? "tab"
@@ -210,8 +249,10 @@ class ListReader {
     const Error fault =
         is_split ? without_number(text)
                  : Error{"there is no " + name + " between key and number in " + in_quotes(line_)};
-    if (!may_be_header() || list_.warnings.size() == kTitlesMax) return fault;
-    if ((is_split || is_digits(text.substr(text.size() - 1))) && doubtful_title_.empty()) {
+    if (!may_be_header() || ++titles_ > kTitlesMax) return fault;
+    // "Orders 2026" may be a title, but also a sequence with the wrong separator.
+    if (has_digit(text)) return wrong_number(fault);
+    if (line_.find_first_of("\t,;|") != std::string_view::npos && doubtful_title_.empty()) {
       doubtful_title_ = at_line(wrong_number(fault).message);
     }
     warn("skipped the title " + in_quotes(text));
@@ -254,6 +295,12 @@ class ListReader {
     const std::string_view written = is_padded ? without_padding(key_cell.text) : key_cell.text;
     Result<std::string> key = parse_key(written);
     if (!key) return key.error();
+    // `ticketd list` writes neither a header nor quotes around a number.
+    if (key_cell.is_quoted && !number.is_quoted && may_be_literal()) {
+      return wrong_key("the quotes in " + in_quotes(line_) +
+                       " may be part of the key. If so, write them as \\x22 or \\x27. If not, "
+                       "remove them, or add a header with 'name', a tab and 'last'");
+    }
     if (Status checked = check_key(written, key_cell.is_quoted); !checked) return checked;
     std::uint64_t& highest = list_.numbers[*std::move(key)];
     highest = std::max(highest, *last);
@@ -270,53 +317,62 @@ class ListReader {
       return {};
     }
     if (!doubt.empty()) {
-      return Error{"the key " + shown_key(unescaped(written).value()) + " " + doubt +
-                   ": remove it. If it is part of the key, write its bytes as \\xHH"};
+      return wrong_key("the key " + shown_key(unescaped(written).value()) + " " + doubt +
+                       ": remove it. If it is part of the key, write its bytes as \\xHH");
+    }
+    for (const char mark : {'#', '\''}) {
+      if (written.starts_with(mark)) warn_once(std::string("the key includes the first ") + mark);
+    }
+    for (const char mark : {':', '='}) {
+      if (written.ends_with(mark)) warn_once(std::string("the key includes the last ") + mark);
     }
     if (is_quoted && separator_ == "\t") {
       warn_once("removed the quotes around keys. If they are part of a key, write them as \\xHH");
     }
     if (is_one_of(written, " total sum ")) warn_once("this total is read as a sequence");
     if (written.empty() && !is_quoted) warn_once("an empty key means the unnamed sequence");
-    if (separator_ != "," || !header_.empty() || !has_grouped_number(line_)) {
+    if (separator_ != "," || !header_.empty() || !has_comma_in_number(line_)) {
       has_plain_row_ = true;
-    } else if (grouped_number_.empty()) {
-      grouped_number_ = at_line("the comma in " + in_quotes(line_) +
-                                " may be a thousands separator: remove it, or quote the key");
+    } else if (comma_in_number_.empty()) {
+      comma_in_number_ = at_line("the comma in " + in_quotes(line_) +
+                                 " may be a thousands separator or a decimal comma: write only "
+                                 "digits, or quote the key");
     }
     return {};
   }
 
   std::string_view rest_;
+  const bool is_floors_;
   const bool is_export_;
   const std::string_view separator_;
   std::string_view line_;
   std::size_t line_number_ = 0;
   /// Number of lines with a key and a number.
   std::size_t rows_ = 0;
+  std::size_t titles_ = 0;
   std::string_view header_;
   /// For each number of columns that a line had, the column of its number.
   std::map<std::size_t, std::size_t> number_columns_;
-  /// The error for a title that may be a sequence with a missing number or the wrong separator. A
-  /// header or an empty row between the title and the first number clears it.
+  /// The error for a title that may be a sequence with a missing number. Spreadsheets write titles
+  /// in the same way, so a header below it clears the error.
   std::string doubtful_title_;
   /// The error for the first line like "orders 1,500". It counts only if all lines are like that.
-  std::string grouped_number_;
+  std::string comma_in_number_;
   bool has_plain_row_ = false;
   std::set<std::string> warned_;
   NumberList list_;
 };
 
-Result<NumberList> parse_list(std::string_view saved, bool needs_final_newline) {
+Result<NumberList> parse_list(std::string_view saved, bool is_floors) {
   if (saved.starts_with("PK\x03\x04") || saved.starts_with("\xd0\xcf\x11\xe0")) {
     return Error{"this is a workbook or an archive, not text: save the list as CSV"};
   }
   const Result<std::string> text = plain_text(saved);
   if (!text) return text.error();
-  if (needs_final_newline && !text->empty() && !text->ends_with('\n')) {
+  if (is_floors && !text->empty() && !text->ends_with('\n')) {
     return Error{std::string(kMayBeTruncated) + ". If the list is complete, add the newline"};
   }
-  return ListReader(*text).read();
+  return ListReader(*text, is_floors).read();
 }
 
 Result<Numbers> read_file(const std::string& path, Result<NumberList> parse(std::string_view)) {

@@ -39,10 +39,12 @@ std::size_t lines_split_by(std::string_view separator, std::string_view table) {
   std::size_t count = 0;
   for (int sampled = 0; sampled < kSampleLines && !table.empty();) {
     const std::string_view line = take_line(table);
-    if (!has_digit(line)) continue;
+    if (!has_digit(line) || is_comment(line)) continue;
     ++sampled;
     const auto cells = cells_of(line.substr(0, line.find_last_not_of(" \t") + 1), separator);
-    if (cells && cells->size() > 1) ++count;
+    // In a list with tabs, an unclosed quote may be part of a key, so count that line too.
+    const bool has_tab = line.find('\t') != std::string_view::npos;
+    if (cells ? cells->size() > 1 : has_tab && separator == "\t") ++count;
   }
   return count;
 }
@@ -85,6 +87,8 @@ std::string_view separator_of(std::string_view table) {
 
 bool is_decoration(std::string_view line) {
   line = without_padding(line);
+  if (has_digit(line) && line.find('\t') != std::string_view::npos) return false;
+  if (line.starts_with("sep=") && line.size() <= 5 && !has_digit(line)) return true;
   if (line.starts_with("Time: ") && line.ends_with(" ms")) return true;  // psql's \timing
   const bool is_in_parentheses = line.starts_with('(') && line.ends_with(')');
   const std::string_view count = line.substr(is_in_parentheses ? 1 : 0);
@@ -108,6 +112,11 @@ bool is_decoration(std::string_view line) {
     line.remove_prefix(std::min<std::size_t>(is_box ? 3 : 1, line.size()));
   }
   return true;
+}
+
+bool is_comment(std::string_view line) {
+  line = without_padding(line);
+  return line.starts_with("# ") || line == "#";
 }
 
 std::string_view take_line(std::string_view& text) {

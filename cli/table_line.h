@@ -23,8 +23,11 @@ Result<std::vector<Cell>> cells_of(std::string_view line, std::string_view separ
 /// splits the most lines. Returns a space if there is none of them.
 std::string_view separator_of(std::string_view table);
 
-/// Returns true for a horizontal line of a table, and for a footer such as "(3 rows)".
+/// Returns true for a horizontal line of a table, a footer such as "(3 rows)", and Excel's "sep=;".
 bool is_decoration(std::string_view line);
+
+/// Returns true if the line begins with "# ", or is only "#".
+bool is_comment(std::string_view line);
 
 /// Removes the first line from `text`, and returns it without its newline.
 std::string_view take_line(std::string_view& text);

@@ -91,9 +91,9 @@ TEST_CASE("the tables of database clients and spreadsheets are read") {
         "+--+--+\n| name | n |\n+--+--+\n| invoices | 4711 |\n| tax | 12 |\n+--+--+\n"
         "2 rows in set (0.00 sec)\n",
         // Spreadsheets.
-        "sep=;\r\nAs of 2026;\r\n;\r\nName;Stand\r\ninvoices;4711,00\r\ntax;12\r\n;\r\n",
+        "sep=;\r\nOur counters;\r\n;\r\nName;Stand\r\ninvoices;4711,00\r\ntax;12\r\n;\r\n",
         "\"invoices\",\"4711\"\n\"tax\",\"12\"\n\"\",\"\"\n", ",invoices,,4711,\n,tax,,12.0,\n",
-        "Report 2026\t\n\t\ninvoices\t4711\t\n\t\n  \ntax\t12 \n",
+        "\t\ninvoices\t4711\t\n\t\n  \ntax\t12 \n",
         // Files that were typed or joined.
         "Last numbers\n\ninvoices, 4711\n# the rest\n'tax', 12\n", "invoices\t4711\ntax\t\t12\n",
         "NAME      LAST\ninvoices  4711\ntax         12\n",
@@ -114,7 +114,15 @@ TEST_CASE("the reader warns of lines that it skips or has to interpret") {
       {"TABLE_NAME\tAUTO_INCREMENT\na\t1\n", "line 1: if 'AUTO_INCREMENT' is the next number"},
       {"a,1\nTotal,1\n", "line 2: this total is read as a sequence"},
       {"a,1\n,1\n", "line 2: an empty key means the unnamed sequence"},
-      {"\"a\"\t1\n", "line 1: removed the quotes"},
+      {"name\tlast\n\"a\"\t1\n", "line 2: removed the quotes"},
+      {"\"a\"\t\"1\"\n", "line 1: removed the quotes"},
+      {"a:\t1\n", "line 1: the key includes the last :"},
+      {"a =\t1\n", "line 1: the key includes the last ="},
+      {"#a,1\n", "line 1: the key includes the first #"},
+      {"'007,1\n", "line 1: the key includes the first '"},
+      {"a\t1\n\ufeffb\t1\n", "line 2: removed a byte order mark"},
+      {"# a\t5\nb\t1\n", "line 1: skipped the comment '# a\\x095', which has a number"},
+      {"b,1\n\"# a,5\",\n", "line 2: skipped the comment"},
       {"\t1\na \t1\n", "line 2: spaces, quotes and other marks are part of the keys"},
       {"a\t1200\nb\t47", "line 2: the last line does not end with a newline"}};
   for (const auto& each : cases) {
@@ -124,6 +132,72 @@ TEST_CASE("the reader warns of lines that it skips or has to interpret") {
   }
   CHECK(list_of("\t1\na\t1\n").warnings.empty());
   CHECK(list_of("a|1\n").warnings.empty());
+}
+
+void check_refused(const std::string& text, const std::string& message) {
+  CAPTURE(text);
+  const auto parsed = parse_numbers(text);
+  REQUIRE_FALSE(parsed.ok());
+  CHECK_MESSAGE(parsed.error().message.find(message) != std::string::npos, parsed.error().message);
+}
+
+TEST_CASE("a first line that may be a sequence is not skipped as a title") {
+  for (const std::string first :
+       {"a;500", "a\t500", "a 500", "a;500;", "\"a,500\"", "Sums 2026,"}) {
+    for (const char* below : {"\n", "\n\n", "\n,\n", "\nname,last\n"}) {
+      check_refused(first + below + "b,5\nc,6\n", "line 1: ");
+    }
+  }
+  check_refused("a,\n\nb,5\n", "line 1: the key 'a' has no number");
+  check_refused("a;NULL\n\nb,5\n", "line 1: there is no ','");
+}
+
+TEST_CASE("a first line with a message instead of a number is not skipped as a header") {
+  for (const std::string key : {"orders", "counter:x", "counter", "api_key"}) {
+    for (const char* message : {"WRONGTYPE Operation against a key holding the wrong kind of value",
+                                "not counted", "no value", "(error) ERR", "unknown"}) {
+      check_refused(key + "\t" + message + "\nb\t5\n", "line 1: the number must be");
+    }
+  }
+  check_refused("orders\tdiscounted\nb\t5\n", "line 1: the number must be");
+  for (const std::string header :
+       {"shop\tmax(id)", "Series\tLast invoice number", "t\tlast_value"}) {
+    CHECK(list_of(header + "\nb\t5\n").numbers == Numbers{{"b", 5}});
+  }
+}
+
+TEST_CASE("formatting does not become part of a key") {
+  for (const char* text : {"a 1500,00\nb 12,00\n", "a 1.500,00 \n", "a 15,0\nb 1,500\n"}) {
+    check_refused(text, "line 1: the comma in");
+  }
+  CHECK(list_of("a 2026,0\nb 2026,7\n").numbers == Numbers{{"a 2026", 0}, {"b 2026", 7}});
+  for (const std::string key : {"`a`", "**a**", "*a*"}) {
+    check_refused("| name | last |\n|---|---|\n| " + key + " | 5 |\n", "Markdown");
+  }
+  check_refused("=\"007\",5\n", "formula");
+  check_refused("\"=\"\"007\"\"\",5\n", "formula");
+}
+
+TEST_CASE("the output of list is refused if a key is ambiguous, and the advice makes it exact") {
+  for (const char* key : {"\"q\"", "'a'", "\"\"", "\"open", "r ", " ", "a,", "`a`"}) {
+    const std::string line = number_line(key, 5);
+    check_refused(line, "add a first line with only a tab and 0");
+    CHECK(parse_floors(line).error().message.find("a tab and 0") == std::string::npos);
+    check_refused("b\t1\n" + line, "line 2: ");
+    CHECK(list_of("\t0\n" + line).numbers == Numbers{{"", 0}, {key, 5}});
+  }
+  CHECK(list_of("7 rows in set\t1\nb\t1\n").numbers.size() == 2);
+  CHECK(list_of("\t0\n# a\t1\n").numbers.contains("# a"));
+}
+
+TEST_CASE("a comment may contain anything, and does not affect the separator") {
+  for (const std::string row : {"a,5\n", "a 5\n", "a\t5\n", "a;5\n", " a | 5\n"}) {
+    for (const std::string comment : {"# old, do not use\n", "# exported 2026-12-26\n", "#\n",
+                                      "# b\t7\n", "  # b;7\n", "# x, \"y\n"}) {
+      CHECK(list_of(comment + row + comment).numbers == Numbers{{"a", 5}});
+    }
+  }
+  CHECK(list_of("# old, do not use\na,5\n").warnings.empty());
 }
 
 TEST_CASE("a --floor file is refused if it is empty, or if its last line may be truncated") {
@@ -189,11 +263,7 @@ TEST_CASE("an invalid line in a list of sequences is reported with its line numb
        Bad{"a\\x-1\t1\n", "line 1: a backslash is only allowed"},
        Bad{std::string(256, 'a') + "\t1\n", "line 1: the key is longer than 255 bytes"},
        Bad{"\xff\xfe\x61\xd8", "the file begins as UTF-16"}}) {
-    CAPTURE(bad.text);
-    const auto parsed = parse_numbers(bad.text);
-    REQUIRE_FALSE(parsed.ok());
-    CAPTURE(parsed.error().message);
-    CHECK(parsed.error().message.find(bad.message) != std::string::npos);
+    check_refused(bad.text, bad.message);
   }
 }
 
