@@ -12,7 +12,7 @@ ticketd_library(cli
           commands_restore.cpp commands_run.cpp commands_sequences.cpp commands_stopped.cpp console.cpp daemon.cpp
           installed_service.cpp local_node.cpp log_format.cpp member_snapshot.cpp membership.cpp movements.cpp
           newer_data.cpp node_log.cpp number_list.cpp pid_file.cpp progress.cpp proof.cpp reload.cpp table_line.cpp
-          commands_lock.cpp commands_unlock.cpp job.cpp job_processes.cpp lock_client.cpp watchdog.cpp
+          commands_lock.cpp commands_unlock.cpp job.cpp job_processes.cpp lock_client.cpp
   LINKS cli_options copy load server status http net tls store raft services ticket lock base spdlog::spdlog nlohmann_json::nlohmann_json)
 
 # Each build asks git for the version. The program's own version() goes before that of base, so that a new

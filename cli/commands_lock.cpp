@@ -78,13 +78,13 @@ std::string new_owner() {
          hex(std::uint64_t{random()} << 32 | random());
 }
 
-/// Returns true if `owner` is a `ticketd lock` that waits for this process. The environment is only
-/// a fallback, because it names just the innermost lock, and `sudo` clears it.
+/// Returns true if `owner` is a `ticketd lock` that waits for this process. Only the environment
+/// can tell that about an owner with another host name, as seen from a container.
 bool runs_under(const std::string& owner) {
   const std::string prefix = owner_prefix();
+  if (owner.starts_with(prefix)) return is_in_job_of(std::atoi(owner.c_str() + prefix.size()));
   const char* const inherited = std::getenv("TICKETD_LOCK_OWNER");
-  const pid_t holder = owner.starts_with(prefix) ? std::atoi(owner.c_str() + prefix.size()) : -1;
-  return is_in_job_of(holder).value_or(inherited != nullptr && owner == inherited);
+  return inherited != nullptr && owner == inherited;
 }
 
 /// Renews the lock on a separate thread, so that a slow member cannot delay the forwarding of
@@ -160,7 +160,12 @@ class LockedRun {
   int carry_out() {
     const Result<LockClient::Answer> answer = acquire();
     if (signal_ == 0) signal_ = interrupts_.wait({});
-    if (answer && answer->verdict == Verdict::kDone && signal_ == 0) return run_command(*answer);
+    if (answer && answer->verdict == Verdict::kDone && signal_ == 0) {
+      const int code = run_command(*answer);
+      // Ctrl-C during the release must still end the caller's script.
+      if (signal_ == SIGINT || interrupts_.wait({}) == SIGINT) Interrupts::die_of(SIGINT);
+      return code;
+    }
     const int signal = signal_;
     withdraw();
     if (signal != 0) Interrupts::die_of(signal);
@@ -279,6 +284,17 @@ class LockedRun {
                 " may outlast --hold: " + answer.error().message);
   }
 
+  /// Warns if the lock was lost after the last renewal. The reply to a Release cannot tell that,
+  /// because after `ticketd unlock` it counts as a repetition. Asks only once, to release soon.
+  void warn_if_lost(std::uint64_t number) {
+    const auto shown =
+        client_.ask(lock::Show{command_.name}, BootClock::now() + command_.target.timeout,
+                    [](BootClock::duration) { return false; });
+    if (!shown || shown->view.number == number) return;
+    print_error("warning: lost the lock " + escaped(command_.name) +
+                " after its last renewal; another holder may have run at the same time");
+  }
+
   int run_command(const LockClient::Answer& held) {
     const std::uint64_t number = held.view.number;
     const std::string children = "/proc/self/task/" + std::to_string(::getpid()) + "/children";
@@ -287,11 +303,11 @@ class LockedRun {
                   ", so the lock does not cover the command's children; mount /proc");
     }
     Job job(interrupts_);
-    const Status started =
-        job.start(command_.words,
-                  {"TICKETD_LOCK_OWNER=" + owner_, "TICKETD_LOCK_NAME=" + command_.name,
-                   "TICKETD_LOCK_NUMBER=" + std::to_string(number)},
-                  lease_.deadlines(held.sent));
+    const Status started = job.start(command_.words,
+                                     {{"TICKETD_LOCK_OWNER", owner_},
+                                      {"TICKETD_LOCK_NAME", command_.name},
+                                      {"TICKETD_LOCK_NUMBER", std::to_string(number)}},
+                                     lease_.deadlines(held.sent));
     if (!started) {
       print_error(started.error().message);
       release(number);
@@ -301,7 +317,7 @@ class LockedRun {
     const BootClock::time_point hold_end = began + command_.hold;
     Renewer renewer(client_, {command_.name, owner_, number, whole_ms(lease_.ttl)}, lease_,
                     held.sent, job);
-    const Watchdog::Report& report = job.wait();
+    const Job::Report& report = job.wait();
     const bool is_lost = job.has_fired();
     const std::string failure = renewer.finish();
 
@@ -320,6 +336,7 @@ class LockedRun {
       if (!report.has_run || BootClock::now() >= hold_end) release(number);
       return kExitLockLost;
     }
+    warn_if_lost(number);
     if (BootClock::now() < hold_end) {
       keep_until(number, std::max(hold_end, began + lease_.ttl));
     } else {

@@ -3,13 +3,15 @@
 
 #include <sys/types.h>
 
+#include <array>
+#include <atomic>
 #include <csignal>
+#include <map>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
 #include "cli/boot_clock.h"
-#include "cli/watchdog.h"
 
 namespace ticketd::cli {
 
@@ -35,8 +37,8 @@ class Interrupts {
   sigset_t original_mask_{};
 };
 
-/// Runs a command under a Watchdog, and forwards signals to it. Use on the main thread, except for
-/// set() and has_fired().
+/// Runs a command under a watchdog process, and forwards signals to it. The job is killed if this
+/// process exits. Use on the main thread, except for set() and has_fired().
 ///
 ///   Job job(interrupts);
 ///   if (job.start(words, variables, deadlines)) status = job.wait().status;
@@ -48,27 +50,37 @@ class Job {
     BootClock::time_point kill;
   };
 
-  explicit Job(const Interrupts& interrupts) : interrupts_(interrupts) {}
-  /// Kills the job's processes if they still run.
-  ~Job();
-  Job(const Job&) = delete;
-  Job& operator=(const Job&) = delete;
+  /// Memory that is shared with the watchdog.
+  struct Report {
+    std::atomic<BootClock::time_point> terminate_at;
+    std::atomic<BootClock::time_point> kill_at;
+    /// True once the watchdog has begun to end the job.
+    std::atomic<bool> has_fired = false;
+    bool has_run = false;
+    /// The errno of fork() or execvp(), or 0.
+    int error = 0;
+    /// The wait status of the command's first process.
+    int status = 0;
+    /// The job's daemons, followed by a 0. `ticketd lock` spares them if the watchdog is killed.
+    std::array<pid_t, 1'000> daemons{};
+  };
+  using Variables = std::map<std::string, std::string>;
 
-  /// Starts the command with `variables` (NAME=VALUE) added to its environment.
-  Status start(std::vector<std::string> words, std::vector<std::string> variables,
+  explicit Job(const Interrupts& interrupts) : interrupts_(interrupts) {}
+
+  /// Starts the command with `variables` added to its environment.
+  Status start(std::vector<std::string> words, const Variables& variables,
                const Deadlines& deadlines);
   /// Waits until all processes of the job have exited.
-  const Watchdog::Report& wait();
+  const Report& wait();
   void set(const Deadlines& deadlines) const;
   /// Returns true if the time for SIGTERM has come, or if the watchdog has died.
   bool has_fired() const;
 
  private:
   const Interrupts& interrupts_;
-  Watchdog watchdog_;
-  pid_t watchdog_process_ = 0;
-  /// Our end of Watchdog::socket.
-  int socket_ = -1;
+  Report* report_ = nullptr;
+  pid_t watchdog_ = 0;
   /// Children that this process had before the job, such as the `tee` of `> >(tee log)`.
   std::vector<pid_t> strangers_;
 };

@@ -3,18 +3,32 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <utility>
 
 namespace ticketd::cli {
 namespace {
 
-std::vector<pid_t> with_descendants(std::vector<pid_t> processes) {
+bool is_watchdog(pid_t process) { return status_field(process, "Name") == kWatchdogName; }
+
+/// Appends the descendants, parents first. The job of a nested `ticketd lock` is left to its own
+/// watchdog, unless `with_nested` is set.
+std::vector<pid_t> with_descendants(std::vector<pid_t> processes, bool with_nested = false) {
   for (std::size_t i = 0; i < processes.size(); ++i) {
-    for (const pid_t child : children_of(processes[i])) processes.push_back(child);
+    for (const pid_t child : children_of(processes[i])) {
+      if (with_nested || !is_watchdog(child)) processes.push_back(child);
+    }
   }
   return processes;
+}
+
+std::set<pid_t> sessions_under(const std::vector<pid_t>& roots) {
+  std::set<pid_t> sessions;
+  for (const pid_t process : with_descendants(roots)) sessions.insert(::getsid(process));
+  return sessions;
 }
 
 }  // namespace
@@ -40,17 +54,19 @@ std::vector<pid_t> children_of(pid_t process) {
   return children;
 }
 
-std::optional<bool> is_in_job_of(pid_t holder) {
+bool is_in_job_of(pid_t holder) {
   const auto parent_of = [](pid_t each) { return std::atoi(status_field(each, "PPid").c_str()); };
   for (pid_t child = ::getpid(), parent = ::getppid(); parent > 0;) {
     const pid_t next = parent_of(parent);
-    if (next == holder && status_field(parent, "Name") == kWatchdogName) {
-      return ::getsid(child) == ::getsid(holder);
+    if (next == holder && is_watchdog(parent)) {
+      // The command is the watchdog's first child.
+      const std::vector<pid_t> children = children_of(parent);
+      return ::getsid(child) == ::getsid(holder) || (!children.empty() && children[0] == child);
     }
     child = parent;
     parent = next;
   }
-  return std::nullopt;
+  return false;
 }
 
 std::vector<pid_t> JobProcesses::roots() const {
@@ -70,21 +86,33 @@ std::set<pid_t> JobProcesses::find_daemons() const {
   std::vector<pid_t> members;
   std::vector<pid_t> orphans;
   for (const pid_t root : roots()) {
-    (root == command || sessions.contains(::getsid(root)) ? members : orphans).push_back(root);
+    const pid_t session = ::getsid(root);
+    const std::string leader = status_field(session, "State");
+    const bool is_left_over = lasting.contains(session) && (leader.empty() || leader[0] == 'Z');
+    const bool is_member = root == command || claimed.contains(session) || is_left_over;
+    (is_member ? members : orphans).push_back(root);
   }
   if (orphans.empty()) return found;
-  std::set<pid_t> used;
-  for (const pid_t member : with_descendants(members)) used.insert(::getsid(member));
+  const std::set<pid_t> used = sessions_under(members);
   for (const pid_t orphan : orphans) {
     if (!used.contains(::getsid(orphan))) found.insert(orphan);
   }
   return found;
 }
 
-std::vector<pid_t> JobProcesses::claim() {
-  std::vector<pid_t> processes = with_descendants(roots());
-  for (const pid_t process : processes) sessions.insert(::getsid(process));
-  return processes;
+void JobProcesses::claim() { claimed.merge(sessions_under(roots())); }
+
+void JobProcesses::signal(int number, pid_t skipped) {
+  for (const pid_t process : with_descendants(roots(), number == SIGKILL)) {
+    claimed.insert(::getsid(process));
+    if (::getpgid(process) != skipped) ::kill(process, number);
+    ::kill(process, SIGCONT);  // a stopped process cannot handle the signal
+  }
+}
+
+void JobProcesses::survey() {
+  lasting = std::exchange(surveyed, sessions_under(roots()));
+  std::erase_if(lasting, [this](pid_t session) { return !surveyed.contains(session); });
 }
 
 }  // namespace ticketd::cli

@@ -3,7 +3,6 @@
 
 #include <sys/types.h>
 
-#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -17,9 +16,8 @@ inline constexpr const char* kWatchdogName = "lock-watchdog";
 /// Returns a field of /proc/PID/status, such as "PPid", or an empty string.
 std::string status_field(pid_t process, std::string_view name);
 std::vector<pid_t> children_of(pid_t process);
-/// Returns true if this process belongs to the job of the `ticketd lock` with the id `holder`, and
-/// false if it is a daemon of that job. Returns nullopt if `holder` is not an ancestor.
-std::optional<bool> is_in_job_of(pid_t holder);
+/// Returns true if this process belongs to the job of the `ticketd lock` with the id `holder`.
+bool is_in_job_of(pid_t holder);
 
 /// The processes of a job: all descendants of this process, which must be a subreaper, except for
 /// daemons. A daemon is an orphan in a session that the rest of the job does not use. So a script
@@ -29,14 +27,22 @@ struct JobProcesses {
   std::vector<pid_t> roots() const;
   /// Returns the old and new daemons among the children of this process.
   std::set<pid_t> find_daemons() const;
-  /// Returns all processes of the job, parents first, and adds their sessions to `sessions`. Call
-  /// this when a signal may kill parents, so that their children are not mistaken for daemons.
-  std::vector<pid_t> claim();
+  /// Claims the job's sessions. Call this when a signal may kill parents, so that their children
+  /// are not mistaken for daemons.
+  void claim();
+  /// Claims the sessions, and signals the job's processes outside the process group `skipped`.
+  void signal(int number, pid_t skipped = 0);
+  /// Updates `surveyed` and `lasting`. Call this at regular intervals.
+  void survey();
 
   /// The command's first process, or 0 after it has exited.
   pid_t command = 0;
   /// Sessions that cannot have daemons.
-  std::set<pid_t> sessions{};
+  std::set<pid_t> claimed{};
+  /// The job's sessions at the last survey, and at both of the last two. If the leader of a lasting
+  /// session exits, like a shell that su has killed, its orphans stay in the job.
+  std::set<pid_t> surveyed{};
+  std::set<pid_t> lasting{};
   /// Children that the job did not start.
   std::vector<pid_t> strangers{};
   std::set<pid_t> daemons{};

@@ -114,7 +114,8 @@ class OneNode(LockTest):
         # This has the effect of a renewal in the last seconds of the hold time.
         lock = self.shown()
         renewal = f"owner={lock['owner']}&number={lock['number']}&ttl_ms=120000"
-        self.assertEqual(200, curl("-X", "PUT", f"{self.node.url}lock/{self.name}?{renewal}").status)
+        renewed = curl("-X", "PUT", f"{self.node.url}lock/{self.name}?{renewal}")
+        self.assertEqual(200, renewed.status)
         self.assertEqual(0, holder.finish())
         left_ms = ended_ms - time.monotonic() * 1000
         self.assertLess(self.shown()["expires_in_ms"], left_ms + 30_000)
@@ -122,7 +123,8 @@ class OneNode(LockTest):
     def test_a_job_that_asks_for_its_own_lock_fails_but_its_daemon_waits(self):
         again = (TICKETD, "lock", *self.lock, "--")
         other = (TICKETD, "lock", "other", "--peer", self.node.peer, "--")
-        for between in ((), other, ("env", "-u", "TICKETD_LOCK_OWNER", "setsid", "-wf")):
+        for between in ((), other, ("setsid", "sh", "-c", '"$@"; exit', "sh"),
+                        ("env", "-u", "TICKETD_LOCK_OWNER", "setsid", "-wf")):
             self.assert_exit(NOT_TAKEN, self.run_locked("--", *between, *again, "true"),
                              "already runs under the lock")
             self.assertFalse(self.shown()["held"])
@@ -132,6 +134,21 @@ class OneNode(LockTest):
         holder.type("go")
         holder.waiting().process.terminate()
         holder.expect("followed")
+
+    def test_a_daemon_waits_for_the_hold_time_of_the_job_that_started_it(self):
+        later = shlex.join(map(str, (TICKETD, "lock", *self.lock, "--", "echo", "followed")))
+        holder = self.contend("--hold", "1h", command=("setsid", "-f", "sh", "-c",
+                                                       f"read -r line; {later}"))
+        self.assertEqual(0, holder.wait())
+        holder.type("go")
+        holder.waiting()
+        self.assert_exit(0, self.node.ticketd("unlock", self.name))
+        holder.expect("followed")
+
+    def test_a_job_that_ends_before_it_notices_an_unlock_gets_a_warning(self):
+        for hold in ("0", "1h"):
+            answer = self.run_locked("--hold", hold, "--", TICKETD, "unlock", *self.lock)
+            self.assert_exit(0, answer, "warning: lost the lock")
 
     def test_unlock_names_the_holder_ends_its_job_and_spares_a_later_holder(self):
         def unlock(*options):

@@ -110,23 +110,45 @@ class Processes(LockTest):
             self.assertEqual(128 + signal.SIGTERM, holder.wait())
             holder.expect("all:")
 
-    def start_with_daemon(self):
+    def test_the_children_of_a_killed_session_leader_keep_the_lock(self):
+        # The script runs long enough to differ from a daemon that forks twice.
+        script = f'exec 3<&0; (sleep {SLOWDOWN}; echo "started $$ 0"; cat <&3) & wait'
+        holder = self.contend(command=("sh", "-c", '"$@"; true', "sh", *NEW_SESSION,
+                                       "sh", "-c", script)).started()
+        first = children_of(holder.watchdog())[0]
+        os.kill(holder.command, signal.SIGKILL)
+        wait_until(lambda: not state_of(first), "the first process to end")
+        self.assert_exit(NOT_TAKEN, self.run_locked("--wait", 1, "--", "true"))
+        self.assertEqual(0, holder.finish())
+
+    def test_a_new_daemon_does_not_keep_the_lock_if_the_command_dies_of_its_own_fault(self):
+        script = "setsid sh -c 'sleep 600 >/dev/null 2>&1 & echo daemon $!'; kill -PIPE $$"
+        holder = self.contend(command=("sh", "-c", script))
+        self.addCleanup(os.kill, int(holder.expect(r"daemon (\d+)")[1]), signal.SIGKILL)
+        self.assertEqual(128 + signal.SIGPIPE, holder.wait())
+
+    def nested(self):
+        return (TICKETD, "lock", f"inner-{self.name}", *self.lock[1:], "--")
+
+    def start_with_daemon(self, *wrapper):
         """Returns a holder whose command runs in its own session, and the pid of its daemon."""
         # When the watchdog has reaped a later orphan, it has also seen the daemon.
         script = '''setsid sh -c 'sleep 600 >/dev/null 2>&1 & echo daemon $!'
                     orphan=$(sleep 600 >/dev/null & echo $!); kill $orphan
                     while [ -e /proc/$orphan ]; do sleep 0.01; done; "$@"; true'''
-        holder = self.contend(command=("sh", "-c", script, "sh", *NEW_SESSION, *COUNTS)).started()
+        holder = self.contend(command=(*wrapper, "sh", "-c", script, "sh", *NEW_SESSION, *COUNTS))
+        holder.started()
         daemon = int(holder.expect(r"daemon (\d+)")[1])
         self.addCleanup(os.kill, daemon, signal.SIGKILL)
         return holder, daemon
 
     def test_a_daemon_gets_no_signals_and_does_not_keep_the_lock(self):
-        holder, daemon = self.start_with_daemon()
-        holder.process.send_signal(signal.SIGUSR2)
-        self.assertEqual(128 + signal.SIGUSR2, holder.wait())
-        self.assertFalse(self.shown()["held"])
-        self.assertTrue(state_of(daemon))
+        for wrapper in ((), self.nested()):
+            holder, daemon = self.start_with_daemon(*wrapper)
+            holder.process.send_signal(signal.SIGUSR2)
+            self.assertEqual(128 + signal.SIGUSR2, holder.wait())
+            self.assertFalse(self.shown()["held"])
+            self.assertTrue(state_of(daemon))
 
     def test_sigkill_ends_the_job_in_all_its_sessions_but_spares_daemons(self):
         for victim, code in ((lambda holder: holder.process.pid, -signal.SIGKILL),
@@ -146,21 +168,33 @@ class Processes(LockTest):
         self.assertFalse(self.shown()["held"])
 
     def test_each_signal_reaches_the_command_once_however_it_was_sent(self):
-        for wrapper in ((), ("setsid",)):
+        for wrapper in ((), ("setsid",), self.nested()):
             holder = self.contend(command=(*wrapper, *COUNTS)).started()
             pid = holder.process.pid
             # `pkill -f` matches these processes.
             namesakes = [*children_of(holder.watchdog())[1:], holder.watchdog(), pid]
             cases = (([-pid], signal.SIGTERM), ([pid], signal.SIGHUP), ([-pid], signal.SIGINT),
-                     (namesakes, signal.SIGUSR1), ([pid], signal.SIGTERM))
+                     (namesakes, signal.SIGUSR1), ([pid], signal.SIGTERM), ([-pid], signal.SIGUSR1),
+                     ([pid], signal.SIGHUP), ([pid], signal.SIGUSR1))
             for count, (receivers, number) in enumerate(cases, 1):
                 for receiver in receivers:
                     os.kill(receiver, number)
                 holder.expect(f"got {count}")
-            holder.process.send_signal(signal.SIGUSR1)
-            holder.expect("got 6")
             holder.process.send_signal(signal.SIGUSR2)
-            holder.expect("all: SIGTERM SIGHUP SIGINT SIGUSR1 SIGTERM SIGUSR1 end")
+            holder.expect("all: SIGTERM SIGHUP SIGINT SIGUSR1 SIGTERM SIGUSR1 SIGHUP SIGUSR1 end")
+            self.assertEqual(0, holder.wait())
+
+    def test_ctrl_c_during_the_release_ends_ticketd_lock_with_sigint(self):
+        holder = self.contend().started()
+        watchdog = holder.watchdog()
+        self.node.pause()
+        try:
+            holder.process.stdin.close()
+            wait_until(lambda: not os.path.exists(f"/proc/{watchdog}"), "the job to end")
+            holder.process.send_signal(signal.SIGINT)
+        finally:
+            self.node.resume()
+        self.assertEqual(-signal.SIGINT, holder.wait())
 
 
 class Terminals(LockTest):
@@ -188,7 +222,6 @@ class Terminals(LockTest):
         terminal.type("\x03", "<prompt>")
         terminal.type("echo code-$?\n", "code-130")
         self.assertFalse(self.shown()["held"])
-
 
     def test_the_command_shares_the_terminal_with_its_caller_and_with_a_pager(self):
         terminal = Terminal(self)
