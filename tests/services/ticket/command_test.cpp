@@ -33,6 +33,7 @@ TEST_CASE("a batch is encoded as documented in the header") {
   const Operation remove{Kind::kRemove, "b", {0}, ""};
   CHECK(encode({0, {.age_us = 5, .keys = 6}, {advance, remove}}) ==
         bytes({1, 3, 0, 1, 5, 6, 2, 0x82, 1, 'a', 0xac, 2, 1, 'K', 3, 1, 'b'}));
+  CHECK(encode({0, {}, {{Kind::kCreate, "a", {7}, ""}}}) == bytes({1, 3, 0, 0, 1, 5, 1, 'a', 7}));
   CHECK(encode({0, {}, {{Kind::kRaiseBeginning, "", {1000}, ""}}}) ==
         bytes({1, 3, 0, 0, 1, 4, 0, 0xe8, 7}));
 }
@@ -135,7 +136,7 @@ TEST_CASE("a batch with invalid contents is refused") {
   REQUIRE(decode_batch(head + bytes({1, 1, 0, 1, 1})).ok());
   REQUIRE(decode_batch(keyed + bytes({1, 0x81, 0, 1, 1, 1, 'k'})).ok());
   SUBCASE("a batch without operations is refused") { refusal(head + bytes({0})); }
-  SUBCASE("an operation of an unknown kind is refused") { refusal(head + bytes({1, 5, 0, 1})); }
+  SUBCASE("an operation of an unknown kind is refused") { refusal(head + bytes({1, 6, 0, 1})); }
   SUBCASE("an operation of kind 0 is refused") { refusal(head + bytes({1, 0, 1, 'a', 1, 1})); }
   SUBCASE("a ticket request without a count is refused") { refusal(head + bytes({1, 1, 0, 0})); }
   SUBCASE("a request for zero tickets is refused") { refusal(head + bytes({1, 1, 0, 1, 0})); }

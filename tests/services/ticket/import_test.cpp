@@ -18,13 +18,20 @@ TEST_CASE("decoding an import yields one advance request for each sequence") {
   CHECK((*requests)[1].value == ~0ull);
 }
 
+TEST_CASE("an import of names that were never used has a version that earlier releases refuse") {
+  const std::vector<Move> moves{{"a", 0}};
+  const std::string request = encode_import(moves, Kind::kCreate);
+  CHECK(request.front() != encode_import(moves).front());
+  CHECK(decode_import(request).value().at(0).kind == Kind::kCreate);
+}
+
 TEST_CASE("a malformed import request is refused") {
   const std::string whole = encode_import(std::vector<Move>{{"a", 300}, {"b", 7}});
   for (std::size_t length = 0; length < whole.size(); ++length) {
     CHECK_FALSE(decode_import(whole.substr(0, length)).ok());
   }
   CHECK_FALSE(decode_import(whole + "x").ok());
-  CHECK_FALSE(decode_import(std::string("\x02") + whole.substr(1)).ok());
+  CHECK_FALSE(decode_import(std::string("\x03") + whole.substr(1)).ok());
   CHECK_FALSE(decode_import(std::string("\x01\xff\xff\x03", 4)).ok());
   CHECK_FALSE(decode_import(std::string("\x01\x00", 2)).ok());
 }
