@@ -64,7 +64,7 @@ Result<std::uint64_t> parse_last(std::string_view cell) {
   const std::size_t point = std::min(cell.find_first_of(".,"), cell.size());
   const std::string_view places = cell.substr(std::min(point + 1, cell.size()));
   const std::string_view whole = places == "0" || places == "00" ? cell.substr(0, point) : cell;
-  const auto last = parse_number(whole, 0, std::numeric_limits<std::uint64_t>::max());
+  auto last = parse_number(whole, 0, std::numeric_limits<std::uint64_t>::max());
   if (last) return last;
   const bool is_formatted = is_digits(cell.substr(0, 1)) && !is_digits(cell);
   return Error{
@@ -379,8 +379,9 @@ Result<Numbers> read_file(const std::string& path, Result<NumberList> parse(std:
   const Result<std::string> text = read_text_file(path == "-" ? "/dev/stdin" : path, kListBytesMax);
   if (!text) return text.error();
   Result<NumberList> list = parse(*text);
-  if (!list) return Error{"'" + path + "': " + list.error().message};
-  for (const std::string& warning : list->warnings) print_note("'" + path + "': " + warning);
+  const std::string in_file = "'" + path + "': ";
+  if (!list) return Error{in_file + list.error().message};
+  for (const std::string& warning : list->warnings) print_note(in_file + warning);
   return std::move(list->numbers);
 }
 

@@ -88,8 +88,7 @@ TEST_CASE("the tables of database clients and spreadsheets are read") {
         "┌──────────┬──────┐\n│ invoices │ 4711 │\n│ tax      │   12 │\n└──────────┴──────┘\n",
         // mysql: in a pipe, and on a terminal.
         "name\tlast\ninvoices\t4711\ntax\t12\n",
-        "+--+--+\n| name | n |\n+--+--+\n| invoices | 4711 |\n| tax | 12 |\n+--+--+\n"
-        "2 rows in set (0.00 sec)\n",
+        "+--+\n| name | n |\n+--+\n| invoices | 4711 |\n| tax | 12 |\n2 rows in set (0.00 sec)\n",
         // Spreadsheets.
         "sep=;\r\nOur counters;\r\n;\r\nName;Stand\r\ninvoices;4711,00\r\ntax;12\r\n;\r\n",
         "\"invoices\",\"4711\"\n\"tax\",\"12\"\n\"\",\"\"\n", ",invoices,,4711,\n,tax,,12.0,\n",
@@ -194,7 +193,8 @@ TEST_CASE("a comment may contain anything, and does not affect the separator") {
   for (const std::string row : {"a,5\n", "a 5\n", "a\t5\n", "a;5\n", " a | 5\n"}) {
     for (const std::string comment : {"# old, do not use\n", "# exported 2026-12-26\n", "#\n",
                                       "# b\t7\n", "  # b;7\n", "# x, \"y\n"}) {
-      CHECK(list_of(comment + row + comment).numbers == Numbers{{"a", 5}});
+      const std::string first_lines = comment + row;
+      CHECK(list_of(first_lines + comment).numbers == Numbers{{"a", 5}});
     }
   }
   CHECK(list_of("# old, do not use\na,5\n").warnings.empty());

@@ -49,7 +49,10 @@ TEST_CASE("a probe tries an older protocol version if the node closes the connec
     while (versions.empty() || versions.back() > kOldestVersionOfProbes) {
       std::optional<BareSocket> dialer;
       if (!run_until(loop, [&] {
-            if (!dialer && (dialer = listener.accept())) dialer->expect(Expected::kHello);
+            if (!dialer) {
+              dialer = listener.accept();
+              if (dialer) dialer->expect(Expected::kHello);
+            }
             return dialer && dialer->next().has_value();
           })) {
         return;
