@@ -1,18 +1,29 @@
 # The command line, the environment and the configuration file as values; a fuzz target links no more.
 ticketd_library(cli_options
-  SOURCES command_table.cpp completions.cpp config_file.cpp generated.cpp given.cpp man_pages.cpp
-          node_commands.cpp option_table.cpp option_values.cpp options.cpp options_bench.cpp
-          options_copy.cpp options_lock.cpp options_node.cpp sources.cpp values.cpp
+  SOURCES options/command_table.cpp options/completions.cpp options/config_file.cpp
+          options/given.cpp options/man_pages.cpp options/option_sources.cpp
+          options/option_table.cpp options/option_values.cpp options/options.cpp
+          options/options_bench.cpp options/options_copy.cpp options/options_lock.cpp
+          options/options_node.cpp options/package_files.cpp options/suggested_commands.cpp
+          options/values.cpp
   LINKS hosts socket_file access ticket lock base)
 
 # All but main() is a library, so that tests can link it.
 ticketd_library(cli
-  SOURCES backup_file.cpp bench_view.cpp rpc_client.cpp commands.cpp commands_backup.cpp commands_bench.cpp
-          commands_client.cpp commands_copy.cpp commands_leave.cpp commands_numbers.cpp commands_recover.cpp
-          commands_restore.cpp commands_run.cpp commands_sequences.cpp commands_stopped.cpp console.cpp daemon.cpp
-          installed_service.cpp local_node.cpp log_format.cpp member_snapshot.cpp membership.cpp movements.cpp
-          newer_data.cpp node_log.cpp number_list.cpp pid_file.cpp progress.cpp proof.cpp reload.cpp table_line.cpp
-          commands_lock.cpp commands_unlock.cpp job.cpp job_processes.cpp lock_client.cpp
+  SOURCES console.cpp log_format.cpp progress.cpp
+          commands/backup_file.cpp commands/bench_view.cpp commands/commands.cpp
+          commands/commands_backup.cpp commands/commands_bench.cpp commands/commands_client.cpp
+          commands/commands_copy.cpp commands/commands_drop_verify.cpp
+          commands/commands_export_import.cpp commands/commands_leave.cpp
+          commands/commands_recover.cpp commands/commands_restore.cpp commands/commands_run.cpp
+          commands/commands_sequences.cpp commands/newer_data.cpp commands/number_list.cpp
+          commands/recovery_preview.cpp commands/table_line.cpp
+          daemon/daemon.cpp daemon/node_log.cpp daemon/pid_file.cpp daemon/reload.cpp
+          lock/commands_lock.cpp lock/commands_unlock.cpp lock/job.cpp lock/job_processes.cpp
+          lock/lock_client.cpp
+          options/installed_service.cpp
+          rpc/rpc_client.cpp rpc/credentials.cpp rpc/local_node.cpp rpc/member_snapshot.cpp
+          rpc/membership.cpp
   LINKS cli_options copy load server status http net tls store raft services ticket lock base spdlog::spdlog nlohmann_json::nlohmann_json)
 
 # Each build asks git for the version. The program's own version() goes before that of base, so that a new

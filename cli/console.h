@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "cli/log_options.h"
+#include "cli/options/log_options.h"
 
 namespace ticketd::cli {
 

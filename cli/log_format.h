@@ -5,7 +5,7 @@
 
 #include <memory>
 
-#include "cli/log_options.h"
+#include "cli/options/log_options.h"
 
 namespace ticketd::cli {
 

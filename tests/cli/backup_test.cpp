@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "cli/commands.h"
+#include "cli/commands/commands.h"
 #include "replica/services.h"
 #include "services/ticket/records.h"
 #include "store/snapshot_format.h"

@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "cli/commands.h"
+#include "cli/commands/commands.h"
 #include "tests/cli/captured.h"
 #include "tests/cli/scripted_cluster.h"
 

@@ -1,4 +1,4 @@
-#include "cli/daemon.h"
+#include "cli/daemon/daemon.h"
 
 #include <doctest/doctest.h>
 #include <fcntl.h>

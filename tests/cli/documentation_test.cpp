@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "cli/bench_view.h"
-#include "cli/option_table.h"
-#include "cli/options.h"
+#include "cli/commands/bench_view.h"
+#include "cli/options/option_table.h"
+#include "cli/options/options.h"
 #include "server/status/view.h"
 #include "tests/cli/temporary_directory.h"
 

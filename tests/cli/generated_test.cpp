@@ -1,13 +1,12 @@
 // The content of files that ticketd generates for packages. generated_test.py tests the files with
 // the programs that read them.
-#include "cli/generated.h"
-
 #include <doctest/doctest.h>
 
 #include <algorithm>
 #include <sstream>
 
-#include "cli/config_file.h"
+#include "cli/options/config_file.h"
+#include "cli/options/package_files.h"
 #include "tests/cli/captured.h"
 #include "tests/cli/parsed.h"
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <sstream>
 
-#include "cli/option_table.h"
+#include "cli/options/option_table.h"
 #include "tests/cli/parsed.h"
 
 namespace ticketd::cli {

@@ -2,8 +2,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cli/commands.h"
-#include "cli/local_node.h"
+#include "cli/commands/commands.h"
+#include "cli/rpc/local_node.h"
 #include "replica/services.h"
 #include "store/lmdb_disk.h"
 #include "tests/cli/captured.h"

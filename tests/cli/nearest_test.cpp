@@ -1,8 +1,8 @@
 // Hints after a typo.
 #include <doctest/doctest.h>
 
-#include "cli/config_file.h"
-#include "cli/given.h"
+#include "cli/options/config_file.h"
+#include "cli/options/given.h"
 #include "tests/cli/parsed.h"
 
 namespace ticketd::cli {

@@ -1,10 +1,9 @@
 // The commands that messages suggest to an operator.
-#include "cli/node_commands.h"
-
 #include <doctest/doctest.h>
 
-#include "cli/given.h"
-#include "cli/sources.h"
+#include "cli/options/given.h"
+#include "cli/options/option_sources.h"
+#include "cli/options/suggested_commands.h"
 #include "tests/cli/captured.h"
 #include "tests/cli/parsed.h"
 

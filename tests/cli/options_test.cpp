@@ -1,7 +1,7 @@
 // The options of a node.
 #include <doctest/doctest.h>
 
-#include "cli/values.h"
+#include "cli/options/values.h"
 #include "tests/cli/parsed.h"
 
 namespace ticketd::cli {

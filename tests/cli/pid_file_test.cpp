@@ -1,4 +1,4 @@
-#include "cli/pid_file.h"
+#include "cli/daemon/pid_file.h"
 
 #include <doctest/doctest.h>
 #include <sys/wait.h>

@@ -1,10 +1,9 @@
-#include "cli/proof.h"
-
 #include <doctest/doctest.h>
 
 #include <fstream>
 
 #include "access/token.h"
+#include "cli/rpc/credentials.h"
 #include "net/tls/cluster_key.h"
 #include "tests/cli/captured.h"
 #include "tests/cli/temporary_directory.h"

@@ -1,5 +1,5 @@
 // Options that a running node reloads.
-#include "cli/reload.h"
+#include "cli/daemon/reload.h"
 
 #include <doctest/doctest.h>
 #include <spdlog/spdlog.h>

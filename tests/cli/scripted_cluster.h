@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/rpc_client.h"
+#include "cli/rpc/rpc_client.h"
 
 namespace ticketd::cli {
 

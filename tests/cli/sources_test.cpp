@@ -3,8 +3,8 @@
 
 #include <map>
 
-#include "cli/config_file.h"
-#include "cli/option_table.h"
+#include "cli/options/config_file.h"
+#include "cli/options/option_table.h"
 #include "tests/cli/parsed.h"
 
 namespace ticketd::cli {

@@ -5,7 +5,7 @@
 #include <set>
 #include <type_traits>
 
-#include "cli/option_values.h"
+#include "cli/options/option_values.h"
 #include "tests/cli/captured.h"
 #include "tests/cli/parsed.h"
 

@@ -14,7 +14,7 @@ EXPLAINS = "`--raft-port` is `--raft_port`"
 
 def option_names(root):
     """Returns the names with several words from the table of options."""
-    table = (root / "cli/option_table.h").read_text("utf-8")
+    table = (root / "cli/options/option_table.h").read_text("utf-8")
     return re.findall(r'"([a-z]+_[a-z_]+)", (?:0|\'.\'), ', table)
 
 

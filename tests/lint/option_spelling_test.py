@@ -18,7 +18,7 @@ class OptionSpelling(unittest.TestCase):
         """Returns the violations in a file with this text."""
         with tempfile.TemporaryDirectory() as directory:
             root = Path(directory).resolve()
-            for name, content in (("cli/option_table.h", TABLE), (path, text)):
+            for name, content in (("cli/options/option_table.h", TABLE), (path, text)):
                 (root / name).parent.mkdir(parents=True, exist_ok=True)
                 (root / name).write_text(content, encoding="utf-8")
             return option_spelling.violations(root)

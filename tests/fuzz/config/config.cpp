@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "base/check.h"
-#include "cli/config_file.h"
-#include "cli/options.h"
+#include "cli/options/config_file.h"
+#include "cli/options/options.h"
 #include "tests/fuzz/input.h"
 
 namespace ticketd::cli {

@@ -1,0 +1,85 @@
+// backup: saves the state of a running cluster to a file, and verifies such files.
+#include <string>
+
+#include "base/times.h"
+#include "base/version.h"
+#include "cli/commands/backup_file.h"
+#include "cli/commands/commands.h"
+#include "cli/console.h"
+#include "cli/progress.h"
+#include "cli/rpc/local_node.h"
+#include "cli/rpc/member_snapshot.h"
+#include "replica/services.h"
+#include "server/run.h"
+#include "store/backup_format.h"
+#include "store/snapshot_format.h"
+
+namespace ticketd::cli {
+namespace {
+
+/// Verifies the snapshot by reading it to the end.
+Status read_rest(store::SnapshotReader& snapshot) {
+  while (true) {
+    const Result<store::Records> block = snapshot.next();
+    if (!block) return block.error();
+    if (block->empty()) return {};
+  }
+}
+
+/// Writes all data from the member to the file. Parses the snapshot at the same time, to verify it.
+Result<std::string> write_backup(MemberSnapshot& member, const store::BackupPreface& preface,
+                                 BackupOutput& output) {
+  if (Status written = output.write(store::encode(preface)); !written) return written.error();
+  Progress progress;
+  member.on_piece([&](std::string_view piece, std::uint64_t total_bytes) {
+    progress.show("written", output.bytes(), total_bytes, "bytes");
+    return output.write(piece);
+  });
+  Result<store::SnapshotReader> snapshot = store::SnapshotReader::open(member, replica::machines());
+  if (!snapshot) return snapshot.error();
+  if (Status read = read_rest(*snapshot); !read) return read.error();
+  if (Status finished = output.finish(); !finished) return finished.error();
+  return summary(snapshot->header());
+}
+
+}  // namespace
+
+int backup(const BackupCommand& command, RpcClient& rpc) {
+  const Result<Addresses> contacts = contacts_of(command.target);
+  if (!contacts) return fail(contacts.error());
+  Result<BackupOutput> output = BackupOutput::open(command.file);
+  if (!output) return fail(output.error());
+  store::BackupPreface preface;
+  preface.time_s = now_s();
+  const auto member = MemberSnapshot::take(rpc, *contacts);
+  if (!member) return fail(member.error());
+  preface.cluster_id = (*member)->cluster_id();
+  preface.busiest_minute = (*member)->busiest_minute();
+  preface.counted_s = (*member)->counted_s();
+  preface.program = version();
+  const Result<std::string> written = write_backup(**member, preface, *output);
+  if (!written) return fail(Error{"no backup was made: " + written.error().message});
+  if (Status noted = (*member)->note_kept(); !noted) {
+    print_note("the backup is complete, but the cluster could not be notified of it: " +
+               noted.error().message);
+  }
+  const std::string done =
+      "backup of " + *written + ": " + std::to_string(output->bytes()) + " bytes";
+  if (command.file == "-") {
+    print_note(done);
+    return server::kExitOk;
+  }
+  return print(done + " in '" + command.file + "'\n");
+}
+
+int verify_backup(const VerifyBackupCommand& command) {
+  const auto backup = BackupReader::open(command.file);
+  if (!backup) return fail(backup.error());
+  Result<store::SnapshotReader> snapshot = (*backup)->snapshot();
+  if (!snapshot) return fail(snapshot.error());
+  if (Status whole = read_rest(*snapshot); !whole) return fail((*backup)->unusable(whole.error()));
+  return print("the backup '" + command.file + "' is intact: " + summary(snapshot->header()) +
+               "\nit is from " + origin((*backup)->preface()) + "\n");
+}
+
+}  // namespace ticketd::cli

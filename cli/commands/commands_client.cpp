@@ -1,0 +1,148 @@
+// status, remove, transfer, upgrade: commands for the members of a running cluster.
+#include <algorithm>
+
+#include "cli/commands/commands.h"
+#include "cli/console.h"
+#include "cli/rpc/local_node.h"
+#include "cli/rpc/membership.h"
+#include "net/exchange.h"
+#include "server/run.h"
+#include "server/status/attention.h"
+#include "server/status/health.h"
+#include "server/status/tls_steps.h"
+#include "server/status/view.h"
+#include "store/access.h"
+
+namespace ticketd::cli {
+namespace {
+
+/// Returns the status of the leader that `node` follows. Returns nullopt if `node` knows no leader,
+/// or if the leader does not answer or no longer leads this cluster.
+std::optional<net::StatusReply> leader_status(RpcClient& rpc, const net::StatusReply& node) {
+  if (node.role == raft::Role::kLeader) return node;
+  const auto leader =
+      std::find_if(node.members.begin(), node.members.end(),
+                   [&](const net::MemberView& view) { return view.member.id == node.leader; });
+  if (leader == node.members.end()) return std::nullopt;
+  Result<net::StatusReply> reply =
+      expect<net::StatusReply>(rpc.call(leader->member.addresses.peer, net::StatusCall{}, 1));
+  if (!reply || reply->role != raft::Role::kLeader || reply->cluster_id != node.cluster_id) {
+    return std::nullopt;
+  }
+  return *std::move(reply);
+}
+
+/// The member that a command is about to remove or make the leader. `contacts` lists all members,
+/// so that the command can still reach the cluster after this member has shut down.
+struct FoundMember {
+  raft::Member member;
+  /// The node's incarnations, newest first. There are two while the node is being replaced.
+  std::vector<raft::MemberId> selves;
+  Addresses contacts;
+};
+
+/// Returns the member with the id `node`. If there is none, the error lists the members.
+Result<FoundMember> member_of(RpcClient& rpc, const Addresses& contacts, raft::NodeId node) {
+  const Result<raft::Configuration> members = read_members(rpc, contacts);
+  if (!members) return without_leader(rpc, members.error());
+  const raft::Member* member = members->find_node(node);
+  if (member == nullptr) {
+    return Error{node_name(node) + " is not a member; the members are " + list_members(*members)};
+  }
+  FoundMember found{*member, {}, contacts};
+  for (const raft::Member& other : members->members()) {
+    if (other.id.node == node) found.selves.insert(found.selves.begin(), other.id);
+    const std::string& address = other.addresses.peer;
+    if (std::find(contacts.begin(), contacts.end(), address) == contacts.end()) {
+      found.contacts.push_back(address);
+    }
+  }
+  return found;
+}
+
+/// Returns the address that `status --live` checks.
+Result<std::string> address_to_check(const LiveCommand& command) {
+  const Target& target = command.target;
+  if (!target.peers.empty()) return target.peers.front();
+  const std::string& path = target.directory.path;
+  if (const auto holder = running_node(path, target.timeout)) {
+    if (!holder->peer_address.empty()) return holder->peer_address;
+    return Error{"process " + std::to_string(holder->pid) + " is still starting on '" + path +
+                 "'; try again"};
+  }
+  if (command.path_typed && store::check_access(path)) {
+    return Error{"no node is running in the data directory '" + path +
+                 "'; choose another directory with --path, or a node with --peer HOST:PORT"};
+  }
+  // No running node was found in the directory, so try --raft-port on this machine. The node may
+  // use a different --path, or this user may not be allowed to open its lock file.
+  return address_by_port(target);
+}
+
+}  // namespace
+
+int status(const StatusCommand& command, RpcClient& rpc) {
+  const Result<Addresses> contacts = contacts_of(command.target);
+  if (!contacts) return fail(contacts.error());
+  Result<net::StatusReply> node = first_answer<net::StatusReply>(rpc, *contacts, net::StatusCall{});
+  if (!node) return fail(node.error());
+  status::StatusView view{*std::move(node), std::nullopt, command.may_found};
+  view.leader = leader_status(rpc, view.node);
+  if (!command.check) {
+    return print(command.json ? status::status_json(view) : status::status_text(view));
+  }
+  const status::Health health = status::health_of(view);
+  const std::vector<status::MemberRow> members = status::merged_members(view);
+  std::string text = health.sentence + "\n";
+  for (const auto& [name, note] : {std::pair("TLS: ", status::tls_steps(members)),
+                                   std::pair("access: ", status::access_note(members)),
+                                   std::pair("members: ", status::replaced_note(members))}) {
+    if (!note.empty()) text += name + note + "\n";
+  }
+  const int printed = print(command.json ? status::status_json(view) : text);
+  if (const std::string note = status::founding_note(view); !note.empty()) print_note(note);
+  return health.is_well() ? printed : server::kExitError;
+}
+
+int live(const LiveCommand& command) {
+  const auto deadline = net::Clock::now() + command.target.timeout;
+  const Result<std::string> address = address_to_check(command);
+  if (!address) return fail(address.error());
+  const Status live = net::check_live(*address, deadline);
+  return live ? print("the node at " + *address + " is alive\n") : fail(live.error());
+}
+
+int remove(const RemoveCommand& command, RpcClient& rpc) {
+  const Result<Addresses> contacts = contacts_of(command.target);
+  if (!contacts) return fail(contacts.error());
+  const Result<FoundMember> found = member_of(rpc, *contacts, command.node);
+  if (!found) return fail(found.error());
+  for (const raft::MemberId self : found->selves) {
+    if (Status removed = remove_member(rpc, found->contacts, self); !removed) {
+      return fail(removed.error());
+    }
+  }
+  return print(node_name(command.node) + " (" + found->member.addresses.peer +
+               ") was removed from the cluster; to destroy its data, run `ticketd drop` there\n");
+}
+
+int transfer(const TransferCommand& command, RpcClient& rpc) {
+  const Result<Addresses> contacts = contacts_of(command.target);
+  if (!contacts) return fail(contacts.error());
+  const Result<FoundMember> found = member_of(rpc, *contacts, command.node);
+  if (!found) return fail(found.error());
+  if (!found->member.voter) {
+    return fail(Error{node_name(command.node) + " is a learner, and only voters can lead"});
+  }
+  const Result<std::string> done = transfer_leadership(rpc, found->contacts, found->member);
+  return done ? print(*done + "\n") : fail(done.error());
+}
+
+int upgrade(const UpgradeCommand& command, RpcClient& rpc) {
+  const Result<Addresses> contacts = contacts_of(command.target);
+  if (!contacts) return fail(contacts.error());
+  const auto done = expect<net::DoneReply>(rpc.call_leader(*contacts, net::UpgradeCall{}));
+  return done ? print(done->message + "\n") : fail(done.error());
+}
+
+}  // namespace ticketd::cli

@@ -1,0 +1,184 @@
+// copy-tree: copies a tree of nodes from one cluster to another.
+#include <unistd.h>
+
+#include <array>
+#include <chrono>
+#include <cstdio>
+#include <nlohmann/json.hpp>
+#include <sstream>
+#include <utility>
+
+#include "base/text_file.h"
+#include "cli/commands/commands.h"
+#include "cli/console.h"
+#include "cli/copy/copier.h"
+#include "cli/progress.h"
+#include "net/tls/private_key.h"
+#include "server/run.h"
+
+namespace ticketd::cli {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+constexpr std::chrono::seconds kBetweenLines{1};
+
+/// Reads USER:PASSWORD from each line. Credentials are in a file because other users can read the
+/// arguments of a process.
+Result<std::vector<std::string>> read_proofs(const std::string& file) {
+  std::vector<std::string> proofs;
+  if (file.empty()) return proofs;
+  const Result<std::string> read = read_text_file(file);
+  if (!read) return read.error();
+  const Result<std::string> text = plain_text(*read);
+  if (!text) return Error{file + ": " + text.error().message};
+  std::istringstream lines(*text);
+  for (std::string line; std::getline(lines, line);) {
+    if (line.empty()) continue;
+    if (line.find(':') == std::string::npos) {
+      return Error{file + " must have USER:PASSWORD on each line"};
+    }
+    proofs.push_back(std::move(line));
+  }
+  if (proofs.empty()) return Error{file + " has no USER:PASSWORD"};
+  return proofs;
+}
+
+std::string report_line(const char* name, std::uint64_t count, const std::string& more = "") {
+  std::array<char, 512> text{};
+  std::snprintf(text.data(), text.size(), "%-12s %10llu  %s", name,
+                static_cast<unsigned long long>(count), more.c_str());
+  std::string out = text.data();
+  out.erase(out.find_last_not_of(' ') + 1);
+  return out + "\n";
+}
+
+std::string copy_text(const copy::Options& options, const copy::Report& report) {
+  std::string out = options.dry_run ? "dry run, nothing was changed\n" : "";
+  out += report_line("created", report.created);
+  out += report_line("changed", report.changed);
+  out += report_line("deleted", report.deleted);
+  out += report_line("unchanged", report.unchanged);
+  const bool whole = options.top == "/";
+  out += report_line("skipped", report.ephemeral,
+                     std::string("ephemeral nodes") + (whole ? ", and /zookeeper" : ""));
+  if (report.only_there > 0) {
+    out += report_line("only there", report.only_there,
+                       "nodes that exist only at the target; see --delete");
+  }
+  return out + report_line("failed", report.failed);
+}
+
+std::string copy_json(const copy::Options& options, const copy::Report& report) {
+  Json json;
+  json["dry_run"] = options.dry_run;
+  json["created"] = report.created;
+  json["changed"] = report.changed;
+  json["deleted"] = report.deleted;
+  json["unchanged"] = report.unchanged;
+  json["ephemeral"] = report.ephemeral;
+  json["only_at_target"] = report.only_there;
+  json["counters"] = report.advanced;
+  json["passes"] = report.passes;
+  json["failed"] = report.failed;
+  json["failures"] = Json::array();
+  for (const copy::Failure& failure : report.failures) {
+    json["failures"].push_back({{"path", failure.path}, {"reason", failure.why}});
+  }
+  return json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+}
+
+std::string copy_progress(const copy::Report& report) {
+  return "compared " + std::to_string(report.compared) + " nodes, created " +
+         std::to_string(report.created) + ", changed " + std::to_string(report.changed) +
+         (report.failed > 0 ? ", failed " + std::to_string(report.failed) : "");
+}
+
+/// Prints progress on standard error, at most once a second. On a terminal, each line replaces the
+/// previous one.
+class CopyProgress {
+ public:
+  explicit CopyProgress(bool follows) : follows_(follows) {}
+
+  void show(const copy::Report& report) {
+    const auto now = std::chrono::steady_clock::now();
+    const bool begins_to_follow = follows_ && report.passes > 0 && !told_;
+    if (now < next_ && !begins_to_follow) return;
+    next_ = now + kBetweenLines;
+    if (begins_to_follow) {
+      told_ = true;
+      end();
+      print_note("everything is copied; now copying new changes until SIGINT or SIGTERM");
+    }
+    const std::string line = copy_progress(report);
+    if (line == last_) return;
+    last_ = line;
+    if (!on_terminal_) return print_note(line);
+    print_part(kClearLine + line);
+    shown_ = true;
+  }
+  void end() {
+    if (shown_) print_note("");
+    shown_ = false;
+  }
+
+ private:
+  const bool follows_;
+  const bool on_terminal_ = ::isatty(STDERR_FILENO) == 1;
+  std::chrono::steady_clock::time_point next_ = std::chrono::steady_clock::now() + kBetweenLines;
+  std::string last_;
+  bool shown_ = false;
+  bool told_ = false;
+};
+
+void print_failures(const copy::Report& report) {
+  for (const copy::Failure& each : report.failures) print_error(each.path + ": " + each.why);
+  if (report.failed > report.failures.size()) {
+    print_error("and " + std::to_string(report.failed - report.failures.size()) + " more nodes");
+  }
+}
+
+}  // namespace
+
+int copy_tree(const CopyTreeCommand& command) {
+  copy::Options options = command.copy;
+  for (const auto& [side, files] :
+       {std::pair(&options.from, &command.from_tls), std::pair(&options.to, &command.to_tls)}) {
+    if (files->ca.empty()) continue;
+    const tls::Context::Made context = tls::Context::for_load(files->ca);
+    if (!context) return fail(context.error());
+    if (!files->certificate.empty()) {
+      const Status used = tls::use_certificate((*context)->get(), files->certificate);
+      if (!used) return fail(used.error());
+    }
+    side->tls = *context;
+  }
+  Result<std::vector<std::string>> from = read_proofs(command.from_auth);
+  if (!from) return fail(from.error());
+  Result<std::vector<std::string>> to = read_proofs(command.to_auth);
+  if (!to) return fail(to.error());
+  options.from.proofs = *std::move(from);
+  options.to.proofs = *std::move(to);
+  options.stop = options.from.stop = options.to.stop = &interrupted();
+  CopyProgress progress(options.follow);
+  for (copy::Session::Options* side : {&options.from, &options.to}) {
+    const char* const name = side == &options.from ? "source" : "target";
+    side->on_trouble = [name](const std::string& why) {
+      print_error(std::string("the ") + name + " is unavailable: " + why + "; still trying");
+    };
+    // With --follow, never stop trying to reconnect.
+    if (options.follow) side->timeout = std::chrono::hours(24 * 365);
+  }
+  copy::Copier copier(options, [&](const copy::Report& report) { progress.show(report); });
+  const Status done = copier.run();
+  progress.end();
+  const copy::Report& report = copier.report();
+  print_failures(report);
+  const Status printed =
+      print_result(command.json ? copy_json(options, report) : copy_text(options, report));
+  if (!done) return fail(done.error());
+  if (!printed) return fail(printed.error());
+  return report.failed == 0 ? server::kExitOk : server::kExitError;
+}
+
+}  // namespace ticketd::cli

@@ -1,0 +1,90 @@
+// drop and verify: commands for the data of a stopped node.
+#include <unistd.h>
+
+#include <string>
+
+#include "cli/commands/commands.h"
+#include "cli/console.h"
+#include "cli/progress.h"
+#include "replica/services.h"
+#include "server/run.h"
+#include "store/access.h"
+#include "store/as_owner.h"
+#include "store/directory.h"
+#include "store/verify.h"
+
+namespace ticketd::cli {
+namespace {
+
+std::string runs(const std::string& directory_in_words, const std::string& path,
+                 const std::string& advice) {
+  const auto holder = store::DirectoryLock::holder(path);
+  return "the node in " + directory_in_words + " is running" +
+         (holder ? " (pid " + std::to_string(holder->pid) + ")" : "") + ": " + advice;
+}
+
+std::string running(const Directory& directory) {
+  return runs(directory.in_words(), directory.path,
+              directory.commands.stop_first() + ", or remove it from its cluster with `" +
+                  directory.commands.with_options("ticketd leave") + "`");
+}
+
+Result<std::string> check(const std::string& path) {
+  Progress progress;
+  return store::verify_directory(path, replica::machines(),
+                                 [&](const char* what, std::uint64_t done, std::uint64_t all) {
+                                   progress.show("checked", done, all, what);
+                                 });
+}
+
+}  // namespace
+
+int drop(const DropCommand& command) {
+  const std::string& path = command.directory.path;
+  if (Status access = store::check_access(path); !access) return fail(access.error());
+  if (store::DirectoryLock::holder(path)) return fail(running(command.directory));
+  if (!store::holds_data(path)) {
+    return fail("No database available in " + command.directory.in_words() +
+                ": there is nothing to drop" + command.directory.commands.for_service());
+  }
+  if (command.yes) {
+    print_note("destroying the data in " + command.directory.in_words());
+  } else if (::isatty(STDIN_FILENO) == 0) {
+    return fail("drop destroys the data in " + command.directory.in_words() +
+                ": add --yes to confirm");
+  } else if (!agrees("Destroy all data of the node in " + command.directory.in_words() +
+                     "? Its cluster will still count this node as a member;\n"
+                     "to remove the node from the cluster first, use `ticketd leave`. Continue?")) {
+    return fail("nothing was destroyed");
+  }
+  const store::AsOwner as_owner(path);
+  Result<std::optional<store::DirectoryLock>> lock = store::DirectoryLock::acquire(path, false);
+  if (!lock) return fail(lock.error());
+  if (!*lock) return fail(running(command.directory));
+  if (Status destroyed = store::destroy(std::move(**lock)); !destroyed) {
+    return fail("'" + path + "' was not destroyed: " + destroyed.error().message);
+  }
+  print_note(command.directory.commands.after_drop());
+  return print("the data in '" + path + "' was destroyed\n");
+}
+
+int verify(const VerifyCommand& command) {
+  const std::string& path = command.path;
+  if (Status access = store::check_access(path); !access) return fail(access.error());
+  if (!store::holds_data(path)) {
+    return fail("No database available in '" + path + "': there is nothing to verify");
+  }
+  if (store::is_half_restored(path)) {
+    return fail("a restore into '" + path +
+                "' was interrupted, so there is no node to verify: run `ticketd restore` again");
+  }
+  const store::AsOwner as_owner(path);
+  auto lock = store::DirectoryLock::acquire(path, false);
+  if (!lock) return fail(lock.error());
+  if (!*lock) return fail(runs("'" + path + "'", path, "stop it first"));
+  const Result<std::string> found = check(path);
+  if (!found) return fail(found.error());
+  return print("the data in '" + path + "' is intact: " + *found + "\n");
+}
+
+}  // namespace ticketd::cli

@@ -1,0 +1,168 @@
+// recover: creates a new cluster from the data of a single surviving node.
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "base/escaped.h"
+#include "cli/commands/commands.h"
+#include "cli/commands/newer_data.h"
+#include "cli/commands/recovery_preview.h"
+#include "cli/console.h"
+#include "cli/rpc/membership.h"
+#include "cli/rpc/rpc_client.h"
+#include "net/client.h"
+#include "replica/old_members.h"
+#include "replica/recovery.h"
+#include "replica/services.h"
+#include "server/run.h"
+#include "store/access.h"
+#include "store/as_owner.h"
+#include "store/directory.h"
+#include "store/layout.h"
+#include "store/verify.h"
+
+namespace ticketd::cli {
+namespace {
+
+/// Time limit for checking whether the other members are still running as a cluster.
+constexpr std::chrono::seconds kSearchTime{2};
+
+std::string others(const replica::RecoveryPlan& plan) {
+  std::string text;
+  for (const raft::Member& member : plan.members.members()) {
+    if (member.id.node == plan.before.node) continue;
+    text += (text.empty() ? "" : ", ") + std::to_string(member.id.node.value) + " (" +
+            escaped(member.addresses.peer) + ")";
+  }
+  return text.empty() ? "none" : text;
+}
+
+/// Fails if the other members may still have a majority, because then the old and the new cluster
+/// would issue the same numbers.
+Status check_others(const replica::RecoveryPlan& plan, const net::Security& security) {
+  std::vector<std::string> addresses;
+  for (const raft::Member& member : plan.members.members()) {
+    if (member.id.node != plan.before.node) addresses.push_back(member.addresses.peer);
+  }
+  if (addresses.empty()) return {};
+  net::Client client(kSearchTime, security);
+  client.expect_cluster(plan.before.cluster_id);
+  const Result<net::Reply> reply = client.call_leader(addresses, net::MembersCall{});
+  if (reply && std::holds_alternative<net::MembersReply>(*reply)) {
+    return Error{
+        "the other members still have a leader, so recovering would create a second cluster that "
+        "issues the same numbers. Start this node normally instead, and it will rejoin"};
+  }
+  const bool is_refused = reply ? is_forbidden(reply) : client.was_barred();
+  if (is_refused) {
+    return Error{
+        "cannot tell whether the old cluster is still running, because a member denies access: " +
+        expect<net::MembersReply>(reply).error().message};
+  }
+  return {};
+}
+
+/// Reads the numbers of the members that still run. Fails if one of them belongs to a working
+/// cluster with the same data, which is the result of an earlier recovery or restore.
+Status ask_members(replica::RecoveryPlan& plan, NewerData& newer,
+                   const net::Security& security) {
+  for (const OldPlace& place : ask_old_places(plan, security)) {
+    const net::StatusReply* status = place.status();
+    if (status != nullptr && status->leader && status->cluster_id != plan.before.cluster_id &&
+        replica::have_same_origin(status->cluster_id, plan.before.cluster_id)) {
+      const std::string at = escaped(place.address);
+      return Error{node_name(status->self.node) + " at " + at +
+                   " belongs to another cluster with the same data, which has a leader. Both "
+                   "clusters would issue the same numbers. If that cluster is the result of an "
+                   "earlier `recover` or `restore`, run `ticketd drop` on this directory, and let "
+                   "this node join it. If it is an older cluster, stop it first"};
+    }
+    newer.read_member(place, security);
+  }
+  return newer.add_to(plan);
+}
+
+std::string described(const replica::RecoveryPlan& plan, const NewerData& newer,
+                      const Directory& directory) {
+  std::string text =
+      "Node " + std::to_string(plan.before.node.value) + " in " + directory.in_words() +
+      " has a log up to index " + std::to_string(plan.last_index.value) + " of term " +
+      std::to_string(plan.last_term.value) + ". Entries are known to be committed up to index " +
+      std::to_string(plan.commit_index.value) +
+      (plan.must_rejoin ? ". The node may have lost later entries.\n" : ".\n");
+  text += "Other members: " + others(plan) + ".\n\n";
+  text +=
+      "recover makes this node the only member of a new cluster, without the others' data.\n"
+      "Numbers will repeat if another member is ahead by more than --forward (" +
+      std::to_string(plan.forward) +
+      "),\n"
+      "so recover the node with the highest term and index.\n" +
+      newer.report() +
+      "Other members may have issued numbers from named sequences that this node never saw.\n"
+      "To skip those numbers, all new named sequences will start at " +
+      std::to_string(plan.beginning) +
+      ".\nThe node's whole log is treated as committed.\n"
+      "Every known sequence moves forward (" +
+      std::to_string(plan.sequences.size()) + " in total):\n";
+  return text + movements(plan);
+}
+
+int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, const Numbers& floors, NewerData& newer,
+                 const net::Security& security) {
+  Result<replica::RecoveryPlan> plan = replica::plan_recovery(disk, command.forward);
+  if (!plan) return fail(plan.error());
+  Status possible = set_floors(*plan, floors);
+  if (possible) possible = newer.add_to(*plan);
+  if (possible) possible = check_others(*plan, security);
+  if (possible) possible = ask_members(*plan, newer, security);
+  if (!possible) return fail("nothing was changed: " + possible.error().message);
+  print_note(described(*plan, newer, command.directory));
+  if (Status agreed = ask_to_go_ahead(command.yes); !agreed) return fail(agreed.error());
+  if (Status recovered = replica::recover(disk, *plan); !recovered) {
+    return fail("nothing was changed: " + recovered.error().message);
+  }
+  const raft::Member* self = plan->members.find_node(plan->before.node);
+  print_note(command.directory.commands.new_cluster(self->addresses.peer,
+                                                    ids_besides(plan->members, plan->before.node)) +
+             "Make a new backup as soon as the node runs. Earlier backups do not know of this\n"
+             "jump, so restoring one of them could repeat numbers.\n");
+  return print("recovered: start the node, then let the other nodes join its new cluster\n");
+}
+
+}  // namespace
+
+int recover(const RecoverCommand& command, const net::Security& security) {
+  const std::string& path = command.directory.path;
+  if (Status access = store::check_access(path); !access) return fail(access.error());
+  if (!store::holds_data(path)) {
+    return fail("No database available in " + command.directory.in_words() +
+                ": there is nothing to recover" + command.directory.commands.for_service());
+  }
+  // Read other files first, because the owner of the directory may not have access to them.
+  const Result<Numbers> floors = floors_in(command.floor);
+  if (!floors) return fail(floors.error());
+  const auto identity = store::identity_in(store::in_directory(path, store::kDatabaseFile));
+  NewerData newer(identity.value_or(store::Identity{}).cluster_id, path, "");
+  const store::AsOwner as_owner(path);
+  Result<std::optional<store::DirectoryLock>> lock = store::DirectoryLock::acquire(path, false);
+  if (!lock) return fail(lock.error());
+  if (!*lock) {
+    return fail("the node in '" + path +
+                "' is running: " + command.directory.commands.stop_first());
+  }
+  store::DiskOptions options;
+  options.path = path;
+  options.map_bytes = command.directory.map_bytes;
+  options.machines = &replica::machines();
+  // No event loop is needed, because no asynchronous disk operation is started.
+  const auto no_loop = [](const std::function<void()>&) {};
+  auto disk = store::LmdbDisk::open(std::move(**lock), options, no_loop);
+  if (!disk) return fail(disk.error());
+  const int code = recover_disk(**disk, command, *floors, newer, security);
+  (*disk)->close();
+  return code;
+}
+
+}  // namespace ticketd::cli

@@ -1,0 +1,215 @@
+// restore: creates a new cluster from a backup.
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/escaped.h"
+#include "base/hex.h"
+#include "base/times.h"
+#include "cli/commands/backup_file.h"
+#include "cli/commands/commands.h"
+#include "cli/commands/newer_data.h"
+#include "cli/commands/recovery_preview.h"
+#include "cli/console.h"
+#include "cli/rpc/membership.h"
+#include "replica/old_members.h"
+#include "replica/restoration.h"
+#include "replica/services.h"
+#include "server/join/advertised.h"
+#include "server/run.h"
+#include "store/access.h"
+#include "store/as_owner.h"
+#include "store/directory.h"
+
+namespace ticketd::cli {
+namespace {
+
+/// Maximum clock skew between two machines.
+constexpr std::uint64_t kClockSkewS = 60;
+/// --forward auto needs traffic statistics for at least a full day, so that they include the
+/// busiest hours.
+constexpr std::uint64_t kDayS = 86'400;
+
+Status check_directory(const Directory& directory) {
+  const std::string& path = directory.path;
+  if (Status access = store::check_access(path); !access) return access;
+  const store::AsOwner as_owner(path);
+  if (store::may_restore(path)) return {};
+  return Error{"the data directory " + directory.in_words() +
+               " contains a node: choose another --path or, if its data is no longer needed, "
+               "destroy it with `" +
+               directory.commands.with_options("ticketd drop") + "`"};
+}
+
+/// How far to move every sequence forward. `reason` explains how --forward auto chose the distance,
+/// and is empty if the user gave a number.
+struct Forward {
+  std::uint64_t numbers = 0;
+  std::string reason;
+};
+
+Result<Forward> forward_of(const RestoreCommand& command, const store::BackupPreface& preface) {
+  if (command.forward) return Forward{*command.forward, ""};
+  if (preface.counted_s < kDayS) {
+    return Error{"--forward auto needs a full day of statistics, and this backup has only " +
+                 span(preface.counted_s) +
+                 ": give --forward N, with N high enough to skip all numbers issued since the "
+                 "backup"};
+  }
+  const std::uint64_t now = now_s();
+  if (now + kClockSkewS < preface.time_s) {
+    return Error{"the backup is from " + utc(preface.time_s) + ", but this machine's clock says " +
+                 utc(now) + ": correct the clock, or give --forward N instead of auto"};
+  }
+  const std::uint64_t age = now - std::min(now, preface.time_s);
+  return Forward{replica::forward_after(age, preface.busiest_minute),
+                 "This estimate assumes that every minute since the backup was twice as busy as\n"
+                 "the busiest recorded minute (" +
+                     std::to_string(preface.busiest_minute) +
+                     " numbers). It also includes a safety margin.\n"};
+}
+
+/// Returns the error to report if something still accepts connections at an old member's address.
+Error alive(const OldPlace& place, std::uint64_t old_cluster) {
+  const std::string at = escaped(place.address);
+  const Result<net::Reply>& reply = place.outcome.reply;
+  const net::StatusReply* status = place.status();
+  if (status == nullptr) {
+    return Error{"nothing was changed: something listens at " + at +
+                 ", an address of the old cluster. That process cannot be identified" +
+                 (reply ? "" : " (" + escaped(reply.error().message) + ")") + ". Stop it first"};
+  }
+  const std::string node = "nothing was changed: " + node_name(status->self.node) + " of ";
+  if (status->cluster_id != old_cluster) {
+    return Error{node + "cluster " + hex(status->cluster_id) + " answers at " + at +
+                 ", an address of the old cluster. If the running cluster has already replaced "
+                 "the old one (through `ticketd recover` or `ticketd restore`), keep using it. "
+                 "To replace it too, put a backup of it next to this backup, so that its numbers "
+                 "are not repeated. Then stop the node at that address"};
+  }
+  if (status->leader) {
+    return Error{
+        node + "the old cluster answers at " + at +
+        ". That cluster has a leader. No restore is needed. To replace a member that lost its "
+        "data, run `ticketd join " +
+        at + " --id ID --replace`"};
+  }
+  return Error{
+      node + "the old cluster answers at " + at +
+      ", without a leader. That node's data is newer than the backup. Instead of restoring, "
+      "start the other members. "
+      "If they are lost for good, stop that node and run `ticketd recover` on its data"};
+}
+
+/// A member of the backup counts as gone only if it accepts no connection, or if a waiting node has
+/// taken its place. At other addresses, only data of the same origin is an obstacle.
+Status check_old_cluster_is_gone(const replica::RecoveryPlan& plan, NewerData& newer,
+                                 const net::Security& security) {
+  const std::uint64_t cluster_id = plan.before.cluster_id;
+  for (const OldPlace& place : ask_old_places(plan, security)) {
+    const bool was_member = std::ranges::any_of(plan.members.members(), [&](const auto& member) {
+      return member.addresses.peer == place.address;
+    });
+    const net::StatusReply* status = place.status();
+    const bool has_same_data =
+        status != nullptr && replica::have_same_origin(status->cluster_id, cluster_id);
+    if (has_same_data || (was_member && place.outcome.connected && !place.is_waiting)) {
+      return alive(place, cluster_id);
+    }
+    newer.read_member(place, security);  // names a node that does not answer
+  }
+  return {};
+}
+
+std::string described(const replica::RecoveryPlan& plan, const store::BackupPreface& preface,
+                      const Forward& forward, const NewerData& newer, const Directory& directory) {
+  return "The backup is from " + origin(preface) + ".\n\n" +
+         "restore creates a new one-node cluster from this backup, in " + directory.in_words() +
+         ".\nEvery sequence moves forward by " + std::to_string(forward.numbers) + ".\n" +
+         forward.reason +
+         "If a sequence has advanced further than that since the backup, it will repeat numbers.\n"
+         "To prevent this, give the last numbers of such sequences with --floor LIST.\n" +
+         newer.report() +
+         "Sequential names of ZooKeeper nodes always continue from the backup,\n"
+         "and may repeat. Make a new backup right after the restore.\n\n"
+         "Named sequences that are not in the backup will start at " +
+         std::to_string(plan.beginning) + ". The others move forward (" +
+         std::to_string(plan.sequences.size()) + " in total):\n" + movements(plan);
+}
+
+raft::Member self_of(const RestoreCommand& command) {
+  raft::Member self;
+  self.id.node = command.id;
+  self.addresses.peer =
+      server::advertised(command.node, command.node.advertise_peer, command.node.raft_port);
+  return self;
+}
+
+Status write_node(const RestoreCommand& command, const BackupReader& backup,
+                  const replica::RecoveryPlan& plan) {
+  const std::string& path = command.node.path;
+  const store::AsOwner as_owner(path);
+  Result<std::optional<store::DirectoryLock>> lock = store::DirectoryLock::acquire(path, true);
+  if (!lock) return lock.error();
+  if (!*lock) return Error{"'" + path + "' is in use by another process"};
+  // Check again now that the directory is locked, because another process may have created a node
+  // in it.
+  if (Status empty = check_directory(command.directory); !empty) return empty;
+  Result<store::SnapshotReader> snapshot = backup.snapshot();
+  if (!snapshot) return snapshot.error();
+  store::DiskOptions options;
+  options.path = path;
+  options.map_bytes = command.node.map_bytes;
+  options.machines = &replica::machines();
+  return replica::restore(std::move(**lock), options, *snapshot, plan, self_of(command));
+}
+
+Result<replica::RecoveryPlan> plan_of(const RestoreCommand& command, const BackupReader& backup,
+                                      std::uint64_t forward) {
+  const Result<Numbers> floors = floors_in(command.floor);
+  if (!floors) return floors.error();
+  Result<store::SnapshotReader> snapshot = backup.snapshot();
+  if (!snapshot) return snapshot.error();
+  if (Status possible = replica::check_forward(snapshot->header(), forward); !possible) {
+    return possible.error();
+  }
+  auto plan = replica::plan_restoration(*snapshot, forward);
+  if (!plan) return backup.unusable(plan.error());
+  if (Status set = set_floors(*plan, *floors); !set) return set.error();
+  plan->before.cluster_id = backup.preface().cluster_id;
+  return plan;
+}
+
+}  // namespace
+
+int restore(const RestoreCommand& command, const net::Security& security) {
+  const std::string& path = command.node.path;
+  if (Status empty = check_directory(command.directory); !empty) return fail(empty.error());
+  if (store::DirectoryLock::holder(path)) {
+    return fail(Error{"the node in " + command.directory.in_words() +
+                      " is running: " + command.directory.commands.stop_first()});
+  }
+  const auto backup = BackupReader::open(command.file);
+  if (!backup) return fail(backup.error());
+  const Result<Forward> forward = forward_of(command, (*backup)->preface());
+  if (!forward) return fail(forward.error());
+  auto plan = plan_of(command, **backup, forward->numbers);
+  if (!plan) return fail(plan.error());
+  NewerData newer(plan->before.cluster_id, path, command.file);
+  if (Status added = newer.add_to(*plan); !added) return fail(added.error());
+  if (Status gone = check_old_cluster_is_gone(*plan, newer, security); !gone)
+    return fail(gone.error());
+  print_note(described(*plan, (*backup)->preface(), *forward, newer, command.directory));
+  if (Status agreed = ask_to_go_ahead(command.yes); !agreed) return fail(agreed.error());
+  if (Status written = write_node(command, **backup, *plan); !written) {
+    return fail(Error{"nothing was restored: " + written.error().message});
+  }
+  const NodeCommands& commands = command.directory.commands;
+  print_note(commands.new_cluster(self_of(command).addresses.peer,
+                                  ids_besides(plan->members, command.id)));
+  return print("restored: start the node with `" + commands.start() +
+               "`, then let the other nodes join this new cluster\n");
+}
+
+}  // namespace ticketd::cli

@@ -1,0 +1,97 @@
+// start, join, and rejoin: the commands that run a node.
+#include <signal.h>
+#include <spdlog/spdlog.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <optional>
+
+#include "cli/commands/commands.h"
+#include "cli/console.h"
+#include "cli/daemon/daemon.h"
+#include "cli/daemon/node_log.h"
+#include "cli/daemon/pid_file.h"
+#include "server/run.h"
+#include "server/signals.h"
+#include "store/access.h"
+#include "store/directory.h"
+
+namespace ticketd::cli {
+namespace {
+
+/// Runs the node in this process. Publishes the pid file just before the node reports that it is
+/// serving, and removes it afterwards. Fails if the pid file cannot be written, because a service
+/// manager would then consider the node stopped. `log_file` is the file to which standard error was
+/// redirected, or empty.
+int run_here(const RunCommand& command, const ReadAgain& read_again,
+             std::optional<PidFile> pid_file, const std::string& log_file,
+             const std::function<void()>& tell) {
+  server::hold_signals();
+  NodeLog log(log_file, command.log_format);
+  Configuration configuration(command, read_again);
+  configuration.log();
+  if (pid_file) {
+    if (Status written = pid_file->write(); !written) return fail(written.error());
+  }
+  const auto leave = [&] {
+    pid_file.reset();
+    log.flush();
+  };
+  server::Signals signals({leave, [&] {
+                             log.reopen();
+                             return configuration.reload();
+                           }});
+  bool published = true;
+  const int code = server::run_node(command.node, command.begin, signals, [&] {
+    if (pid_file) {
+      if (Status placed = pid_file->publish(); !placed) {
+        spdlog::error("{}; shutting down", placed.error().message);
+        published = false;
+        ::kill(::getpid(), SIGTERM);  // shut down gracefully
+        return;
+      }
+    }
+    if (!command.next_start.empty()) spdlog::info("{}", command.next_start);
+    tell();
+  });
+  return published ? code : server::kExitError;
+}
+
+/// Returns true if the node cannot start. The caller then stays in the foreground, so that the user
+/// sees the error and no directory or log file is created.
+bool cannot_run(const RunCommand& command) {
+  const bool nothing =
+      command.begin.how == server::Begin::How::kRejoin && !store::holds_data(command.node.path);
+  return nothing || !store::check_access(command.node.path);
+}
+
+}  // namespace
+
+int run(const RunCommand& command, const ReadAgain& read_again) {
+  // With --daemonize, this process must still receive signals, to forward them to the daemon.
+  if (!command.daemonize) server::hold_signals();
+  std::optional<PidFile> pid_file;
+  if (!command.pid_file.empty()) {
+    Result<PidFile> reserved = PidFile::reserve(command.pid_file);
+    if (!reserved) return fail(reserved.error());
+    pid_file.emplace(*std::move(reserved));
+  }
+  if (!command.daemonize || cannot_run(command)) {
+    return run_here(command, read_again, std::move(pid_file), "", [] {});
+  }
+  const std::string& path = command.node.path;
+  std::error_code fault;
+  std::filesystem::create_directories(path, fault);
+  if (fault) {
+    return fail(Error{"cannot create the data directory '" + path + "': " + fault.message()});
+  }
+  const std::string log_file = path + "/ticketd.log";
+  const Result<int> code = run_in_background(log_file, [&](const std::function<void()>& serving) {
+    return run_here(command, read_again, std::move(pid_file), log_file, serving);
+  });
+  if (!code) return fail(code.error());
+  if (*code == server::kExitOk && !command.next_start.empty()) print_note(command.next_start);
+  return *code;
+}
+
+}  // namespace ticketd::cli

@@ -1,0 +1,249 @@
+#include "cli/commands/newer_data.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <future>
+#include <set>
+#include <utility>
+
+#include "base/escaped.h"
+#include "cli/commands/backup_file.h"
+#include "cli/rpc/membership.h"
+#include "cli/rpc/rpc_client.h"
+#include "replica/old_members.h"
+#include "replica/restoration.h"
+#include "replica/services.h"
+#include "server/join/prober.h"
+#include "store/layout.h"
+#include "store/read_only.h"
+#include "store/verify.h"
+
+namespace ticketd::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Time limit for each request to a member of the old cluster.
+constexpr std::chrono::seconds kOldMemberTime{2};
+
+net::Outcome ask_old_member(const std::string& address, const net::Call& call,
+                            const net::Security& security) {
+  const net::Clock::time_point deadline = net::Clock::now() + kOldMemberTime;
+  return net::ask(address, call, std::nullopt, deadline, deadline, security);
+}
+
+/// Returns the absolute path without a trailing slash. Does not resolve symbolic links.
+fs::path absolute_path(const std::string& path) {
+  std::error_code ignored;
+  return (fs::absolute(path, ignored) / "").lexically_normal().parent_path();
+}
+
+/// Returns the entries of the folders, without symbolic links and duplicates. Skips folders that
+/// cannot be read.
+std::set<fs::path> entries_in(const std::vector<fs::path>& folders) {
+  std::set<fs::path> entries;
+  for (const fs::path& folder : folders) {
+    std::error_code failed;
+    for (fs::directory_iterator at(folder, failed), end; !failed && at != end;
+         at.increment(failed)) {
+      std::error_code dangling;
+      fs::path entry = fs::canonical(at->path(), dangling);
+      if (!dangling) entries.insert(std::move(entry));
+    }
+  }
+  return entries;
+}
+
+Result<replica::RecoveryPlan> numbers_in_backup(const std::string& path) {
+  const auto backup = BackupReader::open(path);
+  if (!backup) return backup.error();
+  Result<store::SnapshotReader> snapshot = (*backup)->snapshot();
+  if (!snapshot) return Error{"it is damaged, or needs a newer ticketd"};
+  Result<replica::RecoveryPlan> plan = replica::plan_restoration(*snapshot, 0);
+  if (plan) plan->before.cluster_id = (*backup)->preface().cluster_id;
+  return plan;
+}
+
+Result<replica::RecoveryPlan> numbers_of_member(const std::string& address,
+                                                const net::StatusReply& status,
+                                                const net::Security& security) {
+  replica::RecoveryPlan plan;
+  plan.before.cluster_id = status.cluster_id;
+  plan.last_term = status.term;
+  plan.last_index = status.applied_index;
+  plan.beginning = status.beginning;
+  for (const net::MemberView& view : status.members) {
+    plan.old_addresses.insert(view.member.addresses.peer);
+  }
+  ticket::Query query = ticket::Lookup{{""}};
+  while (true) {
+    const auto page = expect<net::QueryReply>(
+        ask_old_member(address, net::QueryCall{query, true, 1'000'000}, security).reply);
+    if (!page) return page.error();
+    for (const ticket::Found& found : page->found) {
+      plan.sequences.push_back({found.sequence, found.last.value_or(0)});
+    }
+    const bool is_listing = std::holds_alternative<ticket::Listing>(query);
+    if (page->found.empty() || (is_listing && !page->more)) return plan;
+    query = ticket::Listing{"", page->found.back().sequence, ticket::kMaxListed};
+  }
+}
+
+}  // namespace
+
+NewerData::NewerData(std::uint64_t cluster_id, const std::string& path, const std::string& backup)
+    : cluster_id_(cluster_id) {
+  std::error_code ignored;
+  const fs::path own = absolute_path(path);
+  std::vector folders{own, own.parent_path(), fs::weakly_canonical(own, ignored).parent_path()};
+  if (!backup.empty()) folders.push_back(absolute_path(backup).parent_path());
+  // Look into ticketd.old, which may have received another directory from `mv`, and ticketd-backup.
+  const auto is_namesake = [&own](const fs::path& entry) {
+    return entry.filename().native().starts_with(own.filename().native());
+  };
+  for (const fs::path& entry : entries_in(folders)) {
+    if (is_namesake(entry) || fs::exists(entry / store::kDatabaseFile, ignored)) {
+      folders.push_back(entry);
+    }
+  }
+  std::vector<std::string> files;
+  for (const fs::path& entry : entries_in(folders)) {
+    if (fs::equivalent(entry, own, ignored)) continue;
+    if (is_namesake(entry) && ::access(entry.c_str(), R_OK) != 0) {
+      note(escaped(entry.native()), Error{"permission denied"});
+    } else if (fs::is_directory(entry, ignored)) {
+      read_directory(entry);
+    } else if (fs::is_regular_file(entry, ignored) && entry.extension() != ".part") {
+      files.push_back(entry);
+    }
+  }
+  read_backups(files);
+}
+
+void NewerData::read_directory(const std::string& path) {
+  const std::string database = store::in_directory(path, store::kDatabaseFile);
+  std::error_code ignored;
+  if (!fs::is_regular_file(database, ignored)) return;
+  const std::string source = "the directory " + escaped(path);
+  const std::optional<store::Identity> identity = store::identity_in(database);
+  if (!identity) {
+    // Other programs use the same name for their databases, but have no journal next to them.
+    if (!fs::exists(store::in_directory(path, store::kJournalFile), ignored)) return;
+    return note(source, Error{"its database is damaged or inaccessible"});
+  }
+  if (identity->incarnation.value == 0 || !is_related(identity->cluster_id, source)) return;
+  if (const auto running = store::DirectoryLock::holder(path)) {
+    // The files of a running node may change at any time, so ask the node instead.
+    replica::RecoveryPlan only_address;
+    only_address.old_addresses = {running->peer_address};
+    return note(source, std::move(only_address));
+  }
+  const auto use = [&](const store::Opened& opened, services::Records& records) {
+    note(source, replica::plan_recovery(opened, records, 0));
+  };
+  const Status read = store::read_directory(path, replica::machines(), use);
+  if (!read) note(source, read.error());
+}
+
+/// Reads only the newest intact backup of each cluster, which knows the numbers of the others.
+void NewerData::read_backups(const std::vector<std::string>& paths) {
+  std::vector<std::pair<store::BackupPreface, std::string>> backups;
+  for (const std::string& path : paths) {
+    const auto backup = BackupReader::open(path);
+    if (!backup) continue;
+    const store::BackupPreface& preface = (*backup)->preface();
+    if (is_related(preface.cluster_id, "the backup " + escaped(path))) {
+      backups.emplace_back(preface, path);
+    }
+  }
+  std::ranges::sort(backups, std::greater(), [](const auto& each) { return each.first.time_s; });
+  std::map<std::uint64_t, std::uint64_t> newest_s;
+  for (const auto& [preface, path] : backups) {
+    if (preface.time_s < newest_s[preface.cluster_id]) continue;
+    Result<replica::RecoveryPlan> other = numbers_in_backup(path);
+    if (other) newest_s[preface.cluster_id] = preface.time_s;
+    note("the backup " + escaped(path), std::move(other));
+  }
+}
+
+void NewerData::read_member(const OldPlace& place, const net::Security& security) {
+  if (!place.outcome.connected || place.is_waiting) return;
+  const std::string at = " at " + escaped(place.address);
+  const auto status = expect<net::StatusReply>(place.outcome.reply);
+  if (!status) return note("the node" + at, status.error());
+  const std::string source = node_name(status->self.node) + at;
+  if (is_related(status->cluster_id, source)) {
+    note(source, numbers_of_member(place.address, *status, security));
+  }
+}
+
+bool NewerData::is_related(std::uint64_t cluster_id, const std::string& source) {
+  if (replica::have_same_origin(cluster_id, cluster_id_)) return true;
+  unrelated_.emplace(cluster_id, source);
+  return false;
+}
+
+void NewerData::note(std::string source, Result<replica::RecoveryPlan> numbers) {
+  if (numbers) {
+    found_.emplace_back(std::move(source), *std::move(numbers));
+  } else {
+    unreadable_ += "    " + source + ": " + escaped(numbers.error().message) + "\n";
+  }
+}
+
+Status NewerData::add_to(replica::RecoveryPlan& plan) {
+  for (const auto& [source, numbers] : std::exchange(found_, {})) {
+    if (!plan.include(numbers)) continue;
+    ahead_ += "    " + source + "\n";
+    if (plan.beginning < replica::kLastNumber) continue;
+    return Error{"new named sequences already start at " + std::to_string(numbers.beginning) +
+                 " in " + source +
+                 ", and --forward would leave them no numbers. Give a smaller --forward or, if "
+                 "that jump was a mistake, move that data elsewhere"};
+  }
+  return {};
+}
+
+std::string NewerData::report() const {
+  std::string text =
+      ahead_.empty() ? "No data with higher numbers was found.\n"
+                     : "--forward counts from the higher numbers that were found in:\n" + ahead_;
+  if (!unreadable_.empty()) {
+    text += "This data may have higher numbers, but cannot be read:\n" + unreadable_;
+  }
+  if (!unrelated_.empty())
+    text += "This data is not used, because its cluster has another origin:\n";
+  for (const auto& [cluster_id, source] : unrelated_) text += "    " + source + "\n";
+  return "\n" + text +
+         "Warning: every earlier `recover` or `restore` has made the numbers jump. If this data\n"
+         "is older than such a jump, numbers will repeat. Then put a data directory or a backup\n"
+         "from after the jump next to this directory, and run the command again. If there is\n"
+         "none, add the jump and the numbers issued since then to --forward.\n\n";
+}
+
+const net::StatusReply* OldPlace::status() const {
+  return outcome.reply ? std::get_if<net::StatusReply>(&*outcome.reply) : nullptr;
+}
+
+std::vector<OldPlace> ask_old_places(const replica::RecoveryPlan& plan,
+                                     const net::Security& security) {
+  std::vector<std::future<OldPlace>> asked;
+  for (const std::string& address : plan.addresses()) {
+    asked.push_back(std::async(std::launch::async, [address, &security] {
+      OldPlace place{address, ask_old_member(address, net::StatusCall{}, security)};
+      if (!place.outcome.connected) return place;
+      const auto node = server::probe_all({address}, security).front().answer;
+      place.is_waiting = node && node->state <= net::Probed::State::kClosed;
+      return place;
+    }));
+  }
+  std::vector<OldPlace> places;
+  places.reserve(asked.size());
+  for (std::future<OldPlace>& answer : asked) places.push_back(answer.get());
+  return places;
+}
+
+}  // namespace ticketd::cli

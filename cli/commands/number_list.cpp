@@ -1,0 +1,406 @@
+#include "cli/commands/number_list.h"
+
+#include <algorithm>
+#include <initializer_list>
+#include <limits>
+#include <set>
+#include <utility>
+
+#include "access/file.h"
+#include "base/escaped.h"
+#include "base/text_file.h"
+#include "cli/commands/table_line.h"
+#include "cli/console.h"
+#include "cli/options/values.h"
+#include "services/ticket/change.h"
+
+namespace ticketd::cli {
+namespace {
+
+/// Maximum size of a list, enough for millions of sequences.
+constexpr std::size_t kListBytesMax = std::size_t{1} << 30;
+/// Maximum number of titles. A file with more text before its first number is probably no list.
+constexpr std::size_t kTitlesMax = 20;
+constexpr std::string_view kMayBeTruncated =
+    "the last line does not end with a newline, so the list may be truncated";
+
+bool mentions(std::string_view text, std::initializer_list<std::string_view> words) {
+  const std::string small = access::in_small_letters(text);
+  return std::any_of(words.begin(), words.end(),
+                     [&](std::string_view word) { return small.find(word) != std::string::npos; });
+}
+
+/// Returns true if the text is in `words`, which has a space around each word. Ignores case.
+bool is_one_of(std::string_view text, std::string_view words) {
+  return words.find(' ' + access::in_small_letters(text) + ' ') != std::string_view::npos;
+}
+
+/// Returns true if the cell has a placeholder for a missing value.
+bool is_missing(std::string_view cell) {
+  return is_one_of(cell, " - ? null \\n nil (nil) (null) none nan na n/a #n/a #value! ");
+}
+
+/// Returns true if the cells name the columns. Otherwise they may be a key with a broken number,
+/// such as an error message.
+bool is_header(std::string_view key, std::string_view value) {
+  constexpr int kWordsMax = 3;
+  bool has_header_word =
+      is_one_of(key.substr(key.find_last_of(" _") + 1), " name key sequencename relname ") ||
+      is_one_of(key, " sequence seq table counter nom nombre nome ");
+  for (int words = 0; !value.empty(); ++words) {
+    const std::string_view word = value.substr(0, value.find_first_of(" _.:()"));
+    if (words == kWordsMax || is_one_of(word, " no not err error unknown invalid missing ")) {
+      return false;
+    }
+    has_header_word |= is_one_of(
+        word, " last lastvalue max value num number count counter current next nextval increment ");
+    value.remove_prefix(std::min(value.find_first_not_of(" _.:()", word.size()), value.size()));
+  }
+  return has_header_word;
+}
+
+Result<std::uint64_t> parse_last(std::string_view cell) {
+  // Accept 7.0 and 7,00, but not 7.000, which may mean seven thousand.
+  const std::size_t point = std::min(cell.find_first_of(".,"), cell.size());
+  const std::string_view places = cell.substr(std::min(point + 1, cell.size()));
+  const std::string_view whole = places == "0" || places == "00" ? cell.substr(0, point) : cell;
+  auto last = parse_number(whole, 0, std::numeric_limits<std::uint64_t>::max());
+  if (last) return last;
+  const bool is_formatted = is_digits(cell.substr(0, 1)) && !is_digits(cell);
+  return Error{
+      "the number must be a whole number from 0 to 18446744073709551615, not " + in_quotes(cell) +
+      (is_formatted ? ": write only digits, without separators, decimals or an exponent" : "")};
+}
+
+/// Decodes a key in the notation of number_line().
+Result<std::string> parse_key(std::string_view written) {
+  Result<std::string> key = unescaped(written);
+  if (!key) return Error{key.error().message + ": write a backslash in a key as \\x5c"};
+  // Reject raw bytes that number_line() would have escaped. We detect them by escaping the text
+  // again. In valid text, that changes only the backslashes, each of which grows by 3 bytes.
+  constexpr std::size_t kAddedByEscape = 3;
+  const auto escapes = static_cast<std::size_t>(std::count(written.begin(), written.end(), '\\'));
+  if (escaped(written).size() != written.size() + kAddedByEscape * escapes) {
+    return Error{"the key " + in_quotes(*key) +
+                 " contains control characters or bytes that are not UTF-8: save the list as "
+                 "UTF-8. If the bytes are intended, write each of them as \\xHH"};
+  }
+  if (key->size() > ticket::kMaxNameBytes) {
+    return Error{"the key is longer than " + std::to_string(ticket::kMaxNameBytes) + " bytes"};
+  }
+  return key;
+}
+
+/// Returns why a key is probably not the one that clients use, or an empty string.
+std::string doubt_about(std::string_view key, std::string_view separator) {
+  if (key.empty()) return "";
+  if (!hidden_blank_in(key).empty()) return "contains an invisible character";
+  if (key.front() == ' ' || key.back() == ' ') return "begins or ends with a space";
+  if (has_typographic_quote(key)) return "begins with a typographic quote";
+  if (key.starts_with("=\"")) return "is written as a formula";
+  if (key.size() > 2 && key.front() == key.back() && (key.front() == '`' || key.front() == '*')) {
+    return "has Markdown formatting around it";
+  }
+  // Between spaces, "orders: 7" and redis-cli's "1) 7" would look like a key and a number.
+  const std::string_view ends = separator == " " ? ",;|:=)" : ",;|";
+  return ends.find(key.back()) != std::string_view::npos ? "ends with a separator" : "";
+}
+
+/// Returns true for a line such as "orders 1,500" or "orders 1500,00", which a comma would split in
+/// the wrong place.
+bool has_comma_in_number(std::string_view line) {
+  line = without_padding(line);
+  const std::string_view word = line.substr(line.rfind(' ') + 1);
+  const std::size_t comma = word.find(',');
+  if (word.size() == line.size() || comma == 0 || comma == std::string_view::npos ||
+      word.find_first_not_of("0123456789.',") != std::string_view::npos) {
+    return false;
+  }
+  const std::string_view places = word.substr(comma + 1);
+  return places == "0" || places == "00" || (comma <= 3 && places.size() == 3);
+}
+
+/// Reads a list line by line. A line that is misread makes a sequence start again at 0, so the
+/// reader skips only lines that cannot have a number, and refuses the list if it is in doubt.
+class ListReader {
+ public:
+  ListReader(std::string_view text, bool is_floors)
+      : rest_(text),
+        is_floors_(is_floors),
+        is_export_(text.starts_with('\t') && is_digits(text.substr(1, text.find('\n') - 1))),
+        separator_(is_export_ ? "\t" : separator_of(text)) {}
+
+  Result<NumberList> read() {
+    const bool is_complete = rest_.ends_with('\n');
+    while (!rest_.empty()) {
+      ++line_number_;
+      line_ = take_line(rest_);
+      // Files that were joined with `cat` have a byte order mark in the middle.
+      if (!is_export_ && line_.starts_with("\ufeff")) {
+        line_.remove_prefix(3);
+        warn_once("removed a byte order mark");
+      }
+      if (Status read = read_line(); !read) return Error{at_line(read.error().message)};
+    }
+    if (list_.numbers.empty()) {
+      return Error{(list_.warnings.empty() ? "the list is empty"
+                                           : "the list has no line with a key and a number") +
+                   std::string(": check the command that wrote it")};
+    }
+    if (!doubtful_title_.empty()) return Error{doubtful_title_};
+    if (rows_ > 1 && list_.numbers.size() == 1 && list_.numbers.contains("")) {
+      return Error{at_line("the key is empty here and in all lines above: check the first column")};
+    }
+    if (!comma_in_number_.empty() && !has_plain_row_) return Error{comma_in_number_};
+    if (!is_complete) warn(std::string(kMayBeTruncated) + ". Check its number");
+    return std::move(list_);
+  }
+
+ private:
+  std::string at_line(const std::string& text) const {
+    return "line " + std::to_string(line_number_) + ": " + text;
+  }
+  void warn(const std::string& text) { list_.warnings.push_back(at_line(text)); }
+  void warn_once(const std::string& text) {
+    if (warned_.insert(text).second) warn(text);
+  }
+
+  Result<std::vector<Cell>> split() const {
+    if (!is_export_) return cells_of(line_, separator_);
+    const std::size_t tab = line_.find('\t');
+    if (tab == std::string_view::npos) return std::vector<Cell>{{std::string(line_)}};
+    auto cells = cells_of(line_.substr(tab + 1), "\t");
+    if (cells) cells->insert(cells->begin(), {std::string(line_.substr(0, tab))});
+    return cells;
+  }
+
+  Status read_line() {
+    if (!is_export_ && is_decoration(line_)) return {};
+    if (!is_export_ && is_comment(line_)) return skip_comment();
+    const Result<std::vector<Cell>> cells = split();
+    if (!cells) return wrong_key(cells.error().message);
+    std::vector<std::size_t> used;
+    for (std::size_t column = 0; column < cells->size(); ++column) {
+      if (!without_padding((*cells)[column].text).empty()) used.push_back(column);
+    }
+    if (used.empty()) return {};
+    const Cell& first = (*cells)[used.front()];
+    const Cell& last = (*cells)[used.back()];
+    const std::string_view value = without_padding(last.text);
+    const bool is_alone = used.size() == 1;
+    if (is_alone && used.front() > 0 && is_digits(value)) {
+      return add(cells->front(), last, cells->size(), used.back());
+    }
+    if (is_alone) return read_text(value);
+    // Spaces also separate the words of a title.
+    if (separator_ == " " && used.size() > 2 && !has_digit(line_)) {
+      return read_text(without_padding(line_));
+    }
+    if (used.size() > 2) {
+      return Error{"found " + std::to_string(used.size()) + " columns in " + in_quotes(line_) +
+                   ": keep only the key and its last number, without thousands separators"};
+    }
+    if (is_missing(value)) return without_number(without_padding(first.text));
+    if (has_digit(value)) return add(first, last, cells->size(), used.back());
+    return read_header(without_padding(first.text), value);
+  }
+
+  bool may_be_header() const { return list_.numbers.empty() && header_.empty(); }
+
+  Error wrong_number(Error error) const {
+    if (may_be_header()) error.message += ". If the line is a header or a title, delete it";
+    return error;
+  }
+
+  /// Returns true if the list may come from `ticketd list`, whose keys are meant literally.
+  bool may_be_literal() const { return !is_export_ && separator_ == "\t" && header_.empty(); }
+
+  Error wrong_key(std::string message) const {
+    // In a list of floors, that line would keep --forward from moving the unnamed sequence.
+    if (may_be_literal() && !is_floors_) {
+      message += ". If `ticketd list` wrote the list, add a first line with only a tab and 0";
+    }
+    return Error{std::move(message)};
+  }
+
+  Status skip_comment() {
+    if (has_digit(line_)) warn("skipped the comment " + in_quotes(line_) + ", which has a number");
+    return {};
+  }
+
+  static Error without_number(std::string_view key) {
+    return Error{"the key " + in_quotes(key) +
+                 " has no number. If the sequence was never used, delete the line"};
+  }
+
+  /// Reads a line with only one column: a comment, a title or a mistake.
+  Status read_text(std::string_view text) {
+    if (is_digits(text)) {
+      return Error{
+          "the line has only a number. If keys and numbers are on alternate lines, join them with "
+          "`paste - -`"};
+    }
+    if (is_comment(text)) return skip_comment();
+    if (text.starts_with("-[ RECORD")) return Error{"this is expanded output: run psql without -x"};
+    const bool is_split = separator_ != " " && line_.find(separator_) != std::string_view::npos;
+    const std::string name = separator_ == "\t"  ? "tab"
+                             : separator_ == " " ? "space"
+                                                 : in_quotes(separator_);
+    const Error fault =
+        is_split ? without_number(text)
+                 : Error{"there is no " + name + " between key and number in " + in_quotes(line_)};
+    if (!may_be_header() || ++titles_ > kTitlesMax) return fault;
+    // "Orders 2026" may be a title, but also a sequence with the wrong separator.
+    if (has_digit(text)) return wrong_number(fault);
+    if (line_.find_first_of("\t,;|") != std::string_view::npos && doubtful_title_.empty()) {
+      doubtful_title_ = at_line(wrong_number(fault).message);
+    }
+    warn("skipped the title " + in_quotes(text));
+    return {};
+  }
+
+  /// Reads a line with two columns, the second of which has no digit.
+  Status read_header(std::string_view key, std::string_view value) {
+    if (!header_.empty() && line_ == header_) return {};
+    const auto means_number = [](std::string_view title) {
+      return mentions(title, {"last", "max", "value", "auto_increment"});
+    };
+    if (is_digits(key) || (means_number(key) && mentions(value, {"name", "key", "_id"}))) {
+      return Error{"the number comes first in " + in_quotes(line_) + ": swap the columns"};
+    }
+    std::string_view below = rest_;
+    if (!may_be_header() || !(is_header(key, value) || is_decoration(take_line(below)))) {
+      return wrong_number(parse_last(value).error());
+    }
+    header_ = line_;
+    doubtful_title_.clear();
+    warn("skipped the header " + in_quotes(key) + ", " + in_quotes(value));
+    if (mentions(value, {"next", "auto_increment"})) {
+      warn("if " + in_quotes(value) + " is the next number, subtract 1 to avoid a gap");
+    }
+    return {};
+  }
+
+  Status add(const Cell& key_cell, const Cell& number, std::size_t columns, std::size_t column) {
+    const Result<std::uint64_t> last = parse_last(without_padding(number.text));
+    if (!last) return wrong_number(last.error());
+    // If a column is empty only in some lines, it is probably the one with the last numbers.
+    if (number_columns_.emplace(columns, column).first->second != column) {
+      return Error{
+          "the number is not in the same column as in earlier lines: keep only the key "
+          "and its last number"};
+    }
+    // In an aligned table the number is padded too. Elsewhere a space may belong to the key.
+    const bool is_padded = !is_export_ && !key_cell.is_quoted && number.text.starts_with(' ');
+    const std::string_view written = is_padded ? without_padding(key_cell.text) : key_cell.text;
+    Result<std::string> key = parse_key(written);
+    if (!key) return key.error();
+    // `ticketd list` writes neither a header nor quotes around a number.
+    if (key_cell.is_quoted && !number.is_quoted && may_be_literal()) {
+      return wrong_key("the quotes in " + in_quotes(line_) +
+                       " may be part of the key. If so, write them as \\x22 or \\x27. If not, "
+                       "remove them, or add a header with 'name', a tab and 'last'");
+    }
+    if (Status checked = check_key(written, key_cell.is_quoted); !checked) return checked;
+    std::uint64_t& highest = list_.numbers[*std::move(key)];
+    highest = std::max(highest, *last);
+    ++rows_;
+    return {};
+  }
+
+  Status check_key(std::string_view written, bool is_quoted) {
+    const std::string doubt = doubt_about(written, separator_);
+    if (is_export_) {
+      if (!doubt.empty() || written.starts_with('"')) {
+        warn_once("spaces, quotes and other marks are part of the keys, as in every export");
+      }
+      return {};
+    }
+    if (!doubt.empty()) {
+      return wrong_key("the key " + shown_key(unescaped(written).value()) + " " + doubt +
+                       ": remove it. If it is part of the key, write its bytes as \\xHH");
+    }
+    for (const char mark : {'#', '\''}) {
+      if (written.starts_with(mark)) warn_once(std::string("the key includes the first ") + mark);
+    }
+    for (const char mark : {':', '='}) {
+      if (written.ends_with(mark)) warn_once(std::string("the key includes the last ") + mark);
+    }
+    if (is_quoted && separator_ == "\t") {
+      warn_once("removed the quotes around keys. If they are part of a key, write them as \\xHH");
+    }
+    if (is_one_of(written, " total sum ")) warn_once("this total is read as a sequence");
+    if (written.empty() && !is_quoted) warn_once("an empty key means the unnamed sequence");
+    if (separator_ != "," || !header_.empty() || !has_comma_in_number(line_)) {
+      has_plain_row_ = true;
+    } else if (comma_in_number_.empty()) {
+      comma_in_number_ = at_line("the comma in " + in_quotes(line_) +
+                                 " may be a thousands separator or a decimal comma: write only "
+                                 "digits, or quote the key");
+    }
+    return {};
+  }
+
+  std::string_view rest_;
+  const bool is_floors_;
+  const bool is_export_;
+  const std::string_view separator_;
+  std::string_view line_;
+  std::size_t line_number_ = 0;
+  /// Number of lines with a key and a number.
+  std::size_t rows_ = 0;
+  std::size_t titles_ = 0;
+  std::string_view header_;
+  /// For each number of columns that a line had, the column of its number.
+  std::map<std::size_t, std::size_t> number_columns_;
+  /// The error for a title that may be a sequence with a missing number. Spreadsheets write titles
+  /// in the same way, so a header below it clears the error.
+  std::string doubtful_title_;
+  /// The error for the first line like "orders 1,500". It counts only if all lines are like that.
+  std::string comma_in_number_;
+  bool has_plain_row_ = false;
+  std::set<std::string> warned_;
+  NumberList list_;
+};
+
+Result<NumberList> parse_list(std::string_view saved, bool is_floors) {
+  if (saved.starts_with("PK\x03\x04") || saved.starts_with("\xd0\xcf\x11\xe0")) {
+    return Error{"this is a workbook or an archive, not text: save the list as CSV"};
+  }
+  const Result<std::string> text = plain_text(saved);
+  if (!text) return text.error();
+  if (is_floors && !text->empty() && !text->ends_with('\n')) {
+    return Error{std::string(kMayBeTruncated) + ". If the list is complete, add the newline"};
+  }
+  return ListReader(*text, is_floors).read();
+}
+
+Result<Numbers> read_file(const std::string& path, Result<NumberList> parse(std::string_view)) {
+  const Result<std::string> text = read_text_file(path == "-" ? "/dev/stdin" : path, kListBytesMax);
+  if (!text) return text.error();
+  Result<NumberList> list = parse(*text);
+  const std::string in_file = "'" + path + "': ";
+  if (!list) return Error{in_file + list.error().message};
+  for (const std::string& warning : list->warnings) print_note(in_file + warning);
+  return std::move(list->numbers);
+}
+
+}  // namespace
+
+std::string number_line(std::string_view key, std::uint64_t last) {
+  return escaped(key) + "\t" + std::to_string(last) + "\n";
+}
+
+std::string shown_key(std::string_view key) {
+  return key.empty() ? "(unnamed)" : "'" + revealed(key) + "'";
+}
+
+Result<NumberList> parse_numbers(std::string_view text) { return parse_list(text, false); }
+
+Result<NumberList> parse_floors(std::string_view text) { return parse_list(text, true); }
+
+Result<Numbers> read_numbers(const std::string& path) { return read_file(path, parse_numbers); }
+
+Result<Numbers> read_floors(const std::string& path) { return read_file(path, parse_floors); }
+
+}  // namespace ticketd::cli

@@ -1,0 +1,48 @@
+// Reloads the configuration of a running node after SIGHUP.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "base/result.h"
+#include "cli/options/options.h"
+
+namespace ticketd::cli {
+
+/// A setting that has changed.
+struct Change {
+  Setting before;
+  Setting now;
+  /// True if the change takes effect immediately, false if it needs a restart.
+  bool at_once;
+};
+
+/// Returns the settings whose values differ. Both lists must contain all settings in the same
+/// order.
+std::vector<Change> changes(const std::vector<Setting>& before, const std::vector<Setting>& now);
+
+/// Parses the command line again, with the current contents of the configuration file.
+using ReadAgain = std::function<Result<Invocation>()>;
+
+/// The configuration of a running node. Not thread-safe.
+class Configuration {
+ public:
+  Configuration(const RunCommand& command, ReadAgain read_again);
+
+  /// Logs the settings that differ from the defaults, and the ignored environment variables.
+  void log() const;
+  /// Reloads the configuration file, if there is one, logs the changes, and sets the log level.
+  /// Returns the node's new options if any of the changes take effect immediately. After an error,
+  /// nothing changes.
+  std::optional<server::NodeOptions> reload();
+
+ private:
+  /// The settings with which the node is running.
+  std::vector<Setting> settings_;
+  const std::string file_;
+  const std::vector<std::string> ignored_;
+  const ReadAgain read_again_;
+};
+
+}  // namespace ticketd::cli

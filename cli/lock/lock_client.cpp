@@ -1,0 +1,161 @@
+#include "cli/lock/lock_client.h"
+
+#include <algorithm>
+#include <span>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "base/escaped.h"
+#include "base/times.h"
+#include "cli/rpc/rpc_client.h"
+#include "replica/old_members.h"
+#include "services/lock/encoding.h"
+#include "services/proposer.h"
+
+namespace ticketd::cli {
+namespace {
+
+/// Pause after each round of failed attempts at all members.
+constexpr std::chrono::milliseconds kBetweenRounds{50};
+
+/// The types and functions that services::Proposer::to_answer() needs to decode lock replies.
+struct LockReplies {
+  using Request = lock::Request;
+  using Outcome = lock::Outcome;
+  using Answer = lock::Answer;
+  static Answer done(std::span<const Outcome> run) { return run.front(); }
+  static Answer refused(services::Refusal refusal) { return refusal; }
+  static Answer unknown(std::string message) { return services::Unknown{std::move(message)}; }
+  static std::optional<Outcome> decode_outcome(std::string_view bytes) {
+    return lock::decode_outcome(bytes);
+  }
+};
+
+/// Returns true if the member replied that it does not know whether the request took effect.
+bool is_unknown_outcome(const Result<net::Reply>& reply) {
+  if (!reply) return false;
+  if (const auto* served = std::get_if<net::ServiceReply>(&*reply)) {
+    return std::holds_alternative<services::Unknown>(
+        services::Proposer<LockReplies>::to_answer(served->reply));
+  }
+  const auto* error = std::get_if<net::ErrorReply>(&*reply);
+  return error != nullptr && error->code == net::ErrorReply::Code::kUnknown;
+}
+
+Result<lock::Outcome> lock_outcome(const Result<net::Reply>& reply) {
+  const auto served = expect<net::ServiceReply>(reply);
+  if (!served) return served.error();
+  lock::Answer answer = services::Proposer<LockReplies>::to_answer(served->reply);
+  if (const auto* refusal = std::get_if<services::Refusal>(&answer)) return Error{refusal->message};
+  if (const auto* unknown = std::get_if<services::Unknown>(&answer)) return Error{unknown->message};
+  auto* outcome = std::get_if<lock::Outcome>(&answer);
+  if (outcome != nullptr && outcome->locks.size() == 1) return std::move(*outcome);
+  return Error{"unexpected reply from the leader; check that it runs the same version"};
+}
+
+}  // namespace
+
+LockClient::LockClient(std::vector<std::string> members, net::Security security,
+                       BootClock::duration patience)
+    : members_(std::move(members)),
+      security_(std::move(security)),
+      patience_min_(patience),
+      patience_(patience),
+      // A token may lack the permission to list the members, and the server counts each such
+      // attempt as a denied request. So with a token, ask only if we know just one member.
+      learns_members_(security_.token.empty() || members_.size() == 1) {}
+
+Result<LockClient::Answer> LockClient::ask(const lock::Request& request,
+                                           BootClock::time_point deadline, const Pause& pause) {
+  const BootClock::duration patience_max = std::max(patience_min_, deadline - BootClock::now());
+  const auto wait_longer = [&] { patience_ = std::min(2 * patience_, patience_max); };
+  was_unanswered_ = false;
+  // The error to report. A member's refusal is preferred to a connection error, because it is more
+  // informative.
+  std::string reason;
+  bool is_from_member = false;
+  for (std::size_t attempts = 1;; ++attempts) {
+    const BootClock::time_point sent = BootClock::now();
+    const auto timeout_us = static_cast<std::uint64_t>(patience_ / std::chrono::microseconds(1));
+    const net::Outcome called =
+        call(net::ServiceCall{lock::kServiceNumber, lock::encode(request), timeout_us}, deadline);
+    const BootClock::duration taken = BootClock::now() - sent;
+    const Result<net::Reply>& reply = called.reply;
+    Result<lock::Outcome> outcome = lock_outcome(reply);
+    const auto* error = reply ? std::get_if<net::ErrorReply>(&*reply) : nullptr;
+    const bool is_unknown = called.may_be_done || is_unknown_outcome(reply);
+    was_unanswered_ = was_unanswered_ || is_unknown;
+    may_have_acted_ = may_have_acted_ || outcome || is_unknown;
+    is_rejected_ = std::max(barred_calls_, foreign_calls_) >= members_.size() ||
+                   (error && (error->code == net::ErrorReply::Code::kForbidden ||
+                              error->code == net::ErrorReply::Code::kRefused));
+    if (outcome) {
+      patience_ = std::max(patience_min_, 2 * taken);
+      return Answer{outcome->verdict, std::move(outcome->locks.front()), sent};
+    }
+    if (is_unknown && taken >= patience_ / 2) wait_longer();
+    if (is_rejected_) return outcome.error();
+
+    const bool is_redirect = error != nullptr && !error->leader_peer_address.empty();
+    const bool is_cut_short = !reason.empty() && BootClock::now() >= deadline;
+    const bool is_refusal = (reply && !is_redirect) || barred_calls_ + foreign_calls_ > 0;
+    if (!is_cut_short && (is_refusal || !is_from_member)) {
+      reason = outcome.error().message;
+      is_from_member = is_refusal;
+    }
+    current_ =
+        is_redirect ? position_of(error->leader_peer_address) : (current_ + 1) % members_.size();
+    const bool ends_round = attempts % members_.size() == 0;
+    if (!pause(kBetweenRounds * (ends_round ? 1 : 0)) || BootClock::now() >= deadline) {
+      wait_longer();
+      return Error{"no leader accepted the request in time; last: " + reason};
+    }
+  }
+}
+
+void LockClient::learn_members() {
+  if (!learns_members_ || learned_from_ == current_) return;
+  const Result<net::Reply> reply = call(net::StatusCall{}, BootClock::now() + patience_ / 2).reply;
+  learns_members_ = !is_forbidden(reply);
+  const auto* status = reply ? std::get_if<net::StatusReply>(&*reply) : nullptr;
+  if (status == nullptr) return;
+  learned_from_ = current_;
+  for (const net::MemberView& view : status->members) position_of(view.member.addresses.peer);
+}
+
+net::Outcome LockClient::call(const net::Call& call, BootClock::time_point deadline) {
+  const BootClock::duration left = deadline - BootClock::now();
+  const net::Clock::time_point now = net::Clock::now();
+  // Give the handshake only half of the timeout. It needs no disk access, so a slow handshake
+  // probably means a hung node.
+  net::Outcome outcome =
+      net::ask(members_[current_], call, cluster_id_, now + std::min(left, patience_ / 2),
+               now + std::min(left, patience_), security_);
+  if (!cluster_id_) cluster_id_ = outcome.cluster_id;
+  const bool is_foreign = outcome.cluster_id && outcome.cluster_id != cluster_id_;
+  if (is_foreign && replica::have_same_origin(*outcome.cluster_id, *cluster_id_)) {
+    // A holder cannot be misled, because a recovered cluster never renews an older number.
+    cluster_id_ = outcome.cluster_id;
+    learned_from_.reset();
+    return this->call(call, deadline);
+  }
+  foreign_calls_ = is_foreign ? foreign_calls_ + 1 : 0;
+  barred_calls_ = outcome.barred ? barred_calls_ + 1 : 0;
+  was_barred_ = was_barred_ || outcome.barred;
+  return outcome;
+}
+
+std::size_t LockClient::position_of(const std::string& address) {
+  const auto at = static_cast<std::size_t>(std::ranges::find(members_, address) - members_.begin());
+  if (at == members_.size()) members_.push_back(address);
+  return at;
+}
+
+std::string holder_text(const lock::View& view) {
+  if (!view.is_held()) return escaped(view.name) + " is free now";
+  return escaped(view.name) + " is held by " + escaped(view.owner) + " since " +
+         utc(view.since_ms / 1'000) + (view.text.empty() ? "" : ": " + escaped(view.text));
+}
+
+}  // namespace ticketd::cli

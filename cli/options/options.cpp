@@ -1,0 +1,322 @@
+#include "cli/options/options.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "access/file.h"
+#include "cli/options/option_sources.h"
+#include "cli/options/option_values.h"
+#include "cli/options/package_files.h"
+#include "raft/configuration.h"
+
+namespace ticketd::cli {
+namespace {
+
+bool was_typed(const Given& given, Option option) {
+  return given.has(option) && given.origin(option).source == Origin::Source::kCommandLine;
+}
+
+Directory directory(const Values& values) {
+  const Given& given = values.given;
+  const server::NodeOptions& node = values.fields.node;
+  Directory directory{node.path, node.map_bytes, {}, NodeCommands(given)};
+  if (given.has("path") && !was_typed(given, "path")) {
+    const std::string& place = given.origin("path").place;
+    directory.origin = place.empty() ? variable_of("path") : place;
+  }
+  return directory;
+}
+
+Target target(const Values& values) {
+  const server::NodeOptions& node = values.fields.node;
+  return {values.fields.peers, directory(values), node.cluster, node.raft_port, values.timeout()};
+}
+
+/// Checks the --cluster list for errors that are visible without contacting the nodes.
+void check_cluster(const std::vector<std::string>& cluster, Values& values) {
+  const std::string name = values.given.named("cluster");
+  if (cluster.size() > raft::Configuration::kMaxFounders) {
+    values.wrong(name + ": too many nodes: " + std::to_string(cluster.size()) +
+                 " (limit: " + std::to_string(raft::Configuration::kMaxFounders) + ")");
+  }
+  for (const std::string& address : cluster) {
+    if (std::count(cluster.begin(), cluster.end(), address) > 1) {
+      values.wrong(name + ": " + address + " is listed twice; each node needs its own address");
+    }
+    if (is_any_address(parse_address(address).value().host)) {
+      values.wrong(name + ": " + address +
+                   " is a wildcard address; use addresses that other machines can reach");
+    }
+  }
+  if (was_typed(values.given, "cluster") && values.given.command != CommandName::kRejoin) {
+    values.wrong("--cluster starts or joins a cluster automatically, so omit the command " +
+                 std::string(row_of(values.given.command).word));
+  }
+}
+
+RunCommand run_command(Values& values) {
+  const Given& given = values.given;
+  RunCommand command = values.fields.run;
+  command.node = values.fields.node;
+  command.begin = values.fields.begin;
+  command.log_format = values.fields.log.format;
+  command.settings = settings_of(given);
+  check_cluster(command.node.cluster, values);
+  server::Begin& begin = command.begin;
+  if (given.command == CommandName::kRejoin) {
+    if (!command.node.cluster.empty()) begin.how = server::Begin::How::kByList;
+    begin.advice = NodeCommands(given).beginning();
+    return command;
+  }
+  begin.how = server::Begin::How::kStart;
+  if (given.command == CommandName::kJoin) {
+    begin.how = server::Begin::How::kJoin;
+    command.next_start = NodeCommands(given).after_joining();
+    if (given.argument.value_or("").empty()) {
+      values.wrong("join needs the peer address of any member: ticketd join HOST:PORT --id ID");
+    } else if (const auto contact = parse_peer(*given.argument)) {
+      begin.contact = *contact;
+    } else {
+      values.wrong("join: " + contact.error().message);
+    }
+  }
+  if (!given.has("id")) {
+    values.wrong(std::string(row_of(given.command).word) +
+                 " needs --id ID: a number that no other node in the cluster has");
+  }
+  return command;
+}
+
+raft::NodeId node_argument(Values& values) {
+  const std::string word = row_of(values.given.command).word;
+  const std::string text = values.given.argument.value_or("");
+  if (text.empty()) {
+    values.wrong(word + " needs the id of a member: ticketd " + word + " ID");
+    return {};
+  }
+  const auto id = parse_number(text, 0, std::numeric_limits<std::uint64_t>::max());
+  if (!id) values.wrong(word + ": the id " + id.error().message);
+  return raft::NodeId(id ? *id : 0);
+}
+
+/// Returns the name of a sequence, or an empty string for the unnamed one. Refuses an empty
+/// argument, which is probably an unset variable of a script.
+std::string sequence_argument(Values& values) {
+  const std::string name = values.given.argument.value_or("");
+  if (values.given.argument && (name.empty() || name.size() > ticket::kMaxNameBytes)) {
+    values.wrong(std::string(row_of(values.given.command).word) + ": KEY must be 1 to " +
+                 std::to_string(ticket::kMaxNameBytes) + " bytes long, not " +
+                 std::to_string(name.size()));
+  }
+  return name;
+}
+
+std::string file_argument(Values& values) {
+  const std::string word = row_of(values.given.command).word;
+  if (values.given.argument.value_or("").empty()) {
+    values.wrong(word + " needs the name of a file: ticketd " + word + " FILE");
+  }
+  return values.given.argument.value_or("");
+}
+
+RestoreCommand restore_command(Values& values) {
+  const Given& given = values.given;
+  RestoreCommand command = values.fields.restore;
+  command.file = file_argument(values);
+  command.directory = directory(values);
+  command.node = values.fields.node;
+  command.id = values.fields.begin.node;
+  command.yes = given.flag("yes");
+  if (!given.has("id")) {
+    values.wrong("restore needs --id ID, the id to give to the restored node");
+  }
+  if (!given.has("forward")) {
+    values.wrong(
+        "restore needs --forward N, with N high enough to skip all numbers issued since the "
+        "backup. To estimate N from the backup's age, use --forward auto");
+  } else if (values.text("forward") != "auto") {
+    command.forward = values.number("forward");
+  }
+  return command;
+}
+
+NextCommand next_command(Values& values) {
+  NextCommand command = values.fields.next;
+  command.target = target(values);
+  command.sequence = sequence_argument(values);
+  if (values.given.has("idempotency_key") && !ticket::is_key(command.idempotency_key)) {
+    values.wrong("--idempotency-key: must be 1 to " + std::to_string(ticket::kMaxKeyBytes) +
+                 " visible ASCII characters");
+  }
+  return command;
+}
+
+ListCommand list_command(Values& values) {
+  ListCommand command = values.fields.list;
+  command.target = target(values);
+  command.json = values.is_json();
+  for (const Option part : {Option("prefix"), Option("after")}) {
+    if (values.text(part).size() > ticket::kMaxNameBytes) {
+      values.wrong(spelled(part) + ": must be at most " + std::to_string(ticket::kMaxNameBytes) +
+                   " bytes long");
+    }
+  }
+  return command;
+}
+
+Command status_command(Values& values) {
+  const Given& given = values.given;
+  if (!given.flag("live")) {
+    return StatusCommand{target(values), values.is_json(), given.flag("check"),
+                         given.has("cluster") && values.fields.node.found};
+  }
+  for (const Option other : {Option("output"), Option("check")}) {
+    if (given.has(other)) values.wrong("--live cannot be combined with " + spelled(other));
+  }
+  return LiveCommand{target(values), was_typed(given, "path")};
+}
+
+TokenCommand token_command(Values& values) {
+  const std::string name = values.given.argument.value_or("");
+  const std::string fault = access::fault_of_name(name);
+  if (!fault.empty()) values.wrong("token needs the name of a user (ticketd token NAME): " + fault);
+  return {name};
+}
+
+Command command_of(Values& values) {
+  const Given& given = values.given;
+  switch (given.command) {
+    case CommandName::kRejoin:
+    case CommandName::kStart:
+    case CommandName::kJoin:
+      return run_command(values);
+    case CommandName::kLeave:
+      return LeaveCommand{directory(values), values.timeout()};
+    case CommandName::kDrop:
+      return DropCommand{directory(values), given.flag("yes")};
+    case CommandName::kRecover:
+      return RecoverCommand{directory(values), values.number("forward"),
+                            values.fields.restore.floor, given.flag("yes")};
+    case CommandName::kVerify:
+      return VerifyCommand{values.fields.node.path};
+    case CommandName::kBackup:
+      if (given.flag("verify")) return VerifyBackupCommand{file_argument(values)};
+      return BackupCommand{target(values), file_argument(values)};
+    case CommandName::kRestore:
+      return restore_command(values);
+    case CommandName::kExport:
+      return ExportCommand{target(values)};
+    case CommandName::kImport:
+      return ImportCommand{target(values), file_argument(values), given.flag("dry_run"),
+                           given.flag("never_used")};
+    case CommandName::kNext:
+      return next_command(values);
+    case CommandName::kGet:
+      return GetCommand{target(values), sequence_argument(values), given.flag("stale")};
+    case CommandName::kList:
+      return list_command(values);
+    case CommandName::kStatus:
+      return status_command(values);
+    case CommandName::kRemove:
+      return RemoveCommand{target(values), node_argument(values)};
+    case CommandName::kTransfer:
+      return TransferCommand{target(values), node_argument(values)};
+    case CommandName::kUpgrade:
+      return UpgradeCommand{target(values)};
+    case CommandName::kLock:
+      return lock_command(values, target(values));
+    case CommandName::kUnlock:
+      return unlock_command(values, target(values));
+    case CommandName::kBench:
+      return bench_command(values);
+    case CommandName::kCopyTree:
+      return copy_tree_command(values);
+    case CommandName::kToken:
+      return token_command(values);
+    case CommandName::kKey:
+      return KeyCommand{};
+    case CommandName::kConfig:
+      return ConfigCommand{};
+    case CommandName::kHelp:
+      return HelpCommand{given.argument ? help(find_command(*given.argument)->name) : help()};
+    case CommandName::kVersion:
+      return VersionCommand{};
+  }
+  UNREACHABLE("unknown command");
+}
+
+/// Returns the files that the node must be able to read. The installed service's configuration file
+/// is one of them. Any other configuration file is left out, because it may be just a draft.
+std::vector<std::string> files_of(const Given& given) {
+  std::vector<std::string> files;
+  for (const OptionRow& row : kOptions) {
+    const bool is_read = is_setting(row) && row.value != nullptr &&
+                         std::string_view(row.value) == "FILE" && Option("pid_file") != row;
+    if (is_read && given.has(row)) files.push_back(given.all(row).front());
+  }
+  if (NodeCommands(given).is_service()) files.push_back(given.service_file);
+  return files;
+}
+
+}  // namespace
+
+bool has_fault(const Given& given, const std::string& subject) {
+  Values values(given);
+  if (!values.fault()) command_of(values);
+  return std::any_of(values.faults().begin(), values.faults().end(),
+                     [&](const std::string& fault) { return fault.starts_with(subject); });
+}
+
+Result<Invocation> parse_arguments(const std::vector<std::string>& arguments,
+                                   const Surroundings& surroundings) {
+  // --print is used only to build packages, so the help does not mention it.
+  if (arguments.size() == 2 && arguments.front() == "--print") {
+    const Result<std::string> text = generated(arguments.back());
+    return text ? Result<Invocation>(Invocation{{}, HelpCommand{*text}}) : text.error();
+  }
+  Result<Given> given = read_arguments(arguments);
+  if (!given) return given.error();
+  // Handle help and version first. They must work even if everything else is invalid, including the
+  // configuration file.
+  if (given->flag("help_all")) return Invocation{{}, HelpCommand{help_all()}};
+  if (given->flag("help")) {
+    const bool whole = given->command == CommandName::kRejoin;
+    return Invocation{{}, HelpCommand{whole ? help() : help(given->command)}};
+  }
+  if (given->flag("version")) return Invocation{{}, VersionCommand{}};
+  if (given->command == CommandName::kHelp || given->command == CommandName::kVersion) {
+    Values values(*given);
+    return Invocation{{}, command_of(values)};
+  }
+  const Result<std::vector<std::string>> ignored = add_sources(*given, surroundings);
+  if (!ignored) return ignored.error();
+
+  // Validate even the options that the command does not need, to reveal errors in a shared
+  // configuration.
+  Values values(*given);
+  if (values.fault()) return *values.fault();
+  complete_node(values);
+  const bool checks = given->flag("check_config");
+  const bool shows = checks || given->command == CommandName::kConfig;
+  const bool runs = (only(given->command) & kNodeCommands) != 0;
+  if (shows || runs) check_node(values);
+  Invocation invocation{values.fields.log, command_of(values), values.fields.node.security,
+                        values.fields.token};
+  if (given->flag("debug")) invocation.log.level = LogOptions::Level::kDebug;
+  invocation.token.text = given->token;
+  if (!given->has("config") && !given->has("cluster_key")) {
+    invocation.keyed_file = given->service_file;
+  }
+  if (checks) check_files(surroundings, values);
+  if (values.fault()) return *values.fault();
+  if (runs) std::get<RunCommand>(invocation.command).ignored = *ignored;
+  if (shows) {
+    // `ticketd config` does not read key files, because the user may lack permission to read them.
+    invocation.command =
+        ConfigCommand{config_text(*given, *ignored), checks, directory(values), files_of(*given)};
+  }
+  return invocation;
+}
+
+}  // namespace ticketd::cli

@@ -1,0 +1,136 @@
+#include "cli/options/suggested_commands.h"
+
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <filesystem>
+
+#include "base/escaped.h"
+#include "cli/options/given.h"
+
+namespace ticketd::cli {
+namespace {
+
+/// Returns true if a suggested command must repeat the option. --path and --config must be repeated
+/// even if they come from the environment, because sudo clears the environment.
+bool must_be_typed(const Given& given, Option option) {
+  if (!given.has(option)) return false;
+  const Origin::Source source = given.origin(option).source;
+  return source == Origin::Source::kCommandLine ||
+         (source == Origin::Source::kEnvironment && (option == "path" || option == "config"));
+}
+
+/// Returns a prefix for the command that starts the node. If root runs this process and the
+/// directory belongs to another user, the node must run as that user.
+std::string as_owner(const std::string& directory) {
+  struct stat status {};
+  if (::geteuid() != 0 || ::stat(directory.c_str(), &status) != 0 || status.st_uid == 0) return "";
+  const passwd* owner = ::getpwuid(status.st_uid);
+  return owner == nullptr ? "" : "runuser -u " + std::string(owner->pw_name) + " -- ";
+}
+
+}  // namespace
+
+NodeCommands::NodeCommands(const Given& given)
+    : service_file_(given.service_file),
+      has_list_(given.has("cluster")),
+      may_found_(!given.has("found") || given.all("found").front() != "no") {
+  for (const OptionRow& row : kOptions) {
+    if (!must_be_typed(given, row) || (!is_setting(row) && row != Option("config"))) continue;
+    for (const std::string& value : given.all(row)) {
+      options_ += " " + spelled(row);
+      if (row.value != nullptr) options_ += " " + for_shell(value);
+      if (row.value == nullptr && value == "no") options_ += "=no";
+    }
+  }
+  if (!given.has("path")) return;
+  directory_ = given.all("path").front();
+  if (given.origin("path").source != Origin::Source::kFile) return;
+  const std::string& file = given.all("config").front();
+  std::error_code missing;
+  is_service_ = file == service_file_ || std::filesystem::equivalent(file, service_file_, missing);
+}
+
+std::string NodeCommands::start() const {
+  return is_service_ ? "systemctl start ticketd" : as_owner(directory_) + with_options("ticketd");
+}
+
+std::string NodeCommands::for_service() const {
+  return is_service_ || service_file_.empty()
+             ? ""
+             : ". To use the node of the installed service, add --config " + service_file_;
+}
+
+std::string NodeCommands::stop_first() const {
+  return is_service_ ? "stop it first with `systemctl stop ticketd`" : "stop it first";
+}
+
+std::string NodeCommands::join(const std::string& contact, const std::string& id_and_flags) const {
+  const std::string command = "ticketd join " + contact + " --id " + id_and_flags;
+  // Run the command as the service's user. The service could not read files created by root.
+  return is_service_ ? "runuser -u ticketd -- " + command + " --config " + service_file_
+                     : with_options(command);
+}
+
+std::string NodeCommands::beginning() const {
+  if (is_service_) {
+    return " To let the service create or join a cluster, add this line to " + service_file_ +
+           " on every node, with the addresses of all nodes: cluster = "
+           "HOST:PORT,HOST:PORT,HOST:PORT";
+  }
+  std::string advice;
+  if (!service_file_.empty()) {
+    advice = " To run the node of the installed service, use `systemctl start ticketd`.";
+  }
+  // A directory that the user chose may be a volume that is not mounted. A new cluster there would
+  // issue the old numbers again, so do not suggest one. `--found no` also rules one out.
+  if (!directory_.empty() || !may_found_) return advice;
+  return advice + " To begin with a new cluster, run `" + with_options("ticketd start --id 1") +
+         "`. `ticketd --help` lists the commands.";
+}
+
+std::string NodeCommands::new_cluster(const std::string& address,
+                                      const std::vector<std::uint64_t>& others) const {
+  std::string text = "Start the node:\n  " + start() + "\n";
+  if (others.empty()) return text;
+  if (has_list_) {
+    return text +
+           "Then start the other nodes. A node joins automatically if it has no data, or if\n"
+           "its log says that it must rejoin. On the remaining nodes, destroy the old data "
+           "first:\n  " +
+           with_options("ticketd drop") + "\n  " + start() + "\n";
+  }
+  text +=
+      "Then start the other nodes. A node joins automatically if its log says that it must "
+      "rejoin.\n"
+      "Start each remaining node with its command below, plus its usual options:\n";
+  for (const std::uint64_t id : others) {
+    // Omit this node's options, because the other nodes have their own paths and ports.
+    text += "  " +
+            (is_service_ ? *this : NodeCommands()).join(address, std::to_string(id) + " --force") +
+            "\n";
+  }
+  return text + (is_service_
+                     ? "Once a node is a voter, stop it with Ctrl-C and run\n  " + start() + "\n"
+                     : "");
+}
+
+std::string NodeCommands::after_joining() const {
+  return is_service_
+             ? "to hand this node over to the service, stop this process and run `" + start() + "`"
+             : "from now on, start this node with `" + start() + "`";
+}
+
+std::string NodeCommands::after_drop() const {
+  return "To let the node join its cluster again:\n  " +
+         (has_list_ ? start() : join("HOST:PORT", "ID --replace"));
+}
+
+std::string NodeCommands::after_leaving() const {
+  if (!has_list_) return "";
+  return "The node has a --cluster list, so it would rejoin the cluster if it were restarted: " +
+         std::string(is_service_ ? "run `systemctl disable ticketd`" : "do not start it");
+}
+
+}  // namespace ticketd::cli

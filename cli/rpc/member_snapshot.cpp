@@ -1,0 +1,123 @@
+#include "cli/rpc/member_snapshot.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "net/wire.h"
+
+namespace ticketd::cli {
+namespace {
+
+/// Delay between retries while the member is preparing the snapshot or does not answer.
+constexpr std::chrono::milliseconds kBetweenRequests{50};
+
+/// Time limit for the linearizable read on the leader. The command's own timeout may be shorter.
+constexpr std::uint64_t kReadTimeoutUs = 5'000'000;
+
+/// Returns the longest uptime of any member. Members share their traffic statistics, so this is
+/// also how far back the statistics reach.
+std::uint64_t longest_uptime_s(const net::StatusReply& status) {
+  std::uint64_t longest_us = 0;
+  for (const net::MemberView& view : status.members) {
+    if (view.status) longest_us = std::max(longest_us, view.status->uptime_us.value_or(0));
+  }
+  return longest_us / 1'000'000;
+}
+
+bool is_busy(const Result<net::Reply>& reply) {
+  const auto* error = reply ? std::get_if<net::ErrorReply>(&*reply) : nullptr;
+  return !reply || (error != nullptr && error->code == net::ErrorReply::Code::kBusy);
+}
+
+}  // namespace
+
+Result<std::unique_ptr<MemberSnapshot>> MemberSnapshot::take(RpcClient& rpc,
+                                                             const Addresses& contacts) {
+  const auto status = first_answer<net::StatusReply>(rpc, contacts, net::StatusCall{});
+  if (!status) return status.error();
+  rpc.expect_cluster(status->cluster_id);
+  rpc.renew();
+  // Use a linearizable read to get a log index that covers every write acknowledged so far.
+  const auto read = expect<net::QueryReply>(
+      rpc.call_leader(contacts, net::QueryCall{ticket::Lookup{{""}}, false, kReadTimeoutUs}));
+  if (!read) return read.error();
+  std::string failures;
+  for (const std::string& contact : contacts) {
+    std::unique_ptr<MemberSnapshot> snapshot(new MemberSnapshot(rpc, contact));
+    snapshot->cluster_id_ = status->cluster_id;
+    const Status began = snapshot->begin(read->applied_index);
+    if (began) return snapshot;
+    failures += (failures.empty() ? "" : "; ") + contact + ": " + began.error().message;
+  }
+  return Error{"cannot get a snapshot from any member: " + failures};
+}
+
+Status MemberSnapshot::begin(raft::Index at_least) {
+  const auto status = expect<net::StatusReply>(rpc_.call(address_, net::StatusCall{}, 1));
+  if (!status) return status.error();
+  counted_s_ = longest_uptime_s(*status);
+  next_.at_least = at_least;
+  while (true) {
+    const auto reply = expect<net::BackupReply>(ask(next_));
+    if (!reply) return reply.error();
+    if (reply->piece.total_bytes > 0) {
+      next_.snapshot_id = reply->piece.snapshot_id;
+      next_.file_id = reply->piece.file_id;
+      total_bytes_ = reply->piece.total_bytes;
+      busiest_minute_ = reply->busiest_minute;
+      return {};
+    }
+    rpc_.pause(kBetweenRequests);
+  }
+}
+
+/// Repeats the call until the member answers or the timeout has passed.
+Result<net::Reply> MemberSnapshot::ask(const net::BackupCall& call) const {
+  rpc_.renew();
+  while (true) {
+    Result<net::Reply> reply = rpc_.call(address_, call, 1);
+    if (!is_busy(reply)) return reply;
+    rpc_.pause(kBetweenRequests);
+    if (rpc_.is_over()) return reply;
+  }
+}
+
+Status MemberSnapshot::fetch() const {
+  const auto reply = expect<net::BackupReply>(ask(next_));
+  if (!reply) return reply.error();
+  const raft::SnapshotChunk& piece = reply->piece;
+  if (piece.snapshot_id != next_.snapshot_id || piece.file_id != next_.file_id ||
+      piece.data.size() == 0 || piece.offset != next_.offset || piece.total_bytes != total_bytes_) {
+    return Error{"the member at " + address_ + " sent a different piece than requested"};
+  }
+  window_ += piece.data.view();
+  next_.offset += piece.data.size();
+  return on_piece_ ? on_piece_(piece.data.view(), total_bytes_) : Status();
+}
+
+Status MemberSnapshot::read(std::uint64_t offset, std::span<char> out) const {
+  ENSURE_GE(offset, window_begin_);
+  if (offset > total_bytes_ || out.size() > total_bytes_ - offset) {
+    return Error{"the snapshot " + name_ + " is truncated"};
+  }
+  while (next_.offset < offset + out.size()) {
+    if (Status fetched = fetch(); !fetched) return fetched;
+  }
+  // Erase consumed data in large batches, because each erase has to move the remaining bytes.
+  if (offset - window_begin_ > net::kBackupPieceBytesMax) {
+    window_.erase(0, static_cast<std::size_t>(offset - window_begin_));
+    window_begin_ = offset;
+  }
+  window_.copy(out.data(), out.size(), static_cast<std::size_t>(offset - window_begin_));
+  return {};
+}
+
+Status MemberSnapshot::note_kept() {
+  net::BackupCall call = next_;
+  call.kept = true;
+  const auto noted = expect<net::DoneReply>(ask(call));
+  return noted ? Status() : Status(noted.error());
+}
+
+}  // namespace ticketd::cli

@@ -1,0 +1,78 @@
+#include "cli/rpc/rpc_client.h"
+
+#include <algorithm>
+#include <thread>
+
+namespace ticketd::cli {
+
+std::chrono::milliseconds PeerRpcClient::left() const {
+  return std::chrono::duration_cast<std::chrono::milliseconds>(deadline_ - net::Clock::now());
+}
+
+net::Client PeerRpcClient::client(std::chrono::milliseconds time) const {
+  net::Client client(time, security_);
+  if (cluster_id_) {
+    client.expect_cluster(*cluster_id_);
+  }
+  return client;
+}
+
+Error PeerRpcClient::over() const {
+  return Error{"timed out after " + std::to_string(time_.count()) +
+               " ms; increase --request-timeout to wait longer"};
+}
+
+Result<net::Reply> PeerRpcClient::call(const std::string& address, const net::Call& call,
+                                       std::size_t parts) {
+  if (is_over()) return over();
+  const auto divisor = static_cast<std::chrono::milliseconds::rep>(parts);
+  net::Client asking = client(std::max(left() / divisor, std::chrono::milliseconds(1)));
+  Result<net::Reply> reply = asking.call(address, call);
+  barred_ = barred_ || asking.was_barred();
+  return reply;
+}
+
+Result<net::Reply> PeerRpcClient::call_leader(const std::vector<std::string>& addresses,
+                                              const net::Call& call) {
+  if (is_over()) return over();
+  net::Client asking = client(left());
+  asking.do_not_wait_for_a_leader();
+  Result<net::Reply> reply = asking.call_leader(addresses, call);
+  barred_ = barred_ || asking.was_barred();
+  return reply;
+}
+
+void PeerRpcClient::pause(std::chrono::milliseconds time) { std::this_thread::sleep_for(time); }
+
+bool is_forbidden(const Result<net::Reply>& reply) {
+  const auto* error = reply ? std::get_if<net::ErrorReply>(&*reply) : nullptr;
+  return error != nullptr && error->code == net::ErrorReply::Code::kForbidden;
+}
+
+std::string words(const net::ErrorReply& error) {
+  using Code = net::ErrorReply::Code;
+  std::string said = error.message.empty() ? "the member gave no reason" : error.message;
+  switch (error.code) {
+    case Code::kNotLeader:
+    case Code::kNoLeader:
+      return said +
+             "; nothing was done. Check with `ticketd status` that a majority of the members is "
+             "running";
+    case Code::kBusy:
+      return said + "; nothing was done, try again";
+    case Code::kUnknown:
+      return "outcome unknown: " + said;
+    case Code::kKeysFull:
+      return said + "; nothing was done. Try again when older idempotency keys have expired";
+    case Code::kRefused:
+    case Code::kNoSpace:
+    case Code::kOverflow:
+    case Code::kBehind:
+    case Code::kKeyReused:
+    case Code::kForbidden:
+      break;
+  }
+  return said;
+}
+
+}  // namespace ticketd::cli
