@@ -8,7 +8,7 @@
 #include "raft/configuration.h"
 #include "replica/recovery.h"
 #include "store/restoration.h"
-#include "store/snapshot_format.h"
+#include "store/snapshot/snapshot_format.h"
 
 namespace ticketd::replica {
 

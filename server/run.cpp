@@ -42,8 +42,8 @@
 #include "server/signals.h"
 #include "server/status/monitor.h"
 #include "server/status/stall_watch.h"
+#include "store/files/seal.h"
 #include "store/lmdb_disk.h"
-#include "store/seal.h"
 #include "store/worker.h"
 
 namespace ticketd::server {

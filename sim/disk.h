@@ -16,7 +16,7 @@
 #include "sim/plan.h"
 #include "sim/snapshots.h"
 #include "store/disk.h"
-#include "store/journal.h"
+#include "store/journal/journal.h"
 #include "store/journaled_disk.h"
 
 namespace ticketd::sim {

@@ -13,7 +13,7 @@
 #include "sim/file.h"
 #include "sim/records.h"
 #include "store/disk.h"
-#include "store/recovery.h"
+#include "store/journal/recovery.h"
 
 namespace ticketd::sim {
 

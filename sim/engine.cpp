@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "sim/disk.h"
 #include "sim/simulation.h"
-#include "store/durable.h"
+#include "store/files/durable.h"
 
 namespace ticketd::sim {
 

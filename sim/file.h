@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/random.h"
-#include "store/file.h"
+#include "store/files/file.h"
 
 namespace ticketd::sim {
 

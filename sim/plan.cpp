@@ -5,7 +5,7 @@
 #include <iterator>
 
 #include "base/hash.h"
-#include "store/journal_format.h"
+#include "store/journal/journal_format.h"
 
 namespace ticketd::sim {
 

@@ -10,7 +10,7 @@
 #include "sim/convergence_checks.h"
 #include "sim/lock_checks.h"
 #include "sim/violation.h"
-#include "store/durable.h"
+#include "store/files/durable.h"
 
 namespace ticketd::sim {
 

@@ -7,7 +7,7 @@
 #include "replica/services.h"
 #include "sim/simulation.h"
 #include "sim/violation.h"
-#include "store/surplus.h"
+#include "store/snapshot/retention.h"
 
 namespace ticketd::sim {
 

@@ -1,8 +1,14 @@
 ticketd_library(store
-  SOURCES access.cpp as_owner.cpp backup_format.cpp batch.cpp checkpoint.cpp child.cpp contents.cpp database.cpp directory.cpp
-          directory_snapshots.cpp disk_install.cpp disk_read.cpp disk_prefetch.cpp durable.cpp file.cpp
-          journal.cpp journal_file.cpp journal_format.cpp journal_replay.cpp journaled_disk.cpp limits.cpp
-          lmdb_disk.cpp lmdb_engine.cpp log_table.cpp mapping_faults.cpp open.cpp overlay.cpp
-          pages.cpp read_only.cpp record_cache.cpp record_walk.cpp recovery.cpp restoration.cpp schema.cpp seal.cpp
-          snapshot_format.cpp snapshots.cpp staging.cpp verify.cpp volume.cpp worker.cpp
+  SOURCES as_owner.cpp batch.cpp directory.cpp disk_install.cpp disk_prefetch.cpp disk_read.cpp
+          journaled_disk.cpp lmdb_disk.cpp open.cpp overlay.cpp read_only.cpp record_cache.cpp
+          restoration.cpp worker.cpp
+          files/durable.cpp files/file.cpp files/file_system.cpp files/mapping_faults.cpp
+          files/permissions.cpp files/rlimits.cpp files/seal.cpp files/subprocess.cpp
+          journal/journal.cpp journal/journal_file.cpp journal/journal_format.cpp
+          journal/journal_replay.cpp journal/recovery.cpp
+          lmdb/checkpoint.cpp lmdb/database.cpp lmdb/lmdb_engine.cpp lmdb/log_table.cpp
+          lmdb/pages.cpp lmdb/record_walk.cpp lmdb/schema.cpp lmdb/verify.cpp
+          lmdb/verify_records.cpp
+          snapshot/backup_format.cpp snapshot/directory_snapshots.cpp snapshot/snapshot_format.cpp
+          snapshot/snapshots.cpp snapshot/staging.cpp
   LINKS base metrics raft services LMDB::LMDB)

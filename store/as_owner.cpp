@@ -8,8 +8,8 @@
 #include <cerrno>
 
 #include "store/directory.h"
-#include "store/file.h"
-#include "store/layout.h"
+#include "store/files/file.h"
+#include "store/files/layout.h"
 
 namespace ticketd::store {
 namespace {

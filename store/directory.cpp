@@ -11,12 +11,12 @@
 #include <cstring>
 #include <utility>
 
-#include "store/durable.h"
-#include "store/file.h"
-#include "store/journal_format.h"
-#include "store/layout.h"
-#include "store/verify.h"
-#include "store/volume.h"
+#include "store/files/durable.h"
+#include "store/files/file.h"
+#include "store/files/file_system.h"
+#include "store/files/layout.h"
+#include "store/journal/journal_format.h"
+#include "store/lmdb/verify.h"
 
 namespace ticketd::store {
 namespace {

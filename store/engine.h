@@ -11,7 +11,7 @@
 #include "store/batch.h"
 #include "store/disk.h"
 #include "store/meta_record.h"
-#include "store/snapshot_format.h"
+#include "store/snapshot/snapshot_format.h"
 #include "store/state_view.h"
 
 namespace ticketd::store {

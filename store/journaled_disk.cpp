@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "store/durable.h"
+#include "store/files/durable.h"
 
 namespace ticketd::store {
 namespace {

@@ -11,7 +11,7 @@
 #include "store/disk.h"
 #include "store/engine.h"
 #include "store/executor.h"
-#include "store/journal.h"
+#include "store/journal/journal.h"
 #include "store/overlay.h"
 #include "store/snapshot_files.h"
 

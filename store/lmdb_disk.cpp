@@ -4,14 +4,14 @@
 #include <utility>
 
 #include "base/check.h"
-#include "store/directory_snapshots.h"
-#include "store/durable.h"
+#include "store/files/durable.h"
+#include "store/files/layout.h"
+#include "store/files/mapping_faults.h"
 #include "store/journaled_disk.h"
-#include "store/layout.h"
-#include "store/lmdb_engine.h"
-#include "store/log_table.h"
-#include "store/mapping_faults.h"
+#include "store/lmdb/lmdb_engine.h"
+#include "store/lmdb/log_table.h"
 #include "store/open.h"
+#include "store/snapshot/directory_snapshots.h"
 #include "store/worker.h"
 
 namespace ticketd::store {

@@ -10,7 +10,7 @@
 #include "store/directory.h"
 #include "store/disk.h"
 #include "store/executor.h"
-#include "store/file.h"
+#include "store/files/file.h"
 
 namespace ticketd::store {
 

@@ -4,7 +4,7 @@
 
 #include "raft/snapshot.h"
 #include "services/position.h"
-#include "store/journal.h"
+#include "store/journal/journal.h"
 
 namespace ticketd::store {
 

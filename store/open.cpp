@@ -8,15 +8,15 @@
 #include <random>
 #include <utility>
 
-#include "store/durable.h"
-#include "store/journal_file.h"
-#include "store/layout.h"
-#include "store/limits.h"
-#include "store/log_table.h"
-#include "store/recovery.h"
-#include "store/seal.h"
-#include "store/verify.h"
-#include "store/volume.h"
+#include "store/files/durable.h"
+#include "store/files/file_system.h"
+#include "store/files/layout.h"
+#include "store/files/rlimits.h"
+#include "store/files/seal.h"
+#include "store/journal/journal_file.h"
+#include "store/journal/recovery.h"
+#include "store/lmdb/log_table.h"
+#include "store/lmdb/verify.h"
 
 namespace ticketd::store {
 namespace {

@@ -4,13 +4,13 @@
 #include <memory>
 
 #include "base/result.h"
-#include "store/checkpoint.h"
-#include "store/database.h"
 #include "store/disk.h"
-#include "store/journal.h"
-#include "store/journal_file.h"
+#include "store/journal/journal.h"
+#include "store/journal/journal_file.h"
+#include "store/lmdb/checkpoint.h"
+#include "store/lmdb/database.h"
+#include "store/lmdb/schema.h"
 #include "store/lmdb_disk.h"
-#include "store/schema.h"
 
 namespace ticketd::store {
 

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "services/limits.h"
-#include "store/record_walk.h"
+#include "store/lmdb/record_walk.h"
 
 namespace ticketd::store {
 

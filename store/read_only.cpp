@@ -3,12 +3,12 @@
 #include <memory>
 #include <utility>
 
-#include "store/contents.h"
-#include "store/layout.h"
-#include "store/lmdb_engine.h"
+#include "store/files/layout.h"
+#include "store/lmdb/lmdb_engine.h"
+#include "store/lmdb/verify.h"
+#include "store/lmdb/verify_records.h"
 #include "store/open.h"
 #include "store/overlay.h"
-#include "store/verify.h"
 
 namespace ticketd::store {
 namespace {

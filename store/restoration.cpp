@@ -6,14 +6,14 @@
 #include <utility>
 
 #include "base/check.h"
-#include "store/checkpoint.h"
-#include "store/durable.h"
-#include "store/file.h"
-#include "store/layout.h"
-#include "store/log_table.h"
+#include "store/files/durable.h"
+#include "store/files/file.h"
+#include "store/files/layout.h"
+#include "store/lmdb/checkpoint.h"
+#include "store/lmdb/log_table.h"
+#include "store/lmdb/schema.h"
+#include "store/lmdb/verify.h"
 #include "store/open.h"
-#include "store/schema.h"
-#include "store/verify.h"
 
 namespace ticketd::store {
 namespace {

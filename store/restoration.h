@@ -6,7 +6,7 @@
 #include "store/directory.h"
 #include "store/disk.h"
 #include "store/lmdb_disk.h"
-#include "store/snapshot_format.h"
+#include "store/snapshot/snapshot_format.h"
 
 namespace ticketd::store {
 

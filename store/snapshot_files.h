@@ -9,8 +9,8 @@
 #include "base/result.h"
 #include "raft/snapshot.h"
 #include "raft/storage.h"
-#include "store/file.h"
-#include "store/snapshot_format.h"
+#include "store/files/file.h"
+#include "store/snapshot/snapshot_format.h"
 
 namespace ticketd::store {
 

@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "base/result.h"
-#include "store/backup_format.h"
-#include "store/file.h"
-#include "store/snapshot_format.h"
+#include "store/files/file.h"
+#include "store/snapshot/backup_format.h"
+#include "store/snapshot/snapshot_format.h"
 
 namespace ticketd::cli {
 

@@ -11,8 +11,8 @@
 #include "cli/rpc/member_snapshot.h"
 #include "replica/services.h"
 #include "server/run.h"
-#include "store/backup_format.h"
-#include "store/snapshot_format.h"
+#include "store/snapshot/backup_format.h"
+#include "store/snapshot/snapshot_format.h"
 
 namespace ticketd::cli {
 namespace {

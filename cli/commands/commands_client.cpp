@@ -11,7 +11,7 @@
 #include "server/status/health.h"
 #include "server/status/tls_steps.h"
 #include "server/status/view.h"
-#include "store/access.h"
+#include "store/files/permissions.h"
 
 namespace ticketd::cli {
 namespace {

@@ -8,10 +8,10 @@
 #include "cli/progress.h"
 #include "replica/services.h"
 #include "server/run.h"
-#include "store/access.h"
 #include "store/as_owner.h"
 #include "store/directory.h"
-#include "store/verify.h"
+#include "store/files/permissions.h"
+#include "store/lmdb/verify.h"
 
 namespace ticketd::cli {
 namespace {

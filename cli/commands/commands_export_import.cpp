@@ -16,7 +16,7 @@
 #include "services/ticket/command.h"
 #include "services/ticket/import.h"
 #include "services/ticket/records.h"
-#include "store/snapshot_format.h"
+#include "store/snapshot/snapshot_format.h"
 
 namespace ticketd::cli {
 namespace {

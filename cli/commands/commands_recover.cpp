@@ -17,11 +17,11 @@
 #include "replica/recovery.h"
 #include "replica/services.h"
 #include "server/run.h"
-#include "store/access.h"
 #include "store/as_owner.h"
 #include "store/directory.h"
-#include "store/layout.h"
-#include "store/verify.h"
+#include "store/files/layout.h"
+#include "store/files/permissions.h"
+#include "store/lmdb/verify.h"
 
 namespace ticketd::cli {
 namespace {

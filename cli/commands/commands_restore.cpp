@@ -18,9 +18,9 @@
 #include "replica/services.h"
 #include "server/join/advertised.h"
 #include "server/run.h"
-#include "store/access.h"
 #include "store/as_owner.h"
 #include "store/directory.h"
+#include "store/files/permissions.h"
 
 namespace ticketd::cli {
 namespace {

@@ -13,8 +13,8 @@
 #include "cli/daemon/pid_file.h"
 #include "server/run.h"
 #include "server/signals.h"
-#include "store/access.h"
 #include "store/directory.h"
+#include "store/files/permissions.h"
 
 namespace ticketd::cli {
 namespace {

@@ -17,9 +17,9 @@
 #include "replica/restoration.h"
 #include "replica/services.h"
 #include "server/join/prober.h"
-#include "store/layout.h"
+#include "store/files/layout.h"
+#include "store/lmdb/verify.h"
 #include "store/read_only.h"
-#include "store/verify.h"
 
 namespace ticketd::cli {
 namespace {

@@ -10,7 +10,7 @@
 #include <unordered_map>
 #include <utility>
 
-#include "store/file.h"
+#include "store/files/file.h"
 
 namespace ticketd::copy {
 

@@ -15,12 +15,12 @@
 #include <system_error>
 
 #include "base/escaped.h"
-#include "store/access.h"
 #include "store/directory.h"
-#include "store/file.h"
-#include "store/journal_format.h"
-#include "store/layout.h"
-#include "store/verify.h"
+#include "store/files/file.h"
+#include "store/files/layout.h"
+#include "store/files/permissions.h"
+#include "store/journal/journal_format.h"
+#include "store/lmdb/verify.h"
 
 namespace ticketd::cli {
 namespace {

@@ -6,11 +6,11 @@
 
 #include "cli/console.h"
 #include "replica/services.h"
-#include "store/access.h"
 #include "store/as_owner.h"
-#include "store/database.h"
+#include "store/files/permissions.h"
+#include "store/lmdb/database.h"
+#include "store/lmdb/schema.h"
 #include "store/lmdb_disk.h"
-#include "store/schema.h"
 
 namespace ticketd::cli {
 namespace {

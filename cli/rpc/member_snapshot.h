@@ -11,7 +11,7 @@
 #include "base/result.h"
 #include "cli/rpc/membership.h"
 #include "cli/rpc/rpc_client.h"
-#include "store/file.h"
+#include "store/files/file.h"
 
 namespace ticketd::cli {
 

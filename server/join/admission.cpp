@@ -13,7 +13,7 @@
 #include "net/client.h"
 #include "replica/random_id.h"
 #include "services/ticket/command.h"
-#include "store/access.h"
+#include "store/files/permissions.h"
 
 namespace ticketd::server {
 

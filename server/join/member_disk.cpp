@@ -9,7 +9,7 @@
 #include "server/join/advertised.h"
 #include "server/join/list_entry.h"
 #include "server/loop_writer.h"
-#include "store/volume.h"
+#include "store/files/file_system.h"
 
 namespace ticketd::server {
 

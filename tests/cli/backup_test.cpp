@@ -8,7 +8,7 @@
 #include "cli/commands/commands.h"
 #include "replica/services.h"
 #include "services/ticket/records.h"
-#include "store/snapshot_format.h"
+#include "store/snapshot/snapshot_format.h"
 #include "tests/cli/captured.h"
 
 namespace ticketd::cli {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-#include "store/file.h"
+#include "store/files/file.h"
 
 namespace ticketd::store {
 

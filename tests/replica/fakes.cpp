@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "services/limits.h"
-#include "store/schema.h"
+#include "store/lmdb/schema.h"
 
 namespace ticketd::replica::testing {
 

@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "store/durable.h"
-#include "store/layout.h"
+#include "store/files/durable.h"
+#include "store/files/layout.h"
 #include "tests/store/fixture.h"
 #include "tests/store/memory_file.h"
 

@@ -1,6 +1,4 @@
 // check_access() on directories whose permissions deny access.
-#include "store/access.h"
-
 #include <doctest/doctest.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -8,6 +6,7 @@
 #include <filesystem>
 
 #include "store/directory.h"
+#include "store/files/permissions.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::store::testing {

@@ -1,5 +1,5 @@
 // Reads complete backups, and refuses damaged and foreign files.
-#include "store/backup_format.h"
+#include "store/snapshot/backup_format.h"
 
 #include <doctest/doctest.h>
 
@@ -9,7 +9,7 @@
 #include "base/random.h"
 #include "services/limits.h"
 #include "services/ticket/records.h"
-#include "store/snapshot_format.h"
+#include "store/snapshot/snapshot_format.h"
 #include "tests/store/fixture.h"
 #include "tests/store/memory_file.h"
 

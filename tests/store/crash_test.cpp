@@ -9,7 +9,7 @@
 #include <cstring>
 #include <new>
 
-#include "store/durable.h"
+#include "store/files/durable.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::store::testing {

@@ -6,10 +6,10 @@
 
 #include "base/random.h"
 #include "services/ticket/records.h"
-#include "store/journal_format.h"
-#include "store/layout.h"
-#include "store/schema.h"
-#include "store/verify.h"
+#include "store/files/layout.h"
+#include "store/journal/journal_format.h"
+#include "store/lmdb/schema.h"
+#include "store/lmdb/verify.h"
 #include "store/worker.h"
 #include "tests/store/fixture.h"
 

@@ -15,10 +15,10 @@
 #include <thread>
 #include <vector>
 
-#include "store/durable.h"
-#include "store/file.h"
-#include "store/schema.h"
-#include "store/verify.h"
+#include "store/files/durable.h"
+#include "store/files/file.h"
+#include "store/lmdb/schema.h"
+#include "store/lmdb/verify.h"
 #include "tests/store/fixture.h"
 
 namespace {

@@ -5,9 +5,9 @@
 #include <string>
 #include <thread>
 
-#include "store/durable.h"
-#include "store/journal_file.h"
-#include "store/volume.h"
+#include "store/files/durable.h"
+#include "store/files/file_system.h"
+#include "store/journal/journal_file.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::store::testing {

@@ -10,7 +10,7 @@
 #include <filesystem>
 #include <stdexcept>
 
-#include "store/file.h"
+#include "store/files/file.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::store::testing {

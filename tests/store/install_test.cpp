@@ -8,9 +8,9 @@
 #include <string_view>
 
 #include "base/random.h"
-#include "store/database.h"
-#include "store/durable.h"
-#include "store/file.h"
+#include "store/files/durable.h"
+#include "store/files/file.h"
+#include "store/lmdb/database.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::store::testing {

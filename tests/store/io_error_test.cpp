@@ -11,8 +11,8 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "store/durable.h"
-#include "store/file.h"
+#include "store/files/durable.h"
+#include "store/files/file.h"
 #include "tests/store/fixture.h"
 
 namespace {

@@ -1,5 +1,5 @@
 // The journal on a simulated file that loses unsynced data.
-#include "store/journal.h"
+#include "store/journal/journal.h"
 
 #include <doctest/doctest.h>
 #include <rapidcheck.h>
@@ -7,7 +7,7 @@
 #include <stdexcept>
 
 #include "base/random.h"
-#include "store/durable.h"
+#include "store/files/durable.h"
 #include "tests/store/fixture.h"
 #include "tests/store/memory_file.h"
 

@@ -15,8 +15,8 @@
 #include "services/limits.h"
 #include "services/state_machine.h"
 #include "services/state_store.h"
-#include "store/durable.h"
-#include "store/layout.h"
+#include "store/files/durable.h"
+#include "store/files/layout.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::store::testing {

@@ -13,8 +13,8 @@
 
 #include "base/random.h"
 #include "services/ticket/records.h"
-#include "store/file.h"
-#include "store/layout.h"
+#include "store/files/file.h"
+#include "store/files/layout.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::store::testing {

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "base/random.h"
-#include "store/file.h"
+#include "store/files/file.h"
 
 namespace ticketd::store::testing {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "store/lmdb_engine.h"
+#include "store/lmdb/lmdb_engine.h"
 #include "store/record_cache.h"
 #include "tests/store/fixture.h"
 

@@ -1,5 +1,5 @@
 // Tests when startup verifies the whole database, and what protects an unverified database.
-#include "store/seal.h"
+#include "store/files/seal.h"
 
 #include <doctest/doctest.h>
 #include <fcntl.h>
@@ -12,10 +12,10 @@
 #include <sstream>
 
 #include "base/random.h"
-#include "store/durable.h"
-#include "store/layout.h"
-#include "store/schema.h"
-#include "store/verify.h"
+#include "store/files/durable.h"
+#include "store/files/layout.h"
+#include "store/lmdb/schema.h"
+#include "store/lmdb/verify.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::store::testing {

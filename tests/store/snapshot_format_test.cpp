@@ -1,5 +1,5 @@
 // Invalid snapshot files are refused.
-#include "store/snapshot_format.h"
+#include "store/snapshot/snapshot_format.h"
 
 #include <doctest/doctest.h>
 

@@ -7,8 +7,8 @@
 #include <cerrno>
 #include <filesystem>
 
-#include "store/layout.h"
-#include "store/limits.h"
+#include "store/files/layout.h"
+#include "store/files/rlimits.h"
 #include "tests/store/fixture.h"
 
 namespace {

@@ -5,12 +5,12 @@
 #include <sstream>
 
 #include "services/ticket/records.h"
-#include "store/backup_format.h"
-#include "store/journal_format.h"
-#include "store/layout.h"
-#include "store/log_table.h"
-#include "store/schema.h"
-#include "store/snapshot_format.h"
+#include "store/files/layout.h"
+#include "store/journal/journal_format.h"
+#include "store/lmdb/log_table.h"
+#include "store/lmdb/schema.h"
+#include "store/snapshot/backup_format.h"
+#include "store/snapshot/snapshot_format.h"
 #include "tests/store/fixture.h"
 #include "tests/store/memory_file.h"
 

@@ -16,8 +16,8 @@
 #include "base/hash.h"
 #include "services/ticket/records.h"
 #include "services/ticket/state_machine.h"
-#include "store/snapshot_format.h"
-#include "store/staging.h"
+#include "store/snapshot/snapshot_format.h"
+#include "store/snapshot/staging.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/text_file.h"
 

@@ -80,7 +80,7 @@ BUGS = (
 
     # Kernels that forget.
     Bug("failed-flush-repeated", "a flush that fails is tried once more", (
-        Edit("store/file.cpp", "return ::fdatasync(descriptor_) == 0 ? 0 : errno;",
+        Edit("store/files/file.cpp", "return ::fdatasync(descriptor_) == 0 ? 0 : errno;",
              "return ::fdatasync(descriptor_) == 0 || ::fdatasync(descriptor_) == 0 ? 0 : errno;"),
     ), test=WRITEBACK),
     Bug("failed-flush-at-start-forgotten", "only the first start knows that its flush failed", (
@@ -88,7 +88,7 @@ BUGS = (
              "    journal.note_intact(false);\n    (void)File::open(failed, File::Mode::kCreate);",
              ""),), test=WRITEBACK),
     Bug("failed-flush-not-recorded", "a failed flush ends the node, but leaves no mark", (
-        Edit("store/journal_file.cpp", 'lost(system_error("sync", name(), error));',
+        Edit("store/journal/journal_file.cpp", 'lost(system_error("sync", name(), error));',
              'Status(system_error("sync", name(), error));'),), test=WRITEBACK),
 
     # Spells of trouble.

@@ -152,11 +152,11 @@ BUGS = (
              "snapshot_id.term);",
              "return snapshot_id.index <= log.last_index();"),)),
     Bug("deduplication-not-in-snapshot", "idempotency keys are missing from snapshots", (
-        Edit("store/snapshot_format.cpp",
+        Edit("store/snapshot/snapshot_format.cpp",
              "Status SnapshotWriter::add(std::string_view key, std::string_view value) {\n",
              "Status SnapshotWriter::add(std::string_view key, std::string_view value) {\n"
              "  if (key[0] != 's') return {};\n"),
-        Edit("store/snapshot_format.cpp",
+        Edit("store/snapshot/snapshot_format.cpp",
              "  const Status matches = machines_->match(census_, header_.state.position);\n",
              "  const Status matches;\n"),)),
     Bug("campaign-while-installing", "a node campaigns while its log is being replaced", (

@@ -1,0 +1,63 @@
+// The database of a real node: LMDB.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "store/engine.h"
+#include "store/lmdb/checkpoint.h"
+#include "store/lmdb/database.h"
+#include "store/lmdb/schema.h"
+
+namespace ticketd::store {
+
+class LmdbEngine final : public Engine {
+ public:
+  /// All arguments must outlive the engine. `path` is the data directory.
+  LmdbEngine(const Environment& environment, const Tables& tables, Checkpointer& checkpointer,
+             std::string path);
+
+  CommitResult store(const Batch& batch) override;
+  CommitResult free_space() override;
+  CommitResult compact_backlog() override;
+  bool clear_other_generation() override;
+  void load(const Records& records) override;
+  SpaceReport space() override { return checkpointer_.space(); }
+
+  LogRead read_log(raft::Index from, raft::Index to, std::size_t max_bytes) override;
+  /// Reads the records in a separate transaction, which brings their pages into memory.
+  void page_in(const std::vector<std::string>& keys, const std::optional<services::Range>& range,
+               std::uint64_t generation) override;
+  std::unique_ptr<StateView> view(std::uint64_t generation) override;
+
+ private:
+  template <class Transaction>
+  auto unless_full(Transaction transaction);
+
+  const Environment& environment_;
+  const Tables tables_;
+  Checkpointer& checkpointer_;
+  const std::string path_;
+  ReadTransaction log_view_;       // used by the reader
+  ReadTransaction prefetch_view_;  // used to load records
+};
+
+/// A view of the records in one generation's state table.
+class LmdbStateView final : public StateView {
+ public:
+  LmdbStateView(const Environment& environment, const Tables& tables, std::uint64_t generation)
+      : view_(environment), tables_(tables), generation_(generation) {}
+
+  std::optional<std::string_view> get(std::string_view key) const override;
+  std::unique_ptr<RecordWalk> walk(const services::Range& range) const override;
+  void renew(std::uint64_t generation) override;
+
+ private:
+  ReadTransaction view_;
+  const Tables tables_;
+  std::uint64_t generation_;
+};
+
+}  // namespace ticketd::store

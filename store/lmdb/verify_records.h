@@ -1,0 +1,45 @@
+// Verifies the whole contents of a database.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "base/result.h"
+#include "services/state_machine.h"
+#include "store/batch.h"
+#include "store/lmdb/database.h"
+#include "store/lmdb/schema.h"
+
+namespace ticketd::store {
+
+/// Called periodically during a check, in the process that runs the check. `what` is "pages", "log
+/// entries" or "records".
+using OnProgress = std::function<void(const char* what, std::uint64_t done, std::uint64_t all)>;
+
+/// Thrown if this program cannot read the database, although the database may be intact.
+struct Refused {
+  Error why;
+};
+
+Result<Environment::Options> options_to_read(const std::string& path);
+/// Returns nullopt if a table is missing.
+std::optional<Tables> open_tables_to_read(const Transaction& transaction);
+/// Returns the saves that a starting node would move from the journal into the database.
+Result<Batch> read_journal(const std::string& directory, const Transaction& view,
+                           const Tables& tables);
+
+/// Checks only the schema, which determines the format of everything else.
+Status verify_schema(const Transaction& transaction);
+
+/// Checks the whole database. Call this in a child process, because LMDB may crash on damaged data.
+Status verify_contents(const std::string& path, const services::StateMachines& machines,
+                       const OnProgress& on_progress);
+
+/// Verifies the journal by reading it as a starting node would. Requires a verified database.
+/// Returns a description of the contents of the database and the journal.
+Result<std::string> verify_journal(const std::string& directory, const Environment& environment,
+                                   const services::StateMachines& machines);
+
+}  // namespace ticketd::store

@@ -1,0 +1,295 @@
+#include "store/snapshot/snapshots.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+#include "base/check.h"
+#include "base/hash.h"
+#include "store/files/durable.h"
+#include "store/files/layout.h"
+#include "store/lmdb/log_table.h"
+#include "store/snapshot/retention.h"
+
+namespace ticketd::store {
+namespace {
+
+constexpr std::size_t kStepBytes = 1 << 20;
+/// Flush a large file in parts, because a single flush would delay later reads for seconds.
+constexpr std::size_t kFlushBytes = 32 << 20;
+constexpr std::size_t kChunkBytesMax = 4 << 20;
+
+std::string file_name(const SnapshotHeader& header) {
+  char id[17];
+  std::snprintf(id, sizeof id, "%016llx", static_cast<unsigned long long>(header.file_id));
+  return std::string(kSnapshotPrefix) + std::to_string(header.snapshot_id().index.value) + "-" +
+         std::to_string(header.snapshot_id().term.value) + "-" + id + std::string(kSnapshotSuffix);
+}
+
+}  // namespace
+
+/// A file that is being made. Uses a single read transaction, so that the header and all records
+/// are consistent.
+struct Snapshots::Making {
+  Making(const Environment& environment, const Tables& tables, std::uint64_t file_id)
+      : view(environment) {
+    const MetaRecord record = read_record(view, tables);
+    header.file_id = file_id;
+    header.state.position = record.position;
+    header.state.configuration = read_configuration(view, tables, kConfigurationKey);
+    header.chain = chain_at(view, tables, record, record.position.index);
+    state = tables.state(record.generation);
+  }
+
+  ReadTransaction view;
+  Table state = 0;
+  SnapshotHeader header;
+  std::string unfinished_path;
+  std::optional<File> file;
+  std::optional<SnapshotWriter> writer;
+  std::optional<Cursor> cursor;
+  bool more = false;
+  std::uint64_t flushed_bytes = 0;
+};
+
+Snapshots::Snapshots(const Environment& environment, const Tables& tables, Options options)
+    : environment_(environment),
+      tables_(tables),
+      options_(std::move(options)),
+      next_file_id_(options_.seed) {}
+
+Snapshots::~Snapshots() {
+  if (making_ != nullptr) {
+    give_up();
+  }
+}
+
+Status Snapshots::adopt() {
+  ReadTransaction view(environment_);
+  const raft::Index applied = read_record(view, tables_).position.index;
+  for (const std::string& name : list_directory(options_.path)) {
+    if (!name.starts_with(kSnapshotPrefix) ||
+        !(name.ends_with(kSnapshotSuffix) || name.ends_with(kUnfinishedSuffix))) {
+      continue;
+    }
+    const std::string path = in_directory(options_.path, name);
+    if (name.ends_with(kSnapshotSuffix)) {
+      Result<File> file = File::open(path, File::Mode::kRead);
+      if (!file) {
+        return file.error();
+      }
+      const Result<SnapshotReader> reader = SnapshotReader::open(*file, *options_.machines);
+      if (reader && reader->check_trailer().ok() && reader->header().snapshot_id().index <= applied) {
+        held_.push_back({reader->header().snapshot_id(), reader->header().file_id, file->size(),
+                         *std::move(file)});
+        continue;
+      }
+    }
+    if (Status removed = remove_file(path); !removed) {
+      return removed;
+    }
+  }
+  drop_surplus();
+  return {};
+}
+
+Snapshots::Held* Snapshots::find(const raft::FetchChunk& request) {
+  for (Held& held : held_) {
+    if (held.snapshot_id == *request.snapshot_id && held.file_id == request.file_id) {
+      return &held;
+    }
+  }
+  return nullptr;
+}
+
+Snapshots::Held* Snapshots::newest() {
+  const auto held = std::max_element(held_.begin(), held_.end(),
+                                     [](const Held& a, const Held& b) { return a.snapshot_id < b.snapshot_id; });
+  return held == held_.end() ? nullptr : &*held;
+}
+
+bool Snapshots::log_follows(const Held& held) const {
+  ReadTransaction view(environment_);
+  return held.snapshot_id.index >= read_record(view, tables_).compacted.index;
+}
+
+std::optional<raft::SnapshotChunk> Snapshots::read(Held& held, std::uint64_t offset,
+                                                   std::size_t max_bytes) {
+  if (offset >= held.total_bytes) {
+    return std::nullopt;
+  }
+  held.last_read = ++reads_;
+  raft::SnapshotChunk chunk;
+  chunk.snapshot_id = held.snapshot_id;
+  chunk.file_id = held.file_id;
+  chunk.total_bytes = held.total_bytes;
+  chunk.offset = offset;
+  max_bytes = std::clamp<std::size_t>(max_bytes, 1, kChunkBytesMax);
+  std::string data(std::min<std::uint64_t>(max_bytes, held.total_bytes - offset), '\0');
+  if (!held.file.read(offset, data)) {
+    return std::nullopt;
+  }
+  chunk.data = raft::Payload(std::move(data));
+  return chunk;
+}
+
+void Snapshots::fetch(const raft::FetchChunk& request, Answer answer) {
+  Held* held = request.snapshot_id ? find(request) : newest();
+  if (held != nullptr && (request.snapshot_id || log_follows(*held))) {
+    answer(read(*held, request.snapshot_id ? request.offset : 0, request.max_bytes));
+    return;
+  }
+  if (request.snapshot_id || (making_ == nullptr && !begin(options_.spare_bytes))) {
+    answer(std::nullopt);
+    return;
+  }
+  waiting_.push_back({request.max_bytes, std::move(answer)});
+}
+
+raft::SnapshotId Snapshots::newest_id() const {
+  raft::SnapshotId newest;
+  for (const Held& held : held_) {
+    newest = std::max(newest, held.snapshot_id);
+  }
+  return newest;
+}
+
+void Snapshots::make(raft::Index at_least, Made made) {
+  if (newest_id().index >= at_least) {
+    made({});
+    return;
+  }
+  if (making_ == nullptr) {
+    if (Status begun = begin(kOrderedSpareFactor * options_.spare_bytes); !begun) {
+      made(std::move(begun));
+      return;
+    }
+  }
+  ordered_.push_back({at_least, std::move(made)});
+}
+
+/// Answers the pending make() requests by calling make() again for each. A request that arrived
+/// during the write may need a newer state than the finished file has. It then starts another file.
+void Snapshots::answer_ordered(const Status& done) {
+  for (Ordered& order : std::exchange(ordered_, {})) {
+    if (done) {
+      make(order.at_least, std::move(order.made));
+    } else {
+      order.made(done);
+    }
+  }
+}
+
+Status Snapshots::begin(std::uint64_t spare_bytes) {
+  auto making = std::make_unique<Making>(environment_, tables_, next_file_id_);
+  next_file_id_ = hash64("next file", next_file_id_);
+  const MDB_stat stat = making->view.stat(making->state);
+  const std::uint64_t needed =
+      (stat.ms_leaf_pages + stat.ms_branch_pages) * std::uint64_t{stat.ms_psize};
+  const DiskSpace space = disk_space(options_.path).value_or(DiskSpace{});
+  if (space.available_bytes < needed + spare_bytes) {
+    return Error{"the disk would have too little space left for tickets: free up disk space"};
+  }
+  making->unfinished_path = in_directory(options_.path, file_name(making->header)) + ".new";
+  durable_step("snapshot: create");
+  Result<File> file = File::open(making->unfinished_path, File::Mode::kCreate);
+  if (!file) {
+    return file.error();
+  }
+  making->file = *std::move(file);
+  making->writer.emplace(*making->file, making->header);
+  making->cursor.emplace(making->view, making->state);
+  making->more = making->cursor->first();
+  making_ = std::move(making);
+  return {};
+}
+
+Result<bool> Snapshots::write_some() {
+  Making& making = *making_;
+  const std::uint64_t until = making.writer->bytes() + kStepBytes;
+  while (making.more && making.writer->bytes() < until) {
+    if (Status added = making.writer->add(making.cursor->key(), making.cursor->value()); !added) {
+      return added.error();
+    }
+    making.more = making.cursor->next();
+  }
+  if (making.writer->bytes() >= making.flushed_bytes + kFlushBytes) {
+    making.flushed_bytes = making.writer->bytes();
+    if (Status flushed = making.file->sync(); !flushed) {
+      return flushed.error();
+    }
+  }
+  if (making.more) {
+    return false;
+  }
+  if (Status written = making.writer->finish(); !written) {
+    return written.error();
+  }
+  return true;
+}
+
+void Snapshots::step() {
+  ENSURE(is_making());
+  const Result<bool> written = write_some();
+  if (written && !*written) {
+    return;
+  }
+  const Status done = written ? finish() : Status(written.error());
+  if (!done) {
+    give_up();
+  }
+  std::vector<Waiting> waiting = std::exchange(waiting_, {});
+  for (Waiting& request : waiting) {
+    // Send the new file even if the log has since been compacted past it, because there is no newer
+    // file.
+    Held* held = newest();
+    request.answer(done ? read(*held, 0, request.max_bytes) : std::nullopt);
+  }
+  answer_ordered(done);
+}
+
+Status Snapshots::finish() {
+  Making& making = *making_;
+  making.cursor.reset();
+  making.view.reset();
+  durable_step("snapshot: sync");
+  // The file must be durable before the first chunk is sent, so that the receiver can continue with
+  // the same file after a power cut on this node.
+  if (Status synced = making.file->sync(); !synced) {
+    fatal(synced.error().message);
+  }
+  const std::string path = in_directory(options_.path, file_name(making.header));
+  durable_step("snapshot: rename");
+  if (Status renamed = rename_file(making.unfinished_path, path); !renamed) {
+    return renamed;
+  }
+  if (Status synced = sync_directory(options_.path); !synced) {
+    fatal(synced.error().message);
+  }
+  Result<File> file = File::open(path, File::Mode::kRead);
+  if (!file) {
+    return file.error();
+  }
+  held_.push_back({making.header.snapshot_id(), making.header.file_id, making.writer->bytes(),
+                   *std::move(file)});
+  making_ = nullptr;
+  ++made_;
+  drop_surplus();
+  return {};
+}
+
+void Snapshots::give_up() {
+  making_->cursor.reset();
+  (void)remove_file(making_->unfinished_path);  // if this fails, the next start removes the file
+  making_ = nullptr;
+}
+
+void Snapshots::drop_surplus() {
+  for (auto held = surplus(held_); held != held_.end(); held = surplus(held_)) {
+    durable_step("snapshot: remove");
+    (void)remove_file(held->file.name());
+    held_.erase(held);
+  }
+}
+
+}  // namespace ticketd::store
