@@ -7,7 +7,7 @@
 
 #include "net/clock.h"
 #include "net/exchange.h"
-#include "net/repetition.h"
+#include "net/wire/retry_rules.h"
 
 namespace ticketd::net {
 

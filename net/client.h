@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/result.h"
-#include "net/call.h"
 #include "net/security.h"
+#include "net/wire/call.h"
 
 namespace ticketd::net {
 

@@ -9,10 +9,10 @@
 #include <utility>
 
 #include "net/clock.h"
-#include "net/codec.h"
-#include "net/frame_decoder.h"
 #include "net/tls/handshakes.h"
 #include "net/warnings.h"
+#include "net/wire/codec.h"
+#include "net/wire/frame_decoder.h"
 
 namespace ticketd::net {
 
@@ -67,7 +67,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   /// Makes send() use the protocol version of the peer's last frame.
   void speak_as_heard() { speak(decoder_.version()); }
 
-  /// Queues a message of any type in net/codec.h. Returns false, and queues nothing, if the queue
+  /// Queues a message of any type in net/wire/codec.h. Returns false, and queues nothing, if the queue
   /// would exceed `queue_max` bytes.
   template <class Message>
   bool send(const Message& message, std::size_t queue_max) {

@@ -11,8 +11,8 @@
 #include <thread>
 #include <utility>
 
-#include "net/frame_decoder.h"
 #include "net/sockets.h"
+#include "net/wire/frame_decoder.h"
 
 namespace ticketd::net {
 

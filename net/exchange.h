@@ -8,9 +8,9 @@
 
 #include "base/result.h"
 #include "net/clock.h"
-#include "net/codec.h"
 #include "net/security.h"
 #include "net/sockets.h"
+#include "net/wire/codec.h"
 
 namespace ticketd::net {
 

@@ -6,8 +6,8 @@
 
 #include "base/address.h"
 #include "base/check.h"
-#include "net/frame_decoder.h"
-#include "net/wire.h"
+#include "net/wire/frame_decoder.h"
+#include "net/wire/wire.h"
 
 namespace ticketd::net {
 

@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "base/result.h"
-#include "net/message.h"
-#include "net/status.h"
 #include "net/tls/channel.h"
 #include "net/tls/context.h"
 #include "net/tls/mode.h"
+#include "net/wire/message.h"
+#include "net/wire/status.h"
 
 namespace ticketd::net {
 

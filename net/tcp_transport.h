@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "net/rights.h"
+#include "net/caller_rights.h"
 #include "net/security.h"
 #include "net/sockets.h"
 #include "net/transport.h"

@@ -9,9 +9,9 @@
 #include <variant>
 #include <vector>
 
-#include "net/call.h"
-#include "net/handshake.h"
-#include "net/status.h"
+#include "net/wire/call.h"
+#include "net/wire/handshake.h"
+#include "net/wire/status.h"
 #include "raft/message.h"
 
 namespace ticketd::net {

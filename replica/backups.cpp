@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "net/wire.h"
+#include "net/wire/wire.h"
 
 namespace ticketd::replica {
 

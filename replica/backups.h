@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "net/call.h"
 #include "net/transport.h"
+#include "net/wire/call.h"
 #include "raft/types.h"
 #include "replica/replica.h"
 #include "store/disk.h"

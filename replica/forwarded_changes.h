@@ -8,8 +8,8 @@
 #include <tuple>
 #include <vector>
 
-#include "net/call.h"
 #include "net/transport.h"
+#include "net/wire/call.h"
 #include "raft/configuration.h"
 
 namespace ticketd::replica {

@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "net/repetition.h"
+#include "net/wire/retry_rules.h"
 #include "replica/ticket_calls.h"
 
 namespace ticketd::replica {

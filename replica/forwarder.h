@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "net/call.h"
+#include "net/wire/call.h"
 #include "replica/replica.h"
 #include "services/ticket/batching.h"
 

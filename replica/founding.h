@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "net/call.h"
-#include "net/handshake.h"
+#include "net/wire/call.h"
+#include "net/wire/handshake.h"
 #include "raft/node.h"
 
 namespace ticketd::replica {

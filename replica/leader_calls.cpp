@@ -6,8 +6,8 @@
 #include <variant>
 
 #include "base/check.h"
-#include "net/protocol_version.h"
-#include "net/repetition.h"
+#include "net/wire/protocol_version.h"
+#include "net/wire/retry_rules.h"
 
 namespace ticketd::replica {
 

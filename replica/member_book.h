@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "net/handshake.h"
-#include "net/status.h"
 #include "net/transport.h"
+#include "net/wire/handshake.h"
+#include "net/wire/status.h"
 #include "raft/configuration.h"
 
 namespace ticketd::replica {

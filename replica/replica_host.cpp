@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "base/log_event.h"
-#include "net/repetition.h"
+#include "net/wire/retry_rules.h"
 #include "replica/founding.h"
 #include "replica/replica.h"
 #include "services/limits.h"

@@ -5,7 +5,7 @@
 #include <set>
 #include <vector>
 
-#include "net/status.h"
+#include "net/wire/status.h"
 #include "replica/cluster_traffic.h"
 #include "replica/core.h"
 #include "replica/leader_calls.h"

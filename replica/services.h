@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "net/status.h"
+#include "net/wire/status.h"
 #include "services/lock/locks.h"
 #include "services/service.h"
 #include "services/state_machine.h"

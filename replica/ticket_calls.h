@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "net/call.h"
+#include "net/wire/call.h"
 #include "services/ticket/request.h"
 
 namespace ticketd::replica {

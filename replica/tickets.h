@@ -6,8 +6,8 @@
 #include <memory>
 #include <vector>
 
-#include "net/call.h"
 #include "net/transport.h"
+#include "net/wire/call.h"
 #include "replica/forwarded_changes.h"
 #include "replica/forwarder.h"
 #include "replica/replica.h"

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "base/random.h"
-#include "net/codec.h"
-#include "net/frame_decoder.h"
-#include "net/message.h"
+#include "net/wire/codec.h"
+#include "net/wire/frame_decoder.h"
+#include "net/wire/message.h"
 #include "sim/plan.h"
 
 namespace ticketd::sim {

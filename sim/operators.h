@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "net/call.h"
+#include "net/wire/call.h"
 #include "raft/configuration.h"
 #include "sim/plan.h"
 

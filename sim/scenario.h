@@ -12,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-#include "net/call.h"
+#include "net/wire/call.h"
 #include "raft/configuration.h"
 #include "raft/role.h"
 #include "raft/snapshot.h"

@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 
-#include "net/call.h"
-#include "net/message.h"
+#include "net/wire/call.h"
+#include "net/wire/message.h"
 #include "raft/configuration.h"
 #include "raft/entry.h"
 #include "raft/message.h"

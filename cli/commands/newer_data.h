@@ -10,7 +10,7 @@
 
 #include "net/exchange.h"
 #include "net/security.h"
-#include "net/status.h"
+#include "net/wire/status.h"
 #include "replica/recovery.h"
 
 namespace ticketd::cli {

@@ -10,9 +10,9 @@
 
 #include "base/result.h"
 #include "cli/lock/boot_clock.h"
-#include "net/call.h"
 #include "net/exchange.h"
 #include "net/security.h"
+#include "net/wire/call.h"
 #include "services/lock/request.h"
 
 namespace ticketd::cli {

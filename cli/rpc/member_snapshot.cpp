@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "net/wire.h"
+#include "net/wire/wire.h"
 
 namespace ticketd::cli {
 namespace {

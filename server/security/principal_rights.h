@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "access/guard.h"
-#include "net/rights.h"
+#include "net/caller_rights.h"
 
 namespace ticketd::server {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "net/status.h"
+#include "net/wire/status.h"
 #include "server/status/html.h"
 
 namespace ticketd::status {

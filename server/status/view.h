@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "net/status.h"
+#include "net/wire/status.h"
 #include "raft/configuration.h"
 
 namespace ticketd::status {

@@ -1,11 +1,11 @@
 // Encodes and decodes frames of the peer protocol. A whole batch of tickets costs one AppendRequest
 // and one AppendResponse per follower.
-#include "net/codec.h"
+#include "net/wire/codec.h"
 
 #include <benchmark/benchmark.h>
 
 #include "base/check.h"
-#include "net/frame_decoder.h"
+#include "net/wire/frame_decoder.h"
 #include "tests/micro/entries.h"
 
 namespace ticketd {

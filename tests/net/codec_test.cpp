@@ -1,9 +1,9 @@
-#include "net/codec.h"
+#include "net/wire/codec.h"
 
 #include <doctest/doctest.h>
 #include <rapidcheck.h>
 
-#include "net/frame_decoder.h"
+#include "net/wire/frame_decoder.h"
 #include "tests/net/filler.h"
 #include "tests/net/samples.h"
 

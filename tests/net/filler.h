@@ -1,12 +1,12 @@
-// Random valid messages of every type, generated from the field lists of net/fields.h.
+// Random valid messages of every type, generated from the field lists of net/wire/fields.h.
 #pragma once
 
 #include <array>
 #include <string>
 
 #include "base/random.h"
-#include "net/archive.h"
-#include "net/message.h"
+#include "net/wire/archive.h"
+#include "net/wire/message.h"
 
 namespace ticketd::net {
 

@@ -1,9 +1,9 @@
-#include "net/frame_decoder.h"
+#include "net/wire/frame_decoder.h"
 
 #include <doctest/doctest.h>
 
-#include "net/codec.h"
-#include "net/protocol_version.h"
+#include "net/wire/codec.h"
+#include "net/wire/protocol_version.h"
 #include "tests/net/samples.h"
 
 namespace ticketd::net {

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "net/clock.h"
-#include "net/codec.h"
-#include "net/frame_decoder.h"
 #include "net/tcp_transport.h"
+#include "net/wire/codec.h"
+#include "net/wire/frame_decoder.h"
 
 namespace ticketd::net {
 

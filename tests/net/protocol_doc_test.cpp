@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "net/codec.h"
-#include "net/fields.h"
+#include "net/wire/codec.h"
+#include "net/wire/fields.h"
 #include "tests/difference.h"
 #include "tests/net/samples.h"
 

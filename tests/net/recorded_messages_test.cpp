@@ -14,7 +14,7 @@
 #include <utility>
 #include <variant>
 
-#include "net/codec.h"
+#include "net/wire/codec.h"
 #include "tests/net/samples.h"
 
 namespace ticketd::net {
@@ -68,13 +68,14 @@ TEST_CASE("the encoding of a message never changes within a protocol version") {
       const path file = folder_of(version) / file_name(each.name);
       if (!std::filesystem::exists(file)) continue;
       const bool same = read(file) == recorded_form(each.frame, version);
-      CHECK_MESSAGE(same, "the layout of ", each.name, " in version ", int{version},
-                    " of the peer protocol is not what it was: nodes of different builds would "
-                    "close their connections. Raise kProtocolVersion in net/protocol_version.h and "
-                    "show a new field only `if (wire.since(",
-                    version + 1,
-                    "))`. docs/contributing.md has the steps, and what to do when no release "
-                    "speaks this version yet.");
+      CHECK_MESSAGE(
+          same, "the layout of ", each.name, " in version ", int{version},
+          " of the peer protocol is not what it was: nodes of different builds would "
+          "close their connections. Raise kProtocolVersion in net/wire/protocol_version.h and "
+          "show a new field only `if (wire.since(",
+          version + 1,
+          "))`. docs/contributing.md has the steps, and what to do when no release "
+          "speaks this version yet.");
     }
   }
 }

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "net/codec.h"
-#include "net/message.h"
+#include "net/wire/codec.h"
+#include "net/wire/message.h"
 
 namespace ticketd::net {
 

@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-#include "net/codec.h"
+#include "net/wire/codec.h"
 
 namespace ticketd::net {
 namespace {

@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "net/protocol_version.h"
 #include "net/transport.h"
+#include "net/wire/protocol_version.h"
 #include "replica/local_member.h"
 #include "replica/loop.h"
 #include "store/disk.h"

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "base/check.h"
-#include "net/codec.h"
+#include "net/wire/codec.h"
 #include "tests/fuzz/input.h"
 
 namespace ticketd::net {

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "base/check.h"
-#include "net/codec.h"
-#include "net/frame_decoder.h"
+#include "net/wire/codec.h"
+#include "net/wire/frame_decoder.h"
 #include "tests/fuzz/input.h"
 
 namespace ticketd::net {

@@ -1,7 +1,7 @@
 #include <algorithm>
 
-#include "net/archive.h"
-#include "net/codec.h"
+#include "net/wire/archive.h"
+#include "net/wire/codec.h"
 
 namespace ticketd::net {
 

@@ -7,7 +7,7 @@
 #include <variant>
 #include <vector>
 
-#include "net/status.h"
+#include "net/wire/status.h"
 #include "raft/configuration.h"
 #include "raft/snapshot.h"
 #include "raft/types.h"

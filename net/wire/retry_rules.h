@@ -1,7 +1,7 @@
 // Rules for repeating calls whose outcome is unknown.
 #pragma once
 
-#include "net/call.h"
+#include "net/wire/call.h"
 
 namespace ticketd::net {
 

@@ -19,11 +19,11 @@
 
 #include <cstddef>
 
-#include "net/call.h"
-#include "net/field_parts.h"
-#include "net/handshake.h"
-#include "net/raft_fields.h"
-#include "net/status.h"
+#include "net/wire/call.h"
+#include "net/wire/field_parts.h"
+#include "net/wire/handshake.h"
+#include "net/wire/raft_fields.h"
+#include "net/wire/status.h"
 #include "raft/configuration.h"
 #include "services/ticket/change.h"
 #include "services/ticket/query.h"

@@ -1,9 +1,9 @@
-// The fields of Raft messages, in wire order (see net/fields.h).
+// The fields of Raft messages, in wire order (see net/wire/fields.h).
 #pragma once
 
 #include <cstddef>
 
-#include "net/field_parts.h"
+#include "net/wire/field_parts.h"
 #include "raft/message.h"
 
 namespace ticketd::net {

@@ -1,4 +1,4 @@
-// Encodes and decodes messages. net/wire.h defines the frame header, and net/fields.h the payloads.
+// Encodes and decodes messages. net/wire/wire.h defines the frame header, and net/wire/fields.h the payloads.
 #pragma once
 
 #include <cstdint>
@@ -7,9 +7,9 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "net/message.h"
-#include "net/protocol_version.h"
-#include "net/wire.h"
+#include "net/wire/message.h"
+#include "net/wire/protocol_version.h"
+#include "net/wire/wire.h"
 
 namespace ticketd::net {
 

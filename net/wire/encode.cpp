@@ -1,8 +1,8 @@
 #include <utility>
 
 #include "base/hash.h"
-#include "net/archive.h"
-#include "net/codec.h"
+#include "net/wire/archive.h"
+#include "net/wire/codec.h"
 
 namespace ticketd::net {
 

@@ -1,4 +1,4 @@
-// Writer and Reader encode and decode the fields in net/fields.h.
+// Writer and Reader encode and decode the fields in net/wire/fields.h.
 #pragma once
 
 #include <algorithm>
@@ -11,8 +11,8 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "net/fields.h"
-#include "net/protocol_version.h"
+#include "net/wire/fields.h"
+#include "net/wire/protocol_version.h"
 
 namespace ticketd::net {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "net/protocol_version.h"
+#include "net/wire/protocol_version.h"
 #include "raft/configuration.h"
 #include "raft/types.h"
 
@@ -39,7 +39,7 @@ struct Hello {
 
 /// The first frame from a client. A client is either a command or a node that is joining.
 struct ClientHello {
-  /// Authenticates a caller without a key or certificate (see net/rights.h). May be empty.
+  /// Authenticates a caller without a key or certificate (see net/caller_rights.h). May be empty.
   std::string token;
 
   bool operator==(const ClientHello&) const = default;

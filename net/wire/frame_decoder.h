@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "net/message.h"
+#include "net/wire/message.h"
 
 namespace ticketd::net {
 

@@ -1,4 +1,4 @@
-#include "net/repetition.h"
+#include "net/wire/retry_rules.h"
 
 #include <variant>
 

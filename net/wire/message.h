@@ -1,12 +1,12 @@
-// All messages on the peer port, as typed values. docs/protocol.md and net/fields.h describe their
+// All messages on the peer port, as typed values. docs/protocol.md and net/wire/fields.h describe their
 // encoding.
 #pragma once
 
 #include <variant>
 
-#include "net/call.h"
-#include "net/handshake.h"
-#include "net/status.h"
+#include "net/wire/call.h"
+#include "net/wire/handshake.h"
+#include "net/wire/status.h"
 #include "raft/message.h"
 
 namespace ticketd::net {

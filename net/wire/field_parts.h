@@ -4,10 +4,10 @@
 #include <concepts>
 #include <type_traits>
 
-#include "net/call.h"
-#include "net/handshake.h"
 #include "net/tls/mode.h"
-#include "net/wire.h"
+#include "net/wire/call.h"
+#include "net/wire/handshake.h"
+#include "net/wire/wire.h"
 #include "raft/configuration.h"
 #include "raft/entry.h"
 #include "raft/role.h"

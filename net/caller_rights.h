@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "net/call.h"
+#include "net/wire/call.h"
 
 namespace ticketd::net {
 

@@ -1,12 +1,12 @@
-#include "net/frame_decoder.h"
+#include "net/wire/frame_decoder.h"
 
 #include <algorithm>
 #include <cstring>
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "net/codec.h"
-#include "net/protocol_version.h"
+#include "net/wire/codec.h"
+#include "net/wire/protocol_version.h"
 
 namespace ticketd::net {
 
