@@ -6,10 +6,10 @@
 #include <string>
 #include <string_view>
 
-#include "access/principal.h"
 #include "base/result.h"
 #include "http/request.h"
 #include "http/response.h"
+#include "net/access/principal.h"
 
 namespace ticketd::http {
 

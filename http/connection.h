@@ -8,13 +8,13 @@
 #include <string_view>
 #include <vector>
 
-#include "access/principal.h"
 #include "base/metrics/requests.h"
 #include "http/options.h"
 #include "http/parser.h"
 #include "http/pipeline.h"
 #include "http/response.h"
 #include "http/router.h"
+#include "net/access/principal.h"
 #include "net/serve/connection.h"
 #include "net/serve/protocol.h"
 

@@ -6,11 +6,11 @@
 #include <optional>
 #include <string_view>
 
-#include "access/principal.h"
 #include "base/metrics/requests.h"
 #include "http/request.h"
 #include "http/response.h"
 #include "http/router.h"
+#include "net/access/principal.h"
 
 namespace ticketd::http {
 

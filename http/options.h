@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "access/guard.h"
 #include "base/version.h"
+#include "net/access/guard.h"
 #include "net/serve/limits.h"
 #include "net/serve/slow_requests.h"
 

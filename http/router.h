@@ -7,9 +7,9 @@
 #include <string_view>
 #include <variant>
 
-#include "access/permission.h"
 #include "http/request.h"
 #include "http/response.h"
+#include "net/access/permission.h"
 
 namespace ticketd::http {
 

@@ -4,11 +4,11 @@
 #include <string_view>
 #include <vector>
 
-#include "access/permission.h"
 #include "base/metrics/requests.h"
 #include "http/options.h"
 #include "http/router.h"
 #include "http/ticket_requests.h"
+#include "net/access/permission.h"
 #include "services/ticket/service.h"
 
 namespace ticketd::http {

@@ -7,7 +7,7 @@
 #include <span>
 #include <string_view>
 
-#include "access/permission.h"
+#include "net/access/permission.h"
 #include "redis/requests.h"
 
 namespace ticketd::redis {

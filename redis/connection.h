@@ -11,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
-#include "access/principal.h"
 #include "base/metrics/requests.h"
+#include "net/access/principal.h"
 #include "net/serve/connection.h"
 #include "net/serve/protocol.h"
 #include "redis/commands.h"

@@ -5,8 +5,8 @@
 #include <string>
 #include <variant>
 
-#include "access/principal.h"
 #include "base/result.h"
+#include "net/access/principal.h"
 #include "redis/parser.h"
 #include "redis/reply.h"
 

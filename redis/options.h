@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 
-#include "access/guard.h"
 #include "base/version.h"
+#include "net/access/guard.h"
 #include "net/serve/limits.h"
 #include "net/serve/slow_requests.h"
 #include "redis/limits.h"

@@ -8,8 +8,8 @@
 #include <variant>
 #include <vector>
 
-#include "access/principal.h"
 #include "base/address.h"
+#include "net/access/principal.h"
 #include "redis/commands.h"
 #include "redis/parser.h"
 #include "redis/reply.h"

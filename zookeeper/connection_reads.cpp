@@ -3,8 +3,8 @@
 #include <memory>
 #include <utility>
 
-#include "access/token.h"
 #include "base/digest.h"
+#include "net/access/token.h"
 #include "services/tree/path.h"
 #include "zookeeper/connection.h"
 #include "zookeeper/options.h"

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "access/guard.h"
+#include "net/access/guard.h"
 #include "net/serve/limits.h"
 #include "net/serve/slow_requests.h"
 

@@ -7,14 +7,14 @@
 #include <system_error>
 #include <utility>
 
-#include "access/file.h"
-#include "access/token.h"
 #include "base/text_file.h"
 #include "base/version.h"
 #include "cli/console.h"
 #include "cli/options/installed_service.h"
 #include "cli/options/option_table.h"
 #include "cli/rpc/credentials.h"
+#include "net/access/file.h"
+#include "net/access/token.h"
 #include "net/tls/cluster_key.h"
 #include "server/run.h"
 #include "server/security/peer_security.h"

@@ -6,12 +6,12 @@
 #include <set>
 #include <utility>
 
-#include "access/file.h"
 #include "base/escaped.h"
 #include "base/text_file.h"
 #include "cli/commands/table_line.h"
 #include "cli/console.h"
 #include "cli/options/values.h"
+#include "net/access/file.h"
 #include "services/ticket/change.h"
 
 namespace ticketd::cli {

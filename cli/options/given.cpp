@@ -4,10 +4,10 @@
 #include <cstddef>
 #include <utility>
 
-#include "access/file.h"
 #include "base/escaped.h"
 #include "cli/options/option_values.h"
 #include "cli/options/values.h"
+#include "net/access/file.h"
 
 namespace ticketd::cli {
 namespace {

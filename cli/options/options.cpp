@@ -4,10 +4,10 @@
 #include <string_view>
 #include <utility>
 
-#include "access/file.h"
 #include "cli/options/option_sources.h"
 #include "cli/options/option_values.h"
 #include "cli/options/package_files.h"
+#include "net/access/file.h"
 #include "raft/configuration.h"
 
 namespace ticketd::cli {

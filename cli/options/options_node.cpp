@@ -3,8 +3,8 @@
 #include <string_view>
 #include <utility>
 
-#include "access/file.h"
 #include "cli/options/option_values.h"
+#include "net/access/file.h"
 #include "net/serve/socket_file.h"
 #include "server/join/advertised.h"
 #include "server/join/host_advice.h"

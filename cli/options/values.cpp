@@ -9,10 +9,10 @@
 #include <span>
 #include <utility>
 
-#include "access/file.h"
 #include "base/address.h"
 #include "base/text_file.h"
 #include "base/unix_address.h"
+#include "net/access/file.h"
 
 namespace ticketd::cli {
 

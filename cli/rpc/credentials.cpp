@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "access/token.h"
 #include "base/text_file.h"
 #include "cli/options/option_sources.h"
+#include "net/access/token.h"
 #include "net/tls/context.h"
 #include "server/security/peer_security.h"
 

@@ -5,8 +5,8 @@
 #include <asio/post.hpp>
 #include <utility>
 
-#include "access/file.h"
 #include "base/text_file.h"
+#include "net/access/file.h"
 
 namespace ticketd::server {
 

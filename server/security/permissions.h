@@ -5,8 +5,8 @@
 #include <memory>
 #include <string>
 
-#include "access/guard.h"
 #include "base/result.h"
+#include "net/access/guard.h"
 #include "server/security/reloads.h"
 #include "server/security/security_options.h"
 

@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "access/principal.h"
+#include "net/access/principal.h"
 #include "services/lock/encoding.h"
 #include "services/ticket/command.h"
 #include "services/ticket/import.h"

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "access/guard.h"
+#include "net/access/guard.h"
 #include "net/caller_rights.h"
 
 namespace ticketd::server {

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "access/guard.h"
 #include "base/metrics/page.h"
 #include "http/monitor.h"
+#include "net/access/guard.h"
 #include "net/serve/encryption.h"
 #include "net/serve/server.h"
 #include "net/tcp_transport.h"

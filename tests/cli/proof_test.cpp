@@ -2,8 +2,8 @@
 
 #include <fstream>
 
-#include "access/token.h"
 #include "cli/rpc/credentials.h"
+#include "net/access/token.h"
 #include "net/tls/cluster_key.h"
 #include "tests/cli/captured.h"
 #include "tests/cli/temporary_directory.h"

@@ -3,9 +3,9 @@
 
 #include <utility>
 
-#include "access/file.h"
-#include "access/token.h"
 #include "base/digest.h"
+#include "net/access/file.h"
+#include "net/access/token.h"
 #include "tests/http/server_fixture.h"
 
 namespace ticketd::http {

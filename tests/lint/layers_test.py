@@ -66,7 +66,7 @@ class Layers(unittest.TestCase):
 
     def test_front_ends_depend_only_on_their_own_services(self):
         for front_end in ("http", "redis"):
-            self.assertEqual({"access", "base", "base/metrics", "net/serve", "services",
+            self.assertEqual({"net/access", "base", "base/metrics", "net/serve", "services",
                               "services/ticket", "services/lock"}, layers.ALLOWED[front_end])
         self.assertEqual({"base", "base/metrics", "net/tls"}, layers.ALLOWED["net/serve"])
         self.assertEqual({"base", "base/metrics", "raft", "services"}, layers.ALLOWED["store"])

@@ -1,8 +1,8 @@
 // Access control over the Redis protocol.
 #include <doctest/doctest.h>
 
-#include "access/file.h"
-#include "access/token.h"
+#include "net/access/file.h"
+#include "net/access/token.h"
 #include "tests/redis/server_fixture.h"
 
 namespace ticketd::redis {

@@ -3,9 +3,9 @@
 
 #include <deque>
 
-#include "access/file.h"
-#include "access/token.h"
 #include "base/digest.h"
+#include "net/access/file.h"
+#include "net/access/token.h"
 #include "services/lock/draft.h"
 #include "tests/redis/server_fixture.h"
 #include "tests/services/lock/applied.h"

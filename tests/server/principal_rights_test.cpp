@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "access/file.h"
-#include "access/token.h"
+#include "net/access/file.h"
+#include "net/access/token.h"
 #include "services/lock/encoding.h"
 #include "services/ticket/command.h"
 #include "services/ticket/import.h"

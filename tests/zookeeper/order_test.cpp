@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "access/file.h"
+#include "net/access/file.h"
 #include "tests/zookeeper/members.h"
 
 namespace ticketd::zookeeper {

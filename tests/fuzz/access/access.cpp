@@ -5,10 +5,10 @@
 #include <cstdint>
 #include <string>
 
-#include "access/file.h"
-#include "access/principal.h"
-#include "access/token.h"
 #include "base/check.h"
+#include "net/access/file.h"
+#include "net/access/principal.h"
+#include "net/access/token.h"
 #include "tests/fuzz/input.h"
 
 namespace ticketd::access {

@@ -121,7 +121,7 @@ BUGS = (
         Edit("net/serve/connection.cpp", "} else if (!full_since && protocol_",
              "} else if (!request_began_ && !full_since && protocol_"),), test=TIMEOUTS),
     Bug("wrong-tokens-never-logged-again", "each wrong token postpones the next line in the log", (
-        Edit("access/guard.cpp", "  if (now < wrong.next_line) return;",
+        Edit("net/access/guard.cpp", "  if (now < wrong.next_line) return;",
              "  if (now < std::exchange(wrong.next_line, now + kBetweenLines)) return;"),),
         test="test_access"),
 )

@@ -1,4 +1,4 @@
-#include "access/guard.h"
+#include "net/access/guard.h"
 
 #include <doctest/doctest.h>
 #include <spdlog/sinks/ostream_sink.h>

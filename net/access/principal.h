@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "access/guard.h"
+#include "net/access/guard.h"
 
 namespace ticketd::access {
 

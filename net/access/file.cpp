@@ -1,4 +1,4 @@
-#include "access/file.h"
+#include "net/access/file.h"
 
 #include <algorithm>
 #include <map>
@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include "access/token.h"
 #include "base/check.h"
 #include "base/digest.h"
 #include "base/percent.h"
 #include "base/text_file.h"
+#include "net/access/token.h"
 
 namespace ticketd::access {
 

@@ -1,9 +1,9 @@
-#include "access/principal.h"
+#include "net/access/principal.h"
 
 #include <doctest/doctest.h>
 
-#include "access/file.h"
-#include "access/token.h"
+#include "net/access/file.h"
+#include "net/access/token.h"
 
 namespace ticketd::access {
 namespace {

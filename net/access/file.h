@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
-#include "access/rules.h"
 #include "base/result.h"
+#include "net/access/rules.h"
 
 namespace ticketd::access {
 

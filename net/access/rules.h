@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "access/patterns.h"
-#include "access/permission.h"
+#include "net/access/patterns.h"
+#include "net/access/permission.h"
 
 namespace ticketd::access {
 

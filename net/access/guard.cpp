@@ -1,4 +1,4 @@
-#include "access/guard.h"
+#include "net/access/guard.h"
 
 #include <spdlog/spdlog.h>
 

@@ -1,9 +1,9 @@
-#include "access/file.h"
+#include "net/access/file.h"
 
 #include <doctest/doctest.h>
 
-#include "access/token.h"
 #include "base/digest.h"
+#include "net/access/token.h"
 
 namespace ticketd::access {
 namespace {

@@ -1,4 +1,4 @@
-#include "access/patterns.h"
+#include "net/access/patterns.h"
 
 #include <iterator>
 #include <utility>

@@ -1,8 +1,8 @@
-#include "access/principal.h"
+#include "net/access/principal.h"
 
-#include "access/file.h"
-#include "access/token.h"
 #include "base/percent.h"
+#include "net/access/file.h"
+#include "net/access/token.h"
 
 namespace ticketd::access {
 

@@ -1,4 +1,4 @@
-#include "access/token.h"
+#include "net/access/token.h"
 
 #include <openssl/rand.h>
 

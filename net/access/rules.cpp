@@ -1,4 +1,4 @@
-#include "access/rules.h"
+#include "net/access/rules.h"
 
 #include <algorithm>
 #include <iterator>

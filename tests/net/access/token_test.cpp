@@ -1,4 +1,4 @@
-#include "access/token.h"
+#include "net/access/token.h"
 
 #include <doctest/doctest.h>
 

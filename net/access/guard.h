@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "access/rules.h"
+#include "net/access/rules.h"
 
 namespace ticketd::access {
 
