@@ -1,7 +1,11 @@
 # One member of a cluster over its disk, transport and loop. The simulator links this much of a node.
 ticketd_library(replica
-  SOURCES applier.cpp backups.cpp cluster_traffic.cpp entry_clock.cpp forwarded_changes.cpp
-          forwarder.cpp founding.cpp leader_calls.cpp local_member.cpp member_book.cpp
-          membership.cpp old_members.cpp peers.cpp recovery.cpp replica.cpp replica_host.cpp
-          report.cpp restoration.cpp services.cpp space_advice.cpp ticket_calls.cpp tickets.cpp waits.cpp
+  SOURCES applier.cpp backups.cpp leader_calls.cpp local_member.cpp recovery.cpp replica.cpp
+          replica_host.cpp restoration.cpp services.cpp waits.cpp
+          members/founding.cpp members/member_book.cpp members/membership.cpp
+          members/old_members.cpp members/peers.cpp
+          status/cluster_traffic.cpp status/entry_latency.cpp status/report.cpp
+          status/space_advice.cpp
+          tickets/duplicate_filter.cpp tickets/forwarder.cpp tickets/reply_conversion.cpp
+          tickets/tickets.cpp
   LINKS net store ticket tree lock services raft metrics base spdlog::spdlog)

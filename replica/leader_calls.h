@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "net/transport.h"
-#include "replica/core.h"
-#include "replica/peers.h"
+#include "replica/context.h"
+#include "replica/members/peers.h"
 #include "services/leader.h"
 
 namespace ticketd::replica {

@@ -6,7 +6,7 @@
 #include "replica/backups.h"
 #include "replica/replica.h"
 #include "replica/services.h"
-#include "replica/tickets.h"
+#include "replica/tickets/tickets.h"
 
 namespace ticketd::replica {
 

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "replica/old_members.h"
+#include "replica/members/old_members.h"
 #include "replica/services.h"
 #include "services/ticket/records.h"
 #include "services/ticket/state_machine.h"

@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/log_event.h"
 #include "net/wire/retry_rules.h"
-#include "replica/founding.h"
+#include "replica/members/founding.h"
 #include "replica/replica.h"
 #include "services/limits.h"
 

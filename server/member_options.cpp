@@ -6,7 +6,7 @@
 #include <random>
 
 #include "base/version.h"
-#include "replica/random_id.h"
+#include "replica/members/random_id.h"
 
 namespace ticketd::server {
 

@@ -19,7 +19,7 @@
 #include "base/log_event.h"
 #include "net/tcp_transport.h"
 #include "replica/local_member.h"
-#include "replica/old_members.h"
+#include "replica/members/old_members.h"
 #include "server/asio_loop.h"
 #include "server/front_ends.h"
 #include "server/join/admission.h"

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "replica/replica.h"
-#include "replica/ticket_calls.h"
+#include "replica/tickets/reply_conversion.h"
 #include "services/ticket/service.h"
 #include "sim/simulation.h"
 #include "sim/violation.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "replica/member_book.h"
+#include "replica/members/member_book.h"
 #include "sim/plan.h"
 #include "sim/violation.h"
 

@@ -2,9 +2,10 @@
 // their disks, are partitioned, resolve names to the wrong hosts, and are started with different
 // lists.
 //
-// Uses the server's Raft core, Hello validation and founding decisions (replica/founding.h). There
-// are no snapshots. Checks that at most one cluster per list opens to clients, that no number is
-// issued twice, and that some cluster issues numbers in the end.
+// Uses the server's Raft core, Hello validation and founding decisions
+// (replica/members/founding.h). There are no snapshots. Checks that at most one cluster per list
+// opens to clients, that no number is issued twice, and that some cluster issues numbers in the
+// end.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +18,7 @@
 
 #include "base/random.h"
 #include "raft/node.h"
-#include "replica/founding.h"
+#include "replica/members/founding.h"
 #include "sim/events.h"
 
 namespace ticketd::sim {

@@ -13,7 +13,7 @@
 #include "cli/rpc/membership.h"
 #include "cli/rpc/rpc_client.h"
 #include "net/client.h"
-#include "replica/old_members.h"
+#include "replica/members/old_members.h"
 #include "replica/recovery.h"
 #include "replica/services.h"
 #include "server/run.h"

@@ -13,7 +13,7 @@
 #include "cli/commands/recovery_preview.h"
 #include "cli/console.h"
 #include "cli/rpc/membership.h"
-#include "replica/old_members.h"
+#include "replica/members/old_members.h"
 #include "replica/restoration.h"
 #include "replica/services.h"
 #include "server/join/advertised.h"

@@ -13,7 +13,7 @@
 #include "cli/commands/backup_file.h"
 #include "cli/rpc/membership.h"
 #include "cli/rpc/rpc_client.h"
-#include "replica/old_members.h"
+#include "replica/members/old_members.h"
 #include "replica/restoration.h"
 #include "replica/services.h"
 #include "server/join/prober.h"

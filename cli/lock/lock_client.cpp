@@ -9,7 +9,7 @@
 #include "base/escaped.h"
 #include "base/times.h"
 #include "cli/rpc/rpc_client.h"
-#include "replica/old_members.h"
+#include "replica/members/old_members.h"
 #include "services/lock/encoding.h"
 #include "services/proposer.h"
 

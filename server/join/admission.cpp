@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "net/client.h"
-#include "replica/random_id.h"
+#include "replica/members/random_id.h"
 #include "services/ticket/command.h"
 #include "store/files/permissions.h"
 

@@ -5,7 +5,7 @@
 #include <asio/steady_timer.hpp>
 #include <functional>
 
-#include "replica/membership.h"
+#include "replica/members/membership.h"
 
 namespace ticketd::server {
 

@@ -10,7 +10,7 @@
 #include "base/address.h"
 #include "net/client.h"
 #include "net/sockets.h"
-#include "replica/random_id.h"
+#include "replica/members/random_id.h"
 #include "server/join/prober.h"
 
 namespace ticketd::server {

@@ -11,7 +11,7 @@
 
 #include "base/result.h"
 #include "net/transport.h"
-#include "replica/founding.h"
+#include "replica/members/founding.h"
 #include "server/join/admission.h"
 #include "server/security/peer_security.h"
 #include "store/lmdb_disk.h"

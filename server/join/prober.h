@@ -10,7 +10,7 @@
 #include <thread>
 #include <vector>
 
-#include "replica/founding.h"
+#include "replica/members/founding.h"
 #include "server/security/peer_security.h"
 
 namespace ticketd::server {

@@ -1,4 +1,4 @@
-#include "replica/cluster_traffic.h"
+#include "replica/status/cluster_traffic.h"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
-#include "replica/entry_clock.h"
-
 #include <doctest/doctest.h>
+
+#include "replica/status/entry_latency.h"
 
 namespace ticketd::replica {
 namespace {

@@ -1,6 +1,6 @@
-#include "replica/forwarded_changes.h"
-
 #include <doctest/doctest.h>
+
+#include "replica/tickets/duplicate_filter.h"
 
 namespace ticketd::replica {
 namespace {

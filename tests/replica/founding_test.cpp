@@ -1,4 +1,4 @@
-#include "replica/founding.h"
+#include "replica/members/founding.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "replica/member_book.h"
+#include "replica/members/member_book.h"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // Two clusters with the same data: which of them may issue numbers.
-#include "replica/old_members.h"
+#include "replica/members/old_members.h"
 
 #include <doctest/doctest.h>
 

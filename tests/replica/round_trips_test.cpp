@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "replica/entry_clock.h"
+#include "replica/status/entry_latency.h"
 
 namespace ticketd::replica {
 namespace {

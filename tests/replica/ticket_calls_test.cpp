@@ -1,4 +1,4 @@
-#include "replica/ticket_calls.h"
+#include "replica/tickets/reply_conversion.h"
 
 #include <doctest/doctest.h>
 

@@ -22,7 +22,7 @@ BUGS = (
              "    return std::max(follower.heard_at.value_or("),)),
     # --- Faults that last long --------------------------------------------------------------------
     Bug("low-space-remembered-forever", "a dead voter's report of low space never expires", (
-        Edit("replica/member_book.cpp", "if (fresh && report.status.space_low",
+        Edit("replica/members/member_book.cpp", "if (fresh && report.status.space_low",
              "if (report.status.space_low"),),
         ("--faults", "full-disk,crashes", "--operations", "100")),
     Bug("elections-back-off-forever", "the longer there is no leader, the rarer the elections", (
@@ -59,7 +59,7 @@ BUGS = (
         Edit("raft/membership.cpp", "      member.replaces = existing->replaces;\n", ""),),
         OPERATORS),
     Bug("address-shared-with-a-learner", "a learner may join at the address of a member", (
-        Edit("replica/membership.cpp", "call.addresses.peer && member.id.node != call.node) {",
+        Edit("replica/members/membership.cpp", "call.addresses.peer && member.id.node != call.node) {",
              "call.addresses.peer && member.id.node != call.node &&\n"
              "        !call.learner) {"),), OPERATORS),
     # --- Second pages -----------------------------------------------------------------------------

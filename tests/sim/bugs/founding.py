@@ -6,11 +6,11 @@ FOUNDING = ("--founding",)
 
 BUGS = (
     Bug("full-cluster-forgotten", "a node forgets a cluster that may be open already", (
-        Edit("replica/founding.cpp", "  if (newest.is_full()) return State::kFull;\n",
+        Edit("replica/members/founding.cpp", "  if (newest.is_full()) return State::kFull;\n",
              "  if (newest.is_full()) return State::kClosed;\n"),), FOUNDING),
     Bug("founded-over-a-silent-one",
         "a cluster is founded although a node on the list does not answer", (
-        Edit("replica/founding.cpp",
+        Edit("replica/members/founding.cpp",
              "  if (const auto silent = view.silent_one()) {\n",
              "  if (const auto silent = view.silent_one(); silent && place > 0) {\n"),), FOUNDING),
     Bug("opened-by-a-majority",

@@ -26,14 +26,14 @@ BUGS = (
              "    } else if (has_to_replace(configuration(), member)) {\n",
              "    } else if (has_to_replace(configuration(), member) && member.promote) {\n"),)),
     Bug("removed-not-told", "a removed member can connect, and does not learn of its removal", (
-        Edit("replica/member_book.cpp",
+        Edit("replica/members/member_book.cpp",
              "    return refuse(Reason::kRemoved, \"the cluster has removed that member\");\n",
              "    return std::nullopt;\n"),
         Edit("raft/membership.cpp",
              "      send_append(follower, {});\n    } else if (last_word) {\n"
              "      send_heartbeat(follower);\n", "      continue;\n"),)),
     Bug("forwarded-reads-refused", "a follower refuses reads that it should forward", (
-        Edit("replica/tickets.cpp",
+        Edit("replica/tickets/tickets.cpp",
              "  const auto* lookup = ",
              "  if (!replica_.leads()) {\n"
              "    return done(ticket::NotDone{ticket::NotDone::Why::kNoLeader, \"ask it\"});\n"
@@ -64,16 +64,16 @@ BUGS = (
         Edit("replica/leader_calls.cpp", "if (!asked->may_be_done) forward->id = ",
              "forward->id = "),)),
     Bug("forwarded-change-forgotten", "a leader forgets a forwarded change once it has answered", (
-        Edit("replica/forwarded_changes.cpp",
+        Edit("replica/tickets/duplicate_filter.cpp",
              "call->second.reply = reply;", "asker->calls.erase(call);"),)),
     Bug("forwarded-run-shared", "clients whose requests were forwarded as one run get one number", (
-        Edit("replica/forwarder.cpp", "done->first + offset * done->count", "done->first"),)),
+        Edit("replica/tickets/forwarder.cpp", "done->first + offset * done->count", "done->first"),)),
     Bug("repeated-key-not-done",
         "a request with a key is reported as failed, although its first attempt may have succeeded",
-        (Edit("replica/forwarder.cpp", "!may_be_done || net::is_verdict(reply)", "true"),)),
+        (Edit("replica/tickets/forwarder.cpp", "!may_be_done || net::is_verdict(reply)", "true"),)),
     Bug("change-of-another-term",
         "a leader executes a change that was sent to the previous leader", (
-        Edit("replica/tickets.cpp",
+        Edit("replica/tickets/tickets.cpp",
              "  if (call.id.term != replica_.node().current_term()) {",
              "  if (false) {"),
         Edit("replica/leader_calls.cpp", "if (forward->id.term != term) {", "if (false) {"),)),
@@ -81,7 +81,7 @@ BUGS = (
         Edit("services/in_flight.h", "node.key() == log_position ? Fate::kApplied : Fate::kLost",
              "Fate::kApplied"),)),
     Bug("replay-not-said", "a forwarded request loses the mark that its answer is a replay", (
-        Edit("replica/ticket_calls.cpp",
+        Edit("replica/tickets/reply_conversion.cpp",
              "net::ChangeReply{done.first, done.count, done.replayed, done.times};",
              "net::ChangeReply{done.first, done.count, false, done.times};"),)),
     Bug("requests-do-not-expire", "a request that waits to be appended never times out", (
@@ -224,15 +224,15 @@ BUGS = (
     # --- Upgrades --------------------------------------------------------------------
     Bug("format-raised-over-an-old-member",
         "a new log format is activated although a member cannot read it", (
-        Edit("replica/membership.cpp", "    if (status->newest_format < format) {\n",
+        Edit("replica/members/membership.cpp", "    if (status->newest_format < format) {\n",
              "    if (status->newest_format < format && member.id.node.value % 2 == 0) {\n"),)),
     Bug("format-raised-over-a-silent-member",
         "a member that has not reported its release counts as upgraded", (
-        Edit("replica/membership.cpp",
+        Edit("replica/members/membership.cpp",
              "    if (status == nullptr || !peers_.is_present(member.id)) {\n",
              "    if (status == nullptr) continue;\n    if (!peers_.is_present(member.id)) {\n"),)),
     Bug("old-joiner-admitted", "a new member need not be able to read the log format", (
-        Edit("replica/membership.cpp",
+        Edit("replica/members/membership.cpp",
              "  if (call.newest_format < configuration.log_format()) {\n", "  if (false) {\n"),)),
     Bug("format-forgotten-by-a-change", "a membership change resets the log format", (
         Edit("raft/configuration.cpp",

@@ -107,7 +107,7 @@ BUGS = (
         Edit("server/join/list_watch.cpp", "  if (led) leader_seen_at_ = replica_.now();\n", ""),),
         test="test_server"),
     Bug("silent-leader-still-reported", "a learner stays ready although its leader is silent", (
-        Edit("replica/peers.cpp", "core_.self() || !fresh)", "core_.self())"),
+        Edit("replica/members/peers.cpp", "core_.self() || !fresh)", "core_.self())"),
         Edit("raft/election.cpp", "std::nullopt);\n    arm_next_attempt();",
              "leader);\n    arm_next_attempt();")),
         test="test_server"),

@@ -1,4 +1,4 @@
-#include "replica/membership.h"
+#include "replica/members/membership.h"
 
 #include <spdlog/spdlog.h>
 
@@ -7,7 +7,7 @@
 
 #include "base/address.h"
 #include "base/log_event.h"
-#include "replica/founding.h"
+#include "replica/members/founding.h"
 
 namespace ticketd::replica {
 

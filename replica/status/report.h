@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "net/wire/status.h"
-#include "replica/cluster_traffic.h"
-#include "replica/core.h"
+#include "replica/context.h"
 #include "replica/leader_calls.h"
-#include "replica/peers.h"
+#include "replica/members/peers.h"
 #include "replica/services.h"
-#include "replica/space_advice.h"
+#include "replica/status/cluster_traffic.h"
+#include "replica/status/space_advice.h"
 
 namespace ticketd::replica {
 

@@ -1,8 +1,8 @@
-#include "replica/old_members.h"
+#include "replica/members/old_members.h"
 
 #include <sstream>
 
-#include "replica/random_id.h"
+#include "replica/members/random_id.h"
 
 namespace ticketd::replica {
 

@@ -6,9 +6,9 @@
 #include <string>
 
 #include "net/transport.h"
-#include "replica/core.h"
+#include "replica/context.h"
 #include "replica/leader_calls.h"
-#include "replica/peers.h"
+#include "replica/members/peers.h"
 #include "replica/reads.h"
 #include "replica/waits.h"
 

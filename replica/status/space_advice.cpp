@@ -1,4 +1,4 @@
-#include "replica/space_advice.h"
+#include "replica/status/space_advice.h"
 
 #include <cstdint>
 

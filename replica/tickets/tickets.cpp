@@ -1,9 +1,9 @@
-#include "replica/tickets.h"
+#include "replica/tickets/tickets.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "replica/ticket_calls.h"
+#include "replica/tickets/reply_conversion.h"
 
 namespace ticketd::replica {
 

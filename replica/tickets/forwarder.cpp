@@ -1,4 +1,4 @@
-#include "replica/forwarder.h"
+#include "replica/tickets/forwarder.h"
 
 #include <algorithm>
 #include <string>
@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "net/wire/retry_rules.h"
-#include "replica/ticket_calls.h"
+#include "replica/tickets/reply_conversion.h"
 
 namespace ticketd::replica {
 

@@ -1,4 +1,4 @@
-#include "replica/peers.h"
+#include "replica/members/peers.h"
 
 #include <spdlog/spdlog.h>
 
@@ -7,7 +7,7 @@
 
 #include "base/address.h"
 #include "base/check.h"
-#include "replica/founding.h"
+#include "replica/members/founding.h"
 
 namespace ticketd::replica {
 

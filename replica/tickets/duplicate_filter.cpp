@@ -1,4 +1,4 @@
-#include "replica/forwarded_changes.h"
+#include "replica/tickets/duplicate_filter.h"
 
 #include <algorithm>
 #include <utility>

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "net/transport.h"
-#include "replica/core.h"
-#include "replica/member_book.h"
-#include "replica/old_members.h"
+#include "replica/context.h"
+#include "replica/members/member_book.h"
+#include "replica/members/old_members.h"
 
 namespace ticketd::replica {
 

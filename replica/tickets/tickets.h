@@ -8,9 +8,9 @@
 
 #include "net/transport.h"
 #include "net/wire/call.h"
-#include "replica/forwarded_changes.h"
-#include "replica/forwarder.h"
 #include "replica/replica.h"
+#include "replica/tickets/duplicate_filter.h"
+#include "replica/tickets/forwarder.h"
 #include "services/ticket/issuer.h"
 #include "services/ticket/service.h"
 

@@ -1,4 +1,4 @@
-#include "replica/entry_clock.h"
+#include "replica/status/entry_latency.h"
 
 #include <chrono>
 #include <variant>

@@ -1,4 +1,4 @@
-#include "replica/report.h"
+#include "replica/status/report.h"
 
 #include <spdlog/spdlog.h>
 
