@@ -9,7 +9,7 @@
 #include "http/router.h"
 #include "http/ticket_requests.h"
 #include "net/access/permission.h"
-#include "services/ticket/service.h"
+#include "services/ticket/api.h"
 
 namespace ticketd::http {
 

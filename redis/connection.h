@@ -23,7 +23,7 @@
 #include "redis/session.h"
 #include "redis/transaction.h"
 #include "services/lock/request.h"
-#include "services/ticket/service.h"
+#include "services/ticket/api.h"
 
 namespace ticketd::redis {
 

@@ -15,7 +15,7 @@
 #include "redis/reply.h"
 #include "redis/requests.h"
 #include "redis/session.h"
-#include "services/ticket/service.h"
+#include "services/ticket/api.h"
 
 namespace ticketd::redis {
 

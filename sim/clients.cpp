@@ -6,7 +6,7 @@
 
 #include "replica/replica.h"
 #include "replica/tickets/reply_conversion.h"
-#include "services/ticket/service.h"
+#include "services/ticket/api.h"
 #include "sim/simulation.h"
 #include "sim/violation.h"
 

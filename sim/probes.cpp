@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "replica/replica.h"
-#include "services/ticket/service.h"
+#include "services/ticket/api.h"
 #include "sim/simulation.h"
 #include "sim/violation.h"
 

@@ -2,8 +2,8 @@
 #include <utility>
 
 #include "replica/replica.h"
+#include "services/ticket/api.h"
 #include "services/ticket/issuer.h"
-#include "services/ticket/service.h"
 #include "sim/scenario_print.h"
 #include "sim/scenario_text.h"
 #include "sim/simulation.h"

@@ -11,8 +11,8 @@
 #include "replica/replica.h"
 #include "replica/tickets/duplicate_filter.h"
 #include "replica/tickets/forwarder.h"
+#include "services/ticket/api.h"
 #include "services/ticket/issuer.h"
-#include "services/ticket/service.h"
 
 namespace ticketd::replica {
 

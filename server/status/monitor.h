@@ -18,7 +18,7 @@
 #include "server/security/reloads.h"
 #include "server/status/page.h"
 #include "server/status/stall_watch.h"
-#include "services/ticket/service.h"
+#include "services/ticket/api.h"
 #include "store/disk.h"
 
 namespace ticketd::server {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "services/leader.h"
-#include "services/ticket/service.h"
+#include "services/ticket/api.h"
 
 namespace ticketd::ticket::testing {
 
