@@ -9,7 +9,7 @@
 #include "base/percent.h"
 #include "http/answers.h"
 #include "http/exchange.h"
-#include "http/text.h"
+#include "http/parser/text.h"
 #include "net/serve/slow_requests.h"
 
 namespace ticketd::http {

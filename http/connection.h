@@ -10,7 +10,7 @@
 
 #include "base/metrics/requests.h"
 #include "http/options.h"
-#include "http/parser.h"
+#include "http/parser/parser.h"
 #include "http/pipeline.h"
 #include "http/response.h"
 #include "http/router.h"

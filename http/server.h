@@ -8,10 +8,10 @@
 
 #include "base/result.h"
 #include "http/connection.h"
-#include "http/monitor.h"
 #include "http/options.h"
 #include "http/response.h"
 #include "http/router.h"
+#include "http/routes/monitor.h"
 #include "net/serve/server.h"
 
 namespace ticketd::http {

@@ -8,8 +8,8 @@
 #include <functional>
 #include <utility>
 
-#include "http/locks.h"
-#include "http/tickets.h"
+#include "http/routes/locks.h"
+#include "http/routes/tickets.h"
 #include "net/serve/limits.h"
 #include "server/join/advertised.h"
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/metrics/page.h"
-#include "http/monitor.h"
+#include "http/routes/monitor.h"
 #include "net/access/guard.h"
 #include "net/serve/encryption.h"
 #include "net/serve/server.h"

@@ -1,4 +1,4 @@
-#include "http/accept.h"
+#include "http/parser/accept.h"
 
 #include <doctest/doctest.h>
 

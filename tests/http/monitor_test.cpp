@@ -1,4 +1,4 @@
-#include "http/monitor.h"
+#include "http/routes/monitor.h"
 
 #include <doctest/doctest.h>
 

@@ -1,10 +1,10 @@
-#include "http/provenance.h"
-
 #include <doctest/doctest.h>
 
 #include <string>
 #include <utility>
 #include <vector>
+
+#include "http/parser/cross_site.h"
 
 namespace ticketd::http {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "http/answers.h"
-#include "http/ticket_answers.h"
+#include "http/routes/ticket_answers.h"
 
 namespace ticketd::http {
 namespace {

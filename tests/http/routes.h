@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
-#include "http/locks.h"
-#include "http/monitor.h"
-#include "http/tickets.h"
+#include "http/routes/locks.h"
+#include "http/routes/monitor.h"
+#include "http/routes/tickets.h"
 #include "services/lock/locks.h"
 #include "tests/http/server_fixture.h"
 

@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "http/routes/tickets.h"
 #include "http/server.h"
-#include "http/tickets.h"
 #include "tests/net/serve/client.h"
 #include "tests/services/ticket/fake_service.h"
 

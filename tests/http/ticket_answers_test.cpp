@@ -1,4 +1,4 @@
-#include "http/ticket_answers.h"
+#include "http/routes/ticket_answers.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "http/ticket_requests.h"
+#include "http/routes/ticket_requests.h"
 
 #include <doctest/doctest.h>
 

@@ -33,7 +33,7 @@ class Layers(unittest.TestCase):
             "raft/CMakeLists.txt": "ticketd_library(raft SOURCES node.cpp log.cpp LINKS base)\n",
             "net/tcp.cpp": "#include <net/if.h>\n#include <asio.hpp>\n",
             "store/log.cpp": '#include <lmdb.h>\n#include "services/records.h"\n',
-            "http/parser.cpp": '// Not "store/log.h".\n#include "services/ticket/api.h"\n',
+            "http/parser/parser.cpp": '// Not "store/log.h".\n#include "services/ticket/api.h"\n',
             "http/CMakeLists.txt": "ticketd_library(http SOURCES a.cpp # not store\n"
                                    "  LINKS ticket llhttp::llhttp)\n",
             "replica/replica.cpp": '#include "net/tcp.h"\n#include "store/log.h"\n',

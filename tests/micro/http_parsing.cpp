@@ -1,5 +1,5 @@
 // Parses HTTP requests as clients send them.
-#include "http/parser.h"
+#include "http/parser/parser.h"
 #include "tests/micro/parsing.h"
 
 namespace ticketd {

@@ -14,11 +14,11 @@
 #include "base/check.h"
 #include "base/utf8.h"
 #include "http/answers.h"
-#include "http/parser.h"
+#include "http/parser/parser.h"
 #include "http/router.h"
+#include "http/routes/ticket_answers.h"
+#include "http/routes/tickets.h"
 #include "http/target.h"
-#include "http/ticket_answers.h"
-#include "http/tickets.h"
 
 namespace ticketd::http {
 namespace {

@@ -5,6 +5,6 @@ from .bug import Bug, Edit
 # The simulator does not run front ends. scripts/jepsen-planted finds these.
 FRONT_END_BUGS = (
     Bug("renewal-without-its-time", "a renewal succeeds, but does not extend the lock", (
-        Edit("http/locks.cpp", "kFencingNumberMax).value_or(0), given.ttl_ms()};",
+        Edit("http/routes/locks.cpp", "kFencingNumberMax).value_or(0), given.ttl_ms()};",
              "kFencingNumberMax).value_or(0), 1};"),)),
 )

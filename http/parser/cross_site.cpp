@@ -1,6 +1,6 @@
-#include "http/provenance.h"
+#include "http/parser/cross_site.h"
 
-#include "http/text.h"
+#include "http/parser/text.h"
 
 namespace ticketd::http {
 

@@ -1,4 +1,4 @@
-#include "http/line_scanner.h"
+#include "http/parser/line_scanner.h"
 
 #include <array>
 

@@ -9,10 +9,10 @@
 #include <string_view>
 #include <variant>
 
-#include "http/accept.h"
-#include "http/line_scanner.h"
 #include "http/options.h"
-#include "http/provenance.h"
+#include "http/parser/accept.h"
+#include "http/parser/cross_site.h"
+#include "http/parser/line_scanner.h"
 #include "http/request.h"
 
 namespace ticketd::http {

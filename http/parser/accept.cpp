@@ -1,9 +1,9 @@
-#include "http/accept.h"
+#include "http/parser/accept.h"
 
 #include <algorithm>
 #include <optional>
 
-#include "http/text.h"
+#include "http/parser/text.h"
 
 namespace ticketd::http {
 

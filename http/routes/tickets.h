@@ -7,7 +7,7 @@
 #include "base/metrics/requests.h"
 #include "http/options.h"
 #include "http/router.h"
-#include "http/ticket_requests.h"
+#include "http/routes/ticket_requests.h"
 #include "net/access/permission.h"
 #include "services/ticket/api.h"
 

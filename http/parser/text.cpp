@@ -1,4 +1,4 @@
-#include "http/text.h"
+#include "http/parser/text.h"
 
 #include <algorithm>
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "http/response.h"
-#include "http/ticket_requests.h"
+#include "http/routes/ticket_requests.h"
 #include "services/ticket/query.h"
 #include "services/ticket/request.h"
 

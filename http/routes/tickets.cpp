@@ -1,4 +1,4 @@
-#include "http/tickets.h"
+#include "http/routes/tickets.h"
 
 #include <string>
 #include <utility>
@@ -6,7 +6,7 @@
 
 #include "http/answers.h"
 #include "http/exchange.h"
-#include "http/ticket_answers.h"
+#include "http/routes/ticket_answers.h"
 #include "services/ticket/answers.h"
 
 namespace ticketd::http {

@@ -1,4 +1,4 @@
-#include "http/ticket_requests.h"
+#include "http/routes/ticket_requests.h"
 
 #include <algorithm>
 #include <optional>
@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "http/answers.h"
+#include "http/parser/text.h"
+#include "http/routes/ticket_answers.h"
 #include "http/target.h"
-#include "http/text.h"
-#include "http/ticket_answers.h"
 
 namespace ticketd::http {
 

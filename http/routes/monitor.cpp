@@ -1,4 +1,4 @@
-#include "http/monitor.h"
+#include "http/routes/monitor.h"
 
 #include <algorithm>
 #include <optional>
@@ -7,8 +7,8 @@
 
 #include "http/exchange.h"
 #include "http/openapi.h"
+#include "http/routes/ticket_requests.h"
 #include "http/target.h"
-#include "http/ticket_requests.h"
 
 namespace ticketd::http {
 

@@ -1,4 +1,4 @@
-#include "http/locks.h"
+#include "http/routes/locks.h"
 
 #include <array>
 #include <cstdint>

@@ -3,8 +3,8 @@
 #include <array>
 #include <utility>
 
-#include "http/parser.h"
-#include "http/text.h"
+#include "http/parser/parser.h"
+#include "http/parser/text.h"
 
 namespace ticketd::http {
 
