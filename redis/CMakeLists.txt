@@ -1,32 +1,17 @@
 if(LUA_FOUND)
-  set(interpreter interpreter.cpp)
+  set(interpreter lua/interpreter.cpp)
 else()
-  set(interpreter interpreter_without_lua.cpp)
+  set(interpreter lua/interpreter_without_lua.cpp)
 endif()
 
 ticketd_library(redis
-  SOURCES
-    commands.cpp
-    connection.cpp
-    connection_calls.cpp
-    connection_locks.cpp
-    connection_transaction.cpp
-    inline_words.cpp
-    ${interpreter}
-    lock_commands.cpp
-    parser.cpp
-    pipeline.cpp
-    replies_client.cpp
-    replies_cluster.cpp
-    replies_monitoring.cpp
-    replies_raft.cpp
-    replies_server.cpp
-    replies_ticket.cpp
-    reply.cpp
-    requests.cpp
-    scripts.cpp
-    server.cpp
-    transaction.cpp
+  SOURCES commands.cpp connection.cpp connection_calls.cpp connection_locks.cpp
+          connection_transaction.cpp inline_words.cpp lock_commands.cpp parser.cpp pipeline.cpp
+          reply.cpp requests.cpp server.cpp transaction.cpp
+          lua/scripts.cpp
+          replies/replies_client.cpp replies/replies_cluster.cpp replies/replies_monitoring.cpp
+          replies/replies_raft.cpp replies/replies_server.cpp replies/replies_ticket.cpp
+          ${interpreter}
   LINKS access base lock metrics serve services ticket Asio::Asio)
 
 if(LUA_FOUND)

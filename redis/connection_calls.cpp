@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "redis/connection.h"
-#include "redis/replies.h"
+#include "redis/replies/replies.h"
 #include "services/ticket/answers.h"
 
 namespace ticketd::redis {

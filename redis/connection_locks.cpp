@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "redis/connection.h"
 #include "redis/lock_commands.h"
-#include "redis/replies.h"
+#include "redis/replies/replies.h"
 
 namespace ticketd::redis {
 

@@ -7,7 +7,7 @@
 #include <variant>
 
 #include "redis/connection.h"
-#include "redis/replies.h"
+#include "redis/replies/replies.h"
 
 namespace ticketd::redis {
 

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "redis/commands.h"
-#include "redis/replies.h"
+#include "redis/replies/replies.h"
 #include "services/lock/draft.h"
 #include "services/lock/encoding.h"
 

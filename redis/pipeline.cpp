@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
-#include "redis/replies.h"
+#include "redis/replies/replies.h"
 
 namespace ticketd::redis {
 

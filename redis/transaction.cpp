@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "base/check.h"
-#include "redis/replies.h"
+#include "redis/replies/replies.h"
 
 namespace ticketd::redis {
 

@@ -111,7 +111,7 @@ class EveryRequest(ProcessTest):
             known = {name.decode().upper() for name in connection.ask("COMMAND", "LIST")}
         self.assertEqual(known, {command.split()[0] for command in COMMANDS})
         for name in ("CLIENT", "CLUSTER"):  # their permission depends on the subcommand
-            source = (ROOT / f"redis/replies_{name.lower()}.cpp").read_text("utf-8")
+            source = (ROOT / f"redis/replies/replies_{name.lower()}.cpp").read_text("utf-8")
             words = re.search(r"kSubcommands\[\] = \{(.*?)\};", source, re.DOTALL)[1]
             self.assertEqual(set(re.findall(r'"(\w+)"', words)),
                              {command.split()[1] for command in COMMANDS

@@ -20,5 +20,5 @@ target_compile_definitions(
   test_redis PRIVATE TICKETD_REDIS_PAGE="${PROJECT_SOURCE_DIR}/docs/redis-api.md")
 
 ticketd_test(redis_without_lua
-  SOURCES without_lua_test.cpp ${PROJECT_SOURCE_DIR}/redis/interpreter_without_lua.cpp
+  SOURCES without_lua_test.cpp ${PROJECT_SOURCE_DIR}/redis/lua/interpreter_without_lua.cpp
   LINKS base)

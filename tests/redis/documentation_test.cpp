@@ -8,7 +8,7 @@
 
 #include "redis/commands.h"
 #include "redis/options.h"
-#include "redis/replies.h"
+#include "redis/replies/replies.h"
 #include "services/ticket/change.h"
 #include "services/ticket/query.h"
 #include "tests/difference.h"

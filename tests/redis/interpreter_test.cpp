@@ -1,4 +1,4 @@
-#include "redis/interpreter.h"
+#include "redis/lua/interpreter.h"
 
 #include <doctest/doctest.h>
 

@@ -6,7 +6,7 @@
 #include <functional>
 #include <string>
 
-#include "redis/replies.h"
+#include "redis/replies/replies.h"
 
 namespace ticketd::redis {
 namespace {

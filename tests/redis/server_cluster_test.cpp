@@ -4,7 +4,7 @@
 #include <set>
 #include <string>
 
-#include "redis/replies.h"
+#include "redis/replies/replies.h"
 #include "tests/redis/server_fixture.h"
 
 namespace ticketd::redis {

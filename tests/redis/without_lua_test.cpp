@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "redis/interpreter.h"
+#include "redis/lua/interpreter.h"
 
 namespace ticketd::redis {
 

@@ -14,7 +14,7 @@ BUGS = (
             Edit("services/tree/watches.cpp", "recursive_ -= count(kinds & kRecursiveWatch);",
                  "if ((kinds & kRecursiveWatch) != 0) recursive_ = 0;"),), test=BYSTANDERS),
     Bug("keys-of-the-last-script-kept", "a script without keys sees those of another client", (
-        Edit("redis/interpreter.cpp", "void set_list(const char* name, Arguments items) {",
+        Edit("redis/lua/interpreter.cpp", "void set_list(const char* name, Arguments items) {",
              """void set_list(const char* name, Arguments items) {
                 lua_pushstring(lua_, name);
                 lua_rawget(lua_, kGlobalsAt);

@@ -1,4 +1,4 @@
-#include "redis/scripts.h"
+#include "redis/lua/scripts.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,7 +6,7 @@
 #include "base/digest.h"
 #include "redis/commands.h"
 #include "redis/limits.h"
-#include "redis/replies.h"
+#include "redis/replies/replies.h"
 
 namespace ticketd::redis {
 

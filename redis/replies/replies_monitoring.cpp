@@ -3,7 +3,7 @@
 #include <string>
 
 #include "base/address.h"
-#include "redis/replies.h"
+#include "redis/replies/replies.h"
 
 namespace ticketd::redis {
 

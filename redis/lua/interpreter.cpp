@@ -1,6 +1,6 @@
 // Lua raises errors with longjmp, which skips destructors. While a script runs, every Lua function
 // that allocates may raise one. So the functions that Lua calls keep such objects in Running.
-#include "redis/interpreter.h"
+#include "redis/lua/interpreter.h"
 
 #include <array>
 #include <cmath>
@@ -13,7 +13,7 @@
 
 #include "base/check.h"
 #include "redis/limits.h"
-#include "redis/script_timer.h"
+#include "redis/lua/script_timer.h"
 
 namespace ticketd::redis {
 

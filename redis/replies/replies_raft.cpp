@@ -1,5 +1,5 @@
 #include "base/check.h"
-#include "redis/replies.h"
+#include "redis/replies/replies.h"
 
 namespace ticketd::redis {
 

@@ -1,7 +1,7 @@
 #include <variant>
 
 #include "base/check.h"
-#include "redis/replies.h"
+#include "redis/replies/replies.h"
 #include "redis/transaction.h"
 
 namespace ticketd::redis {

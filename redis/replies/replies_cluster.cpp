@@ -7,7 +7,7 @@
 
 #include "base/address.h"
 #include "base/check.h"
-#include "redis/replies.h"
+#include "redis/replies/replies.h"
 
 namespace ticketd::redis {
 

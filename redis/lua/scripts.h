@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "redis/interpreter.h"
+#include "redis/lua/interpreter.h"
 #include "redis/parser.h"
 #include "redis/reply.h"
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/address.h"
-#include "redis/replies.h"
+#include "redis/replies/replies.h"
 
 namespace ticketd::redis {
 

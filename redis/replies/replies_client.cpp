@@ -3,7 +3,7 @@
 #include <optional>
 #include <string>
 
-#include "redis/replies.h"
+#include "redis/replies/replies.h"
 
 namespace ticketd::redis {
 

@@ -1,6 +1,6 @@
 // Replaces interpreter.cpp if CMake does not find Lua 5.1.
 #include "base/check.h"
-#include "redis/interpreter.h"
+#include "redis/lua/interpreter.h"
 
 namespace ticketd::redis {
 
