@@ -6,8 +6,8 @@
 
 #include "base/address.h"
 #include "base/check.h"
+#include "zookeeper/four_letter_words.h"
 #include "zookeeper/options.h"
-#include "zookeeper/words.h"
 
 namespace ticketd::zookeeper {
 

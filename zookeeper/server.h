@@ -16,8 +16,8 @@
 #include "services/tree/tree.h"
 #include "zookeeper/connection.h"
 #include "zookeeper/counters.h"
+#include "zookeeper/four_letter_words.h"
 #include "zookeeper/options.h"
-#include "zookeeper/words.h"
 
 namespace ticketd::zookeeper {
 

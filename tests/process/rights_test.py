@@ -164,7 +164,7 @@ class EveryRequest(ProcessTest):
         self.check(TREE, ask)
 
     def test_zookeeper_four_letter_commands_are_refused_if_they_need_a_permission(self):
-        source = (ROOT / "zookeeper/words.cpp").read_text("utf-8")
+        source = (ROOT / "zookeeper/four_letter_words.cpp").read_text("utf-8")
         known = re.search(r"kWords = \{(.*?)\}", source, re.DOTALL)[1]
         self.assertEqual(set(re.findall(r'"(\w+)"', known)), set(WORDS))
         for word, needed in WORDS.items():

@@ -1,4 +1,4 @@
-#include "zookeeper/words.h"
+#include "zookeeper/four_letter_words.h"
 
 #include <sys/resource.h>
 #include <sys/utsname.h>
