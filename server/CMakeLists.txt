@@ -6,9 +6,9 @@ ticketd_library(hosts
 ticketd_library(server
   SOURCES asio_loop.cpp front_ends.cpp join/admission.cpp join/join_progress.cpp join/list_entry.cpp
           join/list_watch.cpp join/member_disk.cpp join/prober.cpp loop_writer.cpp
-          member_options.cpp redis_operations.cpp run.cpp security/certificate_ends.cpp
+          member_options.cpp redis_operations.cpp run.cpp security/certificate_expiry.cpp
           security/client_security.cpp security/peer_security.cpp security/permissions.cpp
-          security/principal_rights.cpp security/reloads.cpp security/security_check.cpp
+          security/peer_permissions.cpp security/reloads.cpp security/security_check.cpp
           security/trusted_authorities.cpp service_manager.cpp signals.cpp status/monitor.cpp
           status/monitor_metrics.cpp status/monitor_status.cpp status/process_figures.cpp
           status/stall_watch.cpp

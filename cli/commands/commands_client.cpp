@@ -7,10 +7,10 @@
 #include "cli/rpc/membership.h"
 #include "net/exchange.h"
 #include "server/run.h"
-#include "server/status/attention.h"
 #include "server/status/health.h"
 #include "server/status/tls_steps.h"
 #include "server/status/view.h"
+#include "server/status/warnings.h"
 #include "store/files/permissions.h"
 
 namespace ticketd::cli {

@@ -7,7 +7,7 @@
 #include "base/result.h"
 #include "net/serve/encryption.h"
 #include "net/tls/context.h"
-#include "server/security/certificate_ends.h"
+#include "server/security/certificate_expiry.h"
 #include "server/security/reloads.h"
 #include "server/security/security_options.h"
 #include "server/security/trusted_authorities.h"

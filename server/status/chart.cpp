@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/times.h"
-#include "server/status/words.h"
+#include "server/status/units.h"
 
 namespace ticketd::status {
 

@@ -5,7 +5,7 @@
 
 #include "base/escaped.h"
 #include "base/times.h"
-#include "server/status/words.h"
+#include "server/status/units.h"
 
 namespace ticketd::status {
 

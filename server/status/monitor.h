@@ -14,7 +14,7 @@
 #include "net/tcp_transport.h"
 #include "replica/replica.h"
 #include "server/run.h"
-#include "server/security/certificate_ends.h"
+#include "server/security/certificate_expiry.h"
 #include "server/security/reloads.h"
 #include "server/status/page.h"
 #include "server/status/stall_watch.h"

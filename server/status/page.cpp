@@ -5,12 +5,12 @@
 #include "base/hex.h"
 #include "base/times.h"
 #include "server/status/assets.h"
-#include "server/status/attention.h"
 #include "server/status/chart.h"
 #include "server/status/health.h"
 #include "server/status/html.h"
 #include "server/status/locks.h"
-#include "server/status/words.h"
+#include "server/status/units.h"
+#include "server/status/warnings.h"
 
 namespace ticketd::status {
 

@@ -7,11 +7,11 @@
 #include "base/escaped.h"
 #include "base/hex.h"
 #include "base/times.h"
-#include "server/status/attention.h"
 #include "server/status/health.h"
 #include "server/status/locks.h"
 #include "server/status/tls_steps.h"
-#include "server/status/words.h"
+#include "server/status/units.h"
+#include "server/status/warnings.h"
 
 namespace ticketd::status {
 namespace {

@@ -1,6 +1,6 @@
-#include "server/security/certificate_ends.h"
-
 #include <doctest/doctest.h>
+
+#include "server/security/certificate_expiry.h"
 
 namespace ticketd::server {
 

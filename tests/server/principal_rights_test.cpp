@@ -1,6 +1,4 @@
 // What each permission allows on the peer port.
-#include "server/security/principal_rights.h"
-
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -12,6 +10,7 @@
 
 #include "net/access/file.h"
 #include "net/access/token.h"
+#include "server/security/peer_permissions.h"
 #include "services/lock/encoding.h"
 #include "services/ticket/command.h"
 #include "services/ticket/import.h"

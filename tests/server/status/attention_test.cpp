@@ -1,7 +1,6 @@
-#include "server/status/attention.h"
-
 #include <doctest/doctest.h>
 
+#include "server/status/warnings.h"
 #include "tests/server/status/views.h"
 
 namespace ticketd::status {

@@ -1,4 +1,4 @@
-#include "server/security/certificate_ends.h"
+#include "server/security/certificate_expiry.h"
 
 #include <spdlog/spdlog.h>
 

@@ -1,4 +1,4 @@
-#include "server/status/words.h"
+#include "server/status/units.h"
 
 #include <array>
 #include <cmath>

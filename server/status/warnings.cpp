@@ -1,4 +1,4 @@
-#include "server/status/attention.h"
+#include "server/status/warnings.h"
 
 #include <algorithm>
 #include <map>
@@ -7,7 +7,7 @@
 #include "base/escaped.h"
 #include "base/times.h"
 #include "server/status/health.h"
-#include "server/status/words.h"
+#include "server/status/units.h"
 
 namespace ticketd::status {
 

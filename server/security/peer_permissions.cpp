@@ -1,4 +1,4 @@
-#include "server/security/principal_rights.h"
+#include "server/security/peer_permissions.h"
 
 #include <optional>
 #include <string>
