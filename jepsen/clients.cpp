@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "jepsen/node_client.h"
+#include "jepsen/ticket/node_client.h"
 
 namespace ticketd::jepsen {
 

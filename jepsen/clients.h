@@ -8,13 +8,13 @@
 #include <vector>
 
 #include "base/result.h"
-#include "jepsen/cluster.h"
+#include "jepsen/cluster/cluster.h"
+#include "jepsen/history/recorder.h"
+#include "jepsen/history/step_recorder.h"
 #include "jepsen/lock/workload.h"
-#include "jepsen/recorder.h"
 #include "jepsen/run.h"
-#include "jepsen/tree/recorder.h"
+#include "jepsen/ticket/workload.h"
 #include "jepsen/tree/workload.h"
-#include "jepsen/workload.h"
 
 namespace ticketd::jepsen {
 

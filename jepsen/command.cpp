@@ -12,15 +12,15 @@
 #include <vector>
 
 #include "base/escaped.h"
-#include "jepsen/check.h"
-#include "jepsen/cross_check.h"
-#include "jepsen/fault_window.h"
-#include "jepsen/history_file.h"
-#include "jepsen/nemesis.h"
-#include "jepsen/report_data.h"
-#include "jepsen/report_page.h"
+#include "jepsen/history/fault_window.h"
+#include "jepsen/history/history_file.h"
+#include "jepsen/nemesis/nemesis.h"
+#include "jepsen/report/report_data.h"
+#include "jepsen/report/report_page.h"
+#include "jepsen/report/run_facts.h"
 #include "jepsen/run.h"
-#include "jepsen/run_facts.h"
+#include "jepsen/ticket/check.h"
+#include "jepsen/ticket/cross_check.h"
 
 namespace ticketd::jepsen {
 

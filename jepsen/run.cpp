@@ -9,7 +9,7 @@
 
 #include "base/check.h"
 #include "jepsen/clients.h"
-#include "jepsen/fault_window.h"
+#include "jepsen/history/fault_window.h"
 
 namespace ticketd::jepsen {
 

@@ -8,13 +8,13 @@
 #include <vector>
 
 #include "base/result.h"
-#include "jepsen/check.h"
-#include "jepsen/history.h"
+#include "jepsen/history/history.h"
 #include "jepsen/lock/check.h"
-#include "jepsen/nemesis.h"
+#include "jepsen/nemesis/nemesis.h"
+#include "jepsen/ticket/check.h"
+#include "jepsen/ticket/workload.h"
 #include "jepsen/tree/check.h"
 #include "jepsen/tree/kind.h"
-#include "jepsen/workload.h"
 
 namespace ticketd::jepsen {
 

@@ -8,8 +8,8 @@
 #include <map>
 #include <optional>
 
+#include "jepsen/history/fault_times.h"
 #include "jepsen/tree/check.h"
-#include "jepsen/tree/fault_times.h"
 
 namespace ticketd::jepsen::lock {
 

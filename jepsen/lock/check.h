@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "jepsen/history/verdict.h"
 #include "jepsen/lock/history.h"
-#include "jepsen/verdict.h"
 
 namespace ticketd::jepsen::lock {
 

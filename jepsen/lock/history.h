@@ -1,4 +1,4 @@
-// What lock clients record. They use the same format as the tree clients (jepsen/tree/step.h):
+// What lock clients record. They use the same format as the tree clients (jepsen/history/step.h):
 //
 //   {:process 2, :type :invoke, :f :take, :path "long", :node 1, :time 1200}
 //   {:process 2, :type :ok, :f :take, :path "long", :number 17, :node 1, :time 3400}
@@ -13,7 +13,7 @@
 #include <chrono>
 #include <string_view>
 
-#include "jepsen/tree/history.h"
+#include "jepsen/history/step_history.h"
 
 namespace ticketd::jepsen::lock {
 

@@ -10,8 +10,8 @@
 #include "base/result.h"
 #include "client/connection.h"
 #include "client/http.h"
+#include "jepsen/cluster/security.h"
 #include "jepsen/lock/history.h"
-#include "jepsen/security.h"
 
 namespace ticketd::jepsen::lock {
 

@@ -14,10 +14,10 @@
 #include "base/address.h"
 #include "base/random.h"
 #include "base/result.h"
+#include "jepsen/cluster/security.h"
+#include "jepsen/history/step_recorder.h"
 #include "jepsen/resources.h"
-#include "jepsen/security.h"
-#include "jepsen/tree/recorder.h"
-#include "jepsen/workload.h"
+#include "jepsen/ticket/workload.h"
 
 namespace ticketd::jepsen::lock {
 

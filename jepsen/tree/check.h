@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "jepsen/tree/history.h"
-#include "jepsen/verdict.h"
+#include "jepsen/history/step_history.h"
+#include "jepsen/history/verdict.h"
 
 namespace ticketd::jepsen::tree {
 

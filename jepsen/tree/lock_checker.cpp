@@ -3,8 +3,8 @@
 #include <map>
 #include <utility>
 
+#include "jepsen/history/fault_times.h"
 #include "jepsen/tree/check.h"
-#include "jepsen/tree/fault_times.h"
 
 namespace ticketd::jepsen::tree {
 

@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 #include "client/zookeeper.h"
-#include "jepsen/tree/step.h"
+#include "jepsen/history/step.h"
 
 namespace ticketd::jepsen::tree {
 

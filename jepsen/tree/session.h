@@ -21,10 +21,10 @@
 
 #include "base/address.h"
 #include "base/random.h"
-#include "jepsen/security.h"
+#include "jepsen/cluster/security.h"
+#include "jepsen/history/step_recorder.h"
 #include "jepsen/stream.h"
 #include "jepsen/tree/message.h"
-#include "jepsen/tree/recorder.h"
 
 namespace ticketd::jepsen::tree {
 

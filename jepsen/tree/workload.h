@@ -18,11 +18,11 @@
 
 #include "base/address.h"
 #include "base/result.h"
+#include "jepsen/history/step_recorder.h"
+#include "jepsen/ticket/workload.h"
 #include "jepsen/tree/clients.h"
 #include "jepsen/tree/kind.h"
-#include "jepsen/tree/recorder.h"
 #include "jepsen/tree/session.h"
-#include "jepsen/workload.h"
 
 namespace ticketd::jepsen::tree {
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/random.h"
-#include "jepsen/cross_check.h"
+#include "jepsen/ticket/cross_check.h"
 #include "tests/jepsen/histories.h"
 
 namespace ticketd::jepsen {

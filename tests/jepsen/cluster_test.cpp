@@ -1,5 +1,5 @@
 // Tests the Cluster class with real nodes, on virtual hosts and on the loopback interface.
-#include "jepsen/cluster.h"
+#include "jepsen/cluster/cluster.h"
 
 #include <doctest/doctest.h>
 
@@ -10,8 +10,8 @@
 #include <optional>
 #include <string>
 
-#include "jepsen/node_client.h"
-#include "jepsen/peer_frames.h"
+#include "jepsen/nemesis/peer_frames.h"
+#include "jepsen/ticket/node_client.h"
 #include "tests/jepsen/hosts.h"
 #include "tests/jepsen/scratch.h"
 

@@ -1,5 +1,5 @@
 // How long faults last, and how soon service recovers.
-#include "jepsen/fault_window.h"
+#include "jepsen/history/fault_window.h"
 
 #include <doctest/doctest.h>
 

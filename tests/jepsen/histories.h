@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "jepsen/check.h"
-#include "jepsen/history.h"
+#include "jepsen/history/history.h"
+#include "jepsen/ticket/check.h"
 
 namespace ticketd::jepsen {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/random.h"
-#include "jepsen/history_file.h"
+#include "jepsen/history/history_file.h"
 
 namespace ticketd::jepsen {
 namespace {

@@ -13,7 +13,7 @@
 #include <string>
 #include <thread>
 
-#include "jepsen/network.h"
+#include "jepsen/cluster/network.h"
 
 namespace ticketd::jepsen {
 

@@ -1,5 +1,5 @@
 // Tests the faults of a single simulated link, without a real network.
-#include "jepsen/link.h"
+#include "jepsen/cluster/link.h"
 
 #include <doctest/doctest.h>
 

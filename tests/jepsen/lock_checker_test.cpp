@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <string>
 
-#include "jepsen/fault_window.h"
+#include "jepsen/history/fault_window.h"
 #include "jepsen/lock/check.h"
 #include "jepsen/lock/http_client.h"
 

@@ -1,5 +1,5 @@
 // Tests the ticket client against scripted servers on the loopback interface.
-#include "jepsen/node_client.h"
+#include "jepsen/ticket/node_client.h"
 
 #include <doctest/doctest.h>
 
@@ -12,7 +12,7 @@
 #include <thread>
 #include <vector>
 
-#include "jepsen/security.h"
+#include "jepsen/cluster/security.h"
 #include "tests/jepsen/scratch.h"
 
 namespace ticketd::jepsen {

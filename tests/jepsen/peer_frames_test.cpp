@@ -1,10 +1,10 @@
-#include "jepsen/peer_frames.h"
+#include "jepsen/nemesis/peer_frames.h"
 
 #include <doctest/doctest.h>
 
 #include <string>
 
-#include "jepsen/router.h"
+#include "jepsen/cluster/router.h"
 
 namespace ticketd::jepsen {
 namespace {

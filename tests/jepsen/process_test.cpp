@@ -1,4 +1,4 @@
-#include "jepsen/process.h"
+#include "jepsen/cluster/process.h"
 
 #include <doctest/doctest.h>
 

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "jepsen/protocol.h"
+#include "jepsen/ticket/protocol.h"
 #include "tests/jepsen/requests.h"
 
 namespace ticketd::jepsen {

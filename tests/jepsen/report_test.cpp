@@ -7,9 +7,9 @@
 #include <limits>
 #include <string>
 
-#include "jepsen/report_charts.h"
-#include "jepsen/report_data.h"
-#include "jepsen/report_page.h"
+#include "jepsen/report/report_charts.h"
+#include "jepsen/report/report_data.h"
+#include "jepsen/report/report_page.h"
 #include "tests/jepsen/histories.h"
 
 namespace ticketd::jepsen {

@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "jepsen/protocol.h"
+#include "jepsen/ticket/protocol.h"
 
 namespace ticketd::jepsen {
 

@@ -14,8 +14,8 @@
 #include <sstream>
 #include <string>
 
-#include "jepsen/node_shim.h"
-#include "jepsen/process.h"
+#include "jepsen/cluster/node_shim.h"
+#include "jepsen/cluster/process.h"
 
 namespace ticketd::jepsen {
 namespace {

@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <string>
 
-#include "jepsen/fault_window.h"
+#include "jepsen/history/fault_times.h"
+#include "jepsen/history/fault_window.h"
 #include "jepsen/tree/check.h"
-#include "jepsen/tree/fault_times.h"
 
 namespace ticketd::jepsen::tree {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "jepsen/tree/history.h"
+#include "jepsen/history/step_history.h"
 
 namespace ticketd::jepsen::tree {
 namespace {

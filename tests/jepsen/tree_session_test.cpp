@@ -13,8 +13,8 @@
 #include <thread>
 #include <vector>
 
+#include "jepsen/history/step_history.h"
 #include "jepsen/tree/clients.h"
-#include "jepsen/tree/history.h"
 #include "jepsen/tree/session.h"
 #include "zookeeper/jute/message.h"
 #include "zookeeper/jute/op.h"

@@ -1,5 +1,5 @@
 // Runs the workloads against a fake cluster, with and without planted bugs.
-#include "jepsen/workload.h"
+#include "jepsen/ticket/workload.h"
 
 #include <doctest/doctest.h>
 #include <unistd.h>
@@ -10,7 +10,7 @@
 #include <string>
 #include <utility>
 
-#include "jepsen/nemesis.h"
+#include "jepsen/nemesis/nemesis.h"
 #include "jepsen/run.h"
 #include "tests/jepsen/histories.h"
 

@@ -1,0 +1,67 @@
+#include "jepsen/cluster/node_status.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+namespace ticketd::jepsen {
+
+namespace {
+
+std::string member_name(const MemberStatus& member) {
+  return "node " + std::to_string(member.id) + " (incarnation " +
+         std::to_string(member.incarnation) + ")";
+}
+
+}  // namespace
+
+std::string difference(const std::vector<MemberStatus>& members,
+                       const std::vector<MemberStatus>& processes) {
+  for (const MemberStatus& member : members) {
+    if (std::ranges::count(members, member.id, &MemberStatus::id) > 1) {
+      return "node " + std::to_string(member.id) + " is listed more than once";
+    }
+    if (std::ranges::count(processes, member.id, &MemberStatus::id) > 1) {
+      return "more than one process runs as node " + std::to_string(member.id);
+    }
+    if (!member.voter) return member_name(member) + " is not a voter";
+    const auto runs = [&](const MemberStatus& process) {
+      return process.id == member.id && process.incarnation == member.incarnation;
+    };
+    if (std::ranges::none_of(processes, runs)) {
+      return member_name(member) + " is a voter, but is not running";
+    }
+  }
+  for (const MemberStatus& process : processes) {
+    if (std::ranges::count(members, process.id, &MemberStatus::id) == 0) {
+      return member_name(process) + " is running, but is not a member";
+    }
+  }
+  return "";
+}
+
+std::optional<NodeStatus> parse_status(std::string_view json) {
+  try {
+    const auto root = nlohmann::json::parse(json);
+    NodeStatus status;
+    root.at("id").get_to(status.id);
+    root.at("incarnation").get_to(status.incarnation);
+    status.leads = root.at("role") == "leader";
+    root.at("term").get_to(status.term);
+    // The field is null if the node knows no leader.
+    if (root.at("leader").is_number()) root.at("leader").get_to(status.leader);
+    root.at("applied_index").get_to(status.applied_index);
+    root.at("last_index").get_to(status.last_index);
+    root.at("compacted_index").get_to(status.compacted_index);
+    root.at("digest").get_to(status.digest);
+    for (const auto& member : root.at("members")) {
+      status.members.push_back({member.at("id").get<std::uint64_t>(),
+                                member.at("incarnation").get<std::uint64_t>(),
+                                member.at("suffrage") == "voter"});
+    }
+    return status;
+  } catch (const nlohmann::json::exception&) {
+    return std::nullopt;
+  }
+}
+
+}  // namespace ticketd::jepsen

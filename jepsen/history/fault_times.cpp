@@ -1,0 +1,75 @@
+#include "jepsen/history/fault_times.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "jepsen/history/fault_window.h"
+
+namespace ticketd::jepsen::tree {
+
+namespace {
+
+bool disturbs_timing(std::string_view fault) {
+  constexpr std::string_view kTimingFaults[] = {"clock-jump", "clock-strobe", "clock-drift",
+                                                "slow-links", "lossy-links",  "narrow-links",
+                                                "bit-flips"};
+  return std::ranges::find(kTimingFaults, fault) != std::end(kTimingFaults);
+}
+
+/// Returns true for operations that need a majority.
+bool needs_majority(Function function) {
+  return function == Function::kCreate || function == Function::kDelete ||
+         function == Function::kSet || function == Function::kSync;
+}
+
+}  // namespace
+
+FaultTimes::FaultTimes(const History& history, Which which, std::int64_t after_ns) {
+  jepsen::History faults;
+  faults.faults = history.faults;
+  for (const FaultWindow& window : fault_windows(faults)) {
+    if (which == Which::kTiming && !disturbs_timing(window.fault)) continue;
+    if (which == Which::kClocks && !window.fault.starts_with("clock-")) continue;
+    intervals_.push_back(
+        {window.begin_ns, window.end_ns == kNever ? kNever : window.end_ns + after_ns});
+  }
+  if (which == Which::kAll) add_silence(history, after_ns);
+  std::ranges::sort(intervals_, {}, &Interval::from_ns);
+  std::vector<Interval> merged;
+  for (const Interval& each : intervals_) {
+    if (merged.empty() || merged.back().to_ns < each.from_ns) {
+      merged.push_back(each);
+    } else {
+      merged.back().to_ns = std::max(merged.back().to_ns, each.to_ns);
+    }
+  }
+  intervals_ = std::move(merged);
+}
+
+void FaultTimes::add_silence(const History& history, std::int64_t after_ns) {
+  constexpr std::int64_t kSilenceNs = 1'000'000'000;
+  std::int64_t served_ns = kNone;
+  for (const Step& step : history.steps) {
+    if (step.type != EventType::kOk || !needs_majority(step.function)) continue;
+    if (served_ns != kNone && step.time_ns - served_ns > kSilenceNs) {
+      intervals_.push_back({served_ns, step.time_ns + after_ns});
+    }
+    served_ns = step.time_ns;
+  }
+}
+
+bool FaultTimes::overlaps(std::int64_t from_ns, std::int64_t to_ns) const {
+  const auto after = std::ranges::lower_bound(intervals_, from_ns, {}, &Interval::to_ns);
+  return after != intervals_.end() && after->from_ns <= to_ns;
+}
+
+std::int64_t FaultTimes::calm_until(std::int64_t from_ns, std::int64_t calm_ns) const {
+  for (auto next = std::ranges::lower_bound(intervals_, from_ns, {}, &Interval::to_ns);
+       next != intervals_.end() && next->from_ns < from_ns + calm_ns; ++next) {
+    if (next->to_ns == kNever) return kNever;
+    from_ns = next->to_ns;
+  }
+  return from_ns + calm_ns;
+}
+
+}  // namespace ticketd::jepsen::tree

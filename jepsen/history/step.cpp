@@ -1,0 +1,150 @@
+#include "jepsen/history/step.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <iterator>
+#include <limits>
+
+#include "jepsen/history/edn_scanner.h"
+#include "jepsen/history/edn_writer.h"
+#include "jepsen/history/history.h"
+
+namespace ticketd::jepsen::tree {
+
+namespace {
+
+// In the order of the enumerators.
+constexpr std::string_view kTypes[] = {"invoke", "ok", "fail", "info"};
+constexpr std::string_view kFunctions[] = {
+    "create",   "delete",       "set",          "get",          "exists",
+    "children", "sync",         "watch-again",  "close",        "take",
+    "renew",    "release",      "connected",    "disconnected", "expired",
+    "left",     "node-created", "node-deleted", "data-changed", "children-changed",
+    "holds",    "uses",         "released",     "copied",       "found"};
+static_assert(std::size(kFunctions) == static_cast<std::size_t>(Function::kFound) + 1);
+
+struct Number {
+  std::string_view name;
+  std::int64_t Step::*value;
+};
+constexpr Number kNumbers[] = {
+    {"data", &Step::data},           {"expected", &Step::expected},     {"watch", &Step::watch},
+    {"ephemeral", &Step::ephemeral}, {"sequential", &Step::sequential}, {"zxid", &Step::zxid},
+    {"created", &Step::created},     {"modified", &Step::modified},     {"version", &Step::version},
+    {"number", &Step::number},       {"session", &Step::session},       {"node", &Step::node},
+    {"until", &Step::until_ns},      {"time", &Step::time_ns},
+};
+
+constexpr auto kFieldMax = static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max() - 1);
+
+template <class Enum, std::size_t size>
+Enum named(Scanner& in, const std::string_view (&names)[size]) {
+  const std::string_view name = in.keyword();
+  const auto* const found = std::ranges::find(names, name);
+  if (found == std::end(names)) in.fail("unknown value :" + std::string(name));
+  return static_cast<Enum>(found - std::begin(names));
+}
+
+void parse_names(Scanner& in, std::vector<std::string>& names) {
+  std::string unescaped;
+  in.expect('[');
+  while (!in.accept(']')) names.emplace_back(in.text(unescaped));
+}
+
+void parse_field(Scanner& in, std::string_view key, Step& step) {
+  std::string unescaped;
+  if (key == "process") {
+    step.process = static_cast<std::uint32_t>(in.number(kNemesis - 1));
+  } else if (key == "type") {
+    step.type = named<EventType>(in, kTypes);
+  } else if (key == "f") {
+    step.function = named<Function>(in, kFunctions);
+  } else if (key == "path") {
+    step.path = in.text(unescaped);
+  } else if (key == "names") {
+    parse_names(in, step.names);
+  } else if (key == "error") {
+    step.error = in.text(unescaped);
+  } else {
+    const auto* const found = std::ranges::find(kNumbers, key, &Number::name);
+    if (found == std::end(kNumbers)) in.fail("unknown key :" + std::string(key) + " in a step");
+    step.*found->value = static_cast<std::int64_t>(in.number(kFieldMax));
+  }
+}
+
+}  // namespace
+
+void append_line(std::string& out, const Step& step) {
+  {
+    MapWriter map(out);
+    append_number(map.key(":process "), step.process);
+    map.key(":type :") += kTypes[static_cast<std::size_t>(step.type)];
+    map.key(":f :") += kFunctions[static_cast<std::size_t>(step.function)];
+    if (!step.path.empty()) append_text(map.key(":path "), step.path);
+    if (!step.names.empty()) {
+      map.key(":names [");
+      for (const std::string& name : step.names) {
+        if (&name != &step.names.front()) out += ' ';
+        append_text(out, name);
+      }
+      out += ']';
+    }
+    if (!step.error.empty()) append_text(map.key(":error "), step.error);
+    for (const Number& number : kNumbers) {
+      if (step.*number.value == kNone) continue;
+      (map.key(":") += number.name) += ' ';
+      append_number(out, static_cast<std::uint64_t>(step.*number.value));
+    }
+  }
+  out += '\n';
+}
+
+Result<Step> parse_step(std::string_view line) {
+  Scanner in(line);
+  try {
+    Step step;
+    std::vector<std::string_view> seen;
+    in.expect('{');
+    while (!in.accept('}')) {
+      const std::string_view key = in.keyword();
+      if (std::ranges::find(seen, key) != seen.end()) in.fail(std::string(key) + " appears twice");
+      seen.push_back(key);
+      parse_field(in, key, step);
+    }
+    if (in.peek() != '\0') in.fail("unexpected text after the step");
+    for (const std::string_view key : {"process", "type", "f", "time"}) {
+      if (std::ranges::find(seen, key) == seen.end()) in.fail("missing :" + std::string(key));
+    }
+    if (!is_request(step.function) && step.function != Function::kUses &&
+        step.type != EventType::kInfo) {
+      in.fail("this :f requires :type :info; only requests and :uses may have another type");
+    }
+    return step;
+  } catch (const Malformed& malformed) {
+    return Error{malformed.what};
+  }
+}
+
+std::string describe(const Step& step) {
+  const auto seconds = [](std::int64_t ns) {
+    char text[32];
+    std::snprintf(text, sizeof text, "%.9f", static_cast<double>(ns) / 1e9);
+    return std::string(text);
+  };
+  std::string text = "process " + std::to_string(step.process) + ": " +
+                     std::string(kFunctions[static_cast<std::size_t>(step.function)]);
+  if (!step.path.empty()) text += " \"" + step.path + "\"";
+  for (const Number& number : kNumbers) {
+    const std::int64_t value = step.*number.value;
+    if (value == kNone || number.value == &Step::time_ns || number.value == &Step::until_ns) {
+      continue;
+    }
+    text += " " + std::string(number.name) + " " + std::to_string(value);
+  }
+  if (!step.error.empty()) text += " (" + step.error + ")";
+  text += is_request(step.function) ? " from " + seconds(step.invoked_ns) + " to " : " at ";
+  text += step.time_ns == kNever ? "the end" : seconds(step.time_ns) + " s";
+  return text + " (line " + std::to_string(step.line) + ")";
+}
+
+}  // namespace ticketd::jepsen::tree

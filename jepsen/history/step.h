@@ -1,0 +1,126 @@
+// The steps of tree clients: requests, answers and events. A history file has one step per line, in
+// EDN:
+//
+//   {:process 4, :type :info, :f :connected, :session 17, :node 2, :time 900}
+//   {:process 4, :type :invoke, :f :set, :path "/order/1", :data 4003, :expected 8, :time 1200}
+//   {:process 4, :type :ok, :f :set, :path "/order/1", :data 4003, :expected 8, :zxid 93,
+//    :created 12, :modified 93, :version 9, :time 3400}                              (on one line)
+//   {:process 4, :type :invoke, :f :get, :path "/order/2", :watch 1, :time 3500}
+//   {:process 4, :type :fail, :f :get, :path "/order/2", :watch 1, :zxid 93, :error "NoNode",
+//    :time 3600}
+//   {:process 4, :type :info, :f :data-changed, :path "/order/1", :time 3700}
+//
+// A process is a client. Its requests are answered in order, so an answer belongs to the oldest
+// open request. :ok means that the request succeeded, :fail that the server refused it, and :info
+// that the connection was lost and the outcome is unknown. Times are nanoseconds of one monotonic
+// clock.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "jepsen/history/event.h"
+
+namespace ticketd::jepsen::tree {
+
+/// Timeout of all sessions: the minimum that a server grants.
+inline constexpr std::chrono::milliseconds kTimeout{4000};
+inline constexpr std::int64_t kTimeoutNs = std::chrono::nanoseconds(kTimeout).count();
+
+enum class Function : std::uint8_t {
+  // Requests.
+  kCreate,
+  kDelete,
+  kSet,
+  kGet,
+  kExists,
+  kChildren,
+  kSync,
+  kWatchAgain,  ///< the client sets its watches again on a new connection
+  kClose,
+  // Requests of lock clients (jepsen/lock/history.h).
+  kTake,
+  kRenew,
+  kRelease,
+  // Connection events.
+  kConnected,
+  kDisconnected,
+  kExpired,  ///< the server reported that the session is over
+  kLeft,     ///< the client fell silent without closing the session
+  // Watch events.
+  kNodeCreated,
+  kNodeDeleted,
+  kDataChanged,
+  kChildrenChanged,
+  // Steps of a lock holder. `path` is the lock's parent znode. `created` is the fencing token: the
+  // zxid that created the holder's znode.
+  kHolds,     ///< the client's znode is the first one
+  kUses,      ///< the client uses a resource that rejects outdated fencing tokens
+  kReleased,  ///< the client stopped using the lock, or relying on it, at `until`
+  // The znodes that a client knows at the end of the run.
+  kCopied,  ///< the znodes that the client learned of through watches
+  kFound,   ///< the znodes that the client read after a sync
+};
+
+constexpr bool is_request(Function function) { return function <= Function::kRelease; }
+
+/// Marks a missing value. Valid values are never negative.
+inline constexpr std::int64_t kNone = -1;
+
+/// Names of the ZooKeeper errors that the checkers look for.
+inline constexpr std::string_view kNoNode = "NoNode", kBadVersion = "BadVersion";
+
+struct Step {
+  std::uint32_t process = 0;
+  EventType type = EventType::kInfo;
+  Function function = Function::kGet;
+  std::int64_t time_ns = 0;
+
+  /// Path of the znode. After a successful create, this is the path that the server returned.
+  std::string path;
+  /// The number that was written or read as data. Each write uses a different number.
+  std::int64_t data = kNone;
+  /// Version that a conditional write requires.
+  std::int64_t expected = kNone;
+  /// Request flags: 1 if set, otherwise kNone.
+  std::int64_t watch = kNone, ephemeral = kNone, sequential = kNone;
+
+  /// Number of the last change that the server had applied when it answered.
+  std::int64_t zxid = kNone;
+  /// The zxid that created the znode, the zxid that last wrote its data, and the version of the
+  /// data.
+  std::int64_t created = kNone, modified = kNone, version = kNone;
+  std::vector<std::string> names;
+
+  /// The fencing number of a lock client.
+  std::int64_t number = kNone;
+
+  std::int64_t session = kNone, node = kNone;
+  std::int64_t until_ns = kNone;
+  std::string error;
+
+  // The fields below are not stored in the history file. They are computed when it is read.
+
+  /// Time when the request was sent.
+  std::int64_t invoked_ns = 0;
+  std::uint32_t line = 0;
+};
+
+/// Returns "/a" for "/a/b".
+inline std::string folder_of(const std::string& path) { return path.substr(0, path.rfind('/')); }
+
+/// Appends the step as a line.
+void append_line(std::string& out, const Step& step);
+
+/// `line` must not include the line break. Errors include the position.
+Result<Step> parse_step(std::string_view line);
+
+/// Returns text such as "process 4: set "/order/1" data 4003 zxid 93 from 1.200000000 to
+/// 3.400000000 s (line 17)".
+std::string describe(const Step& step);
+
+}  // namespace ticketd::jepsen::tree

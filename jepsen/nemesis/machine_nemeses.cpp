@@ -1,0 +1,268 @@
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <thread>
+
+#include "jepsen/nemesis/choose.h"
+#include "jepsen/nemesis/nemeses.h"
+
+namespace ticketd::jepsen {
+
+namespace {
+
+using std::chrono::milliseconds;
+namespace fs = std::filesystem;
+
+// --- Disks ---------------------------------------------------------------------------------------
+
+/// Makes syncs slow. More data is then unsynced at any moment, so a power cut reveals
+/// acknowledgements that were sent too early.
+void slow_down(FaultContext& context, const Nodes& nodes) {
+  const milliseconds delay(context.random.between(20, 200));
+  for (const std::uint32_t node : nodes) context.cluster.shim(node)->slow_syncs(delay);
+  std::this_thread::sleep_for(delay * 3);
+}
+
+std::string cut_power(FaultContext& context, const Nodes& nodes) {
+  for (const std::uint32_t node : nodes) context.cluster.kill(node);
+  std::string text = node_names(nodes);
+  for (const std::uint32_t node : nodes) {
+    const auto lost = context.cluster.shim(node)->cut_power(context.random);
+    text += "; " + (lost.ok() ? describe(*lost) : lost.error().message);
+  }
+  return text;
+}
+
+/// Cuts the power of some or all nodes at the same moment. Acknowledged writes must survive, even
+/// if all nodes lose power and the former leader restarts last.
+std::string power_cut(FaultContext& context) {
+  const bool all = context.random.chance(1, 2);
+  const Nodes last = leader(context), followers = all_except(context, last);
+  if (context.random.chance(3, 4)) slow_down(context, followers);
+  if (!all) return cut_power(context, random_nodes(context));
+  const std::string text = cut_power(context, shuffled_nodes(context));
+  for (const std::uint32_t node : followers) {
+    context.cluster.shim(node)->heal();
+    // If the start fails, heal() tries again and reports the error.
+    if (!context.cluster.start(node).ok()) return text + "; a node failed to restart";
+  }
+  return text + "; " + node_names(last) + " restarts last";
+}
+
+std::string disk_full(FaultContext& context) {
+  const Nodes nodes = random_nodes(context);
+  for (const std::uint32_t node : nodes) context.cluster.shim(node)->fail(shim::kGrow, ENOSPC);
+  return node_names(nodes);
+}
+
+/// Makes the node's disk fail after a random number of successful calls, so that the failure can
+/// hit any of the node's operations.
+std::string fail_disk(FaultContext& context, std::uint32_t node, shim::Operations operations,
+                      std::int64_t failures = -1) {
+  constexpr std::uint64_t kPassesMax = 50;
+  NodeShim& node_shim = *context.cluster.shim(node);
+  const std::uint64_t passes = context.random.below(kPassesMax);
+  context.failing[node] = node_shim.failed();
+  node_shim.fail(operations, EIO, passes, failures);
+  return node_names(Nodes{node}) + " after " + std::to_string(passes) + " calls";
+}
+
+std::string io_error(FaultContext& context) {
+  return fail_disk(context, random_node(context).front(), shim::kWrite | shim::kSync);
+}
+
+/// Fails a single fsync. As on Linux, a retry would succeed without making the lost data durable.
+std::string fsync_error(FaultContext& context) {
+  return fail_disk(context, random_node(context).front(), shim::kSync, 1);
+}
+
+/// Makes the disk fail on a node that runs with low durability. recover_failing() then discards the
+/// unflushed data, which simulates remounting the file system without a reboot.
+std::string remount(FaultContext& context) {
+  const std::uint32_t node = random_node(context).front();
+  if (!stop_cleanly(context, node)) return node_names(Nodes{node}) + ", which did not exit cleanly";
+  // If the start fails, heal() tries again and reports the error.
+  if (!context.cluster.start(node, {"--durability", "low"}).ok()) return "a node failed to restart";
+  context.low_durability.insert(node);
+  context.cluster.wait_responsive(node);
+  std::this_thread::sleep_for(milliseconds(context.random.between(50, 500)));
+  return fail_disk(context, node, shim::kWrite | shim::kSync);
+}
+
+std::string slow_disk(FaultContext& context) {
+  const Nodes nodes = random_nodes(context);
+  const milliseconds delay(context.random.between(1, 200));
+  for (const std::uint32_t node : nodes) context.cluster.shim(node)->slow_syncs(delay);
+  return node_names(nodes) + ", " + std::to_string(delay.count()) + " ms";
+}
+
+std::string hung_disk(FaultContext& context) {
+  const Nodes nodes = context.random.chance(1, 2) ? leader(context) : minority(context);
+  for (const std::uint32_t node : nodes) context.cluster.shim(node)->hang();
+  return node_names(nodes);
+}
+
+/// Flips random bits in the file. Returns false if the file is missing or empty.
+bool damage(const fs::path& path, std::uint64_t bits, Random& random) {
+  std::error_code error;
+  const std::uint64_t size = fs::file_size(path, error);
+  if (error || size == 0) return false;
+  std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
+  for (std::uint64_t bit = 0; bit < bits; ++bit) {
+    const auto at = static_cast<std::streamoff>(random.below(size));
+    file.seekg(at);
+    const int held = file.get();
+    file.seekp(at);
+    file.put(static_cast<char>(held ^ (1 << random.below(8))));
+  }
+  return file.good();
+}
+
+/// Flips bits in one of a node's files. Stops the node cleanly first, because after a crash the
+/// node would mistake damage to the last journal record for a torn write (docs/storage.md).
+std::string bit_rot(FaultContext& context) {
+  Cluster& cluster = context.cluster;
+  const std::uint32_t node = random_node(context).front();
+  if (cluster.size() == 1) return "skipped: the cluster has only one node";
+  if (!stop_cleanly(context, node)) return node_names(Nodes{node}) + ", which did not exit cleanly";
+  context.corrupted.insert(node);
+  std::vector<fs::path> files;
+  for (const auto& entry : fs::directory_iterator(cluster.data(node))) files.push_back(entry);
+  std::ranges::sort(files);
+  // Half of the time, corrupt the database file, because nearly every bit of it matters.
+  const auto any = static_cast<std::size_t>(context.random.below(files.size()));
+  const fs::path path = context.random.chance(1, 2) ? cluster.data(node) / "data.mdb" : files[any];
+  const std::uint64_t bits = context.random.between(1, 100);
+  const bool damaged = damage(path, bits, context.random);
+  return node_names(Nodes{node}) + ", " + (damaged ? std::to_string(bits) : "no") + " bits of " +
+         path.filename().string();
+}
+
+/// Returns what has been appended to the log since its size was `size`.
+std::string log_since(const fs::path& log, std::uint64_t size) {
+  std::ifstream file(log);
+  file.seekg(static_cast<std::streamoff>(size));
+  return {std::istreambuf_iterator<char>(file), {}};
+}
+
+bool names_damage(const std::string& output) {
+  return output.find("damage") != std::string::npos ||
+         output.find("cannot open") != std::string::npos;
+}
+
+// --- Clocks --------------------------------------------------------------------------------------
+
+/// Returns a random offset between -`most` and `most`.
+NodeShim::Nanoseconds random_offset(Random& random, NodeShim::Nanoseconds most) {
+  const NodeShim::Nanoseconds by(random.between(1, static_cast<std::uint64_t>(most.count())));
+  return random.chance(1, 2) ? by : -by;
+}
+
+std::string clock_jump(FaultContext& context) {
+  const Nodes nodes = random_nodes(context);
+  for (const std::uint32_t node : nodes) {
+    NodeShim& node_shim = *context.cluster.shim(node);
+    node_shim.jump_real(random_offset(context.random, std::chrono::hours(24 * 365)));
+    node_shim.jump_monotonic(milliseconds(context.random.between(1, 30'000)));
+  }
+  return node_names(nodes);
+}
+
+std::string clock_strobe(FaultContext& context) {
+  const Nodes nodes = random_nodes(context);
+  const milliseconds period(context.random.between(1, 300));
+  for (const std::uint32_t node : nodes) {
+    context.cluster.shim(node)->strobe(random_offset(context.random, std::chrono::seconds(60)),
+                                       period);
+  }
+  return node_names(nodes) + ", every " + std::to_string(period.count()) + " ms";
+}
+
+std::string clock_drift(FaultContext& context) {
+  const Nodes nodes = random_nodes(context);
+  std::string text;
+  for (const std::uint32_t node : nodes) {
+    const std::uint64_t percent = context.random.between(50, 200);
+    context.cluster.shim(node)->drift(static_cast<std::int64_t>(percent) * 10'000);
+    text += (text.empty() ? "" : ", ") + node_names(Nodes{node}) + " at " +
+            std::to_string(percent) + " %";
+  }
+  return text;
+}
+
+}  // namespace
+
+const std::vector<Nemesis>& machine_nemeses() {
+  static const std::vector<Nemesis> nemeses = {
+      {"power-cut", false, power_cut, true},     {"disk-full", false, disk_full, true},
+      {"io-error", false, io_error, true},       {"fsync-error", false, fsync_error, true},
+      {"remount", false, remount, true},         {"slow-disk", false, slow_disk, true},
+      {"hung-disk", false, hung_disk, true},     {"bit-rot", false, bit_rot, false},
+      {"clock-jump", false, clock_jump, true},   {"clock-strobe", false, clock_strobe, true},
+      {"clock-drift", false, clock_drift, true},
+  };
+  return nemeses;
+}
+
+void heal_machines(FaultContext& context) {
+  for (std::uint32_t node = 1; node <= context.cluster.size(); ++node) {
+    if (NodeShim* const node_shim = context.cluster.shim(node)) node_shim->heal();
+  }
+}
+
+Status recover_failing(FaultContext& context, std::vector<std::string>& failures) {
+  constexpr std::chrono::seconds kExitTimeout(10);
+  Cluster& cluster = context.cluster;
+  for (const auto& [node, failed_before] : std::exchange(context.failing, {})) {
+    NodeShim& node_shim = *cluster.shim(node);
+    const bool low_durability = context.low_durability.erase(node) > 0;
+    if (node_shim.failed() == failed_before) {
+      // Restore the node's usual durability. With low durability, a later power cut could lose
+      // acknowledged writes.
+      if (low_durability && stop_cleanly(context, node)) {
+        if (Status started = cluster.start(node); !started.ok()) return started;
+      }
+      continue;
+    }
+    const auto deadline = Cluster::Clock::now() + kExitTimeout;
+    while (cluster.running(node) && Cluster::Clock::now() < deadline) {
+      std::this_thread::sleep_for(milliseconds(10));
+    }
+    if (cluster.running(node)) {
+      failures.push_back("node " + std::to_string(node) +
+                         " keeps running although its disk failed");
+    }
+    if (cluster.running(node) || cluster.ending(node) != Cluster::kDiskFailed) continue;
+    if (const auto lost = node_shim.cut_power(context.random); !lost.ok()) return lost.error();
+    if (Status started = cluster.start(node); !started.ok()) return started;
+  }
+  return {};
+}
+
+Status recover_corrupted(FaultContext& context, std::vector<std::string>& failures) {
+  Cluster& cluster = context.cluster;
+  for (const std::uint32_t node : std::exchange(context.corrupted, {})) {
+    std::error_code none;
+    const std::uint64_t size_before = fs::file_size(cluster.log(node), none);
+    if (Status started = cluster.start(node); !started.ok()) return started;
+    if (cluster.wait_responsive(node)) continue;
+    const Ending ending = cluster.ending(node).value_or(Ending{});
+    const std::string output = log_since(cluster.log(node), size_before);
+    if (cluster.running(node) || ending != Cluster::kRefused || !names_damage(output)) {
+      failures.push_back("node " + std::to_string(node) +
+                         " should report its damaged files and exit with code 1, but it " +
+                         (cluster.running(node) ? "hangs" : "exited " + describe(ending)) +
+                         "; see " + cluster.log(node).string());
+    }
+    cluster.wipe(node);
+    const std::uint32_t contact = all_except(context, {node}).front();
+    if (Status joined = cluster.join(node, contact, {"--replace"}); !joined.ok()) return joined;
+  }
+  return {};
+}
+
+}  // namespace ticketd::jepsen
