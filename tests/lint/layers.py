@@ -43,8 +43,8 @@ ALLOWED = {
     "cli/copy": {"base", "client", "net/tls", "store", "zookeeper/jute"},
     "cli": {"net/access", "base", "raft", "services", "services/ticket", "services/lock", "store",
             "net", "net/tls", "net/serve", "http", "replica", "server", "cli/load", "cli/copy"},
-    "sim": {"base", "raft", "services", "services/ticket", "services/tree", "services/lock",
-            "store", "net", "replica"},
+    "tests/sim": {"base", "raft", "services", "services/ticket", "services/tree", "services/lock",
+                  "store", "net", "replica"},
     "jepsen": {"base", "client", "net/tls", "zookeeper/jute"},
 }
 # A library is named after the last part of its folder.

@@ -1,0 +1,77 @@
+#include "tests/sim/checks/recovery_check.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "replica/recovery.h"
+#include "tests/sim/lock/lock_checks.h"
+#include "tests/sim/violation.h"
+
+namespace ticketd::sim {
+
+namespace {
+
+/// A copy of the disk's records, so that recovery does not change the disk itself.
+class CopiedRecords final : public services::Records {
+ public:
+  explicit CopiedRecords(const RecordStore& records) : records_(records) {}
+
+  std::optional<std::string> find(std::string_view key) override {
+    const auto found = records_.find(key);
+    return found == records_.end() ? std::nullopt : std::optional(found->second);
+  }
+  std::vector<services::Record> list(const services::Range& range) override {
+    auto at = range.after < range.prefix ? records_.lower_bound(range.prefix)
+                                         : records_.upper_bound(range.after);
+    std::vector<services::Record> found;
+    for (;
+         at != records_.end() && at->first.starts_with(range.prefix) && found.size() < range.limit;
+         ++at) {
+      found.push_back({at->first, at->second});
+    }
+    return found;
+  }
+  void put(std::string_view key, std::string value) override {
+    records_.insert_or_assign(std::string(key), std::move(value));
+  }
+  void remove(std::string_view key) override { records_.erase(std::string(key)); }
+  bool is_cached(std::string_view) override { return true; }
+
+ private:
+  RecordStore records_;
+};
+
+/// Returns all sequences. The unnamed sequence always exists.
+std::vector<ticket::Found> sequences_at(const TicketModel& model, raft::Index index) {
+  std::vector<ticket::Found> sequences{{"", model.value("", index).value_or(0)}};
+  for (const std::string_view name : model.sequences()) {
+    const std::optional<std::uint64_t> last = model.value(name, index);
+    if (!name.empty() && last) sequences.push_back({std::string(name), last});
+  }
+  return sequences;
+}
+
+}  // namespace
+
+bool check_recovery(const DurableState& durable, const ReferenceLog& reference) {
+  const raft::Index last = durable.last_index();
+  const bool shared = last <= reference.last() && durable.chain_at(last) == reference.chain(last);
+  const raft::Index known =
+      std::max(durable.applied.position.index, durable.stored.hard_state.commit_index);
+  const bool named = durable.newest_configuration().find(durable.member()) != nullptr ||
+                     reference.configuration(known).configuration.find(durable.member()) != nullptr;
+  if (!shared || !named) return false;
+  CopiedRecords records(durable.records);
+  const Result<replica::RecoveryPlan> plan = replica::plan_recovery(durable.open(), records, 0);
+  require(plan.ok(), durable.member(),
+          " could not be recovered: ", plan.ok() ? "" : plan.error().message);
+  require(plan->sequences == sequences_at(reference.model(), last), durable.member(),
+          ": `ticketd recover` would produce wrong sequences from a log that ends at index ", last);
+  services::StateStore recovered(records, {last, plan->last_term, plan->stamp_us});
+  check_lock_recovery(recovered, reference.locks());
+  return true;
+}
+
+}  // namespace ticketd::sim

@@ -1,0 +1,116 @@
+// The log of all committed entries. Each entry is copied from the first node that commits it.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "raft/configuration.h"
+#include "raft/entry.h"
+#include "services/ticket/state_machine.h"
+#include "services/tree/state_machine.h"
+#include "tests/sim/lock/lock_model.h"
+#include "tests/sim/node/records.h"
+#include "tests/sim/ticket/ticket_model.h"
+
+namespace ticketd::sim {
+
+/// The outcome of one request in a committed entry.
+struct ExecutedRequest {
+  raft::Index index;
+  ticket::Kind kind = ticket::Kind::kTake;
+  std::string_view sequence;  // valid as long as the reference log exists
+  std::uint64_t value = 0;
+  std::string_view key;  // may be empty; valid until the next append()
+  ticket::Outcome outcome;
+};
+
+/// Applies every committed entry to its own copy of the replicated state, and compares the outcomes
+/// with TicketModel and LockModel. All replicas must have the same entries and the same state.
+class ReferenceLog {
+ public:
+  ReferenceLog();
+
+  raft::Index last() const { return raft::Index(entries_.size() - 1); }
+  raft::Term term(raft::Index index) const { return entries_[index.value].term; }
+  std::uint64_t chain(raft::Index index) const { return entries_[index.value].chain; }
+  /// Returns the term in which the entry was first committed.
+  raft::Term committed_in(raft::Index index) const { return entries_[index.value].committed_in; }
+  /// Digest of the state after this entry.
+  std::uint64_t digest(raft::Index index) const { return entries_[index.value].digest; }
+  const services::Position& position() const { return state_store_.position(); }
+  /// Returns the newest configuration that was committed at or before `index`.
+  const raft::ConfigurationAt& configuration(raft::Index index) const;
+
+  /// Returns true if an entry of that term is committed.
+  bool has_term(raft::Term term) const;
+  /// Returns the last index that was committed in a term before `term`.
+  raft::Index last_before(raft::Term term) const;
+
+  /// Appends the next entry, which a node committed in term `committed_in`. Returns the outcomes of
+  /// the entry's requests. The result is valid until the next call.
+  const std::vector<ExecutedRequest>& append(const raft::Entry& entry, std::uint64_t chain,
+                                             raft::Term committed_in);
+
+  /// Recomputes the digest and the counters of the ticket service from the records. Slow.
+  void recount() const;
+
+  /// The newest timestamp in the log.
+  std::uint64_t written_stamp_us() const { return written_stamp_us_; }
+  /// Returns the newest entry if it belongs to the tree service, or nullptr.
+  const tree::BatchCommand* tree_entry() const {
+    return dynamic_cast<const tree::BatchCommand*>(command_.get());
+  }
+  /// The history of every sequence, according to the model.
+  const TicketModel& model() const { return model_; }
+  /// The history of every lock, according to the model.
+  const LockModel& locks() const { return locks_; }
+  /// Returns the lock requests of the newest entry, each with its outcome.
+  const std::vector<std::pair<lock::Request, lock::Outcome>>& lock_requests() const {
+    return lock_requests_;
+  }
+
+ private:
+  struct EntryInfo {
+    raft::Term term;
+    raft::Term committed_in;  // never decreases
+    std::uint64_t chain = 0;
+    std::uint64_t digest = 0;
+  };
+  /// An in-memory store of records.
+  class Records : public services::Records {
+   public:
+    std::optional<std::string> find(std::string_view key) override;
+    void put(std::string_view key, std::string value) override;
+    void remove(std::string_view key) override;
+    std::vector<services::Record> list(const services::Range&) override { return {}; }
+    bool is_cached(std::string_view) override { return true; }
+    const KeyMap<std::string>& all() const { return records_; }
+
+   private:
+    KeyMap<std::string> records_;
+  };
+
+  void apply(const raft::Entry& entry);
+  void check(const raft::Entry& entry, const ticket::BatchCommand& command);
+  void check_locks(const raft::Entry& entry, const std::vector<lock::Outcome>& outcomes);
+  void check_configuration_step(const raft::ConfigurationAt& next) const;
+
+  Records state_;
+  services::StateStore state_store_;
+  std::vector<EntryInfo> entries_;  // by index; [0] is the empty log
+  std::vector<raft::ConfigurationAt> configurations_;
+  TicketModel model_;
+  LockModel locks_;
+  std::uint64_t written_stamp_us_ = 0;
+  /// The command of the newest entry, already applied. Null if the entry has no command.
+  std::unique_ptr<services::Command> command_;
+  std::vector<ExecutedRequest> executed_;
+  std::vector<std::pair<lock::Request, lock::Outcome>> lock_requests_;
+};
+
+}  // namespace ticketd::sim

@@ -1,0 +1,148 @@
+#include "tests/sim/faults/drills.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "replica/replica.h"
+#include "tests/sim/simulation.h"
+#include "tests/sim/violation.h"
+
+namespace ticketd::sim {
+
+Drills::Drills(Simulation& simulation, std::function<void()> await_convergence)
+    : simulation_(simulation),
+      await_convergence_(std::move(await_convergence)),
+      random_(stream(simulation.plan.seed, "drills")) {}
+
+void Drills::run() {
+  const Plan& plan = simulation_.plan;
+  Knobs& knobs = simulation_.knobs;
+  const auto whole = [this] { return is_whole(); };
+  if (plan.calm || !simulation_.run_until(whole, knobs.raft.election_timeout_max)) return;
+  // Make the network and the disks so fast that only timers take noticeable time.
+  knobs.delay_min = knobs.write_min = 10;
+  knobs.delay_max = knobs.write_max = 20;
+  knobs.checkpoint_writes = 1;
+  knobs.reports_disconnects = true;
+  const Micros now = simulation_.events.now();
+  simulation_.run_for(std::max(now, simulation_.network.clogged_until()) - now);
+  if (!settle()) return;
+  ++simulation_.statistics.drilled;
+
+  const std::size_t voters = configuration().voter_count();
+  const auto can_survive = [&](Fault fault) { return voters >= 3 && plan.faults.has(fault); };
+  drill(plan.tree_clients > 0 && knobs.tree_records_at_once, &Drills::await_sweep);
+  // With Fault::kTinyLimits, a drill's request may be refused just because another one is pending.
+  const bool has_room = !plan.faults.has(Fault::kTinyLimits);
+  drill(plan.tree_clients > 0 && has_room, &Drills::time_session);
+  drill(plan.lock_clients > 0 && has_room, &Drills::time_lock);
+  drill(can_survive(Fault::kTransfers), &Drills::transfer_leadership);
+  drill(can_survive(Fault::kStops), &Drills::stop_leader);
+  drill(can_survive(Fault::kCrashes), &Drills::kill_leader);
+  drill(can_survive(Fault::kPartitions), &Drills::cut_off_leader);
+  drill(can_survive(Fault::kHungDisk), &Drills::hang_leader);
+  drill(can_survive(Fault::kHungDisk) && voters >= 5, &Drills::hang_successor);
+  drill(can_survive(Fault::kFullDisk) && plan.faults.has(Fault::kCrashes),
+        &Drills::kill_full_leader);
+  drill(can_survive(Fault::kPartitions), &Drills::isolate_everybody);
+  drill(plan.faults.has(Fault::kMembership), &Drills::request_impossible_join);
+  // Run this drill last, because it may leave behind nodes that the cluster refused to admit.
+  drill(plan.faults.has(Fault::kMembership), &Drills::request_conflicting_changes);
+}
+
+void Drills::drill(bool is_enabled, void (Drills::*action)()) {
+  if (!is_enabled) return;
+  require(simulation_.statistics.drills == 0 || settle(),
+          "the cluster did not recover from the previous drill");
+  ++simulation_.statistics.drills;
+  (this->*action)();
+}
+
+/// Returns true if there is a leader, the running nodes are exactly the members, and each has
+/// applied the whole log. Returns false while another node is about to join.
+bool Drills::is_whole() const {
+  const Process* leader = simulation_.leader();
+  const raft::Index last = simulation_.oracle.reference.last();
+  const auto is_ready = [&](const auto& process) {
+    if (!process->up()) return process->removed();
+    const raft::Member* member = configuration().find(process->durable().member());
+    return member != nullptr && member->addresses.peer == process->address() &&
+           !process->paused() && !process->stopping() && !simulation_.minority.includes(*process) &&
+           process->newest_format() == raft::kNewestLogFormat &&
+           process->replica().node().last_index() == last &&
+           process->replica().position().index == last;
+  };
+  return leader != nullptr && leader->replica().node().ready_to_serve() &&
+         configuration().log_format() == raft::kNewestLogFormat &&
+         std::ranges::all_of(simulation_.processes(), is_ready) &&
+         running().size() == configuration().members().size();
+}
+
+/// Waits until is_whole() holds and all members have had time to connect. A connection attempt
+/// times out after one election timeout, and is retried within half an election timeout.
+bool Drills::settle() {
+  const auto whole = [this] { return is_whole(); };
+  if (!simulation_.run_until(whole, kPatience)) return false;
+  simulation_.run_for(2 * simulation_.knobs.raft.election_timeout_max);
+  return simulation_.run_until(whole, kPatience);
+}
+
+void Drills::await(std::string_view event, Window window,
+                   const std::function<bool()>& has_happened) {
+  const Micros began = simulation_.events.now();
+  require(simulation_.run_until(has_happened, kPatience, 1), "drill: timed out waiting until ",
+          event);
+  const Micros took = simulation_.events.now() - began;
+  require(window.earliest <= took && took <= window.latest, "drill: ", event, " after ", took,
+          " us, expected ", window.earliest, " to ", window.latest, " us");
+}
+
+void Drills::demand_service(std::string_view trouble, const std::vector<Process*>& healthy,
+                            Probes::Kinds kinds) {
+  Probes probes(simulation_, healthy, kinds);
+  if (simulation_.run_until([&probes] { return probes.all_done(); }, kPatience)) return;
+  fail("drill: requests do not succeed while ", trouble, ":", probes.refusals());
+}
+
+// --- Nodes and links -----------------------------------------------------------------------------
+
+const raft::Configuration& Drills::configuration() const {
+  const ReferenceLog& reference = simulation_.oracle.reference;
+  return reference.configuration(reference.last()).configuration;
+}
+
+std::vector<Process*> Drills::running(const std::vector<Process*>& without) const {
+  std::vector<Process*> found;
+  for (const auto& process : simulation_.processes()) {
+    const bool is_excluded = std::ranges::find(without, process.get()) != without.end();
+    if (process->up() && !is_excluded) found.push_back(process.get());
+  }
+  return found;
+}
+
+Process& Drills::pick() {
+  const std::vector<Process*> all = running();
+  return *all[random_.below(all.size())];
+}
+
+Cuts Drills::links_of(const std::vector<Process*>& processes) const {
+  Cuts cuts;
+  for (const Process* process : processes) {
+    for (const auto& other : simulation_.processes()) {
+      if (other.get() == process) continue;
+      cuts.push_back({process->index(), other->index()});
+      cuts.push_back({other->index(), process->index()});
+    }
+  }
+  return cuts;
+}
+
+void Drills::cut(const Cuts& cuts) {
+  for (const Cut& each : cuts) simulation_.network.cut(each.from, each.to);
+}
+
+void Drills::heal(const Cuts& cuts) {
+  for (const Cut& each : cuts) simulation_.network.heal(each.from, each.to);
+}
+
+}  // namespace ticketd::sim

@@ -1,0 +1,100 @@
+// Drills: each one injects a single fault or request into an idle, healthy cluster, and checks the
+// visible result.
+#pragma once
+
+#include <functional>
+#include <string_view>
+#include <vector>
+
+#include "base/random.h"
+#include "raft/configuration.h"
+#include "tests/sim/checks/probes.h"
+#include "tests/sim/faults/partition.h"
+#include "tests/sim/plan.h"
+
+namespace ticketd::sim {
+
+class Process;
+class Simulation;
+
+/// A drill injects one fault and keeps it active until the check is over. Random faults overlap and
+/// may end before a bug shows, so drills allow stricter checks. For example, a drill can require
+/// the cluster to serve requests while the leader stays faulty. It can also check that an event
+/// happens neither too early nor too late.
+///
+/// A drill starts with the state and settings left by the run, and uses only the kinds of faults
+/// and clients in the run's plan. ConvergenceChecks runs the drills after its other checks.
+class Drills {
+ public:
+  /// `await_convergence` runs the simulation until all nodes agree on state and membership.
+  Drills(Simulation& simulation, std::function<void()> await_convergence);
+
+  /// Runs the drills, unless a node is still faulty or runs an older release. Throws a Violation if
+  /// a drill fails.
+  void run();
+
+ private:
+  /// Time limit for steps that must not wait for a timer. It allows for 250 messages or disk
+  /// operations of 40 us each. It is shorter than any heartbeat interval, so a node that waits for
+  /// the next heartbeat fails the drill.
+  static constexpr Micros kAtOnce = 10'000;
+  /// Time limit for steps that have no guaranteed duration. It covers the worst case: a hung
+  /// request (6 s), a lost request (6 s), elections (8 s), and a lost snapshot chunk (20 s). A
+  /// generous limit is safe, because the fault stays active until the drill ends.
+  static constexpr Micros kPatience = 60'000'000;
+
+  /// The shortest and the longest real time in which a node's clock advances by `span`. Clocks
+  /// drift by up to 5%.
+  static constexpr Micros shortest(Micros span) { return span - span / 16; }
+  static constexpr Micros longest(Micros span) { return span + span / 16; }
+
+  /// The earliest and the latest moment for an event, counted from the start of a wait.
+  struct Window {
+    Micros earliest = 0;
+    Micros latest = 0;
+  };
+
+  // Defined in drills.cpp.
+  bool is_whole() const;
+  bool settle();
+  void drill(bool is_enabled, void (Drills::*action)());
+  void await(std::string_view event, Window window, const std::function<bool()>& has_happened);
+  void demand_service(std::string_view trouble, const std::vector<Process*>& healthy,
+                      Probes::Kinds kinds = Probes::Kinds::kAll);
+  const raft::Configuration& configuration() const;
+  /// Returns the running processes, except for those in `without`.
+  std::vector<Process*> running(const std::vector<Process*>& without = {}) const;
+  Process& pick();
+  /// Returns the links from and to these processes.
+  Cuts links_of(const std::vector<Process*>& processes) const;
+  void cut(const Cuts& cuts);
+  void heal(const Cuts& cuts);
+
+  // Defined in drills_leader.cpp.
+  void await_successor(raft::Term term, Window window);
+  void replace_leader(Micros latest, const std::function<void(Process&)>& cause);
+  Micros elections() const;
+  void transfer_leadership();
+  void stop_leader();
+  void kill_leader();
+  void cut_off_leader();
+  void hang_leader();
+  void hang_successor();
+  void kill_full_leader();
+
+  // Defined in drills_clients.cpp.
+  void time_lock();
+  void time_session();
+  void await_sweep();
+  void isolate_everybody();
+
+  // Defined in drills_operators.cpp.
+  void request_impossible_join();
+  void request_conflicting_changes();
+
+  Simulation& simulation_;
+  const std::function<void()> await_convergence_;
+  Random random_;
+};
+
+}  // namespace ticketd::sim

@@ -1,0 +1,114 @@
+#include "tests/sim/lock/lock_audit.h"
+
+#include <algorithm>
+#include <variant>
+
+#include "services/lock/draft.h"
+#include "services/lock/encoding.h"
+#include "tests/sim/violation.h"
+
+namespace ticketd::sim {
+
+using lock::Verdict;
+
+namespace {
+
+/// Returns true if a client sent the request, and false if a member generated it.
+bool is_from_client(const lock::Request& request) {
+  if (const auto* leave = std::get_if<lock::Leave>(&request)) return leave->take_index == 0;
+  return !std::holds_alternative<lock::Abandon>(request) &&
+         !std::holds_alternative<lock::Sweep>(request);
+}
+
+}  // namespace
+
+void LockAudit::committed() {
+  for (const auto& [request, outcome] : reference_.lock_requests()) {
+    // Skip a refused Commit: it has no effect, and the transaction is attempted again.
+    const bool is_void =
+        std::holds_alternative<lock::Commit>(request) && outcome.verdict != Verdict::kDone;
+    if (is_void || !is_from_client(request)) continue;
+    Change& change = changes_[lock::encode(request)];
+    change.outcomes.push_back(outcome);
+    check_count(request, change);
+  }
+}
+
+void LockAudit::sent(const lock::Request& request) {
+  if (lock::is_change(request)) ++changes_[lock::encode(request)].possible;
+}
+
+void LockAudit::not_done(const lock::Request& request) {
+  if (!lock::is_change(request)) return;
+  Change& change = changes_.at(lock::encode(request));
+  --change.possible;
+  check_count(request, change);
+}
+
+/// Checks how often the request appears in the log. A transaction (lock::Commit) may take effect
+/// only as often as it was sent. Other requests may appear more often, because members retry them.
+void LockAudit::check_count(const lock::Request& request, const Change& change) {
+  if (change.outcomes.empty()) return;
+  const lock::Outcome& last = change.outcomes.back();
+  require(change.possible > 0, "entry ", last.index, " has a request of kind ", request.index(),
+          " for ", last.locks.at(0).name, ", but its client was told that nothing was done");
+  require(
+      !std::holds_alternative<lock::Commit>(request) || change.outcomes.size() <= change.possible,
+      "entry ", last.index, " executes a transaction a second time");
+}
+
+void LockAudit::answered(const lock::Request& request, std::uint64_t committed,
+                         const lock::Outcome& outcome) const {
+  require(committed <= outcome.index && outcome.index <= reference_.last().value,
+          "the answer to a lock request of kind ", request.index(), " reflects entry ",
+          outcome.index, ", expected an entry from ", committed, " to ", reference_.last());
+  for (const lock::View& view : outcome.locks) {
+    require(reference_.locks().had(view, outcome.index), "a client sees ", text_of(view),
+            " as of entry ", outcome.index, ", expected ",
+            text_of(reference_.locks().view(view.name, outcome.index)));
+  }
+  if (lock::is_change(request)) return check_change(request, committed, outcome);
+  check_read(request, outcome);
+}
+
+void LockAudit::check_change(const lock::Request& request, std::uint64_t committed,
+                             const lock::Outcome& outcome) const {
+  const auto* take = std::get_if<lock::Take>(&request);
+  const auto explains = [&](const lock::Outcome& logged) {
+    if (logged.index <= committed || logged.index > outcome.index) return false;
+    if (logged.verdict == Verdict::kQueued) {
+      const bool holds = outcome.locks.at(0).owner == take->owner;
+      return outcome.verdict == (holds ? Verdict::kDone : Verdict::kRefused);
+    }
+    return logged.index == outcome.index && logged.time_us == outcome.time_us &&
+           logged.verdict == outcome.verdict && logged.locks == outcome.locks;
+  };
+  require(std::ranges::any_of(changes_.at(lock::encode(request)).outcomes, explains),
+          "a lock request of kind ", request.index(), " is answered with verdict ",
+          static_cast<int>(outcome.verdict), " as of entry ", outcome.index,
+          ", which does not match the log");
+}
+
+void LockAudit::check_read(const lock::Request& request, const lock::Outcome& outcome) const {
+  const LockModel& model = reference_.locks();
+  if (const auto* list = std::get_if<lock::List>(&request)) {
+    std::vector<lock::View> expected = model.held(outcome.index);
+    std::erase_if(expected, [list](const lock::View& view) {
+      return !view.name.starts_with(list->prefix) || view.name <= list->after;
+    });
+    const bool more = expected.size() > list->limit;
+    if (more) expected.resize(list->limit);
+    require(outcome.locks == expected && outcome.more == more,
+            "a lock listing does not match the log at entry ", outcome.index, " (",
+            outcome.locks.size(), " locks listed, ", expected.size(), " expected)");
+  } else if (const auto* commit = std::get_if<lock::Commit>(&request)) {
+    for (const lock::Step& step : commit->steps) {
+      const lock::View view = model.view(step.name, outcome.index);
+      require(view.number == step.number && view.expires_us == step.expires_us,
+              "a transaction read a wrong lock state at entry ", outcome.index, ": number ",
+              step.number, " until ", step.expires_us, " us, expected ", text_of(view));
+    }
+  }
+}
+
+}  // namespace ticketd::sim

@@ -1,0 +1,80 @@
+// Simulated clients of the lock service.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/random.h"
+#include "tests/sim/lock/lock_calls.h"
+#include "tests/sim/plan.h"
+
+namespace ticketd::sim {
+
+/// The clients take, wait for, renew, release, watch and abandon locks at any member, with plain
+/// requests and with transactions. Each client computes how long it holds a lock as described in
+/// docs/locks.md, and no other client may get the lock during that time. Holders write to a
+/// resource that is fenced by lock numbers. Like paused processes, they sometimes keep writing
+/// after their lock has expired. Owned by the Simulation.
+class LockClients {
+ public:
+  explicit LockClients(Simulation& simulation);
+  ~LockClients();
+
+  void begin();
+  /// Call this after every event of a process.
+  void check_answers() {
+    if (is_active_) check_holders();
+  }
+  /// Call this when the clock of a process jumps. Moves the clients' clocks ahead too, because
+  /// locks are safe only if clients and leader measure about the same elapsed time.
+  void clock_jumped(Micros ahead) { jumped_ += ahead; }
+  /// Stops all clients. They keep their locks, which then expire.
+  void go_silent() { is_silent_ = true; }
+
+  LockCalls calls;
+
+ private:
+  struct Client;
+  /// Receives the outcome. Receives null if the request was refused or its outcome is unknown.
+  using Answered = std::function<void(const lock::Outcome*)>;
+
+  Micros now() const;
+  void sleep(Client& client, Micros span);
+  void step(Client& client);
+  void send(Client& client, LockCall call, Answered answered);
+  std::string draw_name();
+  void choose_lock(Client& client);
+  void take(Client& client);
+  void leave(Client& client);
+  void work(Client& client);
+  void renew(Client& client);
+  void release(Client& client);
+  void read(Client& client);
+  void shuffle_keys(Client& client);
+  void ask_to_hold(Client& client, LockCall call, std::uint64_t ttl_ms);
+  void write(const Client& client);
+  void check_holders();
+
+  Simulation& simulation_;
+  Random random_;
+  std::vector<Client> clients_;
+  /// For each lock, the largest lock number in any write to the resource that the lock protects.
+  std::map<std::string, std::uint64_t> fences_;
+  /// Number of locks that the clients compete for.
+  std::uint64_t contended_ = 1;
+  /// Maximum time between an answer and the client's next request.
+  Micros think_time_max_ = 0;
+  /// Sum of all clock jumps.
+  Micros jumped_ = 0;
+  /// Counter for generating unique owner names and lock texts.
+  std::uint64_t last_id_ = 0;
+  /// The last committed index at the previous check_holders().
+  raft::Index checked_;
+  bool is_active_ = false;
+  bool is_silent_ = false;
+};
+
+}  // namespace ticketd::sim

@@ -1,0 +1,397 @@
+#include "tests/sim/tree/tree_clients.h"
+
+#include <algorithm>
+#include <limits>
+#include <optional>
+#include <utility>
+
+#include "replica/replica.h"
+#include "services/tree/reader.h"
+#include "services/tree/tree.h"
+#include "tests/sim/simulation.h"
+#include "tests/sim/violation.h"
+
+namespace ticketd::sim {
+
+namespace {
+
+constexpr std::uint32_t kMinTimeoutMs = 4'000, kMaxTimeoutMs = 10'000;
+constexpr std::uint64_t kPaths = 4;
+constexpr Micros kMaxPause = 500'000;
+/// Maximum time until a node notices that a client's machine is gone.
+constexpr Micros kMaxUnnoticed = 30'000'000;
+
+}  // namespace
+
+/// A node's end of a client's connection. Its callbacks run on that node's event loop.
+class TreeClients::Connection final : public tree::Client {
+ public:
+  Connection(std::uint64_t number, std::uint32_t owner, Process& node, TreeClients& all)
+      : tree::Client(number), client(owner), process(node), life(node.life()), all_(all) {}
+
+  void on_attached(const std::optional<tree::Attached>& attached) override;
+  void on_written(const tree::Outcome& outcome) override;
+  void on_event(const tree::Event& event, tree::Zxid zxid) override;
+  void on_settled() override { settled = true; }
+  void on_contact() override { all_.heard(*this); }
+  void on_lost(std::string_view /*why*/) override { over = true; }
+  const tree::Identities& identities() const override { return identities_; }
+
+  /// Tells the client that its session is alive. Like the real front end, delays this while the
+  /// node has no contact with the leader.
+  void report_contact() {
+    if (tree()->may_hear(*this)) all_.heard(*this);
+  }
+  /// Returns the tree on the connected node, or nullptr if that node's process has ended.
+  tree::Tree* tree() const {
+    return process.up() && process.life() == life ? &process.tree() : nullptr;
+  }
+
+  const std::uint32_t client;
+  Process& process;
+  const std::uint32_t life;
+  bool entered = false;
+  /// True once the node has closed the connection.
+  bool over = false;
+  /// True while all previous writes are visible to reads.
+  bool settled = true;
+  /// How many writes were sent, and how many were answered.
+  std::uint64_t asked = 0, answered = 0;
+  /// True if the client has asked to close the session.
+  bool closes = false;
+  Micros began = 0;
+  std::optional<tree::Reader> reader;
+  /// A watch that has not fired. `modified` identifies the znode's last change before the watch was
+  /// set. It is 0 if the znode did not exist.
+  struct Watch {
+    std::string path;
+    tree::Zxid modified = 0;
+  };
+  std::optional<Watch> watch;
+
+ private:
+  TreeClients& all_;
+  const tree::Identities identities_;
+};
+
+void TreeClients::Connection::on_attached(const std::optional<tree::Attached>& attached) {
+  TreeClients::Client& client_here = all_.clients_[client];
+  const bool is_current = client_here.connection.get() == this;
+  if (!attached) {
+    over = true;
+    // The session has expired, so the client will open a new one.
+    if (is_current) client_here.session = 0;
+    return;
+  }
+  entered = true;
+  settled = false;
+  if (!is_current) return;
+  client_here.session = attached->session;
+  client_here.password = attached->password;
+  client_here.timeout_ms = attached->timeout_ms;
+  report_contact();
+}
+
+void TreeClients::Connection::on_written(const tree::Outcome& outcome) {
+  settled = false;
+  const TreeAudit::WriteId id{outcome.session, outcome.epoch, ++answered};
+  all_.answers_.push_back({id, outcome});
+  report_contact();
+  if (!closes || answered < asked) return;
+  over = true;
+  tree()->leave(*this);
+  TreeClients::Client& client_here = all_.clients_[client];
+  if (client_here.connection.get() == this) client_here.session = 0;
+}
+
+void TreeClients::Connection::on_event(const tree::Event& event, tree::Zxid /*zxid*/) {
+  const bool is_of_children = event.kind == tree::Event::Kind::kChildrenChanged;
+  if (watch && watch->path == event.path && !is_of_children) watch.reset();
+  report_contact();
+}
+
+TreeClients::TreeClients(Simulation& simulation)
+    : simulation_(simulation), random_(stream(simulation.plan.seed, "clients of the tree")) {}
+
+TreeClients::~TreeClients() = default;
+
+void TreeClients::begin() {
+  clients_.resize(simulation_.plan.tree_clients);
+  for (std::uint32_t client = 0; client < clients_.size(); ++client) {
+    clients_[client].timeout_ms =
+        static_cast<std::uint32_t>(random_.between(kMinTimeoutMs, kMaxTimeoutMs));
+    sleep(client, random_.below(kMaxPause));
+  }
+}
+
+void TreeClients::sleep(std::uint32_t client, Micros span) {
+  simulation_.events.after(1 + span, [this, client] { step(client); });
+}
+
+Micros TreeClients::longest_session() { return kMaxTimeoutMs * kMillisecond * 3 / 2; }
+
+void TreeClients::go_silent() {
+  silent_ = true;
+  for (Client& client : clients_) {
+    if (client.connection != nullptr) lose(client);
+  }
+}
+
+void TreeClients::process_died(std::uint32_t process, std::uint32_t life) {
+  const auto is_there = [&](const std::shared_ptr<Connection>& connection) {
+    return connection != nullptr && connection->process.index() == process &&
+           connection->life == life;
+  };
+  std::erase_if(lost_, is_there);
+  for (Client& client : clients_) {
+    // The client notices the process's death only if the machine stays up and closes the socket.
+    if (is_there(client.connection) && simulation_.knobs.reports_disconnects) {
+      client.connection->over = true;
+    }
+  }
+}
+
+// --- Requests ------------------------------------------------------------------------------------
+
+void TreeClients::step(std::uint32_t number) {
+  if (silent_) return;
+  Client& client = clients_[number];
+  const Micros now = simulation_.events.now();
+  const Micros timeout = client.timeout_ms * kMillisecond;
+  if (client.connection != nullptr && client.connection->over) {
+    client.connection.reset();
+  } else if (client.connection != nullptr) {
+    const Micros since = client.connection->entered ? client.session_valid_until
+                                                    : client.connection->began + timeout;
+    if (now >= since || random_.chance(1, 100)) lose(client);
+  }
+  if (client.connection == nullptr) {
+    connect(number);
+    return sleep(number, random_.below(kMaxPause));
+  }
+  const std::shared_ptr<Connection> connection = client.connection;
+  if (!connection->entered) return sleep(number, random_.below(kMaxPause));
+  switch (random_.below(5)) {
+    case 0:
+      ping(connection);
+      break;
+    case 1:
+      read_and_watch(connection);
+      break;
+    case 2:
+      random_.chance(1, 2) ? list(connection) : count(connection);
+      break;
+    default:
+      write(connection);
+  }
+  // Real clients send something at least three times per session timeout.
+  sleep(number, random_.chance(1, 2) ? random_.below(100 * kMillisecond) : timeout / 3);
+}
+
+void TreeClients::connect(std::uint32_t number) {
+  Client& client = clients_[number];
+  const auto& processes = simulation_.processes();
+  Process& process = *processes[random_.below(processes.size())];
+  if (!process.up() || process.newest_format() < tree::kSinceLogFormat) return;
+  client.connection = std::make_shared<Connection>(++last_number_, number, process, *this);
+  client.connection->began = simulation_.events.now();
+  run_on_node(client.connection, [this, number](Connection& connection, tree::Tree& tree) {
+    const Client& arriving = clients_[number];
+    // Like the front end, refuse the client if it has seen a newer state than this node.
+    if (arriving.seen > tree.zxid() || !tree.is_serving()) {
+      connection.over = true;
+      return;
+    }
+    connection.reader.emplace(tree.host(), tree.listings());
+    if (arriving.session == 0) return tree.open(connection, arriving.timeout_ms);
+    tree.attach(connection, arriving.session, arriving.password, arriving.timeout_ms);
+  });
+}
+
+void TreeClients::lose(Client& client) {
+  const std::shared_ptr<Connection> connection = std::exchange(client.connection, nullptr);
+  client.session_valid_until = 0;
+  if (connection->over) return;
+  lost_.push_back(connection);
+  const bool ends_soon = random_.chance(1, 4);
+  simulation_.events.after(random_.below(kMaxUnnoticed), [this, connection, ends_soon] {
+    run_on_node(connection, [ends_soon](Connection& lost, tree::Tree& tree) {
+      lost.over = true;
+      tree.leave(lost, ends_soon);
+    });
+    std::erase(lost_, connection);
+  });
+}
+
+template <class Action>
+void TreeClients::run_on_node(const std::shared_ptr<Connection>& connection, Action action) {
+  if (connection->tree() == nullptr) return;
+  connection->process.on_loop([connection, action = std::move(action)] {
+    tree::Tree* tree = connection->tree();
+    if (tree != nullptr && !connection->over) action(*connection, *tree);
+  });
+}
+
+void TreeClients::ping(const std::shared_ptr<Connection>& connection) {
+  run_on_node(connection, [](Connection& here, tree::Tree& tree) {
+    tree.heard(here);
+    here.report_contact();
+  });
+}
+
+std::string TreeClients::draw_path() { return "/node-" + std::to_string(random_.below(kPaths)); }
+
+tree::Change TreeClients::draw_change(Client& client) {
+  const std::string path = draw_path();
+  const std::string child = path + "/child-" + std::to_string(random_.below(2));
+  switch (random_.below(14)) {
+    case 0:
+      return tree::Delete{path, tree::kAnyVersion};
+    case 1:
+      return tree::Create{path, "new", {}, tree::Node::Kind::kPersistent, false, 0};
+    case 2:
+    case 3: {
+      const std::string lock = path + "/lock-";
+      return tree::Create{lock, "", {}, tree::Node::Kind::kEphemeral, true, 0};
+    }
+    case 4:
+      return tree::Check{path, static_cast<std::int32_t>(random_.below(3))};
+    case 5:
+      return tree::Create{child, "owned", {}, tree::Node::Kind::kEphemeral, false, 0};
+    case 6:
+      return tree::Create{child, "kept", {}, tree::Node::Kind::kPersistent, false, 0};
+    case 7:
+    case 8:
+      return tree::Delete{child, tree::kAnyVersion};
+    case 9: {
+      // Write the largest data that fits into the znode's own record, or one byte more.
+      const std::string data(tree::kDataHereMax + random_.below(2), 'x');
+      return tree::SetData{child, data, tree::kAnyVersion};
+    }
+    case 10: {
+      const std::string brief = "/brief-" + std::to_string(random_.below(2 * kPaths));
+      const std::uint64_t ttl_ms = random_.between(1, kMaxTtlMs);
+      return tree::Create{brief, "brief", {}, tree::Node::Kind::kTtl, false, ttl_ms};
+    }
+    default:
+      return tree::SetData{path, std::to_string(++client.names), tree::kAnyVersion};
+  }
+}
+
+void TreeClients::write(const std::shared_ptr<Connection>& connection) {
+  // Several writes may be in flight, and must not overtake each other.
+  for (std::uint64_t left = 1 + random_.below(3); left > 0; --left) {
+    std::vector<tree::Change> changes{draw_change(clients_[connection->client])};
+    if (random_.chance(1, 4)) changes.push_back(draw_change(clients_[connection->client]));
+    const bool ends = random_.chance(1, 100);
+    run_on_node(connection, [changes, ends](Connection& here, tree::Tree& tree) {
+      tree.heard(here);
+      if (here.closes) return;
+      ++here.asked;
+      here.closes = ends;
+      if (ends) return tree.close_session(here);
+      require(tree.write(here, changes), "a short write does not fit into a log entry");
+    });
+    if (ends) return;
+  }
+}
+
+/// Reads a znode and watches it. Later reads must show no change until the watch fires.
+void TreeClients::read_and_watch(const std::shared_ptr<Connection>& connection) {
+  const std::string drawn = draw_path();
+  run_on_node(connection, [connection, drawn](Connection& here, tree::Tree& tree) {
+    tree.heard(here);
+    if (!here.settled) return;
+    const std::string path = here.watch ? here.watch->path : drawn;
+    here.reader->node(path, [connection, path](const tree::Found& found) {
+      if (connection->over || !connection->settled) return;
+      const tree::Zxid modified = found.node ? found.node->modified : 0;
+      if (connection->watch && connection->watch->path == path) {
+        require(connection->watch->modified == modified, "a client watches ", path, " at zxid ",
+                connection->watch->modified, ", but was not notified of the change at zxid ",
+                modified);
+      } else if (!connection->watch) {
+        require(connection->tree()->watches().add(*connection, path, tree::kDataWatch),
+                "the node refused to add a watch, although the connection has no other watches");
+        connection->watch = {path, modified};
+      }
+      connection->report_contact();
+    });
+  });
+}
+
+/// Lists the children of a znode, and compares the result with a direct scan of the records. This
+/// tests the node's cached list, which is built page by page and updated incrementally.
+void TreeClients::list(const std::shared_ptr<Connection>& connection) {
+  const std::string path = random_.chance(1, 4) ? "/" : draw_path();
+  run_on_node(connection, [path](Connection& here, tree::Tree& tree) {
+    tree.heard(here);
+    here.reader->children(path, [&here, &tree, path](const tree::Found& found) {
+      if (here.over) return;
+      const services::Range all{tree::children_prefix(path), "",
+                                std::numeric_limits<std::size_t>::max()};
+      tree::Listings::Names expected;
+      for (const services::Record& record : tree.state().list(all)) {
+        expected.insert(tree::child_name(record, all.prefix));
+      }
+      require(found.names != nullptr && *found.names == expected,
+              "the node lists the wrong children for ", path, " (expected ", expected.size(),
+              " children)");
+    });
+  });
+}
+
+/// Counts all znodes, and all ephemeral ones. The node reads them page by page, so a result is
+/// exact only if nothing has changed in the meantime.
+void TreeClients::count(const std::shared_ptr<Connection>& connection) {
+  run_on_node(connection, [](Connection& here, tree::Tree& tree) {
+    tree.heard(here);
+    const tree::Totals totals = tree.totals();
+    const auto compare = [&here, &tree, totals](std::uint64_t counted, std::uint64_t expected) {
+      require(here.over || tree.zxid() != totals.zxid || counted == expected, "a client counts ",
+              counted, " znodes, expected ", expected);
+    };
+    here.reader->count("/", [compare, totals](std::optional<std::uint64_t> below) {
+      compare(1 + below.value_or(0), totals.nodes);
+    });
+    here.reader->all_ephemerals([compare, totals](const tree::Reader::Ephemerals& by_session) {
+      std::uint64_t counted = 0;
+      for (const auto& [session, paths] : by_session) counted += paths.size();
+      compare(counted, totals.ephemerals);
+    });
+  });
+}
+
+// --- Answers -------------------------------------------------------------------------------------
+
+void TreeClients::heard(Connection& connection) {
+  Client& client = clients_[connection.client];
+  if (client.connection.get() != &connection) return;  // an abandoned connection
+  const tree::Zxid now = connection.tree()->zxid();
+  require(now >= client.seen, "a client sees change ", now, " after ", client.seen);
+  client.seen = now;
+  client.session_valid_until = simulation_.events.now() + client.timeout_ms * kMillisecond * 2 / 3;
+}
+
+void TreeClients::process_answers() {
+  for (const Answer& answer : std::exchange(answers_, {})) {
+    simulation_.oracle.tree.answered(answer.id, answer.outcome);
+    ++simulation_.statistics.tree_writes;
+  }
+  for (const std::uint64_t session : simulation_.oracle.tree.take_expired()) {
+    ++simulation_.statistics.tree_expired;
+    for (const Client& client : clients_) {
+      const Micros now = simulation_.events.now();
+      // take_expired() also returns sessions that their clients have closed. Ignore those sessions.
+      const bool relies = client.session == session && client.connection != nullptr &&
+                          !client.connection->over && !client.connection->closes &&
+                          client.session_valid_until > now;
+      // With Fault::kClocks, client and cluster disagree on how much time has passed.
+      require(!relies || simulation_.plan.faults.has(Fault::kClocks), "session ", session,
+              " expired too early: its client considers it valid for another ",
+              client.session_valid_until - now, " us");
+    }
+  }
+}
+
+}  // namespace ticketd::sim

@@ -1,0 +1,87 @@
+// Simulated ZooKeeper-style clients of the tree service. Each has a session, which it moves between
+// cluster members. They write, read and watch znodes, and check the answers.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/random.h"
+#include "tests/sim/plan.h"
+#include "tests/sim/tree/tree_audit.h"
+
+namespace ticketd::sim {
+
+class Process;
+class Simulation;
+
+class TreeClients {
+ public:
+  explicit TreeClients(Simulation& simulation);
+  ~TreeClients();
+
+  void begin();
+  /// Closes the connections to that process.
+  void process_died(std::uint32_t process, std::uint32_t life);
+  /// Checks the answers that arrived during the event that just ended.
+  void check_answers() {
+    if (!clients_.empty()) process_answers();
+  }
+  /// Stops all clients without closing their sessions, which then expire.
+  void go_silent();
+  /// Maximum time until a silent client's session expires, provided that there is a leader.
+  static Micros longest_session();
+  /// The longest time to live of the clients' znodes.
+  static constexpr std::uint64_t kMaxTtlMs = 2'000;
+
+ private:
+  class Connection;
+  struct Client {
+    std::uint64_t session = 0;
+    std::string password;
+    std::uint32_t timeout_ms = 0;
+    /// The newest change that the client has seen. Must never decrease.
+    tree::Zxid seen = 0;
+    std::shared_ptr<Connection> connection;
+    /// Until this moment, the client may rely on its session even if it hears nothing from the
+    /// node.
+    Micros session_valid_until = 0;
+    /// Number of unique values that the client has written.
+    std::uint64_t names = 0;
+  };
+  struct Answer {
+    TreeAudit::WriteId id;
+    tree::Outcome outcome;
+  };
+
+  void sleep(std::uint32_t client, Micros span);
+  void step(std::uint32_t client);
+  void connect(std::uint32_t client);
+  /// Makes the client abandon its connection. The node may notice this much later.
+  void lose(Client& client);
+  /// Runs the action on the node's event loop, if the connection still exists by then.
+  template <class Action>
+  void run_on_node(const std::shared_ptr<Connection>& connection, Action action);
+  void ping(const std::shared_ptr<Connection>& connection);
+  void write(const std::shared_ptr<Connection>& connection);
+  void read_and_watch(const std::shared_ptr<Connection>& connection);
+  void list(const std::shared_ptr<Connection>& connection);
+  void count(const std::shared_ptr<Connection>& connection);
+  tree::Change draw_change(Client& client);
+  std::string draw_path();
+  /// Call this when the client has received something on this connection.
+  void heard(Connection& connection);
+  void process_answers();
+
+  Simulation& simulation_;
+  Random random_;
+  std::vector<Client> clients_;
+  /// Connections that clients have abandoned, but that their nodes still consider open.
+  std::vector<std::shared_ptr<Connection>> lost_;
+  std::uint64_t last_number_ = 0;
+  std::vector<Answer> answers_;
+  bool silent_ = false;
+};
+
+}  // namespace ticketd::sim
