@@ -25,7 +25,7 @@ struct UndoHeader {
   /// successful sync.
   std::atomic<std::uint64_t> sync_failed;
   /// The errno of a failed writeback, or 0. As in Linux, only the next sync of the file reports it,
-  /// even if that happens in a later process. Set by the harness (tests/process/shim.py).
+  /// even if that happens in a later process. Set by the harness (tests/process/support/shim.py).
   std::atomic<std::uint64_t> unreported_error;
 };
 

@@ -4,7 +4,7 @@
 import subprocess
 
 from ensemble import running
-from node import ROOT
+from support.node import ROOT
 
 JARS = ":".join(f"/usr/share/java/{name}.jar" for name in (
     "curator-client", "curator-framework", "curator-recipes", "guava", "netty-codec",

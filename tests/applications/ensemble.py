@@ -5,9 +5,9 @@ import contextlib
 import os
 import subprocess
 
-from certificates import Certificate
-from harness import Cluster, close_cleanly
-from node import Log, spawn
+from support.certificates import Certificate
+from support.harness import Cluster, close_cleanly
+from support.node import Log, spawn
 
 
 class Ensemble:

@@ -11,7 +11,7 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import ConnectionLoss
 
 from excluded import EXCLUDED
-from pace import wait_until
+from support.pace import wait_until
 
 TESTS_PER_KILL = 13
 

@@ -13,9 +13,9 @@ from pathlib import Path
 
 import psycopg2
 
-import isolation
+from support import isolation
 from ensemble import running
-from pace import wait_until
+from support.pace import wait_until
 
 # TTL_S is Patroni's session timeout. A primary demotes itself if it cannot reach ticketd for
 # RETRY_S seconds.

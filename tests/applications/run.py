@@ -14,10 +14,10 @@ import time
 import traceback
 from collections import namedtuple
 
-import isolation
+from support import isolation
 from ensemble import Ensemble
-from node import TICKETD
-from pace import SLOWDOWN
+from support.node import TICKETD
+from support.pace import SLOWDOWN
 
 # `module` has a generator `check(ensemble)`, which yields the name of each test that has passed
 # and raises an exception if one has failed. A run with fewer than `min_tests` fails, too.

@@ -24,8 +24,8 @@ from root_test import refusal
 
 sys.path.insert(0, str(ROOT / "tests/process"))
 
-import isolation  # pylint: disable=import-error,wrong-import-position
-from pace import wait_until  # pylint: disable=import-error,wrong-import-position
+from support import isolation  # pylint: disable=import-error,wrong-import-position
+from support.pace import wait_until  # pylint: disable=import-error,wrong-import-position
 
 BASE = "docker.io/library/debian:trixie-slim"
 # Like the real image, ours has no documentation except for licenses.

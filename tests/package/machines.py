@@ -16,7 +16,7 @@ from root_test import BareDebian
 
 sys.path.insert(0, str(ROOT / "tests/process"))
 
-import isolation  # pylint: disable=import-error,wrong-import-position
+from support import isolation  # pylint: disable=import-error,wrong-import-position
 
 SYSTEMCTL = r"""#!/bin/sh -e
 [ "$*" = "enable --now ticketd" ]

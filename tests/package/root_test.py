@@ -35,7 +35,7 @@ def process_tests():
     """Imports and returns `isolation` and `readme_test`. Create the Debian system first, because
     importing `readme_test` moves this process to a private network."""
     # pylint: disable=import-error,import-outside-toplevel
-    import isolation
+    from support import isolation
     import readme_test
     assert readme_test.NO_PRIVATE_NETWORK is None, readme_test.NO_PRIVATE_NETWORK
     return isolation, readme_test

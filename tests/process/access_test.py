@@ -5,17 +5,17 @@ import signal
 import threading
 import unittest
 
-import isolation
+from support import isolation
 
 NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 
 # pylint: disable=wrong-import-position
-from certificates import Certificate
-from harness import Cluster, ProcessTest, absent, close_cleanly, main, scaled, wait_until
-from http_client import Connection, NotConnected, curl
-from node import ticketd
-from redis_client import redis_cli
-from users import Users, fingerprints, reload, replace
+from support.certificates import Certificate
+from support.harness import Cluster, ProcessTest, absent, close_cleanly, main, scaled, wait_until
+from support.http_client import Connection, NotConnected, curl
+from support.node import ticketd
+from support.redis_client import redis_cli
+from support.users import Users, fingerprints, reload, replace
 
 try:
     from redis import Redis

@@ -7,10 +7,10 @@ import tempfile
 import unittest
 from pathlib import Path
 
-import isolation
-from harness import ProcessTest, main, wait_until
-from http_client import curl, ticket
-from node import ticketd
+from support import isolation
+from support.harness import ProcessTest, main, wait_until
+from support.http_client import curl, ticket
+from support.node import ticketd
 
 IS_ROOT = os.getuid() == 0
 NO_PRIVATE_MOUNTS = isolation.enter_namespaces(mounts=True)

@@ -4,12 +4,12 @@
 import unittest
 from pathlib import Path
 
-import isolation
-from checker import DONE
-from harness import ProcessTest, absent, main, scaled
-from http_client import curl, ticket
-from node import ticketd
-from load import Load
+from support import isolation
+from support.checker import DONE
+from support.harness import ProcessTest, absent, main, scaled
+from support.http_client import curl, ticket
+from support.node import ticketd
+from support.load import Load
 
 NO_KAZOO = None
 try:

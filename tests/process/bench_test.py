@@ -12,10 +12,10 @@ import tempfile
 import threading
 import unittest
 
-import isolation
-from harness import Cluster, ProcessTest, close_cleanly, main, scaled
-from node import host_and_port, spawn, ticketd
-from pace import SLOWDOWN, wait_until
+from support import isolation
+from support.harness import Cluster, ProcessTest, close_cleanly, main, scaled
+from support.node import host_and_port, spawn, ticketd
+from support.pace import SLOWDOWN, wait_until
 
 
 def bench(*arguments, **options):

@@ -5,13 +5,13 @@ import contextlib
 import socket
 import struct
 
-import http_client
-import redis_client
-from bystanders import (ADD_WATCH, CHILD, CLOSE, CREATE, EPHEMERAL, EXISTS, GET_CHILDREN, LOCK,
-                        LONG_MS, PARENT, Bystander, Session, Stage)
-from harness import ProcessTest, main, seeded_random, wait_until
-from http_client import request_bytes
-from zookeeper_wire import buf, create, flag, i32, serves
+from support import http_client
+from support import redis_client
+from support.bystanders import (ADD_WATCH, CHILD, CLOSE, CREATE, EPHEMERAL, EXISTS, GET_CHILDREN,
+                                LOCK, LONG_MS, PARENT, Bystander, Session, Stage)
+from support.harness import ProcessTest, main, seeded_random, wait_until
+from support.http_client import request_bytes
+from support.zookeeper_wire import buf, create, flag, i32, serves
 
 REMOVE_WATCHES = 18
 

@@ -4,12 +4,12 @@
 import time
 from pathlib import Path
 
-from checker import DONE
-from harness import TIMING, ProcessTest, main, scaled, wait_until
-from http_client import ticket
-from load import Load
-from peer_client import Pump
-from slow_link import SlowLink
+from support.checker import DONE
+from support.harness import TIMING, ProcessTest, main, scaled, wait_until
+from support.http_client import ticket
+from support.load import Load
+from support.peer_client import Pump
+from support.slow_link import SlowLink
 
 MAP_MB = 64
 # Disk space allowed on top of the LMDB map, for the journal, snapshots and checkpoint pages.

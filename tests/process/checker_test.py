@@ -5,7 +5,7 @@ import random
 import unittest
 from itertools import permutations
 
-from checker import DONE, REFUSED, UNKNOWN, Operation, violations
+from support.checker import DONE, REFUSED, UNKNOWN, Operation, violations
 
 
 def done(invoked, returned, value):

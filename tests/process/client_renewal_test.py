@@ -6,11 +6,11 @@ import shutil
 import signal
 import ssl
 
-from certificates import Authority, Certificate, replace_file
+from support.certificates import Authority, Certificate, replace_file
 from client_tls_test import TlsConnection, speaks_tls
-from harness import Cluster, ProcessTest, close_cleanly, main, wait_until
-from http_client import NoAnswer, NotConnected
-from node import ticketd
+from support.harness import Cluster, ProcessTest, close_cleanly, main, wait_until
+from support.http_client import NoAnswer, NotConnected
+from support.node import ticketd
 
 
 class Renewal(ProcessTest):

@@ -13,9 +13,9 @@ import time
 import unittest
 from contextlib import suppress
 
-from certificates import Certificate
-from harness import TIMING, ProcessTest, main, scaled
-from node import ticketd
+from support.certificates import Certificate
+from support.harness import TIMING, ProcessTest, main, scaled
+from support.node import ticketd
 
 CLIENTS = int(os.environ.get("TICKETD_TEST_TLS_CLIENTS", scaled(3_000, at_least=200)))
 

@@ -7,13 +7,13 @@ import re
 import shutil
 import unittest
 
-import isolation
+from support import isolation
 import releases
-from certificates import Certificate
-from harness import ProcessTest, main, wait_until
-from http_client import NotConnected, curl, ticket
-from node import ROOT, ticketd
-from users import Users
+from support.certificates import Certificate
+from support.harness import ProcessTest, main, wait_until
+from support.http_client import NotConnected, curl, ticket
+from support.node import ROOT, ticketd
+from support.users import Users
 
 # Private namespaces, in which the test can define host names, if this machine allows them.
 NO_NAMES = isolation.enter_namespaces(network=True, mounts=True)

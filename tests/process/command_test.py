@@ -8,10 +8,10 @@ import shlex
 import signal
 import subprocess
 
-import isolation
-from harness import Cluster, ProcessTest, close_cleanly, main
-from http_client import curl, ticket
-from node import LEADING, TICKETD, ticketd
+from support import isolation
+from support.harness import Cluster, ProcessTest, close_cleanly, main
+from support.http_client import curl, ticket
+from support.node import LEADING, TICKETD, ticketd
 
 
 class ClientCommands(ProcessTest):

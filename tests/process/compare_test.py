@@ -4,8 +4,8 @@
 import subprocess
 import sys
 
-from harness import TICKETD, ProcessTest, main
-from node import ROOT
+from support.harness import TICKETD, ProcessTest, main
+from support.node import ROOT
 
 
 class Compare(ProcessTest):

@@ -4,10 +4,10 @@
 import os
 import signal
 
-import isolation
-from harness import ProcessTest, main, wait_until
-from http_client import ticket
-from node import SERVING, ticketd
+from support import isolation
+from support.harness import ProcessTest, main, wait_until
+from support.http_client import ticket
+from support.node import SERVING, ticketd
 
 
 class Reload(ProcessTest):

@@ -13,16 +13,16 @@ import threading
 import unittest
 from pathlib import Path
 
-import isolation
+from support import isolation
 
 NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 
 # pylint: disable=wrong-import-position,consider-using-with
-import zookeeper_cases
-import zookeeper_wire
-from certificates import Certificate
-from harness import Cluster, ProcessTest, absent, close_cleanly, main, scaled, wait_until
-from node import spawn, ticketd
+from support import zookeeper_cases
+from support import zookeeper_wire
+from support.certificates import Certificate
+from support.harness import Cluster, ProcessTest, absent, close_cleanly, main, scaled, wait_until
+from support.node import spawn, ticketd
 
 try:
     from kazoo.client import KazooClient

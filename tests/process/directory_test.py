@@ -8,10 +8,10 @@ import tempfile
 import unittest
 from pathlib import Path
 
-import isolation
-from harness import ProcessTest, main, wait_until
-from http_client import curl, ticket
-from node import spawn, ticketd
+from support import isolation
+from support.harness import ProcessTest, main, wait_until
+from support.http_client import curl, ticket
+from support.node import spawn, ticketd
 
 # A node reserves a tenth of --db-size on disk, and that must fit on the small test disk.
 SMALL = ("--db_size", 64)

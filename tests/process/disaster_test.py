@@ -4,11 +4,11 @@
 import itertools
 import shutil
 
-import isolation
-from harness import ProcessTest, main, scaled, seeded_random, wait_until
-from http_client import curl
-from node import ticketd
-from users import Users
+from support import isolation
+from support.harness import ProcessTest, main, scaled, seeded_random, wait_until
+from support.http_client import curl
+from support.node import ticketd
+from support.users import Users
 
 # Use a private network, because a restore fails if anything listens at an old member's address.
 isolation.enter_namespaces(network=True)

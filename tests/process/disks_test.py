@@ -11,9 +11,9 @@ import struct
 import subprocess
 import unittest
 
-import isolation
-from harness import SLOWDOWN, ProcessTest, main
-from http_client import NotConnected, curl, ticket
+from support import isolation
+from support.harness import SLOWDOWN, ProcessTest, main
+from support.http_client import NotConnected, curl, ticket
 
 NO_PRIVATE_MOUNTS = isolation.enter_namespaces(mounts=True)
 

@@ -6,9 +6,9 @@ import os
 import re
 import shutil
 
-from harness import TIMING, ProcessTest, main, wait_until
-from http_client import Connection, NoAnswer, NotConnected, curl, request_bytes, ticket
-from node import LEARNER, VOTER, ticketd
+from support.harness import TIMING, ProcessTest, main, wait_until
+from support.http_client import Connection, NoAnswer, NotConnected, curl, request_bytes, ticket
+from support.node import LEARNER, VOTER, ticketd
 
 # Bind-mounts the file $0 over the kernel's boot id, then runs the command.
 AS_IF_BOOTED = 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"'

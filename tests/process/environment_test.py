@@ -7,8 +7,8 @@ import os
 import signal
 import unittest
 
-from harness import ProcessTest, main
-from http_client import NotConnected, curl, ticket
+from support.harness import ProcessTest, main
+from support.http_client import NotConnected, curl, ticket
 
 AS_NOBODY = ("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "--")
 

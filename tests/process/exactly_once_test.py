@@ -6,9 +6,9 @@ no gaps."""
 import random
 import threading
 
-from harness import ProcessTest, main, scaled
-from http_client import Connection, NoAnswer, NotConnected, request_bytes
-from pace import wait_until
+from support.harness import ProcessTest, main, scaled
+from support.http_client import Connection, NoAnswer, NotConnected, request_bytes
+from support.pace import wait_until
 
 REQUESTS = scaled(100_000, at_least=4_000)
 CLIENTS = 16

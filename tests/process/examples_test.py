@@ -8,12 +8,12 @@ import ssl
 import subprocess
 import sys
 
-import isolation
-from certificates import Certificate
-from harness import ProcessTest, absent, main
-from http_client import curl
-from node import ROOT, Answer
-from scripted_server import SILENCE, ScriptedServer, response
+from support import isolation
+from support.certificates import Certificate
+from support.harness import ProcessTest, absent, main
+from support.http_client import curl
+from support.node import ROOT, Answer
+from support.scripted_server import SILENCE, ScriptedServer, response
 
 NUMBER = response(200, '{"first":"41","last":"41","count":1}')
 

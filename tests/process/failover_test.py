@@ -9,12 +9,12 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from functools import partial
 
-from checker import DONE, REFUSED, UNKNOWN, violations
-from conversation import Http, Redis, ZooKeeper
-from harness import SLOWDOWN, TIMING, ProcessTest, main, scaled, wait_until
-from http_client import curl, ticket
-from load import Load, Repeat, take
-from redis_client import Follower, redis_cli
+from support.checker import DONE, REFUSED, UNKNOWN, violations
+from support.conversation import Http, Redis, ZooKeeper
+from support.harness import SLOWDOWN, TIMING, ProcessTest, main, scaled, wait_until
+from support.http_client import curl, ticket
+from support.load import Load, Repeat, take
+from support.redis_client import Follower, redis_cli
 
 try:
     from kazoo.client import KazooClient

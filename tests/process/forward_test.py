@@ -3,8 +3,8 @@
 
 import threading
 
-from harness import ProcessTest, main, wait_until
-from redis_client import Connection, redis_cli, request
+from support.harness import ProcessTest, main, wait_until
+from support.redis_client import Connection, redis_cli, request
 
 # Alternate two forms of the request, so that the node cannot merge them into one batch.
 PIPELINE = [request("TICKET", "a"), request("TICKET", "a", "COUNT", 1)] * 20

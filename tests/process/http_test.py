@@ -7,8 +7,9 @@ import select
 import socket
 import time
 
-from harness import SLOWDOWN, SCALE, TIMING, Cluster, ProcessTest, close_cleanly, main, wait_until
-from http_client import Connection, NoAnswer, curl, request_bytes, ticket
+from support.harness import (SLOWDOWN, SCALE, TIMING, Cluster, ProcessTest, close_cleanly, main,
+                             wait_until)
+from support.http_client import Connection, NoAnswer, curl, request_bytes, ticket
 
 
 class ThreeNodes(ProcessTest):

@@ -14,14 +14,14 @@ import threading
 import time
 import unittest
 
-import isolation
-from contender import (ERROR, LOST, NOT_TAKEN, SHORT_TTL, STUBBORN, WAITS, Contender, LockTest,
-                       shown)
-from harness import SLOWDOWN, TICKETD, ProcessTest, main, wait_until
-from http_client import curl
-from node import LEADING, ROOT, ticketd
-from pace import TIMING
-from users import Users
+from support import isolation
+from support.contender import (ERROR, LOST, NOT_TAKEN, SHORT_TTL, STUBBORN, WAITS, Contender,
+                               LockTest, shown)
+from support.harness import SLOWDOWN, TICKETD, ProcessTest, main, wait_until
+from support.http_client import curl
+from support.node import LEADING, ROOT, ticketd
+from support.pace import TIMING
+from support.users import Users
 
 # A job that writes each input line to a database, which rejects outdated fencing numbers.
 FENCED = """

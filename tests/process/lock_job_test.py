@@ -10,9 +10,9 @@ import signal
 import subprocess
 import sys
 
-import isolation
-from contender import LOST, NOT_TAKEN, SHORT_TTL, STUBBORN, LockTest, children_of, state_of
-from harness import SLOWDOWN, TICKETD, main, wait_until
+from support import isolation
+from support.contender import LOST, NOT_TAKEN, SHORT_TTL, STUBBORN, LockTest, children_of, state_of
+from support.harness import SLOWDOWN, TICKETD, main, wait_until
 
 # Survives all signals, and prints each one. SIGUSR2 ends it.
 COUNTS = (sys.executable, "-c", """

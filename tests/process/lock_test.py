@@ -5,13 +5,13 @@ import json
 import os
 from urllib.parse import quote, urlencode
 
-import isolation
-from harness import Cluster, ProcessTest, close_cleanly, main
-from http_client import Connection, curl, request_bytes
-from node import ticketd
-from pace import wait_until
-from redis_client import redis_cli
-from users import Users
+from support import isolation
+from support.harness import Cluster, ProcessTest, close_cleanly, main
+from support.http_client import Connection, curl, request_bytes
+from support.node import ticketd
+from support.pace import wait_until
+from support.redis_client import redis_cli
+from support.users import Users
 
 # Use a private network, because a restore fails if anything listens at an old member's address.
 isolation.enter_namespaces(network=True)

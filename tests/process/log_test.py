@@ -11,12 +11,12 @@ import socket
 import unittest
 from pathlib import Path
 
-import isolation
-import redis_client
-from harness import ProcessTest, absent, main, wait_until
-from http_client import Connection, NotConnected, curl, request_bytes, ticket
+from support import isolation
+from support import redis_client
+from support.harness import ProcessTest, absent, main, wait_until
+from support.http_client import Connection, NotConnected, curl, request_bytes, ticket
 from metrics_test import value
-from node import spawn, ticketd
+from support.node import spawn, ticketd
 
 try:
     from kazoo.client import KazooClient

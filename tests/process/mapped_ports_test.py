@@ -4,12 +4,12 @@ at a different address."""
 
 from types import SimpleNamespace
 
-import isolation
-from harness import ProcessTest, main, wait_until
-from http_client import curl, ticket
-from node import ticketd
-from redis_client import redis_cli
-from slow_link import SlowLink
+from support import isolation
+from support.harness import ProcessTest, main, wait_until
+from support.http_client import curl, ticket
+from support.node import ticketd
+from support.redis_client import redis_cli
+from support.slow_link import SlowLink
 
 # Address of the proxies. The nodes listen on 127.0.0.1.
 OUTSIDE = "127.0.0.2"

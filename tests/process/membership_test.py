@@ -1,11 +1,11 @@
 #!/usr/bin/python3
 """Cluster membership: joining, leaving, removal, replacement, and new addresses."""
 
-from checker import DONE
-from harness import ProcessTest, main, scaled, wait_until
-from http_client import curl, ticket
-from load import Load
-from node import LEADING, VOTER, ticketd
+from support.checker import DONE
+from support.harness import ProcessTest, main, scaled, wait_until
+from support.http_client import curl, ticket
+from support.load import Load
+from support.node import LEADING, VOTER, ticketd
 
 
 class Joining(ProcessTest):

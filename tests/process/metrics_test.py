@@ -11,12 +11,12 @@ import urllib.parse
 from collections import Counter
 from pathlib import Path
 
-from certificates import Certificate
-from harness import Cluster, ProcessTest, absent, close_cleanly, main, wait_until
-from http_client import Connection, NotConnected, curl, ticket
-from isolation import free_port
-from node import spawn, ticketd
-from redis_client import redis_cli
+from support.certificates import Certificate
+from support.harness import Cluster, ProcessTest, absent, close_cleanly, main, wait_until
+from support.http_client import Connection, NotConnected, curl, ticket
+from support.isolation import free_port
+from support.node import spawn, ticketd
+from support.redis_client import redis_cli
 
 ROOT = Path(__file__).resolve().parents[2]
 ALERTS = ROOT / "contrib/prometheus/alerts.yml"

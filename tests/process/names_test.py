@@ -5,9 +5,9 @@ import contextlib
 import socket
 import unittest
 
-import isolation
-from harness import ProcessTest, main
-from http_client import ticket
+from support import isolation
+from support.harness import ProcessTest, main
+from support.http_client import ticket
 
 # Private namespaces, in which the test can define host names, if this machine allows them.
 NO_NAMES = isolation.enter_namespaces(network=True, mounts=True)

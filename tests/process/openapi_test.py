@@ -7,8 +7,8 @@ import itertools
 import json
 import re
 
-from harness import Cluster, ProcessTest, close_cleanly, main
-from http_client import curl
+from support.harness import Cluster, ProcessTest, close_cleanly, main
+from support.http_client import curl
 
 METHODS = ("get", "head", "post", "put", "delete", "patch", "options")
 # Test values for parameters that are not enums or integer ranges. "-" omits the parameter.

@@ -9,16 +9,16 @@ import signal
 import ssl
 from typing import NamedTuple
 
-import isolation
-from certificates import NAMES, Authority, Certificate
-from conversation import Http, Redis, ZooKeeper
-from harness import ProcessTest, main, seeded_random, wait_until
-from http_client import request_bytes
-from node import ticketd
-from redis_client import request
-from slow_link import SlowLink
-from users import Users, replace
-from zookeeper_wire import buf, flag, i32
+from support import isolation
+from support.certificates import NAMES, Authority, Certificate
+from support.conversation import Http, Redis, ZooKeeper
+from support.harness import ProcessTest, main, seeded_random, wait_until
+from support.http_client import request_bytes
+from support.node import ticketd
+from support.redis_client import request
+from support.slow_link import SlowLink
+from support.users import Users, replace
+from support.zookeeper_wire import buf, flag, i32
 
 # Members are known by host names, if this machine allows private namespaces to define them in.
 NO_NAMES = isolation.enter_namespaces(network=True, mounts=True)

@@ -10,10 +10,10 @@ import signal
 import subprocess
 import time
 
-from certificates import Authority, Certificate, replace_file
-from harness import ProcessTest, main, scaled, wait_until
-from node import ticketd
-from load import Load
+from support.certificates import Authority, Certificate, replace_file
+from support.harness import ProcessTest, main, scaled, wait_until
+from support.node import ticketd
+from support.load import Load
 
 
 def new_key():

@@ -6,13 +6,13 @@ import json
 import re
 import select
 
-from checker import violations
-from harness import ProcessTest, absent, main, scaled, wait_until
-from http_client import Connection, curl, request_bytes
-from load import Load
-from node import ROOT
-from proxies import DEFAULT_TIMEOUT_S, HaProxy, Nginx
-from scripted_server import ScriptedServer, response
+from support.checker import violations
+from support.harness import ProcessTest, absent, main, scaled, wait_until
+from support.http_client import Connection, curl, request_bytes
+from support.load import Load
+from support.node import ROOT
+from support.proxies import DEFAULT_TIMEOUT_S, HaProxy, Nginx
+from support.scripted_server import ScriptedServer, response
 
 PAGE, SOCKET_PAGE = "docs/proxies.md", "docs/unix-sockets.md"
 PROXIES = (Nginx, HaProxy)

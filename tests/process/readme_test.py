@@ -15,9 +15,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-import isolation
-from harness import ProcessTest, main
-from node import ROOT, TICKETD
+from support import isolation
+from support.harness import ProcessTest, main
+from support.node import ROOT, TICKETD
 
 NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 

@@ -6,9 +6,9 @@ import logging
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import Cluster, ProcessTest, absent, close_cleanly, main, scaled
-from http_client import curl
-from redis_client import Connection, request
+from support.harness import Cluster, ProcessTest, absent, close_cleanly, main, scaled
+from support.http_client import curl
+from support.redis_client import Connection, request
 
 try:
     from redis import Redis

@@ -6,14 +6,14 @@ import re
 import threading
 import unittest
 
-import isolation
+from support import isolation
 
 NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 
-from harness import Cluster, ProcessTest, close_cleanly, main, scaled, wait_until
-from http_client import curl
-from node import ROOT, VOTER
-from redis_client import Connection, ReplyError, benchmark, redis_cli, request
+from support.harness import Cluster, ProcessTest, close_cleanly, main, scaled, wait_until
+from support.http_client import curl
+from support.node import ROOT, VOTER
+from support.redis_client import Connection, ReplyError, benchmark, redis_cli, request
 
 try:
     from redis import Redis, ResponseError

@@ -13,9 +13,9 @@ import unittest
 from pathlib import Path
 from urllib.parse import quote
 
-from harness import Cluster
-from http_client import Connection
-from node import ticketd
+from support.harness import Cluster
+from support.http_client import Connection
+from support.node import ticketd
 
 FOLDER = Path(__file__).parent / "released"
 # Names of the earlier releases, oldest first.

@@ -4,14 +4,14 @@
 import json
 import re
 
-import redis_client
-from harness import Cluster, ProcessTest, close_cleanly, main
-from http_client import Connection, curl
-from node import ROOT
-from redis_client import ReplyError
-from users import PERMISSIONS, Users
-from zookeeper_wire import ERRORS, buf, i32
-from zookeeper_wire import Client as ZookeeperClient
+from support import redis_client
+from support.harness import Cluster, ProcessTest, close_cleanly, main
+from support.http_client import Connection, curl
+from support.node import ROOT
+from support.redis_client import ReplyError
+from support.users import PERMISSIONS, Users
+from support.zookeeper_wire import ERRORS, buf, i32
+from support.zookeeper_wire import Client as ZookeeperClient
 
 # These tables list the permission that each request requires. None means that it requires none, and
 # ANY means that any permission will do. The test fails if a route or a command is missing.

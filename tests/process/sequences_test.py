@@ -5,8 +5,8 @@ follower, which forwards requests."""
 import json
 import re
 
-from harness import Cluster, ProcessTest, close_cleanly, main
-from http_client import Connection, curl, request_bytes
+from support.harness import Cluster, ProcessTest, close_cleanly, main
+from support.http_client import Connection, curl, request_bytes
 
 LAST = 2**64 - 1
 JSON = ("-H", "Accept: application/json")

@@ -9,8 +9,8 @@ import tempfile
 import time
 from pathlib import Path
 
-from harness import ProcessTest, main
-from pace import SLOWDOWN
+from support.harness import ProcessTest, main
+from support.pace import SLOWDOWN
 
 TIMEOUT_S = 20 * SLOWDOWN
 

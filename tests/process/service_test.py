@@ -7,9 +7,9 @@ import pwd
 import shutil
 import unittest
 
-import isolation
-from harness import ProcessTest, main
-from node import TICKETD, Answer, Node, ticketd
+from support import isolation
+from support.harness import ProcessTest, main
+from support.node import TICKETD, Answer, Node, ticketd
 
 # Use a private network, because a restore fails if anything listens at an old member's address.
 NO_NAMESPACES = isolation.enter_namespaces(network=True)

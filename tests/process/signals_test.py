@@ -6,9 +6,9 @@ import signal
 import subprocess
 from pathlib import Path
 
-from harness import SLOWDOWN, ProcessTest, main, wait_until
-from http_client import curl, ticket
-from node import SERVING
+from support.harness import SLOWDOWN, ProcessTest, main, wait_until
+from support.http_client import curl, ticket
+from support.node import SERVING
 
 # Runs the node as process 1 of a namespace, as in a container. The node is killed when `unshare`
 # exits.

@@ -22,10 +22,10 @@ import threading
 import time
 from pathlib import Path
 
-from harness import Cluster, close_cleanly, wait_until
-from http_client import Connection, request_bytes
-from load import Load
-from peer_client import Pump
+from support.harness import Cluster, close_cleanly, wait_until
+from support.http_client import Connection, request_bytes
+from support.load import Load
+from support.peer_client import Pump
 
 CLIENTS = 16
 RECOVERY_S = 1.0

@@ -9,10 +9,10 @@ import urllib.parse
 from html.parser import HTMLParser
 from pathlib import Path
 
-from browser import PROGRAM, Browser
-from certificates import Certificate
-from harness import Cluster, ProcessTest, absent, close_cleanly, main, wait_until
-from http_client import curl, ticket
+from support.browser import PROGRAM, Browser
+from support.certificates import Certificate
+from support.harness import Cluster, ProcessTest, absent, close_cleanly, main, wait_until
+from support.http_client import curl, ticket
 
 BROWSER = ("-H", "Accept: text/html,application/xhtml+xml,*/*;q=0.8")
 HOSTILE = '"><img src=x onerror=alert(1)>'

@@ -6,17 +6,17 @@ import contextlib
 import socket
 import ssl
 
-import isolation
-from certificates import Certificate
-from conversation import Download, Http, Redis, Upload, ZooKeeper
-from harness import ProcessTest, main, seeded_random, wait_until
-from http_client import Connection, NotConnected, request_bytes
-from peer_client import CLIENT_HELLO
-from redis_client import request
-from shim import Clock
-from slow_link import SlowLink
-from users import Users
-from zookeeper_wire import buf, i32, serves
+from support import isolation
+from support.certificates import Certificate
+from support.conversation import Download, Http, Redis, Upload, ZooKeeper
+from support.harness import ProcessTest, main, seeded_random, wait_until
+from support.http_client import Connection, NotConnected, request_bytes
+from support.peer_client import CLIENT_HELLO
+from support.redis_client import request
+from support.shim import Clock
+from support.slow_link import SlowLink
+from support.users import Users
+from support.zookeeper_wire import buf, i32, serves
 
 
 class TimeoutTest(ProcessTest):

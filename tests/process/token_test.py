@@ -6,15 +6,15 @@ import re
 import signal
 import unittest
 
-import isolation
+from support import isolation
 
 NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 
 # pylint: disable=wrong-import-position
-from certificates import Certificate
-from harness import Cluster, ProcessTest, close_cleanly, main, wait_until
-from node import host_and_port, ticketd
-from users import PERMISSIONS, Users
+from support.certificates import Certificate
+from support.harness import Cluster, ProcessTest, close_cleanly, main, wait_until
+from support.node import host_and_port, ticketd
+from support.users import PERMISSIONS, Users
 
 # The permission that each command requires. Every command that accepts --token-file must be listed
 # here or in TESTED_ELSEWHERE.

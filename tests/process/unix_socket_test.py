@@ -8,13 +8,13 @@ import socket
 import stat
 import unittest
 
-from certificates import Certificate
-from harness import ProcessTest, absent, main
-from http_client import curl
-from node import ticketd
-from pace import SLOWDOWN
-from users import Users
-from zookeeper_wire import Client, create
+from support.certificates import Certificate
+from support.harness import ProcessTest, absent, main
+from support.http_client import curl
+from support.node import ticketd
+from support.pace import SLOWDOWN
+from support.users import Users
+from support.zookeeper_wire import Client, create
 
 try:
     from redis import Redis

@@ -5,11 +5,11 @@ under load."""
 import itertools
 
 import releases
-from harness import TICKETD, TIMING, ProcessTest, main, scaled, wait_until
-from http_client import ticket
-from node import Node, ticketd
-from peer_client import Pump
-from load import Load
+from support.harness import TICKETD, TIMING, ProcessTest, main, scaled, wait_until
+from support.http_client import ticket
+from support.node import Node, ticketd
+from support.peer_client import Pump
+from support.load import Load
 
 
 class Data(ProcessTest):

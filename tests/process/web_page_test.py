@@ -6,9 +6,9 @@ import threading
 import unittest
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 
-from browser import PROGRAM, Browser
-from harness import ProcessTest, absent, main, wait_until
-from http_client import curl, ticket
+from support.browser import PROGRAM, Browser
+from support.harness import ProcessTest, absent, main, wait_until
+from support.http_client import curl, ticket
 
 NO_BROWSER = "" if PROGRAM else absent("chromium")
 

@@ -4,10 +4,10 @@ once, and then drops the dirty pages."""
 
 import itertools
 
-from harness import ProcessTest, main, seeded_random, wait_until
-from http_client import Connection, NoAnswer, NotConnected
-from node import LEADING, ticketd
-from shim import Clock, Writeback
+from support.harness import ProcessTest, main, seeded_random, wait_until
+from support.http_client import Connection, NoAnswer, NotConnected
+from support.node import LEADING, ticketd
+from support.shim import Clock, Writeback
 
 DISK_FAILED = 74
 TICKETS = 30

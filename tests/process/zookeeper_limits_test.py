@@ -5,15 +5,15 @@ import socket
 import struct
 import time
 
-import isolation
+from support import isolation
 
 # pylint: disable=wrong-import-position
 NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 
-from harness import TIMING, Cluster, ProcessTest, close_cleanly, main, wait_until
-from http_client import curl
-from users import Users
-from zookeeper_wire import Client, Closed, buf, create, flag, i32, i64, serves
+from support.harness import TIMING, Cluster, ProcessTest, close_cleanly, main, wait_until
+from support.http_client import curl
+from support.users import Users
+from support.zookeeper_wire import Client, Closed, buf, create, flag, i32, i64, serves
 
 CREATE, GET_DATA, SET_ACL, MULTI_READ = 1, 4, 7, 22
 MARSHALLING_ERROR, INVALID_ACL = -5, -114

@@ -11,20 +11,21 @@ import time
 import unittest
 from pathlib import Path
 
-import isolation
+from support import isolation
 
 # pylint: disable=wrong-import-position,consider-using-with
 NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 
-import zookeeper_cases
-import zookeeper_wire
-from cut_links import CutLinks
-from harness import TIMING, Cluster, ProcessTest, absent, close_cleanly, main, scaled, wait_until
-from node import ROOT, ticketd
+from support import zookeeper_cases
+from support import zookeeper_wire
+from support.cut_links import CutLinks
+from support.harness import (TIMING, Cluster, ProcessTest, absent, close_cleanly, main, scaled,
+                             wait_until)
+from support.node import ROOT, ticketd
 
 try:
     from kazoo.client import KazooClient
-    from zookeeper_locks import Lockers
+    from support.zookeeper_locks import Lockers
     NO_KAZOO = None
 except ImportError:
     NO_KAZOO = absent("python3-kazoo")

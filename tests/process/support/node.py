@@ -13,10 +13,10 @@ import threading
 import time
 from pathlib import Path
 
-import isolation
-from pace import SLOWDOWN
+from support import isolation
+from support.pace import SLOWDOWN
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 TICKETD = Path(os.environ.get("TICKETD", ROOT / "build/release/ticketd")).resolve()
 
 # Patterns for the log lines in which a node announces its state.

@@ -13,9 +13,9 @@ import time
 import unittest
 from pathlib import Path
 
-import isolation
-from node import TICKETD, Node
-from pace import SLOWDOWN, SCALE, TIMING, scaled, wait_until
+from support import isolation
+from support.node import TICKETD, Node
+from support.pace import SLOWDOWN, SCALE, TIMING, scaled, wait_until
 
 __all__ = ["SLOWDOWN", "SCALE", "TIMING", "TICKETD", "Cluster", "ProcessTest", "absent", "main",
            "scaled", "seeded_random", "wait_until"]

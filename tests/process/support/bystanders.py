@@ -5,11 +5,11 @@ import contextlib
 import itertools
 import select
 
-import http_client
-import redis_client
-from http_client import request_bytes
-from pace import SLOWDOWN
-from zookeeper_wire import EVENTS, Client, buf, create, flag, i32
+from support import http_client
+from support import redis_client
+from support.http_client import request_bytes
+from support.pace import SLOWDOWN
+from support.zookeeper_wire import EVENTS, Client, buf, create, flag, i32
 
 CREATE, DELETE, EXISTS, GET_DATA, SET_DATA, GET_CHILDREN, SYNC = 1, 2, 3, 4, 5, 8, 9
 ADD_WATCH, CLOSE = 106, -11

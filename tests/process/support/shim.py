@@ -8,8 +8,8 @@ import struct
 import time
 from ctypes import c_int32, c_int64, c_uint32, c_uint64
 
-from http_client import Connection
-from node import TICKETD
+from support.http_client import Connection
+from support.node import TICKETD
 
 LIBRARY = TICKETD.parent / "libticketd-shim.so"
 

@@ -5,7 +5,7 @@ import threading
 from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException
 
-from pace import wait_until
+from support.pace import wait_until
 
 
 class Lockers:

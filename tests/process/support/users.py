@@ -3,8 +3,8 @@
 import hashlib
 import signal
 
-from node import ticketd
-from pace import wait_until
+from support.node import ticketd
+from support.pace import wait_until
 
 PERMISSIONS = ("take", "read", "advance", "delete", "lock", "observe", "tree", "admin")
 

@@ -9,8 +9,8 @@ import shutil
 import subprocess
 import time
 
-from node import spawn
-from pace import SLOWDOWN, wait_until
+from support.node import spawn
+from support.pace import SLOWDOWN, wait_until
 
 PROGRAM = shutil.which("chromium")
 

@@ -6,7 +6,7 @@ import socket
 import subprocess
 from collections import namedtuple
 
-from pace import SLOWDOWN, wait_until
+from support.pace import SLOWDOWN, wait_until
 
 
 class Response(namedtuple("Response", "status reason headers body")):

@@ -11,7 +11,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from pace import wait_until
+from support.pace import wait_until
 
 _libc = ctypes.CDLL(None, use_errno=True)
 _PR_SET_CHILD_SUBREAPER = 36

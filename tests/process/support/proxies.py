@@ -5,10 +5,10 @@ import re
 import shutil
 import subprocess
 
-import isolation
-from http_client import Connection, NotConnected
-from node import ROOT, Log
-from pace import wait_until
+from support import isolation
+from support.http_client import Connection, NotConnected
+from support.node import ROOT, Log
+from support.pace import wait_until
 
 PATH = f"{os.environ['PATH']}:/usr/sbin"
 # A main file takes the place of Debian's. Its timeouts are this short instead of a minute, so that

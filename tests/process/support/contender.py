@@ -4,9 +4,9 @@ import json
 import subprocess
 from pathlib import Path
 
-from harness import SLOWDOWN, Cluster, ProcessTest, close_cleanly
-from http_client import curl
-from node import Log, spawn, ticketd
+from support.harness import SLOWDOWN, Cluster, ProcessTest, close_cleanly
+from support.http_client import curl
+from support.node import Log, spawn, ticketd
 
 NOT_TAKEN, LOST, ERROR = 75, 76, 125
 # A short time to live, for tests that wait for a lock to expire. Longer in slow builds.

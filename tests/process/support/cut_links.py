@@ -6,8 +6,8 @@ import re
 from functools import partial
 from pathlib import Path
 
-import isolation
-from slow_link import SlowLink
+from support import isolation
+from support.slow_link import SlowLink
 
 
 class CutLinks:

@@ -7,12 +7,12 @@ import struct
 import threading
 from pathlib import Path
 
-from pace import wait_until
+from support.pace import wait_until
 
 def _spoken_version():
     """Returns the oldest protocol version that the program under test supports. The previous
     release supports it as well."""
-    header = (Path(__file__).parents[2] / "net/wire/protocol_version.h").read_text("utf-8")
+    header = (Path(__file__).parents[3] / "net/wire/protocol_version.h").read_text("utf-8")
     return int(re.search(r" kOldestProtocolVersion = (\d+);", header)[1])
 
 

@@ -8,7 +8,7 @@ import re
 import socket
 import time
 
-from zookeeper_wire import OPEN, Closed, acls, buf, create, flag, i32, i64, vec
+from support.zookeeper_wire import OPEN, Closed, acls, buf, create, flag, i32, i64, vec
 
 
 def hello(run):

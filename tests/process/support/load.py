@@ -5,9 +5,9 @@ import threading
 import time
 from urllib.parse import urlsplit
 
-from checker import DONE, REFUSED, UNKNOWN, Operation, violations
-from http_client import Connection, NoAnswer, NotConnected
-from pace import wait_until
+from support.checker import DONE, REFUSED, UNKNOWN, Operation, violations
+from support.http_client import Connection, NoAnswer, NotConnected
+from support.pace import wait_until
 
 # Longer than the request timeout of the nodes.
 CLIENT_TIMEOUT_S = 12

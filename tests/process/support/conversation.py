@@ -6,10 +6,10 @@ import re
 import socket
 from pathlib import Path
 
-from http_client import request_bytes
-from pace import SLOWDOWN
-from redis_client import request
-from zookeeper_wire import Reader, buf, create, flag, i32, i64
+from support.http_client import request_bytes
+from support.pace import SLOWDOWN
+from support.redis_client import request
+from support.zookeeper_wire import Reader, buf, create, flag, i32, i64
 
 _names = (f"c{number}" for number in itertools.count())
 

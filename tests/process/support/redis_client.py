@@ -4,7 +4,7 @@ does not offer (pipelines, half-closed connections)."""
 import socket
 import subprocess
 
-from pace import SLOWDOWN
+from support.pace import SLOWDOWN
 
 
 def redis_cli(node, *arguments, follow=False, host=None, timeout_s=20):

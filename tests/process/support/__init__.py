@@ -1,0 +1,1 @@
+"""Code that the tests with real processes share. See ../README.md."""
