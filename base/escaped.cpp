@@ -87,7 +87,7 @@ Result<std::string> unescaped(std::string_view text) {
   return bytes;
 }
 
-std::string for_shell(const std::string& text) {
+std::string shell_quoted(const std::string& text) {
   constexpr std::string_view kPlain =
       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_@%+=:,./-";
   if (!text.empty() && text.find_first_not_of(kPlain) == std::string::npos) return text;

@@ -13,7 +13,7 @@ namespace ticketd {
 std::string escaped(std::string_view bytes);
 
 /// Returns the text as one shell word, with quotes if necessary.
-std::string for_shell(const std::string& text);
+std::string shell_quoted(const std::string& text);
 
 /// Reverses escaped(). Fails if a backslash is not followed by "x" and two hexadecimal digits.
 Result<std::string> unescaped(std::string_view text);

@@ -114,7 +114,7 @@ std::string_view hidden_blank_in(std::string_view text) {
   return {};
 }
 
-std::string revealed(std::string_view text) {
+std::string escaped_with_blanks(std::string_view text) {
   std::string shown;
   for (std::string_view blank; !(blank = hidden_blank_in(text)).empty();) {
     const auto at = static_cast<std::size_t>(blank.data() - text.data());

@@ -24,7 +24,7 @@ Result<std::string> plain_text(std::string_view saved);
 std::string_view hidden_blank_in(std::string_view text);
 
 /// Like escaped(), but also shows hidden blanks as \xHH.
-std::string revealed(std::string_view text);
+std::string escaped_with_blanks(std::string_view text);
 
 /// Returns true if the text begins with one of the quotes that word processors substitute.
 bool has_typographic_quote(std::string_view text);

@@ -118,14 +118,14 @@ void Connection::begin_refused(const Request& request, Framing framing) {
 }
 
 void Connection::push(const Response& response, Framing framing) {
-  if (principal_.guesses_tokens()) {
+  if (principal_.has_too_many_wrong_tokens()) {
     connection_.end_input();
     framing.persistent = false;
   }
   pipeline_.push_written(written(response, framing), framing);
 }
 
-void Connection::last_words(serve::Reason why) { push(words_for(why), {}); }
+void Connection::send_close_reason(serve::Reason why) { push(words_for(why), {}); }
 
 Response Connection::words_for(serve::Reason why) const {
   switch (why) {
@@ -185,7 +185,7 @@ void Connection::tell_if_slow(std::uint64_t place) {
   const std::string_view target = pipeline_.target(place);
   const std::string_view key =
       key_segment(pipeline_.route(place), target.substr(0, target.find('?')));
-  slow->tell({.counted = pipeline_.counted(place),
+  slow->log({.counted = pipeline_.counted(place),
               .protocol = is_secure() ? "https" : "http",
               .client = connection_.client().address(),
               .subject = {pipeline_.route(place).path.starts_with("/lock") ? "lock" : "sequence",

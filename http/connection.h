@@ -47,7 +47,9 @@ class Connection final : public serve::Protocol {
   friend class Reply;
 
   // --- serve::Protocol ---------------------------------------------------------------------------
-  void know_client(const std::vector<std::string>& names) override { principal_.set_certificate_names(names); }
+  void set_certificate_names(const std::vector<std::string>& names) override {
+    principal_.set_certificate_names(names);
+  }
   bool is_unauthenticated() override { return principal_.is_unauthenticated(); }
   void take(std::string_view& input) override;
   serve::Load load() const override {
@@ -57,13 +59,13 @@ class Connection final : public serve::Protocol {
     pipeline_.take_ready(out, owner_.writer(), owner_.counted_requests(connection_.transport()),
                          connection_.batch_time());
   }
-  void last_words(serve::Reason why) override;
+  void send_close_reason(serve::Reason why) override;
   /// The essential routes work even while the server refuses clients.
   bool answers_refused() const override { return true; }
   void mark_last() override { pipeline_.close_after_last(); }
-  void give_back_memory() override {
-    parser_.give_back_memory();
-    pipeline_.give_back_memory();
+  void release_memory() override {
+    parser_.release_memory();
+    pipeline_.release_memory();
   }
 
   bool is_secure() const { return connection_.transport() == serve::Transport::kTls; }

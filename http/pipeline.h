@@ -47,7 +47,7 @@ class Pipeline {
                   metrics::Clock::time_point now);
 
   /// If the queue is empty, frees the memory left over from a long pipeline.
-  void give_back_memory() { ring_.give_back(); }
+  void release_memory() { ring_.give_back(); }
 
   bool empty() const { return ring_.empty(); }
   std::size_t size() const { return ring_.size(); }

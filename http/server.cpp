@@ -8,16 +8,16 @@ namespace ticketd::http {
 
 Result<std::unique_ptr<Server>> Server::open(asio::io_context& loop, Options options,
                                              Monitor& monitor) {
-  auto inside = listen(loop, {"HTTP", options.host, options.port}, options.limits);
-  if (!inside) {
-    return std::move(inside).error();
+  auto impl = listen(loop, {"HTTP", options.host, options.port}, options.limits);
+  if (!impl) {
+    return std::move(impl).error();
   }
-  return std::unique_ptr<Server>(new Server(std::move(*inside), std::move(options), monitor));
+  return std::unique_ptr<Server>(new Server(std::move(*impl), std::move(options), monitor));
 }
 
-Server::Server(std::shared_ptr<Inside> inside, Options options, Monitor& monitor)
+Server::Server(std::shared_ptr<Impl> impl, Options options, Monitor& monitor)
     : serve::Server(
-          std::move(inside),
+          std::move(impl),
           {metrics::Operation::kTake, metrics::Operation::kRead, metrics::Operation::kList,
            metrics::Operation::kAdvance, metrics::Operation::kDelete, metrics::Operation::kLock,
            metrics::Operation::kLockRead, metrics::Operation::kLockWait}),
@@ -31,7 +31,7 @@ void Server::start(std::vector<Route> services) {
   serve::Server::start();
 }
 
-std::unique_ptr<serve::Protocol> Server::speak(serve::Connection& connection) {
+std::unique_ptr<serve::Protocol> Server::make_protocol(serve::Connection& connection) {
   return std::make_unique<Connection>(connection, *this);
 }
 

@@ -30,9 +30,9 @@ class Server final : public serve::Server, public Connection::Owner {
   const Options& options() const override { return options_; }
 
  private:
-  Server(std::shared_ptr<Inside> inside, Options options, Monitor& monitor);
+  Server(std::shared_ptr<Impl> impl, Options options, Monitor& monitor);
 
-  std::unique_ptr<serve::Protocol> speak(serve::Connection& connection) override;
+  std::unique_ptr<serve::Protocol> make_protocol(serve::Connection& connection) override;
 
   // --- Connection::Owner -------------------------------------------------------------------------
   std::span<const Route> routes() const override { return routes_; }

@@ -435,7 +435,7 @@ int run_command(int argc, char** argv) {
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
   if (run->parsed()) {
     arguments.run.command = "ticketd-jepsen";
-    for (int at = 1; at < argc; ++at) arguments.run.command += " " + for_shell(argv[at]);
+    for (int at = 1; at < argc; ++at) arguments.run.command += " " + shell_quoted(argv[at]);
     if (run->count("--seed") == 0) {
       arguments.run.command += " --seed " + std::to_string(arguments.run.options.seed);
     }

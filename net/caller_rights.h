@@ -21,14 +21,15 @@ struct ClientCredentials {
 };
 
 /// The permissions of one connection. Use only on the event loop's thread.
-class Rights {
+class CallerRights {
  public:
-  virtual ~Rights() = default;
+  virtual ~CallerRights() = default;
   /// Returns an error if the caller lacks the permission for this call.
   virtual std::optional<ErrorReply> refuse(const Call& call) = 0;
 };
 
 /// Determines the permissions of a caller. Returns an error if the connection must be refused.
-using RightsOf = std::function<Result<std::unique_ptr<Rights>>(const ClientCredentials&)>;
+using CallerRightsOf =
+    std::function<Result<std::unique_ptr<CallerRights>>(const ClientCredentials&)>;
 
 }  // namespace ticketd::net

@@ -46,7 +46,7 @@ class Search {
       const Clock::time_point now = Clock::now();
       const Clock::time_point handshake_by = std::min(now + timeout_ / kHandshakePart, deadline_);
       const Clock::time_point answer_by =
-          may_be_repeated(call) ? std::max(now + (deadline_ - now) / kAnswerPart, handshake_by)
+          is_idempotent(call) ? std::max(now + (deadline_ - now) / kAnswerPart, handshake_by)
                                 : deadline_;
       Outcome outcome = ask(address, call, cluster_id_, handshake_by, answer_by, security_);
       if (!cluster_id_) cluster_id_ = outcome.cluster_id;
@@ -76,7 +76,7 @@ class Search {
     barring_ += outcome.barred ? 1U : 0U;
     barred_ = barred_ || outcome.barred;
     if (!outcome.reply) {
-      if (outcome.may_be_done && !may_be_repeated(call)) {
+      if (outcome.may_be_done && !is_idempotent(call)) {
         return std::holds_alternative<ChangeCall>(call)
                    ? unknown_outcome(outcome.reply.error().message)
                    : outcome.reply;
@@ -87,7 +87,7 @@ class Search {
     const auto* error = std::get_if<ErrorReply>(&*outcome.reply);
     const bool unknown = error != nullptr && error->code == ErrorReply::Code::kUnknown;
     const bool again =
-        error != nullptr && (certainly_not_done_yet(*error) || (unknown && may_be_repeated(call)));
+        error != nullptr && (certainly_not_done_yet(*error) || (unknown && is_idempotent(call)));
     may_be_done_ = may_be_done_ || unknown;
     if (!again) {
       return may_be_done_ ? in_view_of_earlier(call, std::move(*outcome.reply)) : outcome.reply;

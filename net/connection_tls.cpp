@@ -73,7 +73,7 @@ void Connection::take_step(const std::string& received, tls::Handshakes::Step st
     // into the socket buffer.
     ::send(socket_.native_handle(), step.to_send.data(), step.to_send.size(),
            MSG_DONTWAIT | MSG_NOSIGNAL);
-    return fail(failure_in_words(step.status.error(), *step.channel, received));
+    return fail(describe_failure(step.status.error(), *step.channel, received));
   }
   if (is_open()) {
     schedule_write();
@@ -85,7 +85,7 @@ void Connection::decrypt(std::string_view received) {
   std::string plain;
   const Status opened = channel_->open(received, plain, sealed_);
   if (!opened) {
-    return fail(failure_in_words(opened.error(), *channel_, received));
+    return fail(describe_failure(opened.error(), *channel_, received));
   }
   if (!sealed_.empty()) {
     schedule_write();

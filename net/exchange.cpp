@@ -222,7 +222,7 @@ class Exchange {
     if (!opened) {
       barred_ = true;
       declined_ = received.find(kMagic) != std::string_view::npos;
-      return Error{failure_in_words(opened.error(), *channel_, received)};
+      return Error{describe_failure(opened.error(), *channel_, received)};
     }
     decoder_.feed(plain);
     return written;

@@ -380,7 +380,7 @@ void PeerLink::sweep(Clock::time_point now) {
   // failure. Also close the connection if it uses outdated TLS settings.
   if (lane_ == Lane::kBulk &&
       (now - last_sent_ > to_duration(core_->options().idle_timeout) / 2 ||
-       protection() != core_->security().dials_with()) &&
+       protection() != core_->security().outgoing_protection()) &&
       connection_->unsent() == 0 && unacknowledged_bytes(connection_->socket()).value_or(0) == 0) {
     connection_->close();
     let_go();

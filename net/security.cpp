@@ -47,7 +47,7 @@ std::unique_ptr<tls::Channel> Security::dial(const std::string& address) const {
   return tls::Channel::dial(context, host_of(address));
 }
 
-std::string Security::dials_with() const {
+std::string Security::outgoing_protection() const {
   if (!dials_tls()) return {};
   return context->keys() ? context->keys()->keys.front().identity : kByCertificate;
 }
@@ -55,7 +55,7 @@ std::string Security::dials_with() const {
 bool Security::takes(const std::string& protection) const {
   if (protection.empty()) return mode != tls::Mode::kRequire;
   if (protection == kByToken) return callers != nullptr;
-  if (!takes_tls()) return false;
+  if (!accepts_tls()) return false;
   if (!context->keys()) return protection == kByCertificate;
   const std::vector<tls::ClusterKey>& keys = context->keys()->keys;
   return std::any_of(keys.begin(), keys.end(),
@@ -64,30 +64,30 @@ bool Security::takes(const std::string& protection) const {
 
 std::string Security::objection(const tls::Channel* channel, const Frame& first_frame) const {
   if (channel == nullptr) {
-    return mode == tls::Mode::kRequire ? takes_in_words() : "";
+    return mode == tls::Mode::kRequire ? describe_accepted() : "";
   }
   if (channel->is_caller()) {
     return std::holds_alternative<ClientHello>(first_frame) ? ""
                                                             : "only members may send this request";
   }
   const auto* hello = std::get_if<Hello>(&first_frame);
-  const std::optional<tls::CertificateFacts> certificate = channel->other_certificate();
+  const std::optional<tls::CertificateFacts> certificate = channel->peer_certificate();
   if (!certificate) return {};  // a cluster key needs no further checks
-  const std::string is_for = "the certificate is for " + tls::names_in_words(*certificate);
+  const std::string is_for = "the certificate is for " + tls::format_names(*certificate);
   if (hello == nullptr) {
     const bool known = std::any_of(certificate->names.begin(), certificate->names.end(),
                                    [&](const std::string& name) { return fits_any(names, name); });
     return known || names.empty() ? "" : is_for + ", which --peer-names does not allow";
   }
   const std::string host = host_of(hello->addresses.peer);
-  if (!channel->other_is(host)) {
+  if (!channel->peer_has_name(host)) {
     return is_for + ", but the member's address is " + host;
   }
   return fits_any(names, host) ? "" : "the host " + host + " is not allowed by --peer-names";
 }
 
-std::string Security::takes_in_words() const {
-  if (!takes_tls()) {
+std::string Security::describe_accepted() const {
+  if (!accepts_tls()) {
     return "this port speaks plain text: either the node has no --cluster-key, or its --peer-tls "
            "is set to off";
   }
@@ -114,7 +114,7 @@ std::string protection_of(const tls::Channel* channel) {
   return channel->key().empty() ? kByCertificate : channel->key();
 }
 
-std::string words_behind_alert(std::string_view received) {
+std::string explanation_after_alert(std::string_view received) {
   const std::size_t begin = received.find(kMagic);
   if (begin == std::string_view::npos) return {};
   FrameDecoder decoder(Expected::kHelloAnswer);
@@ -125,9 +125,9 @@ std::string words_behind_alert(std::string_view received) {
   return "; it says " + check_detail::quoted(refused->message.substr(0, kWordsMax));
 }
 
-std::string failure_in_words(const Error& error, const tls::Channel& channel,
+std::string describe_failure(const Error& error, const tls::Channel& channel,
                              std::string_view received) {
-  return error.message + (channel.is_refused() ? "" : words_behind_alert(received));
+  return error.message + (channel.is_refused() ? "" : explanation_after_alert(received));
 }
 
 }  // namespace ticketd::net

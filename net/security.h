@@ -30,13 +30,13 @@ struct Security {
   /// The token of a caller that has no key or certificate. Empty for all other callers.
   std::string token{};
 
-  bool takes_tls() const { return context != nullptr && mode != tls::Mode::kOff; }
+  bool accepts_tls() const { return context != nullptr && mode != tls::Mode::kOff; }
   bool dials_tls() const { return context != nullptr && mode >= tls::Mode::kPrefer; }
   /// Creates the TLS channel for a new connection to HOST:PORT. Requires dials_tls().
   std::unique_ptr<tls::Channel> dial(const std::string& address) const;
 
   /// Returns the protection of new outgoing connections, in the format of protection_of().
-  std::string dials_with() const;
+  std::string outgoing_protection() const;
   /// Returns true if accepted connections may use the given protection (see protection_of()).
   bool takes(const std::string& protection) const;
   /// Returns the reason to reject `first_frame`, or an empty string to accept it. `channel` is null
@@ -44,7 +44,7 @@ struct Security {
   std::string objection(const tls::Channel* channel, const Frame& first_frame) const;
   /// Describes which kinds of connections this node accepts, to explain a refusal to a client. The
   /// text contains nothing confidential.
-  std::string takes_in_words() const;
+  std::string describe_accepted() const;
 
   TlsReport report() const;
 };
@@ -56,12 +56,12 @@ std::string protection_of(const tls::Channel* channel);
 /// Extracts a node's explanation for a failed TLS handshake. The node sends it as a plain-text
 /// Refused message after the TLS alert. Returns a suffix for an error message, or an empty string
 /// if there is no explanation. The text is not authenticated, so use it only for display.
-std::string words_behind_alert(std::string_view received);
+std::string explanation_after_alert(std::string_view received);
 
 /// Returns an error message for a failed TLS channel. Appends the remote node's explanation from
 /// `received`, if any, unless the failure is that the node refused our certificate. In that case
 /// the explanation would add nothing useful.
-std::string failure_in_words(const Error& error, const tls::Channel& channel,
+std::string describe_failure(const Error& error, const tls::Channel& channel,
                              std::string_view received);
 
 }  // namespace ticketd::net

@@ -31,10 +31,10 @@ Session::Session(std::shared_ptr<TransportCore> core, asio::ip::tcp::socket sock
       machine_(machine_of(connection_->socket())),
       accepted_at_(Clock::now()) {
   const Security& security = core_->security();
-  connection_->accept_tls(security.takes_tls() ? security.context : nullptr, security.callers,
+  connection_->accept_tls(security.accepts_tls() ? security.context : nullptr, security.callers,
                           core_->handshakes(),
                           [this](const std::string& reason) {
-                            refuse_unauthenticated(reason, core_->security().takes_in_words());
+                            refuse_unauthenticated(reason, core_->security().describe_accepted());
                           });
 }
 
@@ -157,7 +157,7 @@ Status Session::learn_rights(const ClientHello& hello) {
   if (!is_stranger || !core_->options().rights_of) {
     return {};
   }
-  Result<std::unique_ptr<Rights>> rights =
+  Result<std::unique_ptr<CallerRights>> rights =
       core_->options().rights_of({machine(), hello.token, channel != nullptr});
   if (!rights) {
     return rights.error();

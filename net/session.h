@@ -123,7 +123,7 @@ class Session : public ConnectionHandler, public std::enable_shared_from_this<Se
   Clock::time_point made_way_at_;
   bool is_client_ = false;
   /// Null if the caller has all permissions.
-  std::unique_ptr<Rights> rights_;
+  std::unique_ptr<CallerRights> rights_;
   std::size_t requests_ = 0;
 };
 

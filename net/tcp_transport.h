@@ -33,7 +33,7 @@ struct TcpOptions {
   Security security{};
   /// Determines the permissions of callers without a cluster key. Required if `security` accepts
   /// such callers. If this is null, tokens are ignored.
-  RightsOf rights_of{};
+  CallerRightsOf rights_of{};
   /// Time for members to renew their connections after the security settings have changed.
   raft::Micros renewal_time = 10'000'000;
   /// Resolves host names. May take long, and may call back on any thread.

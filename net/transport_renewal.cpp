@@ -25,7 +25,7 @@ void TransportCore::set_security(Security security) {
 
 std::optional<TlsReport> TransportCore::tls_report() const {
   TlsReport report = security_.report();
-  const std::string wanted = security_.dials_with();
+  const std::string wanted = security_.outgoing_protection();
   report.settled = std::all_of(links_.begin(), links_.end(), [&](const auto& each) {
     const PeerLink& link = *each.second.control;
     return !link.is_ready() || link.protection() == wanted;
@@ -53,7 +53,7 @@ void TransportCore::renew(Clock::time_point now) {
 void TransportCore::begin_renewal(Clock::time_point now) {
   const auto is_to_be_renewed = [this](const auto& each) {
     const PeerLink& link = *each.second.control;
-    return link.is_ready() && link.protection() != security_.dials_with();
+    return link.is_ready() && link.protection() != security_.outgoing_protection();
   };
   auto next = std::find_if(links_.upper_bound(renewed_last_), links_.end(), is_to_be_renewed);
   if (next == links_.end()) {

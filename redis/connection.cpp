@@ -24,8 +24,8 @@ bool is_http(Arguments arguments) {
 Connection::Connection(serve::Connection& connection, Owner& owner)
     : connection_(connection),
       owner_(owner),
-      elsewhere_(owner.options().forward || connection.is_unix() ? ticket::Elsewhere::kForward
-                                                                 : ticket::Elsewhere::kRefuse),
+      if_follower_(owner.options().forward || connection.is_unix() ? ticket::IfFollower::kForward
+                                                                 : ticket::IfFollower::kRefuse),
       principal_(*owner.options().guard, connection.client().address().to_string()),
       parser_(owner.options().request) {
   session_.id = owner.count_connection();
@@ -216,7 +216,7 @@ void Connection::quit() {
 }
 
 void Connection::end_if_guessing() {
-  if (principal_.guesses_tokens()) connection_.end_input();
+  if (principal_.has_too_many_wrong_tokens()) connection_.end_input();
 }
 
 /// Resets the connection to its initial state, except for its number.
@@ -241,7 +241,7 @@ void Connection::reply_error(std::string_view text) {
   reply([&](ReplyWriter& writer) { writer.error(text); });
 }
 
-void Connection::last_words(serve::Reason why) {
+void Connection::send_close_reason(serve::Reason why) {
   switch (why) {
     case serve::Reason::kTooSlow:
       return reply_error("ERR Protocol error: the request was not complete after " +

@@ -40,7 +40,7 @@ class Connection final : public serve::Protocol, private Clients {
   /// The interface that a connection uses to call its server.
   class Owner {
    public:
-    virtual ticket::Service& service() = 0;
+    virtual ticket::Api& service() = 0;
     /// See lock::Locks::transact().
     virtual void transact(std::function<bool(lock::Draft&)> attempt, lock::Done done) = 0;
     virtual Scripts& scripts() = 0;
@@ -66,7 +66,9 @@ class Connection final : public serve::Protocol, private Clients {
 
  private:
   // --- serve::Protocol ---------------------------------------------------------------------------
-  void know_client(const std::vector<std::string>& names) override { principal_.set_certificate_names(names); }
+  void set_certificate_names(const std::vector<std::string>& names) override {
+    principal_.set_certificate_names(names);
+  }
   bool is_unauthenticated() override { return principal_.is_unauthenticated(); }
   void take(std::string_view& input) override;
   serve::Load load() const override {
@@ -76,10 +78,10 @@ class Connection final : public serve::Protocol, private Clients {
     pipeline_.take_ready(out, owner_.counted_requests(connection_.transport()),
                          connection_.batch_time());
   }
-  void last_words(serve::Reason why) override;
-  void give_back_memory() override {
-    parser_.give_back_memory();
-    pipeline_.give_back_memory();
+  void send_close_reason(serve::Reason why) override;
+  void release_memory() override {
+    parser_.release_memory();
+    pipeline_.release_memory();
   }
 
   // --- Clients -----------------------------------------------------------------------------------
@@ -152,7 +154,7 @@ class Connection final : public serve::Protocol, private Clients {
   serve::Connection& connection_;
   Owner& owner_;
   /// Whether to forward or redirect ticket requests if another node is the leader.
-  const ticket::Elsewhere elsewhere_;
+  const ticket::IfFollower if_follower_;
   access::Principal principal_;
   Parser parser_;
   Pipeline pipeline_;

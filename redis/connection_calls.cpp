@@ -25,7 +25,7 @@ bool Connection::has_to_ask() {
   if (next_to_ask_ == pipeline_.end()) return false;
   if (pipeline_.locks(next_to_ask_)) return changes_ == 0 && reads_ == 0;
   if (pipeline_.reads(next_to_ask_)) return changes_ == 0;
-  return reads_ == 0 && (changes_ == 0 || elsewhere_ == ticket::Elsewhere::kRefuse);
+  return reads_ == 0 && (changes_ == 0 || if_follower_ == ticket::IfFollower::kRefuse);
 }
 
 /// Passes requests to the service until the next one has to wait. Uses a loop instead of recursion,
@@ -92,14 +92,14 @@ void Connection::find_leader(OnLeader on_leader) {
 
 void Connection::ask_service(std::uint64_t place, ParsedCommand asked) {
   if (auto* request = std::get_if<ticket::Request>(&asked.what)) {
-    if (elsewhere_ == ticket::Elsewhere::kForward) return forward(place, std::move(*request));
+    if (if_follower_ == ticket::IfFollower::kForward) return forward(place, std::move(*request));
     return owner_.service().ask(
-        std::move(*request), elsewhere_,
+        std::move(*request), if_follower_,
         [this, place](const ticket::Answer& answer) { on_done(place, answer); });
   }
   if (auto* query = std::get_if<ticket::Query>(&asked.what)) {
     return owner_.service().ask(
-        ticket::Read{std::move(*query)}, elsewhere_,
+        ticket::Read{std::move(*query)}, if_follower_,
         [this, place](const ticket::QueryAnswer& answer) {
           on_found(place, answer, [&](const ticket::QueryResult& result, ReplyWriter& writer) {
             reply_found(pipeline_.shape(place), result.found, writer);
@@ -133,7 +133,7 @@ void Connection::forward(std::uint64_t place, ticket::Request first) {
   }
   if (group.empty()) {
     return owner_.service().ask(
-        std::move(first), elsewhere_,
+        std::move(first), if_follower_,
         [this, place](const ticket::Answer& answer) { on_done(place, answer); });
   }
   group.insert(group.begin(), std::move(first));
@@ -141,13 +141,13 @@ void Connection::forward(std::uint64_t place, ticket::Request first) {
   auto answered = [this, places = std::move(places)](const ticket::GroupAnswer& all) {
     for (std::size_t i = 0; i < places.size(); ++i) on_done(places[i], ticket::answer_at(all, i));
   };
-  owner_.service().ask(std::move(group), elsewhere_, std::move(answered));
+  owner_.service().ask(std::move(group), if_follower_, std::move(answered));
 }
 
 void Connection::tell_if_slow(std::uint64_t place) {
   serve::SlowRequests* slow = owner_.options().slow_requests;
   if (slow == nullptr || !slow->is_slow(pipeline_.counted(place))) return;
-  slow->tell({.counted = pipeline_.counted(place),
+  slow->log({.counted = pipeline_.counted(place),
               .protocol = connection_.transport() == serve::Transport::kTls ? "rediss" : "redis",
               .client = connection_.client().address(),
               .subject = {"sequence", pipeline_.sequence(place)}});

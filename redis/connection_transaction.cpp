@@ -94,7 +94,7 @@ std::optional<access::Refusal> Connection::authorize(const Transaction& transact
 
 void Connection::on_queued(std::uint64_t place, Transaction& transaction,
                            const services::Leader& leader) {
-  const bool is_forwarded = elsewhere_ == ticket::Elsewhere::kForward &&
+  const bool is_forwarded = if_follower_ == ticket::IfFollower::kForward &&
                             std::holds_alternative<services::LeaderThere>(leader);
   if (is_forwarded || std::holds_alternative<services::LeaderHere>(leader)) {
     return answer(place, [](ReplyWriter& writer) { writer.simple("QUEUED"); });
@@ -112,14 +112,14 @@ void Connection::discard(std::uint64_t place) {
 void Connection::execute(std::uint64_t place, const std::shared_ptr<Transaction>& transaction) {
   if (transaction->reads()) {
     return owner_.service().ask(
-        ticket::Read{transaction->take_lookup()}, elsewhere_,
+        ticket::Read{transaction->take_lookup()}, if_follower_,
         [this, place, transaction](const ticket::QueryAnswer& outcome) {
           on_found(place, outcome, [&](const ticket::QueryResult& result, ReplyWriter& writer) {
             transaction->reply(result, writer);
           });
         });
   }
-  owner_.service().ask(transaction->take_requests(), elsewhere_,
+  owner_.service().ask(transaction->take_requests(), if_follower_,
                        [this, place, transaction](const ticket::GroupAnswer& outcome) {
                          on_executed(place, *transaction, outcome);
                        });

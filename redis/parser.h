@@ -49,7 +49,7 @@ class Parser {
 
   /// Frees the memory of the last request, which invalidates its arguments. Does nothing while a
   /// request is only partly parsed.
-  void give_back_memory() {
+  void release_memory() {
     if (!in_request()) reset();
   }
 

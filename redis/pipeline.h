@@ -66,7 +66,7 @@ class Pipeline {
   void take_ready(std::string& out, metrics::Requests& requests, metrics::Clock::time_point now);
 
   /// Frees the memory of a long pipeline if the queue is empty.
-  void give_back_memory() { ring_.give_back(); }
+  void release_memory() { ring_.give_back(); }
 
   bool empty() const { return ring_.empty(); }
   /// Number of requests. Identical requests that share one place in the queue (see

@@ -9,20 +9,20 @@
 namespace ticketd::redis {
 
 Result<std::unique_ptr<Server>> Server::open(asio::io_context& loop, Options options) {
-  auto inside = listen(loop, {"Redis", options.host, options.port}, options.limits);
-  if (!inside) {
-    return std::move(inside).error();
+  auto impl = listen(loop, {"Redis", options.host, options.port}, options.limits);
+  if (!impl) {
+    return std::move(impl).error();
   }
-  return std::unique_ptr<Server>(new Server(loop, std::move(*inside), std::move(options)));
+  return std::unique_ptr<Server>(new Server(loop, std::move(*impl), std::move(options)));
 }
 
-Server::Server(asio::io_context& loop, std::shared_ptr<Inside> inside, Options options)
-    : serve::Server(std::move(inside), {metrics::Operation::kTake, metrics::Operation::kRead,
+Server::Server(asio::io_context& loop, std::shared_ptr<Impl> impl, Options options)
+    : serve::Server(std::move(impl), {metrics::Operation::kTake, metrics::Operation::kRead,
                                         metrics::Operation::kLock, metrics::Operation::kLockRead}),
       loop_(loop),
       options_(std::move(options)) {}
 
-void Server::start(ticket::Service& service, Operations& operations, Transact transact) {
+void Server::start(ticket::Api& service, Operations& operations, Transact transact) {
   ENSURE(service_ == nullptr);
   service_ = &service;
   operations_ = &operations;
@@ -43,14 +43,14 @@ void Server::transact(std::function<bool(lock::Draft&)> attempt, lock::Done done
   *has_returned = true;
 }
 
-std::unique_ptr<serve::Protocol> Server::speak(serve::Connection& connection) {
+std::unique_ptr<serve::Protocol> Server::make_protocol(serve::Connection& connection) {
   return std::make_unique<Connection>(connection, *this);
 }
 
 std::string Server::describe_all() {
   std::map<std::uint64_t, std::string> lines;
   visit([&](const serve::Protocol& each) {
-    const auto& connection = static_cast<const Connection&>(each);  // created by speak()
+    const auto& connection = static_cast<const Connection&>(each);  // created by make_protocol()
     lines.emplace(connection.number(), connection.describe());
   });
   std::string all;

@@ -30,15 +30,15 @@ class Server final : public serve::Server, public Connection::Owner {
 
   /// Starts to serve. Call this once. The arguments must stay valid until the server is destroyed
   /// or close() has called back.
-  void start(ticket::Service& service, Operations& operations, Transact transact);
+  void start(ticket::Api& service, Operations& operations, Transact transact);
 
  private:
-  Server(asio::io_context& loop, std::shared_ptr<Inside> inside, Options options);
+  Server(asio::io_context& loop, std::shared_ptr<Impl> impl, Options options);
 
-  std::unique_ptr<serve::Protocol> speak(serve::Connection& connection) override;
+  std::unique_ptr<serve::Protocol> make_protocol(serve::Connection& connection) override;
 
   // --- Connection::Owner -------------------------------------------------------------------------
-  ticket::Service& service() override { return *service_; }
+  ticket::Api& service() override { return *service_; }
   void transact(std::function<bool(lock::Draft&)> attempt, lock::Done done) override;
   Scripts& scripts() override { return scripts_; }
   Surroundings surroundings() override;
@@ -53,7 +53,7 @@ class Server final : public serve::Server, public Connection::Owner {
   asio::io_context& loop_;
   const Options options_;
   const std::chrono::steady_clock::time_point opened_ = std::chrono::steady_clock::now();
-  ticket::Service* service_ = nullptr;
+  ticket::Api* service_ = nullptr;
   Operations* operations_ = nullptr;
   Transact transact_;
   Scripts scripts_;

@@ -66,7 +66,7 @@ struct ReplicaCallbacks {
   std::function<void(const net::Call&, net::Responder)> other_call{};
   /// Sends the requests that have been batched since the last call. Called at the start of each
   /// event loop turn, and by close().
-  std::function<void()> send_gathered = [] {};
+  std::function<void()> send_batched = [] {};
   /// Returns statistics of the answers that this node has sent to clients since it started. They
   /// are reported to the other members.
   std::function<metrics::Answers()> answers{};
@@ -92,7 +92,7 @@ const Reply* reply_in(const net::CallResult& result) {
 }
 
 /// The context that the parts of a replica share. The replica owns it, and it outlives the parts.
-struct Core {
+struct Context {
   const ReplicaOptions& options;
   const ReplicaCallbacks& callbacks;
   services::Host& host;

@@ -36,13 +36,13 @@ constexpr const char* kOldLeader =
 // --- Finding the leader --------------------------------------------------------------------------
 
 raft::Micros LeaderCalls::timeout() const {
-  return std::min(core_.options.raft.election_timeout_max, core_.options.request_timeout / 2);
+  return std::min(context_.options.raft.election_timeout_max, context_.options.request_timeout / 2);
 }
 
 std::optional<services::Leader> LeaderCalls::leader() const {
-  if (core_.host.leads()) {
+  if (context_.host.leads()) {
     // A leader that is shutting down reports no leader, so that callers wait for its successor.
-    if (core_.host.life() == services::Life::kStopping) return std::nullopt;
+    if (context_.host.life() == services::Life::kStopping) return std::nullopt;
     return services::LeaderHere{};
   }
   if (auto leader = peers_.other_leader())
@@ -51,46 +51,47 @@ std::optional<services::Leader> LeaderCalls::leader() const {
 }
 
 void LeaderCalls::find(std::function<void(services::Leader)> done) {
-  if (core_.has_ended()) return done(services::NoLeader{});
+  if (context_.has_ended()) return done(services::NoLeader{});
   // If other callers are waiting, join the queue to preserve the order.
   const auto found = leader();
   if (found && searches_.empty()) return done(*found);
   if ((!found && is_leaderless()) || searches_.size() >= kMax) return done(services::NoLeader{});
-  const raft::Time hope_ends = election_expected_since() + core_.options.raft.election_timeout_max;
-  searches_.push_back({std::move(done), std::min(hope_ends, core_.now() + timeout())});
-  core_.host.wake();
+  const raft::Time hope_ends =
+      election_expected_since() + context_.options.raft.election_timeout_max;
+  searches_.push_back({std::move(done), std::min(hope_ends, context_.now() + timeout())});
+  context_.host.wake();
 }
 
 /// Returns the time at which this member began to expect an election, or the current time if it
 /// still knows a leader. The result never decreases.
 raft::Time LeaderCalls::election_expected_since() const {
-  return is_led_ ? core_.now() : election_expected_since_;
+  return has_leader_ ? context_.now() : election_expected_since_;
 }
 
 /// Returns true if there has been no leader for longer than an election takes. Then requests are
 /// refused immediately.
 bool LeaderCalls::is_leaderless() const {
-  return election_expected_since() + core_.options.raft.election_timeout_max <= core_.now();
+  return election_expected_since() + context_.options.raft.election_timeout_max <= context_.now();
 }
 
 /// Restarts the wait for an election when a majority becomes reachable again, because a leader
 /// should then be elected within one election timeout.
 void LeaderCalls::watch_majority() {
-  const raft::Configuration& members = core_.members();
+  const raft::Configuration& members = context_.members();
   std::size_t present = 0;
   for (const raft::Member& member : members.members()) {
     present += member.voter && peers_.is_present(member.id) ? 1U : 0U;
   }
   const bool majority = present >= members.quorum_size();
-  if (majority && !majority_present_ && !is_led_) election_expected_since_ = core_.now();
+  if (majority && !majority_present_ && !has_leader_) election_expected_since_ = context_.now();
   majority_present_ = majority;
 }
 
 void LeaderCalls::leader_changed() {
-  const bool is_led = core_.node.leader().has_value();
-  if (is_led_ && !is_led) election_expected_since_ = core_.now();
-  is_led_ = is_led;
-  if (is_led_) try_again();
+  const bool has_leader = context_.node.leader().has_value();
+  if (has_leader_ && !has_leader) election_expected_since_ = context_.now();
+  has_leader_ = has_leader;
+  if (has_leader_) try_again();
 }
 
 void LeaderCalls::answer_searches() {
@@ -107,7 +108,7 @@ void LeaderCalls::answer_searches() {
 // --- Refusals ------------------------------------------------------------------------------------
 
 std::optional<net::ErrorReply> LeaderCalls::not_leading() const {
-  if (core_.node.role() == raft::Role::kLeader) return std::nullopt;
+  if (context_.node.role() == raft::Role::kLeader) return std::nullopt;
   if (const auto leader = peers_.other_leader()) {
     return net::ErrorReply{Code::kNotLeader,
                            "member " + std::to_string(leader->id.node.value) + " leads",
@@ -161,93 +162,95 @@ net::ErrorReply LeaderCalls::refusal(raft::Refusal why, raft::NodeId node) const
 // --- Calls ---------------------------------------------------------------------------------------
 
 void LeaderCalls::ask(net::Call call, raft::Micros timeout, bool idempotent, net::Responder done) {
-  attempt(std::make_shared<Asked>(
-      Asked{std::move(call), core_.now() + timeout, idempotent, std::move(done)}));
+  attempt(std::make_shared<PendingCall>(
+      PendingCall{std::move(call), context_.now() + timeout, idempotent, std::move(done)}));
 }
 
-void LeaderCalls::attempt(const std::shared_ptr<Asked>& asked) {
-  const raft::Time now = core_.now();
-  if (core_.has_ended()) return finish(*asked, no_leader("this node is shutting down"));
-  if (now >= asked->deadline)
-    return finish(*asked, no_leader("no leader accepted the request in time"));
+void LeaderCalls::attempt(const std::shared_ptr<PendingCall>& pending) {
+  const raft::Time now = context_.now();
+  if (context_.has_ended()) return finish(*pending, no_leader("this node is shutting down"));
+  if (now >= pending->deadline)
+    return finish(*pending, no_leader("no leader accepted the request in time"));
   const auto leader = peers_.other_leader();
-  if (auto* forward = std::get_if<net::ForwardCall>(&asked->call)) {
-    const raft::Term term = core_.node.current_term();
+  if (auto* forward = std::get_if<net::ForwardCall>(&pending->call)) {
+    const raft::Term term = context_.node.current_term();
     // If an earlier attempt may have been carried out, keep the call's id, so that the leader
     // recognizes the duplicate.
-    if (!asked->may_be_done) forward->id = {core_.options.raft.seed, ++last_call_, term};
+    if (!pending->may_be_done) forward->id = {context_.options.raft.seed, ++last_call_, term};
     if (forward->id.term != term) {
-      return finish(*asked, unknown("the leader changed before a reply arrived"));
+      return finish(*pending, unknown("the leader changed before a reply arrived"));
     }
-    if (leader && core_.transport.speaks(leader->id, net::kOldestProtocolVersion) &&
-        !core_.transport.speaks(leader->id, net::kOldestVersionOfForwardCalls)) {
-      return finish(*asked, error(Code::kRefused, kOldLeader));
+    if (leader && context_.transport.speaks(leader->id, net::kOldestProtocolVersion) &&
+        !context_.transport.speaks(leader->id, net::kOldestVersionOfForwardCalls)) {
+      return finish(*pending, error(Code::kRefused, kOldLeader));
     }
   }
-  const raft::Micros left = asked->deadline - now;
-  set_timeout(asked->call, left - left / 8);  // the leader must answer before this member gives up
-  if (core_.host.leads() && core_.host.life() == services::Life::kServing) {
-    return serve_(asked->call, when_answered(asked));
+  const raft::Micros left = pending->deadline - now;
+  set_timeout(pending->call,
+              left - left / 8);  // the leader must answer before this member gives up
+  if (context_.host.leads() && context_.host.life() == services::Life::kServing) {
+    return serve_(pending->call, when_answered(pending));
   }
-  if (leader) return send(asked, leader->id, left);
-  if (is_leaderless()) return finish(*asked, no_leader("no leader is known"));
-  attempted(asked, no_leader("no leader is known"));
+  if (leader) return send(pending, leader->id, left);
+  if (is_leaderless()) return finish(*pending, no_leader("no leader is known"));
+  attempted(pending, no_leader("no leader is known"));
 }
 
 /// Returns the callback for the leader's answer. The callback is safe to call after close().
-net::Responder LeaderCalls::when_answered(const std::shared_ptr<Asked>& asked) {
-  return [this, open = core_.open, asked](net::Reply reply) {
-    *open ? attempted(asked, std::move(reply)) : finish(*asked, std::move(reply));
+net::Responder LeaderCalls::when_answered(const std::shared_ptr<PendingCall>& pending) {
+  return [this, open = context_.open, pending](net::Reply reply) {
+    *open ? attempted(pending, std::move(reply)) : finish(*pending, std::move(reply));
   };
 }
 
-void LeaderCalls::send(const std::shared_ptr<Asked>& asked, raft::MemberId leader,
+void LeaderCalls::send(const std::shared_ptr<PendingCall>& pending, raft::MemberId leader,
                        raft::Micros left) {
-  const auto ended = [this, open = core_.open, asked, left,
-                      answered = when_answered(asked)](const net::CallResult& result) {
+  const auto ended = [this, open = context_.open, pending, left,
+                      answered = when_answered(pending)](const net::CallResult& result) {
     if (const auto* reply = std::get_if<net::Reply>(&result)) return answered(*reply);
     if (std::get<net::CallFailure>(result) == net::CallFailure::kNotSent) {
       return answered(no_leader("the leader is not connected"));
     }
-    if (!*open) return finish(*asked, unknown("this node shut down"));
-    if (core_.now() < asked->deadline) return attempted(asked, unknown(kAnswerLost), true);
-    attempted(asked,
+    if (!*open) return finish(*pending, unknown("this node shut down"));
+    if (context_.now() < pending->deadline) return attempted(pending, unknown(kAnswerLost), true);
+    attempted(pending,
               unknown("no reply from the leader within " + std::to_string(left / 1'000) + " ms"));
   };
-  core_.transport.call(leader, asked->call, left, ended);
+  context_.transport.call(leader, pending->call, left, ended);
 }
 
 /// Handles the result of one attempt: passes the reply to the caller, or schedules a retry.
 /// `is_lost` is true if the connection broke, so that the leader's reply may have been lost.
-void LeaderCalls::attempted(const std::shared_ptr<Asked>& asked, net::Reply reply, bool is_lost) {
+void LeaderCalls::attempted(const std::shared_ptr<PendingCall>& pending, net::Reply reply,
+                            bool is_lost) {
   const auto* error = std::get_if<net::ErrorReply>(&reply);
   const bool is_unknown = error && error->code == Code::kUnknown;
   const bool lacks_leader =
       error && (error->code == Code::kNotLeader || error->code == Code::kNoLeader);
   const bool may_be_repeated =
-      asked->idempotent || (is_lost && std::holds_alternative<net::ForwardCall>(asked->call));
+      pending->idempotent || (is_lost && std::holds_alternative<net::ForwardCall>(pending->call));
   const bool repeats = lacks_leader || (is_unknown && may_be_repeated);
-  const raft::Time now = core_.now();
-  if (!repeats || core_.has_ended() || now >= asked->deadline || unheard_.size() >= kMax) {
-    return finish(*asked, std::move(reply));
+  const raft::Time now = context_.now();
+  if (!repeats || context_.has_ended() || now >= pending->deadline || retries_.size() >= kMax) {
+    return finish(*pending, std::move(reply));
   }
-  asked->may_be_done = asked->may_be_done || is_unknown;
-  if (unheard_.empty()) next_attempt_ = now + kBetweenAttempts;
-  unheard_.push_back(asked);
-  core_.host.wake();
+  pending->may_be_done = pending->may_be_done || is_unknown;
+  if (retries_.empty()) next_attempt_ = now + kBetweenAttempts;
+  retries_.push_back(pending);
+  context_.host.wake();
 }
 
 void LeaderCalls::try_again() {
-  for (const auto& asked : std::exchange(unheard_, {})) attempt(asked);
+  for (const auto& pending : std::exchange(retries_, {})) attempt(pending);
 }
 
 /// Passes the reply to the caller. If the last attempt failed but an earlier one may have been
 /// carried out, reports the outcome as unknown.
-void LeaderCalls::finish(const Asked& asked, net::Reply reply) {
-  if (asked.may_be_done && !net::is_verdict(reply)) {
+void LeaderCalls::finish(const PendingCall& pending, net::Reply reply) {
+  if (pending.may_be_done && !net::is_verdict(reply)) {
     reply = unknown(std::get<net::ErrorReply>(reply).message);
   }
-  asked.done(std::move(reply));
+  pending.done(std::move(reply));
 }
 
 void LeaderCalls::expire(raft::Time now) {
@@ -260,10 +263,10 @@ void LeaderCalls::expire(raft::Time now) {
 }
 
 std::optional<raft::Time> LeaderCalls::next_deadline() const {
-  if (searches_.empty() && unheard_.empty()) return std::nullopt;
+  if (searches_.empty() && retries_.empty()) return std::nullopt;
   if (searches_.empty()) return next_attempt_;
   const raft::Time first = searches_.front().deadline;
-  return unheard_.empty() ? first : std::min(first, next_attempt_);
+  return retries_.empty() ? first : std::min(first, next_attempt_);
 }
 
 void LeaderCalls::close() {
@@ -273,7 +276,7 @@ void LeaderCalls::close() {
 
 void LeaderCalls::check_invariants() const {
   ENSURE_LE(searches_.size(), kMax);
-  ENSURE_LE(unheard_.size(), kMax);
+  ENSURE_LE(retries_.size(), kMax);
 }
 
 }  // namespace ticketd::replica

@@ -26,8 +26,8 @@ class LeaderCalls {
   /// Handles a call on this member when it leads.
   using Serve = std::function<void(const net::Call&, net::Responder)>;
 
-  LeaderCalls(const Core& core, const Peers& peers, Serve serve)
-      : core_(core), peers_(peers), serve_(std::move(serve)) {}
+  LeaderCalls(const Context& context, const Peers& peers, Serve serve)
+      : context_(context), peers_(peers), serve_(std::move(serve)) {}
 
   /// Calls `done` as soon as a leader is known, or with NoLeader after about an election timeout.
   void find(std::function<void(services::Leader)> done);
@@ -63,7 +63,7 @@ class LeaderCalls {
     std::function<void(services::Leader)> done;
     raft::Time deadline;
   };
-  struct Asked {
+  struct PendingCall {
     net::Call call;
     raft::Time deadline;
     bool idempotent = false;
@@ -79,26 +79,27 @@ class LeaderCalls {
   raft::Time election_expected_since() const;
   bool is_leaderless() const;
   void try_again();
-  void attempt(const std::shared_ptr<Asked>& asked);
-  net::Responder when_answered(const std::shared_ptr<Asked>& asked);
-  void send(const std::shared_ptr<Asked>& asked, raft::MemberId leader, raft::Micros left);
-  void attempted(const std::shared_ptr<Asked>& asked, net::Reply reply, bool is_lost = false);
-  static void finish(const Asked& asked, net::Reply reply);
+  void attempt(const std::shared_ptr<PendingCall>& pending);
+  net::Responder when_answered(const std::shared_ptr<PendingCall>& pending);
+  void send(const std::shared_ptr<PendingCall>& pending, raft::MemberId leader, raft::Micros left);
+  void attempted(const std::shared_ptr<PendingCall>& pending, net::Reply reply,
+                 bool is_lost = false);
+  static void finish(const PendingCall& pending, net::Reply reply);
 
-  const Core& core_;
+  const Context& context_;
   const Peers& peers_;
   const Serve serve_;
   std::deque<Search> searches_;
   /// Calls that will be retried at next_attempt_.
-  std::vector<std::shared_ptr<Asked>> unheard_;
+  std::vector<std::shared_ptr<PendingCall>> retries_;
   raft::Time next_attempt_;
   /// The call number that was most recently assigned to a net::CallId.
   std::uint64_t last_call_ = 0;
   /// True if a leader was known after the last turn.
-  bool is_led_ = false;
+  bool has_leader_ = false;
   /// The time at which this member began to expect an election: when it lost the leader, or when a
   /// majority of the voters became reachable again. Used only while there is no leader.
-  raft::Time election_expected_since_ = core_.began;
+  raft::Time election_expected_since_ = context_.began;
   bool majority_present_ = false;
 };
 

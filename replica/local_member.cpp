@@ -14,7 +14,7 @@ ReplicaCallbacks with_other_calls(ReplicaCallbacks callbacks, Tickets& tickets, 
     }
     tickets.answer(call, std::move(respond));
   };
-  callbacks.send_gathered = [&] { tickets.send_gathered(); };
+  callbacks.send_batched = [&] { tickets.send_batched(); };
   return callbacks;
 }
 

@@ -12,7 +12,7 @@ namespace ticketd::replica {
 
 class LocalMember {
  public:
-  /// Sets `callbacks.other_call` and `callbacks.send_gathered`. `services` must outlive the member,
+  /// Sets `callbacks.other_call` and `callbacks.send_batched`. `services` must outlive the member,
   /// and must not be shared with another member.
   LocalMember(ReplicaOptions options, Services& services, const store::Opened& opened, Loop& loop,
               store::Disk& disk, net::Transport& transport, ReplicaCallbacks callbacks);
@@ -20,7 +20,7 @@ class LocalMember {
   Replica& replica() { return replica_; }
   const Replica& replica() const { return replica_; }
   /// Returns the ticket service, for front ends.
-  ticket::Service& tickets() { return tickets_; }
+  ticket::Api& tickets() { return tickets_; }
 
  private:
   Replica replica_;

@@ -36,44 +36,44 @@ Replica::Replica(ReplicaOptions options, Services& services, const store::Opened
       services_(services),
       machines_(services::machines_of(services_.all)),
       node_(options_.raft, opened.restored, loop.now()),
-      core_{options_,
-            callbacks_,
-            *this,
-            loop,
-            node_,
-            disk,
-            transport,
-            [this](End why, const std::string& message) { end(why, message); },
-            node_.leader_heard_at()},
+      context_{options_,
+               callbacks_,
+               *this,
+               loop,
+               node_,
+               disk,
+               transport,
+               [this](End why, const std::string& message) { end(why, message); },
+               node_.leader_heard_at()},
       applier_(machines_, disk, loop, opened.applied, *this),
-      peers_(core_),
+      peers_(context_),
       reads_(node_),
       waits_(*this),
-      leader_calls_(core_, peers_,
+      leader_calls_(context_, peers_,
                     [this](const net::Call& call, net::Responder respond) {
                       serve(call, std::move(respond));
                     }),
-      membership_(core_, peers_, leader_calls_, reads_, waits_),
-      report_(core_, peers_, leader_calls_, services_),
+      membership_(context_, peers_, leader_calls_, reads_, waits_),
+      report_(context_, peers_, leader_calls_, services_),
       next_report_(loop.now()) {
   for (services::Service* service : services_.all) service->start(*this);
 }
 
-Replica::~Replica() { *core_.open = false; }
+Replica::~Replica() { *context_.open = false; }
 
 /// Returns a completion callback for the disk. The callback builds an Event from the arguments in
 /// `known` and the disk's result, and passes it to on_disk().
 template <class Event, class... Known>
 auto Replica::report_as(Known... known) {
-  return core_.when_open([this, known...](auto&&... result) {
+  return context_.when_open([this, known...](auto&&... result) {
     on_disk(Event{known..., std::forward<decltype(result)>(result)...});
   });
 }
 
 void Replica::start() {
-  core_.disk.on_compacted(report_as<LogCompacted>());
-  core_.loop.on_alarm(core_.when_open([this] { on_alarm(); }));
-  core_.loop.on_turn(core_.when_open([this] { turn(); }));
+  context_.disk.on_compacted(report_as<LogCompacted>());
+  context_.loop.on_alarm(context_.when_open([this] { on_alarm(); }));
+  context_.loop.on_turn(context_.when_open([this] { turn(); }));
   peers_.introduce();
   if (peers_.looks_for_old_members()) {
     spdlog::info("delaying requests for 4 s while this node looks for members of the old cluster");
@@ -84,13 +84,13 @@ void Replica::start() {
 // --- One turn ------------------------------------------------------------------------------------
 
 void Replica::wake() {
-  if (*core_.open && !std::exchange(turn_scheduled_, true)) core_.loop.defer_turn();
+  if (*context_.open && !std::exchange(turn_scheduled_, true)) context_.loop.defer_turn();
 }
 
 void Replica::turn() {
   turn_scheduled_ = false;
-  callbacks_.send_gathered();
-  for (bool more = true; more && !core_.has_ended();) {
+  callbacks_.send_batched();
+  for (bool more = true; more && !context_.has_ended();) {
     lead();
     node_.take_ready(ready_);
     if (ready_.empty()) break;
@@ -98,9 +98,9 @@ void Replica::turn() {
     carry_out(ready_);
     ready_.clear();
   }
-  if (!core_.has_ended()) follow_changes();
-  if (!core_.has_ended()) waits_.attempt_all();
-  if (!core_.has_ended()) membership_.follow();
+  if (!context_.has_ended()) follow_changes();
+  if (!context_.has_ended()) waits_.attempt_all();
+  if (!context_.has_ended()) membership_.follow();
   arm();
 }
 
@@ -121,20 +121,20 @@ void Replica::carry_out(raft::Ready& ready) {
   if (ready.save) save(std::move(*ready.save));
   for (const raft::Envelope& envelope : ready.messages) {
     if (round_trips_.is_wanted(envelope)) round_trips_.sent(envelope, now());
-    core_.transport.send(envelope);
+    context_.transport.send(envelope);
   }
-  if (!ready.committed.empty()) entry_clock_.committed(ready.committed.back().index, now());
+  if (!ready.committed.empty()) entry_latency_.committed(ready.committed.back().index, now());
   applier_.add(ready.committed);
   reads_.answered(ready.reads);
   reads_.serve(position().index);
   fetch(ready);
   if (ready.stage) {
     auto staged = report_as<ChunkStaged>(ready.stage->snapshot_id, ready.stage->file_id);
-    core_.disk.stage(std::move(*ready.stage), std::move(staged));
+    context_.disk.stage(std::move(*ready.stage), std::move(staged));
   }
   if (ready.install) {
     applier_.begin_install();
-    core_.disk.install(*ready.install, report_as<SnapshotInstalled>(*ready.install));
+    context_.disk.install(*ready.install, report_as<SnapshotInstalled>(*ready.install));
   }
 }
 
@@ -142,19 +142,19 @@ void Replica::save(raft::Save save) {
   ENSURE(!saving_);
   saving_ = true;
   auto saved = report_as<Saved>(save.id, node_.last_index());
-  core_.disk.save(std::move(save), std::move(saved));
+  context_.disk.save(std::move(save), std::move(saved));
 }
 
 void Replica::fetch(const raft::Ready& ready) {
   for (const raft::FetchEntries& request : ready.fetch_entries) {
-    core_.disk.fetch(request, report_as<EntriesFetched>(request, *fetches_.insert(now())));
+    context_.disk.fetch(request, report_as<EntriesFetched>(request, *fetches_.insert(now())));
   }
   for (const raft::FetchChunk& request : ready.fetch_chunks) {
     const raft::Time began = now();
     // A request without a snapshot id is not timed, because the disk may first have to create a
     // snapshot, which can take long.
     if (request.snapshot_id) fetches_.insert(began);
-    core_.disk.fetch(request, report_as<ChunkFetched>(request, began));
+    context_.disk.fetch(request, report_as<ChunkFetched>(request, began));
   }
 }
 
@@ -167,7 +167,7 @@ void Replica::on_disk(DiskEvent event) {
 
 void Replica::handle(const Saved& saved) {
   saving_ = false;
-  entry_clock_.saved(saved.last_index, now());
+  entry_latency_.saved(saved.last_index, now());
   node_.saved(now(), saved.id);
 }
 
@@ -211,7 +211,7 @@ void Replica::on_applied(const raft::Entry& entry, const services::Command* comm
   const services::LogPosition log_position{entry.index, entry.term};
   digests_.applied(entry.index, position().digest);
   ++counters_.entries_applied;
-  answering_ = entry_clock_.applied(log_position, now());
+  answering_ = entry_latency_.applied(log_position, now());
   for (services::Service* service : services_.all) {
     const bool own = command != nullptr &&
                      services::StateMachines::owns(service->machine(), entry.payload.view());
@@ -276,7 +276,7 @@ void Replica::count_term() {
 // --- Time ----------------------------------------------------------------------------------------
 
 void Replica::on_alarm() {
-  const raft::Time now = core_.now();
+  const raft::Time now = context_.now();
   watch_disk(now);  // check the disk first, so that a node with a hung disk does not campaign
   if (node_.next_deadline() <= now) node_.tick(now);
   ticked_at_ = now;
@@ -319,7 +319,7 @@ void Replica::watch_disk(raft::Time now) {
 }
 
 void Replica::arm() {
-  if (!*core_.open) return;
+  if (!*context_.open) return;
   raft::Time when = std::min({node_.next_deadline(), next_report_, report_.next_deadline()});
   for (const services::Service* service : services_.all) {
     const auto deadline = service->next_deadline();
@@ -331,13 +331,13 @@ void Replica::arm() {
   }
   when = std::min(when, leader_calls_.next_deadline().value_or(when));
   when = std::min(when, waits_.next_deadline().value_or(when));
-  core_.loop.set_alarm(when);
+  context_.loop.set_alarm(when);
 }
 
 // --- Ending --------------------------------------------------------------------------------------
 
 void Replica::end(End why, const std::string& message) {
-  if (core_.has_ended()) return;
+  if (context_.has_ended()) return;
   life_ = services::Life::kEnded;
   applier_.stop();
   for (services::Service* service : services_.all) service->hold_back();
@@ -347,7 +347,7 @@ void Replica::end(End why, const std::string& message) {
 void Replica::shut_down(std::function<void()> done) {
   life_ = std::max(life_, services::Life::kStopping);
   for (services::Service* service : services_.all) service->stop();
-  if (core_.has_ended()) return core_.loop.defer(std::move(done));
+  if (context_.has_ended()) return context_.loop.defer(std::move(done));
   // After a handover, keep answering for a moment, because members that do not know the new leader
   // yet still send their requests here.
   raft::Time asked_until = now();
@@ -356,23 +356,24 @@ void Replica::shut_down(std::function<void()> done) {
     asked_until = asked_until + kAskedAfterwards;
   }
   const auto at_rest = [this, done, asked_until] {
-    const bool alone = core_.members().voter_count() == 1;
+    const bool alone = context_.members().voter_count() == 1;
     const bool idle = !waits_.has_entries() &&
                       std::all_of(services_.all.begin(), services_.all.end(),
                                   [](const services::Service* each) { return each->is_idle(); });
     if ((leads() && !alone) || !idle || now() < asked_until) return false;
-    core_.loop.defer(done);  // `done` may close this replica, which must not happen inside a turn
+    context_.loop.defer(
+        done);  // `done` may close this replica, which must not happen inside a turn
     return true;
   };
-  const auto on_timeout = [this, done] { core_.loop.defer(done); };
+  const auto on_timeout = [this, done] { context_.loop.defer(done); };
   waits_.add(at_rest, 2 * options_.raft.election_timeout_max, on_timeout);
 }
 
 void Replica::close() {
-  if (!std::exchange(*core_.open, false)) return;
+  if (!std::exchange(*context_.open, false)) return;
   life_ = services::Life::kEnded;  // new requests from callbacks are refused
   applier_.stop();
-  callbacks_.send_gathered();
+  callbacks_.send_batched();
   for (services::Service* service : services_.all) service->close();
   reads_.close();
   leader_calls_.close();

@@ -72,11 +72,11 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   void close();
 
   // --- services::Host (replica_host.cpp) ---------------------------------------------------------
-  raft::Time now() override { return core_.now(); }
+  raft::Time now() override { return context_.now(); }
   services::Life life() const override { return life_; }
   bool leads() const override { return node_.role() == raft::Role::kLeader; }
   const services::StateStore& state() const override { return applier_.state_store(); }
-  raft::LogFormat log_format() const override { return core_.committed_members().log_format(); }
+  raft::LogFormat log_format() const override { return context_.committed_members().log_format(); }
   std::string why_closed() const override;
   std::string lack_of_space() override;
   raft::Micros timeout() const override {
@@ -127,7 +127,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   const ReplicaOptions& options() const { return options_; }
   const raft::Node& node() const { return node_; }
   const services::Position& position() const { return applier_.state_store().position(); }
-  raft::SnapshotId newest_snapshot() const { return core_.disk.newest_snapshot(); }
+  raft::SnapshotId newest_snapshot() const { return context_.disk.newest_snapshot(); }
   const ReplicaCounters& counters() const { return counters_; }
   const RoundTrips& round_trips() const { return round_trips_; }
   /// Returns the timestamps of the log entry whose requests are being answered right now. Returns
@@ -186,7 +186,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   Services& services_;
   const services::StateMachines machines_;
   raft::Node node_;
-  const Core core_;
+  const Context context_;
   Applier applier_;
   Peers peers_;
   Reads reads_;
@@ -227,7 +227,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   /// twice.
   raft::Term led_term_;
   RoundTrips round_trips_;
-  EntryClock entry_clock_;
+  EntryLatency entry_latency_;
   std::optional<metrics::EntryTimes> answering_;
 };
 

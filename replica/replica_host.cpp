@@ -42,10 +42,10 @@ std::string stale_data(const raft::Node& node, const raft::Envelope& envelope) {
 /// Wraps `done` so that the disk read is listed in `pending` until it completes. This lets a leader
 /// notice a hung disk even if its clients only read. A sole voter skips this, because no other node
 /// could take over.
-std::function<void()> timed(const Core& core, std::multiset<raft::Time>& pending,
+std::function<void()> timed(const Context& context, std::multiset<raft::Time>& pending,
                             std::function<void()> done) {
-  if (core.members().voter_count() == 1) return done;
-  return [&pending, began = *pending.insert(core.now()), done = std::move(done)] {
+  if (context.members().voter_count() == 1) return done;
+  return [&pending, began = *pending.insert(context.now()), done = std::move(done)] {
     pending.erase(pending.find(began));
     done();
   };
@@ -57,7 +57,7 @@ std::function<void()> timed(const Core& core, std::multiset<raft::Time>& pending
 
 std::uint64_t Replica::time_us() {
   if (!leads()) return position().time_us;  // only a leader advances the time
-  const raft::Time now = core_.now();
+  const raft::Time now = context_.now();
   // The first call in a term may come before the entries of earlier leaders are applied. Those
   // entries may have later timestamps, so restart the clock if it is behind the applied state.
   if (lead_term_ != node_.current_term() ||
@@ -74,7 +74,7 @@ std::uint64_t Replica::time_us() {
 /// that opens the cluster for requests.
 std::string Replica::why_closed() const {
   std::string closed = ticketd::replica::why_closed(
-      core_.members(), [this](raft::MemberId member) { return peers_.is_present(member); });
+      context_.members(), [this](raft::MemberId member) { return peers_.is_present(member); });
   return closed.empty() ? peers_.held_back() : closed;
 }
 
@@ -83,11 +83,11 @@ Result<services::LogPosition> Replica::propose(std::string command) {
   if (std::string old = machines_.obstacle(command, log_format()); !old.empty()) {
     return Error{std::move(old)};
   }
-  const raft::Time now = core_.now();
+  const raft::Time now = context_.now();
   const auto proposed = node_.propose(now, std::move(command));
   if (!proposed) return Error{to_string(proposed.refusal())};
   const services::LogPosition log_position{proposed->index, proposed->term};
-  entry_clock_.proposed(log_position, now);
+  entry_latency_.proposed(log_position, now);
   return log_position;
 }
 
@@ -98,31 +98,33 @@ void Replica::announce(raft::Index index) {
 
 Status Replica::confirm_read(std::function<void(bool confirmed)> done) {
   if (!reads_.has_room()) return Error{"too many pending reads; try again"};
-  const auto read = reads_.begin(core_.now(), std::move(done));
+  const auto read = reads_.begin(context_.now(), std::move(done));
   if (!read) return Error{to_string(read.refusal())};
   return {};
 }
 
 void Replica::cache(std::vector<std::string> keys, std::function<void()> done) {
-  core_.disk.prefetch(std::move(keys), core_.when_open(timed(core_, fetches_, std::move(done))));
+  context_.disk.prefetch(std::move(keys),
+                         context_.when_open(timed(context_, fetches_, std::move(done))));
 }
 
 void Replica::cache(services::Range range, std::function<void()> done) {
-  core_.disk.prefetch(std::move(range), core_.when_open(timed(core_, fetches_, std::move(done))));
+  context_.disk.prefetch(std::move(range),
+                         context_.when_open(timed(context_, fetches_, std::move(done))));
 }
 
 /// Returns an error message if this node or another voter is low on space. Otherwise returns an
 /// empty string.
 std::string Replica::lack_of_space() {
-  const store::SpaceReport space = core_.disk.space();
+  const store::SpaceReport space = context_.disk.space();
   if (space.low || space.full) {
     return ticketd::replica::lack_of_space(options_.raft.self.node, space.disk_short);
   }
   // This runs for every request, so avoid reading the clock unless some voter has reported low
   // space.
-  if (!peers_.book().voter_low_on_space(core_.members(), raft::Time(0), 0)) return {};
+  if (!peers_.book().voter_low_on_space(context_.members(), raft::Time(0), 0)) return {};
   constexpr raft::Micros kFresh = 10'000'000;
-  const auto voter = peers_.book().voter_low_on_space(core_.members(), core_.now(), kFresh);
+  const auto voter = peers_.book().voter_low_on_space(context_.members(), context_.now(), kFresh);
   if (!voter) return {};
   return ticketd::replica::lack_of_space(voter->node, peers_.book().status(*voter)->disk_short);
 }
@@ -130,7 +132,7 @@ std::string Replica::lack_of_space() {
 // --- Requests to the leader ----------------------------------------------------------------------
 
 void Replica::ask_leader(net::Call call, raft::Micros timeout, net::Responder done) {
-  const bool idempotent = net::may_be_repeated(call);
+  const bool idempotent = net::is_idempotent(call);
   leader_calls_.ask(std::move(call), timeout, idempotent, std::move(done));
 }
 
@@ -150,19 +152,19 @@ void Replica::ask_leader(const services::StateMachine& machine, std::string requ
 // --- Events from the transport -------------------------------------------------------------------
 
 void Replica::on_message(raft::Envelope envelope) {
-  if (core_.has_ended()) return;
+  if (context_.has_ended()) return;
   if (applier_.stage() != Applier::Stage::kInstalling) {
     const std::string fault = stale_data(node_, envelope);
     if (!fault.empty()) return end(End::kDamaged, fault);
   }
-  const raft::Time now = core_.now();
+  const raft::Time now = context_.now();
   round_trips_.heard(envelope, now);
   node_.step(now, envelope);
   wake();
 }
 
 void Replica::on_status(raft::MemberId from, const net::MemberStatus& status) {
-  if (core_.has_ended()) return;
+  if (context_.has_ended()) return;
   membership_.warn_of_old_program(from, status);
   peers_.reported(from, status);
   leader_calls_.watch_majority();
@@ -181,24 +183,24 @@ void Replica::on_status(raft::MemberId from, const net::MemberStatus& status) {
 }
 
 void Replica::on_refused(raft::MemberId peer, const net::Refused& refused) {
-  if (!core_.has_ended()) peers_.refused(peer, refused);
+  if (!context_.has_ended()) peers_.refused(peer, refused);
 }
 
 void Replica::on_unreachable(raft::MemberId peer) {
-  if (core_.has_ended()) return;
+  if (context_.has_ended()) return;
   peers_.unreachable(peer);
   node_.unreachable(now(), peer);
   wake();
 }
 
 void Replica::on_answers_lost(raft::MemberId peer) {
-  if (core_.has_ended()) return;
+  if (context_.has_ended()) return;
   node_.unreachable(now(), peer);
   wake();
 }
 
 void Replica::on_disconnected(raft::MemberId peer) {
-  if (core_.has_ended()) return;
+  if (context_.has_ended()) return;
   const LogEvent event("member_lost", {{"peer", peer.node.value}});
   spdlog::info("lost all connections to member {}", peer.node.value);
   node_.disconnected(now(), peer);
@@ -208,7 +210,7 @@ void Replica::on_disconnected(raft::MemberId peer) {
 // --- Requests ------------------------------------------------------------------------------------
 
 void Replica::on_request(net::Call call, net::Responder respond) {
-  if (core_.has_ended()) return respond(error(Code::kNoLeader, "this node is shutting down"));
+  if (context_.has_ended()) return respond(error(Code::kNoLeader, "this node is shutting down"));
   serve(call, std::move(respond));
   wake();
 }
@@ -262,11 +264,11 @@ void Replica::answer(const net::OverviewCall&, const net::Responder& respond) {
 }
 
 void Replica::make_snapshot(net::Responder respond) {
-  if (core_.has_ended()) return respond(error(Code::kNoLeader, "this node is shutting down"));
+  if (context_.has_ended()) return respond(error(Code::kNoLeader, "this node is shutting down"));
   if (waits_.refuse(respond)) return;
   const auto done = waits_.answer_in_time(std::move(respond), options_.request_timeout,
                                           "the snapshot is not finished yet");
-  core_.disk.make_snapshot(core_.when_open([done](const Result<bool>& made) {
+  context_.disk.make_snapshot(context_.when_open([done](const Result<bool>& made) {
     if (!made) {
       done(error(Code::kRefused, "cannot make a snapshot: " + made.error().message));
     } else if (!*made) {

@@ -391,7 +391,7 @@ void NodeProcess::log_serving() const {
 void NodeProcess::look_for_old_members() {
   replica::Peers& peers = member_->replica().peers();
   if (member_->replica().options().old_addresses.empty()) return;
-  old_members_.start([this, &peers] { return old_places_ = peers.places_of_old_members(); },
+  old_members_.start([this, &peers] { return old_places_ = peers.old_member_addresses(); },
                      [this, &peers](const std::vector<replica::ProbeResult>& results) {
                        for (std::size_t i = 0; i < results.size(); ++i) {
                          const auto& there = results[i].answer;

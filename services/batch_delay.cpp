@@ -4,9 +4,9 @@
 
 namespace ticketd::services {
 
-void BatchDelay::came(raft::Time now, std::size_t requests) {
+void BatchDelay::arrived(raft::Time now, std::size_t requests) {
   missing_ -= std::min(missing_, requests);
-  came_ = now;
+  last_arrival_ = now;
 }
 
 bool BatchDelay::wait(raft::Time now) {
@@ -18,18 +18,18 @@ bool BatchDelay::wait(raft::Time now) {
     if (skipped_ < to_skip_) return false;
     waiting_ = true;
     began_ = now;
-    came_ = std::max(came_, now);
+    last_arrival_ = std::max(last_arrival_, now);
   }
   if (now < *until()) return true;
   // If requests were still arriving when the wait reached kLimit, the wait was useful. Otherwise
   // back off: more entries will skip the wait.
-  to_skip_ = now < came_ + kTimeout ? 0 : std::min(kSkippedMax, 2 * to_skip_ + 1);
+  to_skip_ = now < last_arrival_ + kTimeout ? 0 : std::min(kSkippedMax, 2 * to_skip_ + 1);
   return false;
 }
 
 std::optional<raft::Time> BatchDelay::until() const {
   if (!waiting_) return std::nullopt;
-  return std::min(came_ + kTimeout, began_ + kLimit);
+  return std::min(last_arrival_ + kTimeout, began_ + kLimit);
 }
 
 void BatchDelay::proposed() {

@@ -30,7 +30,7 @@ class BatchDelay {
   /// Call this after answering requests, because their clients may soon send more.
   void answered(std::size_t requests) { missing_ += requests; }
   /// Call this when requests have arrived, from any client.
-  void came(raft::Time now, std::size_t requests);
+  void arrived(raft::Time now, std::size_t requests);
   /// Call this when an entry can be proposed. Returns true if it is better to wait. In that case,
   /// call wait() again when requests arrive, and at the time that until() returns.
   bool wait(raft::Time now);
@@ -48,7 +48,7 @@ class BatchDelay {
   bool waiting_ = false;
   raft::Time began_;
   /// Time at which the last request arrived.
-  raft::Time came_;
+  raft::Time last_arrival_;
   std::uint32_t skipped_ = 0;  // entries proposed since the last wait
   std::uint32_t to_skip_ = 0;  // <= kSkippedMax
 };

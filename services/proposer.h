@@ -90,7 +90,7 @@ class Proposer {
   }
   /// Requires that closed() and full() return nullopt.
   void add(raft::Time now, Request&& request, Waiter&& waiter) {
-    batch_delay_.came(now, waiter.times);
+    batch_delay_.arrived(now, waiter.times);
     queue_.add(std::move(request), std::move(waiter));
     host_->wake();
   }
@@ -98,7 +98,7 @@ class Proposer {
   void add_together(std::vector<Request> requests, Waiters waiters) {
     std::size_t size = 0;
     for (const Waiter& waiter : waiters) size += waiter.times;
-    batch_delay_.came(host_->now(), size);
+    batch_delay_.arrived(host_->now(), size);
     queue_.add_together(std::move(requests), std::move(waiters));
     host_->wake();
   }

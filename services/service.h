@@ -163,7 +163,7 @@ class Service {
                      std::function<void(LeaderReply)> reply) = 0;
   virtual RequestCounts request_counts() const { return {}; }
   /// Adds the metrics of this service (docs/metrics.md).
-  virtual void tell_metrics(metrics::Page& /*page*/) const {}
+  virtual void write_metrics(metrics::Page& /*page*/) const {}
   /// For tests: aborts if an invariant is broken.
   virtual void check_invariants() const {}
 };

@@ -85,8 +85,8 @@ struct DiskCounters {
   std::uint64_t last_checkpoint_bytes = 0;
   std::uint64_t snapshots_made = 0;
   std::uint64_t snapshots_installed = 0;
-  metrics::Histogram flush_times{metrics::kFineSteps};
-  metrics::Histogram checkpoint_times{metrics::kRequestSteps};
+  metrics::Histogram flush_times{metrics::kFineBuckets};
+  metrics::Histogram checkpoint_times{metrics::kRequestBuckets};
 };
 
 /// Persistent storage of one member: Raft's log and hard state, the records of all services, and

@@ -161,7 +161,7 @@ serve::Load Connection::load() const {
 }
 
 void Connection::write_ready(std::string& out) {
-  if (stage_ != Stage::kServing || owner_.tree().may_hear(*this)) {
+  if (stage_ != Stage::kServing || owner_.tree().may_send_to(*this)) {
     out.append(ready_);
     ready_.clear();
   }
@@ -179,7 +179,7 @@ bool Connection::is_full() const {
   return ready_.size() + connection_.output_bytes() > connection_.limits().output_bytes;
 }
 
-void Connection::give_back_memory() {
+void Connection::release_memory() {
   if (ready_.capacity() > kBufferBytesKept) ready_.shrink_to_fit();
   if (partial_.empty()) partial_.shrink_to_fit();
 }
@@ -380,7 +380,7 @@ void Connection::finish_front(tree::Code code) {
   owner_.counted_requests(connection_.transport()).answered(counted, now);
   serve::SlowRequests* slow = owner_.slow_requests();
   if (slow != nullptr && slow->is_slow(counted)) {
-    slow->tell(
+    slow->log(
         {.counted = counted,
          .protocol = connection_.transport() == serve::Transport::kTls ? "zookeepers" : "zookeeper",
          .client = connection_.client().address(),

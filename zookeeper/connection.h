@@ -91,7 +91,7 @@ class Connection final : public serve::Protocol, private tree::Client {
   };
 
   // --- serve::Protocol ---------------------------------------------------------------------------
-  void know_client(const std::vector<std::string>& names) override;
+  void set_certificate_names(const std::vector<std::string>& names) override;
   bool is_unauthenticated() override { return principal_.is_unauthenticated(); }
   void take(std::string_view& input) override;
   serve::Load load() const override;
@@ -100,8 +100,8 @@ class Connection final : public serve::Protocol, private tree::Client {
   void note_reading() override {
     if (stage_ == Stage::kServing) owner_.tree().heard(*this);
   }
-  void last_words(serve::Reason) override {}
-  void give_back_memory() override;
+  void send_close_reason(serve::Reason) override {}
+  void release_memory() override;
 
   // --- tree::Client ------------------------------------------------------------------------------
   void on_attached(const std::optional<tree::Attached>& attached) override;

@@ -348,7 +348,7 @@ void Connection::find_watch(jute::Reader& in, bool remove) {
 
 // --- Authentication ------------------------------------------------------------------------------
 
-void Connection::know_client(const std::vector<std::string>& names) {
+void Connection::set_certificate_names(const std::vector<std::string>& names) {
   principal_.set_certificate_names(names);
   if (const access::User* user = principal_.user()) {
     certified_ = identity_of(*user);

@@ -60,7 +60,7 @@ void put_stat(jute::Writer& out, const tree::Stat& stat) {
 }
 
 void put_acl(jute::Writer& out, const tree::Acl& acl, bool masked) {
-  const tree::Acl all = tree::spelled_out(acl);
+  const tree::Acl all = tree::expanded_acl(acl);
   out.count(all.size());
   for (const tree::AclEntry& entry : all) {
     out.i32(static_cast<std::int32_t>(entry.permissions));

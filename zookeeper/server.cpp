@@ -16,13 +16,13 @@ constexpr std::chrono::seconds kBetweenNotes{1};
 }  // namespace
 
 Result<std::unique_ptr<Server>> Server::open(asio::io_context& loop, Options options) {
-  auto inside = listen(loop, {"ZooKeeper", options.host, options.port}, options.limits);
-  if (!inside) return std::move(inside).error();
-  return std::unique_ptr<Server>(new Server(std::move(*inside), std::move(options)));
+  auto impl = listen(loop, {"ZooKeeper", options.host, options.port}, options.limits);
+  if (!impl) return std::move(impl).error();
+  return std::unique_ptr<Server>(new Server(std::move(*impl), std::move(options)));
 }
 
-Server::Server(std::shared_ptr<Inside> inside, Options options)
-    : serve::Server(std::move(inside), {metrics::Operation::kRead, metrics::Operation::kWrite}),
+Server::Server(std::shared_ptr<Impl> impl, Options options)
+    : serve::Server(std::move(impl), {metrics::Operation::kRead, metrics::Operation::kWrite}),
       options_(std::move(options)) {}
 
 void Server::start(tree::Tree& tree, std::function<Role()> role) {
@@ -33,7 +33,7 @@ void Server::start(tree::Tree& tree, std::function<Role()> role) {
   serve::Server::start();
 }
 
-std::unique_ptr<serve::Protocol> Server::speak(serve::Connection& connection) {
+std::unique_ptr<serve::Protocol> Server::make_protocol(serve::Connection& connection) {
   return std::make_unique<Connection>(connection, *this);
 }
 
@@ -82,7 +82,7 @@ Facts Server::facts(bool with_clients, bool with_watchers) const {
   facts.watching_clients = tree_->watches().clients();
   std::map<std::uint64_t, std::uint64_t> sessions;
   visit([&](const serve::Protocol& each) {
-    const auto& connection = static_cast<const Connection&>(each);  // created by speak()
+    const auto& connection = static_cast<const Connection&>(each);  // created by make_protocol()
     ++facts.connections;
     facts.waiting += connection.waiting();
     if (!with_clients) return;

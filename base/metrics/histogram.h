@@ -10,20 +10,20 @@
 namespace ticketd::metrics {
 
 /// Upper bound of each bucket, in microseconds. There is one more bucket for longer durations.
-using Steps = std::array<std::uint32_t, 13>;
+using Buckets = std::array<std::uint32_t, 13>;
 
 /// Buckets for the response times of client requests.
-inline constexpr Steps kRequestSteps{500,       1'000,     2'500,    5'000,   10'000,
-                                     25'000,    50'000,    100'000,  250'000, 500'000,
-                                     1'000'000, 2'500'000, 5'000'000};
+inline constexpr Buckets kRequestBuckets{500,       1'000,     2'500,    5'000,   10'000,
+                                         25'000,    50'000,    100'000,  250'000, 500'000,
+                                         1'000'000, 2'500'000, 5'000'000};
 /// Finer buckets, for the durations of a node's internal operations.
-inline constexpr Steps kFineSteps{100,    250,    500,     1'000,   2'500,   5'000,    10'000,
-                                  25'000, 50'000, 100'000, 250'000, 500'000, 1'000'000};
+inline constexpr Buckets kFineBuckets{100,    250,    500,     1'000,   2'500,   5'000,    10'000,
+                                      25'000, 50'000, 100'000, 250'000, 500'000, 1'000'000};
 
 class Histogram {
  public:
   /// `steps` must outlive the histogram.
-  explicit Histogram(const Steps& steps) : steps_(&steps) {}
+  explicit Histogram(const Buckets& steps) : steps_(&steps) {}
 
   void add(std::chrono::nanoseconds duration, std::uint64_t times = 1) {
     std::size_t bucket = 0;
@@ -34,7 +34,7 @@ class Histogram {
     sum_ += duration * static_cast<std::int64_t>(times);
   }
 
-  const Steps& steps() const { return *steps_; }
+  const Buckets& steps() const { return *steps_; }
   /// Number of durations in a bucket. The last bucket has the index steps().size(), and no upper
   /// bound.
   std::uint64_t count(std::size_t bucket) const { return counts_.at(bucket); }
@@ -46,8 +46,8 @@ class Histogram {
   std::chrono::nanoseconds sum() const { return sum_; }
 
  private:
-  const Steps* steps_;
-  std::array<std::uint64_t, std::tuple_size_v<Steps> + 1> counts_{};
+  const Buckets* steps_;
+  std::array<std::uint64_t, std::tuple_size_v<Buckets> + 1> counts_{};
   std::chrono::nanoseconds sum_{0};
 };
 

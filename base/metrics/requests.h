@@ -91,7 +91,7 @@ class Requests {
  private:
   std::vector<Operation> operations_;
   std::array<std::array<std::uint64_t, kOutcomes>, kOperations> counts_{};
-  std::vector<Histogram> durations_ = std::vector(kOperations, Histogram(kRequestSteps));
+  std::vector<Histogram> durations_ = std::vector(kOperations, Histogram(kRequestBuckets));
 };
 
 }  // namespace ticketd::metrics

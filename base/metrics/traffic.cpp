@@ -18,16 +18,16 @@ std::optional<std::uint64_t> p99_us(const Answers& answers) {
   if (all == 0) return std::nullopt;
   double left = 0.99 * all;
   double from = 0;
-  for (std::size_t i = 0; i < kRequestSteps.size(); ++i) {
+  for (std::size_t i = 0; i < kRequestBuckets.size(); ++i) {
     const auto count = static_cast<double>(answers.durations[i]);
-    const double to = kRequestSteps[i];
+    const double to = kRequestBuckets[i];
     if (count > 0 && left <= count) {
       return static_cast<std::uint64_t>(std::llround(from + (to - from) * left / count));
     }
     left -= count;
     from = to;
   }
-  return kRequestSteps.back();
+  return kRequestBuckets.back();
 }
 
 }  // namespace
@@ -44,7 +44,7 @@ void Answers::add(const Answers& other) {
   for (std::size_t i = 0; i < durations.size(); ++i) durations[i] += other.durations[i];
 }
 
-void TrafficBook::add(std::uint64_t at, const Second& second) {
+void TrafficHistory::add(std::uint64_t at, const Second& second) {
   const std::uint64_t place = at + kSeconds;
   ENSURE_GE(place, end_);
   const std::uint64_t left_out = std::min(place - end_, kSeconds);
@@ -53,9 +53,9 @@ void TrafficBook::add(std::uint64_t at, const Second& second) {
   end_ = place + 1;
 }
 
-Traffic TrafficBook::last_minute() const { return over(end_ - 60, end_); }
+Traffic TrafficHistory::last_minute() const { return over(end_ - 60, end_); }
 
-std::vector<Traffic> TrafficBook::steps() const {
+std::vector<Traffic> TrafficHistory::steps() const {
   std::vector<Traffic> steps;
   const std::uint64_t end = end_ - end_ % kStepSeconds;
   for (std::size_t i = kSteps; i > 0; --i) {
@@ -65,7 +65,7 @@ std::vector<Traffic> TrafficBook::steps() const {
   return steps;
 }
 
-Traffic TrafficBook::over(std::uint64_t begin, std::uint64_t end) const {
+Traffic TrafficHistory::over(std::uint64_t begin, std::uint64_t end) const {
   Traffic traffic;
   Answers answers;
   for (std::uint64_t i = begin; i < end; ++i) {

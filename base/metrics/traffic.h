@@ -16,8 +16,8 @@ namespace ticketd::metrics {
 struct Answers {
   /// Number of requests that were not carried out, or whose outcome is unknown.
   std::uint64_t failed = 0;
-  /// Number of answers by duration, with the buckets of kRequestSteps.
-  std::array<std::uint64_t, std::tuple_size_v<Steps> + 1> durations{};
+  /// Number of answers by duration, with the buckets of kRequestBuckets.
+  std::array<std::uint64_t, std::tuple_size_v<Buckets> + 1> durations{};
 
   /// Returns the difference from `other`, which is an earlier value of the same counters.
   Answers since(const Answers& other) const;
@@ -44,7 +44,7 @@ struct Traffic {
 };
 
 /// The traffic of the last 15 minutes.
-class TrafficBook {
+class TrafficHistory {
  public:
   static constexpr std::uint64_t kSeconds = 900;
   /// Number of seconds that steps() combines into one step.

@@ -25,14 +25,14 @@ constexpr std::string_view kMayBeTruncated =
     "the last line does not end with a newline, so the list may be truncated";
 
 bool mentions(std::string_view text, std::initializer_list<std::string_view> words) {
-  const std::string small = access::in_small_letters(text);
+  const std::string small = access::to_lower_case(text);
   return std::any_of(words.begin(), words.end(),
                      [&](std::string_view word) { return small.find(word) != std::string::npos; });
 }
 
 /// Returns true if the text is in `words`, which has a space around each word. Ignores case.
 bool is_one_of(std::string_view text, std::string_view words) {
-  return words.find(' ' + access::in_small_letters(text) + ' ') != std::string_view::npos;
+  return words.find(' ' + access::to_lower_case(text) + ' ') != std::string_view::npos;
 }
 
 /// Returns true if the cell has a placeholder for a missing value.
@@ -392,7 +392,7 @@ std::string number_line(std::string_view key, std::uint64_t last) {
 }
 
 std::string shown_key(std::string_view key) {
-  return key.empty() ? "(unnamed)" : "'" + revealed(key) + "'";
+  return key.empty() ? "(unnamed)" : "'" + escaped_with_blanks(key) + "'";
 }
 
 Result<NumberList> parse_numbers(std::string_view text) { return parse_list(text, false); }

@@ -291,7 +291,7 @@ Result<Given> read_arguments(const std::vector<std::string>& arguments) {
 
 std::vector<std::string> nearest(std::string_view typed, const std::vector<std::string>& words) {
   constexpr std::size_t kAbbreviationMin = 4;
-  const std::string lower = access::in_small_letters(typed);
+  const std::string lower = access::to_lower_case(typed);
   std::vector<std::string> abbreviated;
   std::vector<std::string> best;
   std::size_t fewest = SIZE_MAX;

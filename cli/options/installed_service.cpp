@@ -69,7 +69,7 @@ std::string mended(const std::string& path, const User& user, bool is_file) {
   // If possible, suggest adding the user to the file's group. Suggesting chgrp is worse, because
   // the members of the old group would lose access.
   if (owners != nullptr) return "usermod -a -G " + std::string(owners->gr_name) + " " + user.name;
-  const std::string word = for_shell(path);
+  const std::string word = shell_quoted(path);
   return is_file ? "chgrp " + user.group_name() + " " + word + "; chmod 640 " + word
                  : "chmod a+x " + word;
 }

@@ -230,7 +230,7 @@ std::string config_text(const Given& given, const std::vector<std::string>& igno
   }
   if (!given.service_file.empty() && !given.has("config")) {
     text += "# The installed service has its own options. To see them, run:\n";
-    text += "#   ticketd config --config " + for_shell(given.service_file) + "\n";
+    text += "#   ticketd config --config " + shell_quoted(given.service_file) + "\n";
   }
   return text;
 }

@@ -179,7 +179,7 @@ Command status_command(Values& values) {
 
 TokenCommand token_command(Values& values) {
   const std::string name = values.given.argument.value_or("");
-  const std::string fault = access::fault_of_name(name);
+  const std::string fault = access::user_name_error(name);
   if (!fault.empty()) values.wrong("token needs the name of a user (ticketd token NAME): " + fault);
   return {name};
 }

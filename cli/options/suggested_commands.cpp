@@ -40,7 +40,7 @@ NodeCommands::NodeCommands(const Given& given)
     if (!must_be_typed(given, row) || (!is_setting(row) && row != Option("config"))) continue;
     for (const std::string& value : given.all(row)) {
       options_ += " " + spelled(row);
-      if (row.value != nullptr) options_ += " " + for_shell(value);
+      if (row.value != nullptr) options_ += " " + shell_quoted(value);
       if (row.value == nullptr && value == "no") options_ += "=no";
     }
   }

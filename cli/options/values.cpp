@@ -18,7 +18,8 @@ namespace ticketd::cli {
 
 std::string in_quotes(std::string_view text) {
   constexpr std::size_t kBytesMax = 60;
-  return "'" + revealed(text.substr(0, kBytesMax)) + (text.size() > kBytesMax ? "...'" : "'");
+  return "'" + escaped_with_blanks(text.substr(0, kBytesMax)) +
+         (text.size() > kBytesMax ? "...'" : "'");
 }
 
 Result<std::uint64_t> parse_number(std::string_view text, std::uint64_t least, std::uint64_t most) {
@@ -81,7 +82,7 @@ Result<Address> parse_advertised(std::string_view text) {
 }
 
 Result<std::string> parse_site(std::string_view text) {
-  std::string site = access::in_small_letters(text);
+  std::string site = access::to_lower_case(text);
   if (site.ends_with('/')) site.pop_back();
   const std::size_t scheme = site.find("://");
   const bool is_web = site.starts_with("http://") || site.starts_with("https://");
@@ -223,7 +224,7 @@ Result<std::uint64_t> parse_milliseconds(std::string_view text, std::uint64_t le
 Result<std::uint64_t> parse_megabytes(std::string_view text, std::uint64_t least,
                                       std::uint64_t most) {
   return in_range(
-      whole_steps(access::in_small_letters(text), kSizeUnits, kMegabyte), least, most,
+      whole_steps(access::to_lower_case(text), kSizeUnits, kMegabyte), least, most,
       whole_range(least, most) + " megabytes (or the same size with M, G or T, where 1G is 1024M)",
       text);
 }

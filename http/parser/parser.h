@@ -50,7 +50,7 @@ class Parser {
 
   /// Frees the memory of the last request, which invalidates that request. Does nothing while a
   /// request is only partly parsed.
-  void give_back_memory() {
+  void release_memory() {
     if (!in_request()) forget_request();
   }
 

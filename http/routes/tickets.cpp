@@ -61,7 +61,7 @@ struct Answerer {
 /// Handles the requests to one route.
 class Handler {
  public:
-  Handler(const TicketRoute& route, ticket::Service& service, const Options& options)
+  Handler(const TicketRoute& route, ticket::Api& service, const Options& options)
       : route_(route),
         service_(service),
         mode_(route.path.starts_with("/seq") ? options.redirect_sequences : options.redirect),
@@ -89,7 +89,7 @@ class Handler {
     // expect a redirect.
     const bool redirects =
         mode_ != RedirectMode::kProxy && !service_.leads() && exchange.may_redirect();
-    const auto elsewhere = redirects ? ticket::Elsewhere::kRefuse : ticket::Elsewhere::kForward;
+    const auto if_follower = redirects ? ticket::IfFollower::kRefuse : ticket::IfFollower::kForward;
     const auto* read = std::get_if<ticket::Read>(&asked.what);
     // The metrics omit reads that wait for a sequence to reach a number, because the wait says
     // nothing about the node's speed.
@@ -105,20 +105,20 @@ class Handler {
       const auto answered = [reply = done.reply](const ticket::Answer& answer) {
         Answerer{reply, Shape::kNumber, Status::kTemporaryRedirect}(answer);
       };
-      return service_.ask(std::move(*change), elsewhere, answered);
+      return service_.ask(std::move(*change), if_follower, answered);
     }
-    std::visit([&](auto& what) { service_.ask(std::move(what), elsewhere, done); }, asked.what);
+    std::visit([&](auto& what) { service_.ask(std::move(what), if_follower, done); }, asked.what);
   }
 
   const TicketRoute& route_;
-  ticket::Service& service_;
+  ticket::Api& service_;
   const RedirectMode mode_;
   const bool is_forbidden_;
 };
 
 }  // namespace
 
-std::vector<Route> ticket_routes(ticket::Service& service, const Options& options) {
+std::vector<Route> ticket_routes(ticket::Api& service, const Options& options) {
   std::vector<Route> routes;
   for (const TicketRoute& route : kTicketRoutes) {
     routes.push_back({.path = route.path,

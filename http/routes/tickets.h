@@ -43,7 +43,7 @@ inline constexpr TicketRoute kTicketRoutes[] = {
 };
 
 /// Returns the routes in the order of kTicketRoutes. `service` must outlive them.
-std::vector<Route> ticket_routes(ticket::Service& service, const Options& options);
+std::vector<Route> ticket_routes(ticket::Api& service, const Options& options);
 
 /// Returns the status for redirects to the leader. GET always gets 307, which clients do not cache.
 /// 301 is used only for POST, because after a 301 some clients would turn a PUT or DELETE into a

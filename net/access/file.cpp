@@ -124,7 +124,7 @@ class File {
     const Word& name = words[0];
     if (is_foreign_comment(name)) return wrong(name, std::string(kHowToComment));
     const bool is_everybody = name.text == kEverybody;
-    const std::string fault = is_everybody ? "" : fault_of_name(name.text);
+    const std::string fault = is_everybody ? "" : user_name_error(name.text);
     if (!fault.empty()) return wrong(name, fault);
     const auto [known, added] = lines_.emplace(name.text, line_);
     if (!added) {
@@ -179,7 +179,7 @@ class File {
                        std::string(kCertificate) + "ops.example");
     }
     const auto [known, added] =
-        rules_.certificates.emplace(in_small_letters(name.text), rules_.users.size() - 1);
+        rules_.certificates.emplace(to_lower_case(name.text), rules_.users.size() - 1);
     if (added) return {};
     return wrong(name, "this certificate already belongs to " + rules_.users[known->second].name +
                            ": give each user a different one");
@@ -223,16 +223,16 @@ class File {
         continue;
       }
       if (const char* mistake = mistake_in_pattern(pattern.text)) return wrong(pattern, mistake);
-      const bool is_beginning = pattern.text.ends_with('*');
-      if (is_beginning) pattern.text.remove_suffix(1);
+      const bool is_prefix = pattern.text.ends_with('*');
+      if (is_prefix) pattern.text.remove_suffix(1);
       if (const std::size_t star = pattern.text.find('*'); star != std::string_view::npos) {
         pattern.column += star;
         return wrong(pattern, "* is only allowed at the end; write %2A if it is part of the name");
       }
       auto name = percent_decoded(pattern.text, Plus::kPlus);
       if (!name) return wrong(pattern, "the name " + name.error().message);
-      is_beginning ? may.add_beginning(permission, *std::move(name))
-                   : may.add_name(permission, *std::move(name));
+      is_prefix ? may.add_prefix(permission, *std::move(name))
+                : may.add_name(permission, *std::move(name));
     }
     return {};
   }
@@ -256,7 +256,7 @@ std::string line_for(const std::string& name, std::string_view token) {
   return name + "  " + std::string(kDigest) + hexadecimal(*digest) + "  take read";
 }
 
-std::string in_small_letters(std::string_view name) {
+std::string to_lower_case(std::string_view name) {
   std::string small(name);
   for (char& c : small) {
     if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
@@ -264,7 +264,7 @@ std::string in_small_letters(std::string_view name) {
   return small;
 }
 
-std::string fault_of_name(std::string_view name) {
+std::string user_name_error(std::string_view name) {
   if (digest_of(name)) return "this is a token, not a name";
   const bool fits = std::all_of(name.begin(), name.end(), [](char c) {
     return is_letter_or_digit(c) || std::string_view("-._@").find(c) != std::string_view::npos;

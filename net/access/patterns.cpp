@@ -5,24 +5,24 @@
 
 namespace ticketd::access {
 
-void Patterns::add_beginning(std::string beginning) {
-  if (cover({beginning, true})) return;
-  auto longer = beginnings_.lower_bound(beginning);
-  while (longer != beginnings_.end() && longer->starts_with(beginning)) {
-    longer = beginnings_.erase(longer);
+void Patterns::add_prefix(std::string prefix) {
+  if (cover({prefix, true})) return;
+  auto longer = prefixes_.lower_bound(prefix);
+  while (longer != prefixes_.end() && longer->starts_with(prefix)) {
+    longer = prefixes_.erase(longer);
   }
-  beginnings_.insert(longer, std::move(beginning));
+  prefixes_.insert(longer, std::move(prefix));
 }
 
 bool Patterns::cover(const Subject& subject) const {
-  if (!subject.is_beginning && names_.contains(subject.name)) return true;
-  const auto after = beginnings_.upper_bound(subject.name);
-  return after != beginnings_.begin() && subject.name.starts_with(*std::prev(after));
+  if (!subject.is_prefix && names_.contains(subject.name)) return true;
+  const auto after = prefixes_.upper_bound(subject.name);
+  return after != prefixes_.begin() && subject.name.starts_with(*std::prev(after));
 }
 
-std::optional<std::string> Patterns::narrower(std::string_view beginning) const {
-  const auto first = beginnings_.lower_bound(beginning);
-  if (first == beginnings_.end() || !first->starts_with(beginning)) return std::nullopt;
+std::optional<std::string> Patterns::narrower(std::string_view prefix) const {
+  const auto first = prefixes_.lower_bound(prefix);
+  if (first == prefixes_.end() || !first->starts_with(prefix)) return std::nullopt;
   return *first;
 }
 

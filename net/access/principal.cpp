@@ -30,7 +30,7 @@ std::string in_words(Permission permission, const Subject& subject) {
   }
   const std::string does(name_of(permission));
   const std::string name = percent_encoded(subject.name);
-  if (subject.is_beginning) {
+  if (subject.is_prefix) {
     const std::string all =
         permission == Permission::kLock ? "list all locks" : does + " all sequences";
     return name.empty() ? all : all + " that start with " + name;
@@ -52,8 +52,8 @@ void Principal::set_token(std::string_view name, std::string_view token) {
 }
 
 void Principal::set_certificate_names(std::vector<std::string> names) {
-  certified_ = std::move(names);
-  for (std::string& name : certified_) name = in_small_letters(name);
+  certificate_names_ = std::move(names);
+  for (std::string& name : certificate_names_) name = to_lower_case(name);
   generation_ = guard_.generation() - 1;
 }
 
@@ -71,8 +71,8 @@ const User* Principal::find() const {
     const User* user = digest_.empty() ? nullptr : rules.find(digest_);
     return user == nullptr || name_.empty() || name_ == user->name ? user : nullptr;
   }
-  for (const std::string& name : certified_) {
-    if (const User* user = rules.find_certified(name)) return user;
+  for (const std::string& name : certificate_names_) {
+    if (const User* user = rules.find_by_certificate(name)) return user;
   }
   return nullptr;
 }
@@ -101,7 +101,7 @@ std::optional<Refusal> Principal::authorize(Permission permission, const Subject
   return deny(reason(permission, subject));
 }
 
-bool Principal::may_something() {
+bool Principal::has_any_permission() {
   const Rules& rules = guard_.rules();
   return rules.everybody.allow_anything() ||
          (is_on_this_machine_ && rules.this_machine.allow_anything()) ||
@@ -110,7 +110,7 @@ bool Principal::may_something() {
 
 std::optional<Refusal> Principal::authorize_as_client() {
   if (auto refusal = refuse_wrong_token()) return refusal;
-  if (may_something()) return std::nullopt;
+  if (has_any_permission()) return std::nullopt;
   return deny(user() == nullptr ? "a token is required to use this node"
                                 : "user " + user()->name + " has no permissions");
 }
@@ -135,14 +135,15 @@ std::string Principal::reason(Permission permission, const Subject& subject) {
   }
   const User* known = user();
   const Grants& may = known == nullptr ? guard_.rules().everybody : known->may;
-  const auto narrower =
-      subject.is_beginning ? may.narrower(permission, subject.name) : std::nullopt;
+  const auto narrower = subject.is_prefix ? may.narrower(permission, subject.name) : std::nullopt;
   const std::string prefix = narrower ? "prefix=" + percent_encoded(*narrower) : "";
   if (known != nullptr) {
     return "user " + known->name + " may not " + action + (narrower ? ": add " + prefix : "");
   }
   const std::string certificate =
-      certified_.empty() ? "" : "the certificate for " + certified_.front() + " matches no user; ";
+      certificate_names_.empty()
+          ? ""
+          : "the certificate for " + certificate_names_.front() + " matches no user; ";
   return certificate + "a token is required to " + action +
          (narrower ? " (or add " + prefix + " to the request)" : "");
 }

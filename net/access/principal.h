@@ -42,7 +42,7 @@ class Principal {
   /// nullopt.
   std::optional<Refusal> refuse_wrong_token();
   /// Returns true after too many wrong tokens. The caller must close the connection in that case.
-  bool guesses_tokens() const { return wrong_tokens_ >= kWrongTokensMax; }
+  bool has_too_many_wrong_tokens() const { return wrong_tokens_ >= kWrongTokensMax; }
 
   bool may(Permission permission, const Subject& subject = {});
   /// Returns nullopt if the client has the permission. Otherwise returns a refusal, and counts it.
@@ -53,7 +53,7 @@ class Principal {
   std::optional<Refusal> authorize_as_client();
 
   /// Returns true if the client must authenticate before it may do anything.
-  bool is_unauthenticated() { return user() == nullptr && !may_something(); }
+  bool is_unauthenticated() { return user() == nullptr && !has_any_permission(); }
 
   /// Returns the authenticated user, or null if there is none.
   const User* user();
@@ -61,7 +61,7 @@ class Principal {
  private:
   bool is_wrong() { return has_access_file() && has_token_ && user() == nullptr; }
   const User* find() const;
-  bool may_something();
+  bool has_any_permission();
   /// Creates a refusal, and counts it.
   Refusal deny(std::string message);
   std::string reason(Permission permission, const Subject& subject);
@@ -74,7 +74,7 @@ class Principal {
   std::string digest_;
   std::string name_;
   /// Names in the client's certificate, in lower case.
-  std::vector<std::string> certified_;
+  std::vector<std::string> certificate_names_;
   std::size_t wrong_tokens_ = 0;
   /// Cached result of find(). Valid while the guard's generation is still `generation_`.
   const User* user_ = nullptr;

@@ -48,7 +48,7 @@ const User* Rules::find(std::string_view digest) const {
   return found == tokens.end() ? nullptr : &users[found->second];
 }
 
-const User* Rules::find_certified(std::string_view name) const {
+const User* Rules::find_by_certificate(std::string_view name) const {
   const auto found = certificates.find(name);
   return found == certificates.end() ? nullptr : &users[found->second];
 }

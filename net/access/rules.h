@@ -20,13 +20,13 @@ namespace ticketd::access {
 class Grants {
  public:
   /// Adds the permission without limiting it to particular names.
-  void add(Permission permission) { of(permission).add_beginning(""); }
+  void add(Permission permission) { of(permission).add_prefix(""); }
   /// Adds the permission for one name. Requires takes_names(permission).
   void add_name(Permission permission, std::string name) {
     of(permission).add_name(std::move(name));
   }
-  void add_beginning(Permission permission, std::string beginning) {
-    of(permission).add_beginning(std::move(beginning));
+  void add_prefix(Permission permission, std::string prefix) {
+    of(permission).add_prefix(std::move(prefix));
   }
 
   /// Returns true if the set contains the permission for `subject`. `subject` is ignored if the
@@ -35,8 +35,8 @@ class Grants {
   /// Returns true if the set is not empty.
   bool allow_anything() const;
   /// See Patterns::narrower().
-  std::optional<std::string> narrower(Permission permission, std::string_view beginning) const {
-    return patterns_[static_cast<std::size_t>(permission)].narrower(beginning);
+  std::optional<std::string> narrower(Permission permission, std::string_view prefix) const {
+    return patterns_[static_cast<std::size_t>(permission)].narrower(prefix);
   }
 
  private:
@@ -60,7 +60,7 @@ struct Rules {
   /// Returns the user whose token has this SHA-256 digest, or null.
   const User* find(std::string_view digest) const;
   /// Returns the user whose certificate has this name, or null. `name` must be in lower case.
-  const User* find_certified(std::string_view name) const;
+  const User* find_by_certificate(std::string_view name) const;
 
   std::vector<User> users;
   /// Maps the SHA-256 of each token to the index of its user in `users`.

@@ -30,7 +30,7 @@ Connection::Connection(asio::ip::tcp::socket socket, Owner& owner)
     : owner_(&owner),
       limits_(owner.limits()),
       socket_(std::move(socket), *this),
-      protocol_(owner.speak(*this)) {}
+      protocol_(owner.make_protocol(*this)) {}
 
 void Connection::serve() {
   if (join()) {
@@ -53,7 +53,7 @@ void Connection::refuse(Reason why) {
     return;
   }
   // Wait for the first byte, which shows whether the client uses TLS.
-  if (protocol_->answers_refused() || may_speak_tls()) {
+  if (protocol_->answers_refused() || may_start_tls()) {
     refusal_ = why;
     settle();
   } else {
@@ -62,15 +62,15 @@ void Connection::refuse(Reason why) {
 }
 
 void Connection::end(Reason why) {
-  if (socket_.shakes_hands()) {
+  if (socket_.in_handshake()) {
     return close();
   }
-  protocol_->last_words(why);
+  protocol_->send_close_reason(why);
   end_input();
   advance();
 }
 
-void Connection::part() {
+void Connection::close_after_next_response() {
   if (closing_ == Closing::kNo) {
     closing_ = Closing::kParting;
   }
@@ -98,7 +98,7 @@ void Connection::abandon() {
 void Connection::discard() {
   if (!serving()) return;
   discards_ = true;
-  socket_.forget_sent();
+  socket_.reset_on_close();
   later();
 }
 
@@ -276,7 +276,7 @@ void Connection::check_time(Clock::time_point now) {
       close();
     }
   } else if (serving()) {
-    if (socket_.takes_bytes(now)) {
+    if (socket_.check_progress(now)) {
       protocol_->note_reading();
     }
     const std::optional<Clock::time_point> full_since = socket_.full_since();
@@ -286,8 +286,8 @@ void Connection::check_time(Clock::time_point now) {
     if (full_since && now - *full_since >= limits_.stalled_time && !is_working) {
       close();
     } else if (socket_.handshake_time(now) >= limits_.request_time) {
-      owner_->turned_away(*this, "the client did not finish the TLS handshake within " +
-                                     std::to_string(limits_.request_time.count()) + " ms");
+      owner_->on_tls_rejected(*this, "the client did not finish the TLS handshake within " +
+                                         std::to_string(limits_.request_time.count()) + " ms");
       close();
     } else if (request_began_ && now - *request_began_ >= limits_.request_time) {
       end(Reason::kTooSlow);
@@ -315,18 +315,18 @@ void Connection::check_idle(Clock::time_point now) {
              (now - opened_ >= limits_.authentication_time && protocol_->is_unauthenticated())) {
     close();
   } else if (idle >= kMemoryKept) {
-    protocol_->give_back_memory();
+    protocol_->release_memory();
   }
 }
 
-bool Connection::give_way(Clock::time_point now) {
+bool Connection::evict_if_silent(Clock::time_point now) {
   constexpr int kPart = 10;
   if (closing_ == Closing::kLingering && begun_) {
     close();
     return true;
   }
   const bool is_busy =
-      closing_ != Closing::kNo || calls_ > 0 || unsent() > 0 || socket_.shakes_hands();
+      closing_ != Closing::kNo || calls_ > 0 || unsent() > 0 || socket_.in_handshake();
   if (is_busy || now - opened_ < limits_.authentication_time / kPart) return false;
   if (begun_ && !protocol_->is_unauthenticated()) return false;
   close();
@@ -356,18 +356,18 @@ void Connection::close() {
   }
 }
 
-void Connection::on_ready(bool room_again) {
+void Connection::on_ready(bool writable_again) {
   // Keep this object alive, because the calls below may close the connection.
   const std::shared_ptr<Connection> self = shared_from_this();
-  if (room_again && serving()) {
+  if (writable_again && serving()) {
     advance();
   }
   read_if_ready();
 }
 
 void Connection::on_handshake() {
-  if (const std::vector<std::string> names = socket_.proven_names(); !names.empty()) {
-    protocol_->know_client(names);
+  if (const std::vector<std::string> names = socket_.certificate_names(); !names.empty()) {
+    protocol_->set_certificate_names(names);
   }
   later();
 }
@@ -406,7 +406,7 @@ void Connection::read() {
   }
 }
 
-bool Connection::may_speak_tls() const {
+bool Connection::may_start_tls() const {
   const Encryption* encryption = owner_->encryption();
   return encryption != nullptr && encryption->context() != nullptr;
 }
@@ -414,17 +414,17 @@ bool Connection::may_speak_tls() const {
 void Connection::on_first_bytes(std::string_view bytes) {
   begun_ = true;
   if (bytes.front() == tls::kFirstByte) {
-    if (may_speak_tls()) {
+    if (may_start_tls()) {
       socket_.begin_tls(*owner_->encryption(), bytes);
       return wait_readable();
     }
-    owner_->turned_away(*this, "the client speaks TLS, but this port does not: set --tls-cert");
+    owner_->on_tls_rejected(*this, "the client speaks TLS, but this port does not: set --tls-cert");
     return end(Reason::kTlsUnknown);
   }
   // Traffic on a Unix socket never leaves the machine, so it needs no encryption.
-  if (may_speak_tls() && owner_->encryption()->required() && !is_unix()) {
-    owner_->turned_away(*this,
-                        "the client speaks plain text, but --client-tls requires TLS on this port");
+  if (may_start_tls() && owner_->encryption()->required() && !is_unix()) {
+    owner_->on_tls_rejected(
+        *this, "the client speaks plain text, but --client-tls requires TLS on this port");
     refusal_ = Reason::kTlsRequired;
   }
   on_bytes(bytes);
@@ -444,7 +444,7 @@ void Connection::on_bytes(std::string_view bytes) {
 
 void Connection::on_end() {
   if (protocol_->load().in_request) {
-    protocol_->last_words(Reason::kCutShort);
+    protocol_->send_close_reason(Reason::kCutShort);
   }
   end_input();
   advance();
@@ -453,11 +453,11 @@ void Connection::on_end() {
 /// After a failed TLS handshake, gives the client time to receive the alert with the reason. If the
 /// connection were reset, the alert would be lost.
 void Connection::on_failure() {
-  const std::string fault = socket_.handshake_fault();
+  const std::string fault = socket_.handshake_error();
   if (fault.empty() || !serving()) {
     return close();
   }
-  owner_->turned_away(*this, fault);
+  owner_->on_tls_rejected(*this, fault);
   linger();
 }
 

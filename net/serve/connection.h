@@ -37,7 +37,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   class Owner {
    public:
     /// Creates the protocol of `connection`. Called by the constructor of Connection.
-    virtual std::unique_ptr<Protocol> speak(Connection& connection) = 0;
+    virtual std::unique_ptr<Protocol> make_protocol(Connection& connection) = 0;
     virtual const Limits& limits() const = 0;
     /// Returns true if the server is close to Limits::connections.
     virtual bool is_crowded() const = 0;
@@ -49,7 +49,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
     virtual Encryption* encryption() = 0;
     /// Called when a client is rejected because of a TLS problem: unexpected TLS, missing TLS, or a
     /// failed handshake. `why` is the reason, as text for the log.
-    virtual void turned_away(const Connection& connection, const std::string& why) = 0;
+    virtual void on_tls_rejected(const Connection& connection, const std::string& why) = 0;
     /// Calls resume() soon, but not from within this call.
     virtual void resume_later(std::shared_ptr<Connection> connection) = 0;
     /// Called when the connection has been closed. The connection never calls its owner again.
@@ -76,10 +76,10 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   /// Closes the connection if its client is still silent or unauthenticated after a grace period,
   /// or if its last response was sent. Returns true if it was closed. The server calls this to make
   /// room for a new client.
-  bool give_way(Clock::time_point now);
+  bool evict_if_silent(Clock::time_point now);
   /// Makes the next response the last one, if the protocol can announce that (HTTP: `Connection:
   /// close`).
-  void part();
+  void close_after_next_response();
   /// Accepts no new requests, and closes when all pending ones are answered.
   void drain();
   /// Closes immediately, without calling the owner.
@@ -91,7 +91,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   std::size_t index = 0;
   /// The client address that the owner charges this connection to (see
   /// Limits::connections_of_address).
-  asio::ip::address counted_for;
+  asio::ip::address charged_address;
 
   // --- For the protocol --------------------------------------------------------------------------
   /// Returns true if responses can still be written.
@@ -139,7 +139,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   /// The stages of closing, in order. Stages may be skipped.
   enum class Closing {
     kNo,
-    /// The next response will be the last one (see part()).
+    /// The next response will be the last one (see close_after_next_response()).
     kParting,
     /// No new requests are accepted (see drain()).
     kDraining,
@@ -161,7 +161,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   void linger();
   void close();
 
-  void on_ready(bool room_again) override;
+  void on_ready(bool writable_again) override;
   void on_handshake() override;
   std::size_t message_bytes(std::string_view bytes) const override {
     return protocol_->message_bytes(bytes);
@@ -169,7 +169,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   void wait_readable();
   void read_if_ready();
   void read();
-  bool may_speak_tls() const;
+  bool may_start_tls() const;
   void on_first_bytes(std::string_view bytes);
   void on_bytes(std::string_view bytes);
   void on_end();

@@ -54,7 +54,7 @@ class Encryption {
  private:
   std::shared_ptr<const tls::Context> context_;
   bool required_ = false;
-  metrics::Histogram handshake_times_{metrics::kFineSteps};
+  metrics::Histogram handshake_times_{metrics::kFineBuckets};
   std::string buffer_;
   Slots slots_;
   tls::Handshakes handshakes_;

@@ -83,7 +83,7 @@ Result<std::shared_ptr<Listener>> Listener::open(asio::io_context& loop, const E
 
 Result<void> Listener::bind(const std::string& host, const std::set<asio::ip::address>& addresses,
                             std::uint16_t port) {
-  doors_.clear();
+  sockets_.clear();
   port_ = port;
   const std::string what =
       "cannot listen on " + name_ + " address " + to_string(Address{host, port_});
@@ -100,9 +100,9 @@ Result<void> Listener::bind(const std::string& host, const std::set<asio::ip::ad
     }
     asio::error_code ignored;
     port_ = acceptor.local_endpoint(ignored).port();
-    doors_.push_back({std::move(acceptor), asio::steady_timer(loop_)});
+    sockets_.push_back({std::move(acceptor), asio::steady_timer(loop_)});
   }
-  if (doors_.empty()) {
+  if (sockets_.empty()) {
     return failure;
   }
   return {};
@@ -127,7 +127,7 @@ Status Listener::listen_on(const UnixEndpoint& endpoint) {
     return Error{what + file.error().message};
   }
   file_ = *std::move(file);
-  doors_.push_back(
+  sockets_.push_back(
       {.acceptor = std::move(acceptor), .pause = asio::steady_timer(loop_), .is_unix = true});
   return {};
 }
@@ -135,8 +135,8 @@ Status Listener::listen_on(const UnixEndpoint& endpoint) {
 void Listener::start(OnAccept on_accept) {
   ENSURE(!on_accept_);
   on_accept_ = std::move(on_accept);
-  for (std::size_t door = 0; door < doors_.size() && !stopped_; ++door) {
-    accept(door);
+  for (std::size_t index = 0; index < sockets_.size() && !stopped_; ++index) {
+    accept(index);
   }
 }
 
@@ -145,14 +145,14 @@ void Listener::accept_waiting() {
     return;
   }
   file_.reset();  // remove the socket file, so that no new client can connect
-  for (Door& door : doors_) {
+  for (ListenSocket& listening : sockets_) {
     asio::error_code error;
-    door.acceptor.non_blocking(true, error);
+    listening.acceptor.non_blocking(true, error);
     while (!error || error == asio::error::connection_aborted) {
       tcp::socket socket(loop_);
-      door.acceptor.accept(socket, error);
+      listening.acceptor.accept(socket, error);
       if (!error) {
-        hand_over(door, std::move(socket));
+        hand_over(listening, std::move(socket));
       }
     }
   }
@@ -161,39 +161,39 @@ void Listener::accept_waiting() {
 void Listener::stop() {
   stopped_ = true;
   file_.reset();
-  for (Door& door : doors_) {
+  for (ListenSocket& listening : sockets_) {
     asio::error_code ignored;
-    door.acceptor.close(ignored);
-    door.pause.cancel();
+    listening.acceptor.close(ignored);
+    listening.pause.cancel();
   }
 }
 
-void Listener::accept(std::size_t door) {
-  doors_[door].acceptor.async_accept(
-      [self = shared_from_this(), door](const asio::error_code& error, tcp::socket socket) {
+void Listener::accept(std::size_t index) {
+  sockets_[index].acceptor.async_accept(
+      [self = shared_from_this(), index](const asio::error_code& error, tcp::socket socket) {
         if (!self->stopped_) {
-          self->on_accepted(door, error, std::move(socket));
+          self->on_accepted(index, error, std::move(socket));
         }
       });
 }
 
-void Listener::on_accepted(std::size_t door, const asio::error_code& error, tcp::socket socket) {
+void Listener::on_accepted(std::size_t index, const asio::error_code& error, tcp::socket socket) {
   if (error && error != asio::error::connection_aborted) {
-    pause(door, error);
+    pause(index, error);
     return;
   }
   if (!error) {
-    hand_over(doors_[door], std::move(socket));
+    hand_over(sockets_[index], std::move(socket));
   }
   if (!stopped_) {
-    accept(door);
+    accept(index);
   }
 }
 
-void Listener::hand_over(const Door& door, tcp::socket socket) {
+void Listener::hand_over(const ListenSocket& listening, tcp::socket socket) {
   asio::error_code gone;
   socket.non_blocking(true, gone);
-  if (!gone && !door.is_unix) {
+  if (!gone && !listening.is_unix) {
     socket.set_option(tcp::no_delay(true), gone);
   }
   if (!gone) {
@@ -204,19 +204,19 @@ void Listener::hand_over(const Door& door, tcp::socket socket) {
 /// Pauses accepting after an error. When descriptors or memory run out, the client stays in the
 /// backlog and accept() fails again immediately, so the loop would spin without a pause. Other
 /// errors are not expected, and are handled in the same way.
-void Listener::pause(std::size_t door, const asio::error_code& error) {
+void Listener::pause(std::size_t index, const asio::error_code& error) {
   ++failures_;
   const auto now = std::chrono::steady_clock::now();
   if (now >= next_warning_) {
     next_warning_ = now + kBetweenWarnings;
     spdlog::warn("pausing accept() on the {} {}: {}", name_,
-                 doors_[door].is_unix ? "socket" : "port", error.message());
+                 sockets_[index].is_unix ? "socket" : "port", error.message());
   }
-  asio::steady_timer& timer = doors_[door].pause;
+  asio::steady_timer& timer = sockets_[index].pause;
   timer.expires_after(kAcceptPause);
-  timer.async_wait([self = shared_from_this(), door](const asio::error_code& cancelled) {
+  timer.async_wait([self = shared_from_this(), index](const asio::error_code& cancelled) {
     if (!cancelled && !self->stopped_) {
-      self->accept(door);
+      self->accept(index);
     }
   });
 }

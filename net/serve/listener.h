@@ -72,12 +72,12 @@ class Listener : public std::enable_shared_from_this<Listener> {
 
   std::uint16_t port() const { return port_; }
   /// Number of addresses on which this object listens.
-  std::size_t addresses() const { return doors_.size(); }
+  std::size_t addresses() const { return sockets_.size(); }
   /// Number of failed accept() calls.
   std::uint64_t failures() const { return failures_; }
 
  private:
-  struct Door {
+  struct ListenSocket {
     asio::ip::tcp::acceptor acceptor;
     asio::steady_timer pause;
     bool is_unix = false;
@@ -85,15 +85,15 @@ class Listener : public std::enable_shared_from_this<Listener> {
 
   Result<void> bind(const std::string& host, const std::set<asio::ip::address>& addresses,
                     std::uint16_t port);
-  void accept(std::size_t door);
-  void on_accepted(std::size_t door, const asio::error_code& error, asio::ip::tcp::socket socket);
-  void hand_over(const Door& door, asio::ip::tcp::socket socket);
-  void pause(std::size_t door, const asio::error_code& error);
+  void accept(std::size_t index);
+  void on_accepted(std::size_t index, const asio::error_code& error, asio::ip::tcp::socket socket);
+  void hand_over(const ListenSocket& listening, asio::ip::tcp::socket socket);
+  void pause(std::size_t index, const asio::error_code& error);
 
   asio::io_context& loop_;
   const std::string name_;
-  std::vector<Door> doors_;
-  /// Null without a Unix socket. Must be destroyed before doors_.
+  std::vector<ListenSocket> sockets_;
+  /// Null without a Unix socket. Must be destroyed before sockets_.
   std::unique_ptr<SocketFile> file_;
   OnAccept on_accept_;
   std::uint16_t port_ = 0;

@@ -45,7 +45,7 @@ class Protocol {
   virtual ~Protocol() = default;
 
   /// Called before the first request if the client has a certificate with these names.
-  virtual void know_client(const std::vector<std::string>& /*names*/) {}
+  virtual void set_certificate_names(const std::vector<std::string>& /*names*/) {}
   /// Returns true if the client must authenticate before it may do anything.
   virtual bool is_unauthenticated() { return false; }
   /// Removes the next request from the front of `input`. If this request is not complete yet,
@@ -62,16 +62,16 @@ class Protocol {
   /// because the server does not read the client's requests while the client is behind.
   virtual void note_reading() {}
   /// Queues a last message with the reason for closing, if the protocol supports that.
-  virtual void last_words(Reason why) = 0;
+  virtual void send_close_reason(Reason why) = 0;
   /// Returns true if the protocol answers one request from a refused client (see
-  /// Connection::refusal()). If false, such a client only gets last_words().
+  /// Connection::refusal()). If false, such a client only gets send_close_reason().
   virtual bool answers_refused() const { return false; }
   /// Marks the latest pending request as the final one on this connection. The response to it
   /// announces that the connection will be closed, if the protocol supports that.
   virtual void mark_last() {}
   /// Frees memory that is only needed under load. Called when the connection has been idle for a
   /// while.
-  virtual void give_back_memory() = 0;
+  virtual void release_memory() = 0;
 };
 
 }  // namespace ticketd::serve

@@ -49,7 +49,7 @@ bool ReadySet::add(int socket, Member& member, Ticket& ticket) {
   return true;
 }
 
-void ReadySet::report_room(int socket, Ticket ticket, bool reports) {
+void ReadySet::watch_writable(int socket, Ticket ticket, bool reports) {
   epoll_event event{};
   event.events = reports ? kInputEvents | EPOLLOUT : kInputEvents;
   event.data.u64 = ticket;
@@ -83,14 +83,14 @@ void ReadySet::wait() {
                         return;  // stop() was called
                       }
                       ENSURE_MSG(!error, error.message());
-                      self->tell();
+                      self->notify_members();
                       if (self->epoll_.is_open()) {
                         self->wait();
                       }
                     });
 }
 
-void ReadySet::tell() {
+void ReadySet::notify_members() {
   std::array<epoll_event, kEventsAtOnce> events;
   const int count =
       epoll_wait(epoll_.native_handle(), events.data(), static_cast<int>(events.size()), 0);

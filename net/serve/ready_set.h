@@ -42,7 +42,7 @@ class ReadySet : public std::enable_shared_from_this<ReadySet> {
   /// socket.
   [[nodiscard]] bool add(int socket, Member& member, Ticket& ticket);
   /// Turns notifications about a writable socket on or off. They are on after add().
-  void report_room(int socket, Ticket ticket, bool reports);
+  void watch_writable(int socket, Ticket ticket, bool reports);
   /// May be called before or after closing the socket.
   void remove(Ticket ticket);
 
@@ -62,7 +62,7 @@ class ReadySet : public std::enable_shared_from_this<ReadySet> {
   };
 
   void wait();
-  void tell();
+  void notify_members();
   Member* find(Ticket ticket) const;
 
   asio::posix::stream_descriptor epoll_;

@@ -26,23 +26,23 @@ void SecureSocket::begin_tls(Encryption& encryption, std::string_view received) 
     if (wanted.expired()) return;
     tls_->slot = std::move(slot);
     tls_->channel = tls::Channel::accept(std::exchange(tls_->context, nullptr));
-    lend(std::exchange(tls_->received, {}));
+    start_handshake_step(std::exchange(tls_->received, {}));
   };
   encryption.slots().take(network_of(client().address()), begin);
 }
 
-void SecureSocket::lend(std::string received) {
+void SecureSocket::start_handshake_step(std::string received) {
   if (tls_->waits_since) tls_->waited += Clock::now() - *std::exchange(tls_->waits_since, {});
   const auto wanted = [tls = std::weak_ptr(tls_)] { return !tls.expired(); };
   tls_->encryption.handshakes().take(
       std::move(tls_->channel), std::move(received),
       [this, wanted](tls::Handshakes::Step step) {
-        if (wanted()) take_back(std::move(step));
+        if (wanted()) finish_handshake_step(std::move(step));
       },
       wanted);
 }
 
-void SecureSocket::take_back(tls::Handshakes::Step step) {
+void SecureSocket::finish_handshake_step(tls::Handshakes::Step step) {
   tls_->channel = std::move(step.channel);
   tls_->answered = tls_->answered || !step.to_send.empty();
   tls_->to_send.append(step.to_send);
@@ -61,13 +61,13 @@ void SecureSocket::take_back(tls::Handshakes::Step step) {
 }
 
 SecureSocket::Clock::duration SecureSocket::handshake_time(Clock::time_point now) const {
-  if (!shakes_hands()) return {};
+  if (!in_handshake()) return {};
   return tls_->waited + (tls_->waits_since ? now - *tls_->waits_since : Clock::duration());
 }
 
-std::vector<std::string> SecureSocket::proven_names() const {
+std::vector<std::string> SecureSocket::certificate_names() const {
   const bool is_open = tls_ && tls_->channel && tls_->channel->is_open();
-  const auto certificate = is_open ? tls_->channel->other_certificate() : std::nullopt;
+  const auto certificate = is_open ? tls_->channel->peer_certificate() : std::nullopt;
   return certificate ? certificate->names : std::vector<std::string>();
 }
 
@@ -94,7 +94,7 @@ SecureSocket::Read SecureSocket::read(std::span<char> buffer) {
   const Read read = socket_.read(buffer);
   if (read.outcome != Read::Outcome::kBytes) return read;
   if (!tls_->channel->is_open()) {
-    lend(std::string(read.bytes));
+    start_handshake_step(std::string(read.bytes));
     return {Read::Outcome::kNothing, {}};
   }
   plain.clear();
@@ -143,9 +143,9 @@ bool SecureSocket::flush() {
   return true;
 }
 
-void SecureSocket::on_ready(bool room_again) {
-  if (tls_ && room_again) flush();  // if this fails, the next read reports the error
-  user_.on_ready(room_again && !socket_.full_since());
+void SecureSocket::on_ready(bool writable_again) {
+  if (tls_ && writable_again) flush();  // if this fails, the next read reports the error
+  user_.on_ready(writable_again && !socket_.full_since());
 }
 
 /// Skips the TLS close message if the socket buffer is full. The client still notices the end of

@@ -46,16 +46,16 @@ class SecureSocket final : private Socket::User {
   /// Valid even after close().
   Transport transport() const { return transport_; }
   /// Returns true during the handshake, when nothing can be written.
-  bool shakes_hands() const {
+  bool in_handshake() const {
     return tls_ && !(tls_->fault.empty() && tls_->channel && tls_->channel->is_open());
   }
   /// Returns how long the handshake has waited for the client in total. The server's processing
   /// time does not count.
   Clock::duration handshake_time(Clock::time_point now) const;
   /// Returns the names in the client's verified certificate, or an empty list if it has sent none.
-  std::vector<std::string> proven_names() const;
+  std::vector<std::string> certificate_names() const;
   /// Returns why the handshake failed, or an empty string if it has not failed.
-  std::string handshake_fault() const { return tls_ ? tls_->fault : std::string(); }
+  std::string handshake_error() const { return tls_ ? tls_->fault : std::string(); }
 
   // --- Like Socket -------------------------------------------------------------------------------
   [[nodiscard]] bool join(ReadySet& set) { return socket_.join(set); }
@@ -69,10 +69,10 @@ class SecureSocket final : private Socket::User {
   /// bytes, because they may already be encrypted.
   std::optional<std::size_t> write(std::string_view bytes);
   std::optional<Clock::time_point> full_since() const { return socket_.full_since(); }
-  bool takes_bytes(Clock::time_point now) { return socket_.takes_bytes(now); }
+  bool check_progress(Clock::time_point now) { return socket_.check_progress(now); }
   /// Closes the sending side (see Socket). Further input is not decrypted.
   bool end_writing();
-  void forget_sent() { socket_.forget_sent(); }
+  void reset_on_close() { socket_.reset_on_close(); }
   void close();
   asio::ip::tcp::endpoint client() const { return socket_.client(); }
   bool is_unix() const { return socket_.is_unix(); }
@@ -107,9 +107,9 @@ class SecureSocket final : private Socket::User {
     bool ends = false;
   };
 
-  void on_ready(bool room_again) override;
-  void lend(std::string received);
-  void take_back(tls::Handshakes::Step step);
+  void on_ready(bool writable_again) override;
+  void start_handshake_step(std::string received);
+  void finish_handshake_step(tls::Handshakes::Step step);
   void seal(std::string_view bytes);
   bool flush();
 

@@ -38,10 +38,10 @@ std::chrono::milliseconds check_interval(const Limits& limits) {
 
 }  // namespace
 
-class Server::Inside final : public Connection::Owner, public std::enable_shared_from_this<Inside> {
+class Server::Impl final : public Connection::Owner, public std::enable_shared_from_this<Impl> {
  public:
-  Inside(asio::io_context& loop, const Limits& limits, std::shared_ptr<Listener> listener,
-         std::shared_ptr<ReadySet> ready_set);
+  Impl(asio::io_context& loop, const Limits& limits, std::shared_ptr<Listener> listener,
+       std::shared_ptr<ReadySet> ready_set);
 
   void use(Encryption& encryption) { encryption_ = &encryption; }
   Status listen_on(const UnixEndpoint& endpoint) { return listener_->listen_on(endpoint); }
@@ -59,8 +59,8 @@ class Server::Inside final : public Connection::Owner, public std::enable_shared
   const Refusals& refusals() const { return refusals_; }
   void visit(const std::function<void(const Protocol&)>& see) const;
 
-  std::unique_ptr<Protocol> speak(Connection& connection) override {
-    return server_->speak(connection);
+  std::unique_ptr<Protocol> make_protocol(Connection& connection) override {
+    return server_->make_protocol(connection);
   }
   const Limits& limits() const override { return limits_; }
   bool is_crowded() const override {
@@ -69,12 +69,12 @@ class Server::Inside final : public Connection::Owner, public std::enable_shared
   std::span<char> read_buffer() override { return read_buffer_; }
   ReadySet& ready_set() override { return *ready_set_; }
   Encryption* encryption() override { return encryption_; }
-  void turned_away(const Connection& connection, const std::string& why) override;
+  void on_tls_rejected(const Connection& connection, const std::string& why) override;
   void resume_later(std::shared_ptr<Connection> connection) override;
   void closed(Connection& connection) override;
 
  private:
-  void open_doors(Server& server);
+  void start_accepting(Server& server);
   void on_accept(asio::ip::tcp::socket socket);
   void make_room();
   bool has_enough(const asio::ip::address& client);
@@ -117,8 +117,8 @@ class Server::Inside final : public Connection::Owner, public std::enable_shared
   std::function<void()> on_closed_;
 };
 
-Server::Inside::Inside(asio::io_context& loop, const Limits& limits,
-                       std::shared_ptr<Listener> listener, std::shared_ptr<ReadySet> ready_set)
+Server::Impl::Impl(asio::io_context& loop, const Limits& limits, std::shared_ptr<Listener> listener,
+                   std::shared_ptr<ReadySet> ready_set)
     : loop_(loop),
       limits_(limits),
       listener_(std::move(listener)),
@@ -126,27 +126,27 @@ Server::Inside::Inside(asio::io_context& loop, const Limits& limits,
       check_timer_(loop),
       close_timer_(loop) {}
 
-void Server::Inside::start(Server& server) {
+void Server::Impl::start(Server& server) {
   ENSURE(!serving_);
   serving_ = true;
   if (server_ == nullptr) {  // turn_away() may have started accepting already
-    open_doors(server);
+    start_accepting(server);
   }
 }
 
-void Server::Inside::turn_away(Server& server) {
+void Server::Impl::turn_away(Server& server) {
   ENSURE(!serving_ && server_ == nullptr);
-  open_doors(server);
+  start_accepting(server);
 }
 
-void Server::Inside::open_doors(Server& server) {
+void Server::Impl::start_accepting(Server& server) {
   server_ = &server;
   ready_set_->start();
   // Capturing `this` is safe, because this object owns the listener and stops it in destroy().
   listener_->start([this](asio::ip::tcp::socket socket) { on_accept(std::move(socket)); });
 }
 
-void Server::Inside::on_accept(asio::ip::tcp::socket socket) {
+void Server::Impl::on_accept(asio::ip::tcp::socket socket) {
   const std::size_t limit = limits_.connections;
   if (connections_.size() >= limit) {
     ++refusals_.above_limit;
@@ -164,7 +164,7 @@ void Server::Inside::on_accept(asio::ip::tcp::socket socket) {
       std::make_shared<Connection>(std::move(socket), *this);
   if (limits_.connections_of_address != 0) {
     ++counts_[client];
-    connection->counted_for = client;
+    connection->charged_address = client;
   }
   connection->index = connections_.size();
   connections_.push_back(connection);
@@ -180,19 +180,19 @@ void Server::Inside::on_accept(asio::ip::tcp::socket socket) {
 
 /// Makes room for a new client by closing a connection that gives way. Examines only a few
 /// candidates, to limit the cost.
-void Server::Inside::make_room() {
+void Server::Impl::make_room() {
   constexpr std::size_t kCandidates = 16;
   const Connection::Clock::time_point now = Connection::Clock::now();
   for (std::size_t left = std::min(kCandidates, connections_.size()); left > 0; --left) {
     next_candidate_ = (next_candidate_ + 1) % connections_.size();
     const std::shared_ptr<Connection> connection = connections_[next_candidate_];
-    if (connection->give_way(now)) return;
+    if (connection->evict_if_silent(now)) return;
   }
 }
 
 /// Returns true if the client's address has reached its connection limit. Without that limit, one
 /// machine that leaks connections could lock out all others.
-bool Server::Inside::has_enough(const asio::ip::address& client) {
+bool Server::Impl::has_enough(const asio::ip::address& client) {
   const auto found = counts_.find(client);
   if (found == counts_.end() || found->second < limits_.connections_of_address) {
     return false;
@@ -207,7 +207,7 @@ bool Server::Inside::has_enough(const asio::ip::address& client) {
   return true;
 }
 
-void Server::Inside::turned_away(const Connection& connection, const std::string& why) {
+void Server::Impl::on_tls_rejected(const Connection& connection, const std::string& why) {
   ++refusals_.tls;
   const Connection::Clock::time_point now = Connection::Clock::now();
   if (now >= next_tls_warning_) {
@@ -219,7 +219,7 @@ void Server::Inside::turned_away(const Connection& connection, const std::string
   }
 }
 
-std::size_t Server::Inside::connections(Transport transport) const {
+std::size_t Server::Impl::connections(Transport transport) const {
   return static_cast<std::size_t>(
       std::count_if(connections_.begin(), connections_.end(),
                     [&](const auto& each) { return each->transport() == transport; }));
@@ -227,14 +227,14 @@ std::size_t Server::Inside::connections(Transport transport) const {
 
 /// Resumes connections after the current handler, so that responses from the same batch are written
 /// together.
-void Server::Inside::resume_later(std::shared_ptr<Connection> connection) {
+void Server::Impl::resume_later(std::shared_ptr<Connection> connection) {
   to_resume_.push_back(std::move(connection));
   if (to_resume_.size() == 1) {
     asio::post(loop_, [self = shared_from_this()] { self->resume(); });
   }
 }
 
-void Server::Inside::resume() {
+void Server::Impl::resume() {
   resuming_.swap(to_resume_);
   ready_set_->read_clock();
   for (const std::shared_ptr<Connection>& connection : resuming_) {
@@ -243,12 +243,12 @@ void Server::Inside::resume() {
   resuming_.clear();
 }
 
-void Server::Inside::closed(Connection& connection) {
+void Server::Impl::closed(Connection& connection) {
   const std::size_t index = connection.index;
   ENSURE(connections_.at(index).get() == &connection);
   // Keep the connection alive until the end of this call.
   const std::shared_ptr<Connection> gone = std::move(connections_[index]);
-  if (const auto count = counts_.find(gone->counted_for);
+  if (const auto count = counts_.find(gone->charged_address);
       count != counts_.end() && --count->second == 0) {
     counts_.erase(count);
   }
@@ -260,7 +260,7 @@ void Server::Inside::closed(Connection& connection) {
   finish_if_closed();
 }
 
-void Server::Inside::check_later() {
+void Server::Impl::check_later() {
   if (checking_ || connections_.empty()) {
     return;
   }
@@ -277,7 +277,7 @@ void Server::Inside::check_later() {
 
 /// Checks the timeouts of all connections. One timer for all of them is cheaper than one for each
 /// request.
-void Server::Inside::check() {
+void Server::Impl::check() {
   const Connection::Clock::time_point now = Connection::Clock::now();
   // Iterate backward, because closing a connection moves the last element into its position. A
   // forward loop would skip that element.
@@ -287,19 +287,19 @@ void Server::Inside::check() {
   }
 }
 
-void Server::Inside::visit(const std::function<void(const Protocol&)>& see) const {
+void Server::Impl::visit(const std::function<void(const Protocol&)>& see) const {
   for (const std::shared_ptr<Connection>& connection : connections_) {
     see(connection->protocol());
   }
 }
 
-void Server::Inside::close(std::function<void()> closed) {
+void Server::Impl::close(std::function<void()> closed) {
   ENSURE(!closing_);
   closing_ = true;
   on_closed_ = std::move(closed);
   stop_accepting();
   for (const std::shared_ptr<Connection>& connection : connections_) {
-    connection->part();
+    connection->close_after_next_response();
   }
   if (connections_.empty()) {
     finish_if_closed();
@@ -313,7 +313,7 @@ void Server::Inside::close(std::function<void()> closed) {
   });
 }
 
-void Server::Inside::drain() {
+void Server::Impl::drain() {
   for (std::size_t i = connections_.size(); i > 0; --i) {
     const std::shared_ptr<Connection> connection = connections_[i - 1];
     connection->drain();
@@ -330,7 +330,7 @@ void Server::Inside::drain() {
   });
 }
 
-void Server::Inside::finish_if_closed() {
+void Server::Impl::finish_if_closed() {
   if (!closing_ || !connections_.empty() || !on_closed_) {
     return;
   }
@@ -339,7 +339,7 @@ void Server::Inside::finish_if_closed() {
   asio::post(loop_, std::exchange(on_closed_, nullptr));
 }
 
-void Server::Inside::abandon_all() {
+void Server::Impl::abandon_all() {
   for (const std::shared_ptr<Connection>& connection : connections_) {
     connection->abandon();
   }
@@ -347,7 +347,7 @@ void Server::Inside::abandon_all() {
   counts_.clear();
 }
 
-void Server::Inside::destroy() {
+void Server::Impl::destroy() {
   on_closed_ = nullptr;
   listener_->stop();
   abandon_all();
@@ -356,9 +356,9 @@ void Server::Inside::destroy() {
   close_timer_.cancel();
 }
 
-Result<std::shared_ptr<Server::Inside>> Server::listen(asio::io_context& loop,
-                                                       const Endpoint& endpoint,
-                                                       const Limits& limits) {
+Result<std::shared_ptr<Server::Impl>> Server::listen(asio::io_context& loop,
+                                                     const Endpoint& endpoint,
+                                                     const Limits& limits) {
   auto listener = Listener::open(loop, endpoint);
   if (!listener.ok()) {
     return std::move(listener).error();
@@ -367,26 +367,24 @@ Result<std::shared_ptr<Server::Inside>> Server::listen(asio::io_context& loop,
   if (!ready_set.ok()) {
     return std::move(ready_set).error();
   }
-  return std::make_shared<Inside>(loop, limits, std::move(*listener), std::move(*ready_set));
+  return std::make_shared<Impl>(loop, limits, std::move(*listener), std::move(*ready_set));
 }
 
-Server::Server(std::shared_ptr<Inside> inside, const std::vector<metrics::Operation>& operations)
-    : inside_(std::move(inside)),
+Server::Server(std::shared_ptr<Impl> impl, const std::vector<metrics::Operation>& operations)
+    : impl_(std::move(impl)),
       requests_{metrics::Requests(operations), metrics::Requests(operations)} {}
 Server::~Server() { abandon(); }
-void Server::abandon() { inside_->destroy(); }
-void Server::use(Encryption& encryption) { inside_->use(encryption); }
-Status Server::listen_on(const UnixEndpoint& endpoint) { return inside_->listen_on(endpoint); }
-void Server::turn_away() { inside_->turn_away(*this); }
-void Server::start() { inside_->start(*this); }
-std::uint16_t Server::port() const { return inside_->port(); }
-std::size_t Server::connections() const { return inside_->connections(); }
-std::size_t Server::connections(Transport transport) const {
-  return inside_->connections(transport);
-}
-const Server::Refusals& Server::refusals() const { return inside_->refusals(); }
-void Server::visit(const std::function<void(const Protocol&)>& see) const { inside_->visit(see); }
-void Server::stop_accepting() { inside_->stop_accepting(); }
-void Server::close(std::function<void()> closed) { inside_->close(std::move(closed)); }
+void Server::abandon() { impl_->destroy(); }
+void Server::use(Encryption& encryption) { impl_->use(encryption); }
+Status Server::listen_on(const UnixEndpoint& endpoint) { return impl_->listen_on(endpoint); }
+void Server::turn_away() { impl_->turn_away(*this); }
+void Server::start() { impl_->start(*this); }
+std::uint16_t Server::port() const { return impl_->port(); }
+std::size_t Server::connections() const { return impl_->connections(); }
+std::size_t Server::connections(Transport transport) const { return impl_->connections(transport); }
+const Server::Refusals& Server::refusals() const { return impl_->refusals(); }
+void Server::visit(const std::function<void(const Protocol&)>& see) const { impl_->visit(see); }
+void Server::stop_accepting() { impl_->stop_accepting(); }
+void Server::close(std::function<void()> closed) { impl_->close(std::move(closed)); }
 
 }  // namespace ticketd::serve

@@ -76,14 +76,14 @@ class Server {
   void close(std::function<void()> closed);
 
  protected:
-  class Inside;
+  class Impl;
 
   /// Binds and listens. Clients wait in the backlog until turn_away() or start(). `loop` must
   /// outlive the server. Errors name the address and the reason.
-  static Result<std::shared_ptr<Inside>> listen(asio::io_context& loop, const Endpoint& endpoint,
-                                                const Limits& limits);
+  static Result<std::shared_ptr<Impl>> listen(asio::io_context& loop, const Endpoint& endpoint,
+                                              const Limits& limits);
   /// `operations` are the kinds of requests to count.
-  Server(std::shared_ptr<Inside> inside, const std::vector<metrics::Operation>& operations);
+  Server(std::shared_ptr<Impl> impl, const std::vector<metrics::Operation>& operations);
   metrics::Requests& requests(Transport transport) {
     return requests_[static_cast<std::size_t>(transport)];
   }
@@ -100,10 +100,10 @@ class Server {
  private:
   /// Creates the protocol of a new connection. The protocol may outlive the server until its
   /// pending calls have ended. Also called before start(), for clients that are turned away.
-  virtual std::unique_ptr<Protocol> speak(Connection& connection) = 0;
+  virtual std::unique_ptr<Protocol> make_protocol(Connection& connection) = 0;
 
   /// Shared with pending handlers of the event loop.
-  std::shared_ptr<Inside> inside_;
+  std::shared_ptr<Impl> impl_;
   /// Indexed by Transport.
   std::array<metrics::Requests, 2> requests_;
 };

@@ -42,12 +42,12 @@ class Slots {
     Clients& clients = clients_[address];
     if (clients.waiting.empty()) turns_.push_back(address);
     clients.waiting.push_back(std::move(begin));
-    let_in();
+    grant_free_slots();
   }
   /// Number of free slots.
   std::size_t count() const { return free_; }
   /// Returns true if a client is waiting for a slot.
-  bool are_scarce() const { return !turns_.empty(); }
+  bool has_waiters() const { return !turns_.empty(); }
 
  private:
   /// Clients from one address.
@@ -61,12 +61,12 @@ class Slots {
     const auto clients = clients_.find(address);
     --clients->second.slots;
     if (clients->second.slots == 0 && clients->second.waiting.empty()) clients_.erase(clients);
-    let_in();
+    grant_free_slots();
   }
   /// Hands free slots to waiting clients. Ignores nested calls, which occur when a `begin` callback
   /// releases a slot.
-  void let_in() {
-    if (std::exchange(letting_in_, true)) return;
+  void grant_free_slots() {
+    if (std::exchange(granting_, true)) return;
     // This loop is short: it skips only addresses that hold at least `free_` slots, and there are
     // few of those.
     for (std::size_t passed = 0; free_ > 0 && passed < turns_.size();) {
@@ -86,14 +86,14 @@ class Slots {
       passed = 0;
       begin(std::make_unique<Slot>(*this, address));
     }
-    letting_in_ = false;
+    granting_ = false;
   }
 
   std::size_t free_;
   std::map<asio::ip::address, Clients> clients_;
   /// The addresses that have waiting clients, in the order of their turns.
   std::deque<asio::ip::address> turns_;
-  bool letting_in_ = false;
+  bool granting_ = false;
 };
 
 }  // namespace ticketd::serve

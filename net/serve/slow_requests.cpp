@@ -41,7 +41,7 @@ std::string plain(const asio::ip::address& address) {
 
 }  // namespace
 
-void SlowRequests::tell(const Request& request) {
+void SlowRequests::log(const Request& request) {
   if (in_second_ == 0) {
     timer_.expires_after(std::chrono::seconds(1));
     timer_.async_wait([this](const asio::error_code& cancelled) {

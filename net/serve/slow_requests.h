@@ -52,7 +52,7 @@ class SlowRequests {
     return limit_.count() > 0 && metrics::is_timed(request.operation) &&
            answered_at(entry()) - request.came >= limit_;
   }
-  void tell(const Request& request);
+  void log(const Request& request);
 
  private:
   const metrics::EntryTimes* entry() const { return entry_ ? entry_() : nullptr; }

@@ -50,26 +50,26 @@ bool Socket::join(ReadySet& set) {
     return false;
   }
   ready_set_ = &set;
-  report_room(false);
+  watch_writable(false);
   return true;
 }
 
 /// Turns "writable" events on or off for a Unix socket, which would otherwise cause a wakeup each
 /// time the client reads. Does nothing for TCP, which reports such events only after its buffer was
 /// full.
-void Socket::report_room(bool reports) {
-  if (is_unix_) ready_set_->report_room(socket_, ticket_, reports);
+void Socket::watch_writable(bool reports) {
+  if (is_unix_) ready_set_->watch_writable(socket_, ticket_, reports);
 }
 
 void Socket::ready(bool readable, bool writable, bool read_on) {
   readable_ = readable_ || readable;
   read_on_ = read_on_ || read_on;
-  const bool room_again = writable && full_since_.has_value();
-  if (room_again) {
+  const bool writable_again = writable && full_since_.has_value();
+  if (writable_again) {
     full_since_.reset();
-    report_room(false);
+    watch_writable(false);
   }
-  user_.on_ready(room_again);
+  user_.on_ready(writable_again);
 }
 
 Socket::Read Socket::read(std::span<char> buffer) {
@@ -98,8 +98,8 @@ std::optional<std::size_t> Socket::write(std::string_view bytes) {
     return std::nullopt;
   }
   full_since_ = Clock::now();
-  untaken_ = unacknowledged_bytes();
-  report_room(true);
+  unacknowledged_ = unacknowledged_bytes();
+  watch_writable(true);
   return 0;
 }
 
@@ -108,17 +108,17 @@ int Socket::unacknowledged_bytes() const {
   return ::ioctl(socket_, SIOCOUTQ, &bytes) == 0 ? bytes : 0;
 }
 
-bool Socket::takes_bytes(Clock::time_point now) {
+bool Socket::check_progress(Clock::time_point now) {
   if (!full_since_) return false;
-  const int before = std::exchange(untaken_, unacknowledged_bytes());
-  if (untaken_ >= before) return false;
+  const int before = std::exchange(unacknowledged_, unacknowledged_bytes());
+  if (unacknowledged_ >= before) return false;
   full_since_ = now;
   return true;
 }
 
 bool Socket::end_writing() { return ::shutdown(socket_, SHUT_WR) == 0; }
 
-void Socket::forget_sent() {
+void Socket::reset_on_close() {
   const linger at_once{1, 0};
   ::setsockopt(socket_, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
 }

@@ -24,9 +24,9 @@ class Socket final : private ReadySet::Member {
 
   class User {
    public:
-    /// Called when the socket has become readable or writable. `room_again` is set if the socket
-    /// buffer was full and now has room for write(). This function may destroy the Socket.
-    virtual void on_ready(bool room_again) = 0;
+    /// Called when the socket has become readable or writable. `writable_again` is set if the
+    /// socket buffer was full and now has room for write(). This function may destroy the Socket.
+    virtual void on_ready(bool writable_again) = 0;
 
    protected:
     ~User() = default;
@@ -68,17 +68,17 @@ class Socket final : private ReadySet::Member {
   /// Returns the number of bytes that the kernel accepted, or nullopt if the connection is broken.
   std::optional<std::size_t> write(std::string_view bytes);
   /// Returns the time at which the socket buffer became full, or nullopt if there is room.
-  /// takes_bytes() resets this time whenever it detects progress.
+  /// check_progress() resets this time whenever it detects progress.
   std::optional<Clock::time_point> full_since() const { return full_since_; }
   /// Returns true if the socket buffer is full, but the client has received data since the last
   /// call. epoll cannot detect this progress: it waits until a third of the buffer is free, which
   /// may take minutes with a slow client.
-  bool takes_bytes(Clock::time_point now);
+  bool check_progress(Clock::time_point now);
 
   /// Closes the sending side. The client can still send. Returns false if the connection is broken.
   bool end_writing();
   /// Makes close() reset a TCP connection, which drops unsent data.
-  void forget_sent();
+  void reset_on_close();
   void close();
 
   /// The result of client_of() when the socket was created.
@@ -88,7 +88,7 @@ class Socket final : private ReadySet::Member {
  private:
   void ready(bool readable, bool writable, bool read_on) override;
   int unacknowledged_bytes() const;
-  void report_room(bool reports);
+  void watch_writable(bool reports);
 
   const asio::ip::tcp::endpoint client_;
   /// -1 if closed.
@@ -104,7 +104,7 @@ class Socket final : private ReadySet::Member {
   bool ended_ = false;
   std::optional<Clock::time_point> full_since_;
   /// Number of bytes that were unacknowledged at the time full_since_.
-  int untaken_ = 0;
+  int unacknowledged_ = 0;
 };
 
 }  // namespace ticketd::serve

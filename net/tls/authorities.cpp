@@ -43,7 +43,7 @@ Authorities read_authorities(const std::string& file) {
   return authorities_of(*store, file);
 }
 
-std::string in_both(const Authorities& one, const Authorities& other) {
+std::string common_authority(const Authorities& one, const Authorities& other) {
   for (const auto& [key, name] : one.names) {
     if (other.names.contains(key)) return name;
   }

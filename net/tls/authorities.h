@@ -24,6 +24,6 @@ Authorities authorities_of(const X509_STORE& store, const std::string& file);
 Authorities read_authorities(const std::string& file);
 
 /// Returns the name of an authority that is in both sets, or an empty string.
-std::string in_both(const Authorities& one, const Authorities& other);
+std::string common_authority(const Authorities& one, const Authorities& other);
 
 }  // namespace ticketd::tls

@@ -65,7 +65,7 @@ std::string in_words(const X509_NAME& name) {
   return printable(text.data());
 }
 
-std::string names_in_words(const CertificateFacts& facts) {
+std::string format_names(const CertificateFacts& facts) {
   std::string words;
   for (const std::string& name : facts.names) words += (words.empty() ? "" : ", ") + name;
   return words.empty() ? "no host" : words;

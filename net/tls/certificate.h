@@ -28,7 +28,7 @@ CertificateFacts facts_of(const X509& certificate);
 std::string in_words(const X509_NAME& name);
 
 /// Lists the names in a certificate for messages, such as "a.example, 10.0.0.7".
-std::string names_in_words(const CertificateFacts& facts);
+std::string format_names(const CertificateFacts& facts);
 
 /// Formats a time for messages, such as "2026-12-20 11:08 UTC".
 std::string in_words(Time time);

@@ -70,7 +70,7 @@ const char* complaint_of(int reason) {
 
 /// Describes our certificate. Used when a peer refuses it without a reason.
 std::string described(const CertificateFacts& facts) {
-  return facts.file + " is for " + names_in_words(facts) + ", issued by " + facts.issuer +
+  return facts.file + " is for " + format_names(facts) + ", issued by " + facts.issuer +
          ", and valid from " + in_words(facts.begins) + " to " + in_words(facts.ends) +
          "; the time here is " + in_words(now());
 }
@@ -235,7 +235,7 @@ std::unique_ptr<Channel> Channel::dial(std::shared_ptr<const Context> context,
   SSL_set_verify(ssl, SSL_VERIFY_PEER, Callbacks::verify);
   if (!channel->context_->keys() &&
       X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host.c_str()) != 1) {
-    SSL_set_hostflags(ssl, kNameRules);
+    SSL_set_hostflags(ssl, kHostCheckFlags);
     ENSURE_EQ(SSL_set1_host(ssl, host.c_str()), 1);
     // Equivalent to the macro SSL_set_tlsext_host_name(), which contains a C-style cast.
     SSL_ctrl(ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name,
@@ -248,14 +248,14 @@ Status Channel::open(std::string_view received, std::string& plain, std::string&
   if (failed_) return Error{"the connection has already failed"};
   clear_old_errors();
   wire_ = {received, &to_send};
-  Status status = open_ ? Status() : shake_hands();
+  Status status = open_ ? Status() : continue_handshake();
   if (status && open_) status = read(plain);
   wire_ = {};
   failed_ = !status;
   return status;
 }
 
-Status Channel::shake_hands() {
+Status Channel::continue_handshake() {
   const int result = SSL_do_handshake(ssl_);
   paused_ = false;
   if (result != 1) {
@@ -321,14 +321,14 @@ void Channel::finish(std::string& to_send) {
 
 // --- The peer ------------------------------------------------------------------------------------
 
-std::optional<CertificateFacts> Channel::other_certificate() const {
+std::optional<CertificateFacts> Channel::peer_certificate() const {
   const X509* certificate = open_ ? SSL_get0_peer_certificate(ssl_) : nullptr;
   return certificate == nullptr ? std::nullopt : std::optional(facts_of(*certificate));
 }
 
-bool Channel::other_is(const std::string& host) const {
+bool Channel::peer_has_name(const std::string& host) const {
   X509* certificate = open_ ? SSL_get0_peer_certificate(ssl_) : nullptr;
-  return certificate != nullptr && is_for(*certificate, host);
+  return certificate != nullptr && matches_host(*certificate, host);
 }
 
 // --- Error messages ------------------------------------------------------------------------------
@@ -343,7 +343,7 @@ std::string Channel::objection(int error, const CertificateFacts& facts) const {
              "; the time here is " + in_words(now());
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
-      return "the peer's certificate is for " + names_in_words(facts) + ", not for " + host_;
+      return "the peer's certificate is for " + format_names(facts) + ", not for " + host_;
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:

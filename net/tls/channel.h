@@ -63,9 +63,9 @@ class Channel {
   /// certificates.
   const std::string& key() const { return key_; }
   /// Returns the verified certificate of the peer, or nullopt if the peer has none.
-  std::optional<CertificateFacts> other_certificate() const;
+  std::optional<CertificateFacts> peer_certificate() const;
   /// Returns true if the peer's certificate contains `host`, which is a name or an address.
-  bool other_is(const std::string& host) const;
+  bool peer_has_name(const std::string& host) const;
 
   /// OpenSSL's ClientHello callback. Only Context should use this function.
   static int check_client_hello(SSL* ssl, int* alert, void* unused);
@@ -78,7 +78,7 @@ class Channel {
   struct Callbacks;
 
   explicit Channel(std::shared_ptr<const Context> context);
-  Status shake_hands();
+  Status continue_handshake();
   Status read(std::string& plain);
   /// Describes an OpenSSL error about the peer's certificate.
   std::string objection(int error, const CertificateFacts& facts) const;

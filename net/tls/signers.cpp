@@ -29,7 +29,7 @@ bool has_signed(X509& signer, X509& authority) {
 
 }  // namespace
 
-std::string signed_by_one(const std::string& file, const std::string& signers) {
+std::string authority_signed_by(const std::string& file, const std::string& signers) {
   const Store lower = read_store(file);
   const Store upper = read_store(signers);
   const auto* const authorities = X509_STORE_get0_objects(lower.get());

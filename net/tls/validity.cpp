@@ -12,7 +12,7 @@ Time now() {
   return std::chrono::time_point_cast<std::chrono::seconds>(std::chrono::system_clock::now());
 }
 
-std::string fault_at(const CertificateFacts& certificate, Time time) {
+std::string validity_error(const CertificateFacts& certificate, Time time) {
   const bool begins_later = time < certificate.begins;
   if (!begins_later && time <= certificate.ends) return {};
   return "the certificate in " + certificate.file +
@@ -21,24 +21,24 @@ std::string fault_at(const CertificateFacts& certificate, Time time) {
          "; the time here is " + in_words(time);
 }
 
-const unsigned kNameRules =
+const unsigned kHostCheckFlags =
     X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT;
 
-bool is_for(X509& certificate, const std::string& host) {
+bool matches_host(X509& certificate, const std::string& host) {
   return X509_check_ip_asc(&certificate, host.c_str(), 0) == 1 ||
-         X509_check_host(&certificate, host.data(), host.size(), kNameRules, nullptr) == 1;
+         X509_check_host(&certificate, host.data(), host.size(), kHostCheckFlags, nullptr) == 1;
 }
 
-bool is_for_one_of(const Context& context, const std::vector<std::string>& hosts) {
+bool matches_any_host(const Context& context, const std::vector<std::string>& hosts) {
   X509* const own = SSL_CTX_get0_certificate(context.get());
   return std::any_of(hosts.begin(), hosts.end(),
-                     [own](const std::string& host) { return is_for(*own, host); });
+                     [own](const std::string& host) { return matches_host(*own, host); });
 }
 
 Status check_successor(const Context& next, const Context* current, Time time) {
   if (!next.certificate() || current == nullptr || !current->certificate()) return {};
-  const std::string fault = fault_at(*next.certificate(), time);
-  if (fault.empty() || !fault_at(*current->certificate(), time).empty()) return {};
+  const std::string fault = validity_error(*next.certificate(), time);
+  if (fault.empty() || !validity_error(*current->certificate(), time).empty()) return {};
   return Error{fault};
 }
 

@@ -256,7 +256,7 @@ struct BackupReply {
 
 struct OverviewReply {
   StatusReply status;
-  /// Recent traffic of the cluster, by time interval (see metrics::TrafficBook::steps()).
+  /// Recent traffic of the cluster, by time interval (see metrics::TrafficHistory::steps()).
   std::vector<metrics::Traffic> steps;
 
   bool operator==(const OverviewReply&) const = default;

@@ -454,7 +454,7 @@ template <class A, Like<OverviewReply> M>
 void fields(A& wire, M& m) {
   wire.require(wire.since(3), "the peer runs an older ticketd that lacks this message type");
   wire("status", m.status);
-  wire.list("steps", m.steps, metrics::TrafficBook::kSteps);
+  wire.list("steps", m.steps, metrics::TrafficHistory::kSteps);
 }
 
 template <class A, Like<ForwardReply::Answer> M>

@@ -4,7 +4,7 @@
 
 namespace ticketd::net {
 
-bool may_be_repeated(const Call& call) {
+bool is_idempotent(const Call& call) {
   if (const auto* change = std::get_if<ChangeCall>(&call)) {
     return !change->key.empty();
   }

@@ -7,7 +7,7 @@ namespace ticketd::net {
 
 /// Returns true for idempotent calls: reads, upgrades, joins (which have a token), and changes with
 /// an idempotency key.
-bool may_be_repeated(const Call& call);
+bool is_idempotent(const Call& call);
 
 /// Returns true if the reply comes from the state machine. If a call with an idempotency key or a
 /// CallId was retried, only such a reply reveals whether an earlier attempt succeeded.

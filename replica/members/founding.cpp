@@ -15,7 +15,7 @@ Verdict wait_for(std::string reason) { return {Act::kWait, std::move(reason)}; }
 /// The --cluster list, with the result of probing each address.
 class View {
  public:
-  View(const Listed& node, const std::vector<ProbeResult>& results)
+  View(const ListedNode& node, const std::vector<ProbeResult>& results)
       : node_(node), results_(results) {}
 
   std::size_t size() const { return results_.size(); }
@@ -95,7 +95,7 @@ class View {
     return answer(place) ? std::optional(answer(place)->process) : std::nullopt;
   }
 
-  const Listed& node_;
+  const ListedNode& node_;
   const std::vector<ProbeResult>& results_;
 };
 
@@ -130,7 +130,7 @@ Verdict wait_for_own_address(const View& view, std::size_t place) {
                   "); start all nodes with a list that has a separate address for each");
 }
 
-Verdict decide_empty(const Listed& node, const View& view, std::size_t place) {
+Verdict decide_empty(const ListedNode& node, const View& view, std::size_t place) {
   if (!view.shared(place).empty()) return wait_for_own_address(view, place);
   for (const State state : {State::kOpen, State::kFull, State::kClosed}) {
     const std::vector<std::size_t> members = view.all_in(state);
@@ -160,7 +160,7 @@ Verdict decide_empty(const Listed& node, const View& view, std::size_t place) {
 
 /// Returns the next action for a node whose cluster has certainly never accepted requests. The node
 /// either waits for the other nodes, or discards its data so that it can join their cluster.
-Verdict decide_bootstrapping(const Listed& node, const View& view) {
+Verdict decide_bootstrapping(const ListedNode& node, const View& view) {
   // A node's id is derived from its position on the list. If the position has changed, for instance
   // after a DNS error was fixed, this node's stored id now belongs to another node.
   if (view.own_place() != node.self.member.node.value - 1) return {Act::kForget};
@@ -188,12 +188,12 @@ Verdict decide_bootstrapping(const Listed& node, const View& view) {
 
 }  // namespace
 
-std::optional<std::size_t> place_on_list(const Listed& node,
+std::optional<std::size_t> place_on_list(const ListedNode& node,
                                          const std::vector<ProbeResult>& results) {
   return View(node, results).own_place();
 }
 
-Verdict decide_by_list(const Listed& node, const std::vector<ProbeResult>& results) {
+Verdict decide_by_list(const ListedNode& node, const std::vector<ProbeResult>& results) {
   // This node's cluster was bootstrapped with an old list, so start over with the new one.
   if (node.self.state == State::kClosed && node.has_new_list) return {Act::kForget};
   const View view(node, results);

@@ -27,7 +27,7 @@ struct ProbeResult {
 };
 
 /// What a node knows about itself.
-struct Listed {
+struct ListedNode {
   /// The answer that this node gives to probes. `self.founders` holds the --cluster list.
   net::Probed self;
   /// Position of this node on the list, counted from 0, if set by an option.
@@ -64,10 +64,10 @@ struct Verdict {
 
 /// Returns the node's position on the list, counted from 0, or nullopt if no probe has reached the
 /// node. `results` must contain a ProbeResult for each address, in the order of the list.
-std::optional<std::size_t> place_on_list(const Listed& node,
+std::optional<std::size_t> place_on_list(const ListedNode& node,
                                          const std::vector<ProbeResult>& results);
 /// Returns what the node must do now. Requires the same `results` as place_on_list().
-Verdict decide_by_list(const Listed& node, const std::vector<ProbeResult>& results);
+Verdict decide_by_list(const ListedNode& node, const std::vector<ProbeResult>& results);
 
 /// Returns the state of a member's cluster, judging only by the member's own disk. `newest` is the
 /// newest configuration in the member's log. `joined_early` is true if the member bootstrapped the

@@ -40,7 +40,7 @@ bool MemberBook::reported(raft::MemberId member, const net::MemberStatus& status
          note_advertised(member, status.addresses, status.applied_index);
 }
 
-bool MemberBook::refusal_is_news(raft::MemberId member, net::Refused::Reason reason) {
+bool MemberBook::is_new_refusal(raft::MemberId member, net::Refused::Reason reason) {
   const auto [place, fresh] = refusals_.try_emplace(member, reason);
   return fresh || std::exchange(place->second, reason) != reason;
 }

@@ -33,7 +33,7 @@ class MemberBook {
   /// Records that a member refused this node's handshake. Returns true if the refusal is worth
   /// logging. That is the case for the first refusal, for a new reason, and for the first refusal
   /// after a status report from the member.
-  bool refusal_is_news(raft::MemberId member, net::Refused::Reason reason);
+  bool is_new_refusal(raft::MemberId member, net::Refused::Reason reason);
   /// Call this when `configuration` is committed. Forgets removed members. Also forgets addresses
   /// that were advertised before the member knew `configuration`, so that a stale address cannot
   /// override a newer committed one, for instance after a partition.

@@ -64,11 +64,11 @@ void Membership::await_change(raft::Index index, std::function<bool()> is_so, st
   const std::string lost = "leadership was lost before " + what + " was confirmed";
   waits_.add(
       [this, index, is_so = std::move(is_so), done = std::move(done), lost, respond] {
-        if (core_.host.state().position().index < index) return false;
+        if (context_.host.state().position().index < index) return false;
         is_so() ? respond(net::DoneReply{done}) : respond(error(Code::kNoLeader, lost));
         return true;
       },
-      core_.options.request_timeout, [respond, lost] { respond(error(Code::kUnknown, lost)); },
+      context_.options.request_timeout, [respond, lost] { respond(error(Code::kUnknown, lost)); },
       Waits::For::kEntry);
 }
 
@@ -76,28 +76,28 @@ void Membership::answer(const net::MembersCall&, net::Responder respond) {
   if (auto refusal = leader_.not_leading()) return respond(*refusal);
   if (waits_.refuse(respond)) return;
   if (!reads_.has_room()) return respond(error(Code::kBusy, "too many pending reads; try again"));
-  const auto done = waits_.answer_in_time(std::move(respond), core_.options.request_timeout,
+  const auto done = waits_.answer_in_time(std::move(respond), context_.options.request_timeout,
                                           "the read was not confirmed in time; try again");
-  const auto read = reads_.begin(core_.now(), [this, done](bool confirmed) {
+  const auto read = reads_.begin(context_.now(), [this, done](bool confirmed) {
     if (!confirmed) return done(error(Code::kNoLeader, "leadership was lost; try again"));
-    done(net::MembersReply{core_.node.committed_configuration()});
+    done(net::MembersReply{context_.node.committed_configuration()});
   });
-  if (!read) done(leader_.refusal(read.refusal(), core_.self().node));
+  if (!read) done(leader_.refusal(read.refusal(), context_.self().node));
 }
 
 void Membership::answer(const net::JoinCall& call, const net::Responder& respond) {
   if (auto refusal = leader_.not_leading()) return respond(*refusal);
   if (waits_.refuse(respond)) return;
-  const std::string fault = fault_of(call, core_.members());
+  const std::string fault = fault_of(call, context_.members());
   if (!fault.empty()) return respond(error(Code::kRefused, fault));
-  const std::string obstacle = obstacle_to_joining(core_.node, core_.now(), call);
+  const std::string obstacle = obstacle_to_joining(context_.node, context_.now(), call);
   if (!obstacle.empty()) return respond(error(Code::kRefused, obstacle));
   raft::Member joiner;
   joiner.id.node = call.node;
   joiner.promote = !call.learner;
   joiner.join_token = call.join_token;
   joiner.addresses = call.addresses;
-  const auto admitted = core_.node.add_learner(core_.now(), joiner, call.replace);
+  const auto admitted = context_.node.add_learner(context_.now(), joiner, call.replace);
   if (!admitted) return respond(leader_.refusal(admitted.refusal(), call.node));
   const raft::MemberId id = admitted->id;
   const LogEvent event("member_joining", {{"peer", id.node.value}});
@@ -107,13 +107,13 @@ void Membership::answer(const net::JoinCall& call, const net::Responder& respond
   peers_.admitted(id, call.addresses);
   waits_.add(
       [this, respond, id, learner = call.learner] {
-        const raft::ConfigurationAt& committed = core_.node.committed_configuration();
+        const raft::ConfigurationAt& committed = context_.node.committed_configuration();
         const raft::Member* member = committed.configuration.find(id);
         if (member == nullptr || (member->stays_learner() && !learner)) return false;
-        respond(net::JoinReply{core_.options.cluster_id, id, committed});
+        respond(net::JoinReply{context_.options.cluster_id, id, committed});
         return true;
       },
-      core_.options.request_timeout,
+      context_.options.request_timeout,
       [respond] {
         respond(error(Code::kUnknown, "joining was not confirmed in time; try again"));
       });
@@ -121,7 +121,7 @@ void Membership::answer(const net::JoinCall& call, const net::Responder& respond
 
 void Membership::answer(const net::RemoveCall& call, const net::Responder& respond) {
   if (auto refusal = leader_.not_leading()) return respond(*refusal);
-  const raft::Configuration& configuration = core_.members();
+  const raft::Configuration& configuration = context_.members();
   const raft::Member* member = call.incarnation ? configuration.find({call.node, *call.incarnation})
                                                 : configuration.find_node(call.node);
   if (member == nullptr) {
@@ -133,13 +133,13 @@ void Membership::answer(const net::RemoveCall& call, const net::Responder& respo
 void Membership::begin_removal(const raft::Member& member, raft::Index expected,
                                const net::Responder& respond) {
   if (waits_.refuse(respond)) return;
-  const raft::Configuration& configuration = core_.members();
+  const raft::Configuration& configuration = context_.members();
   if (!configuration.is_open()) {
     // Every initial member must stay a voter until the cluster opens for requests (docs/raft.md).
     return respond(error(Code::kRefused, "cannot remove a member before the cluster is complete: " +
-                                             core_.host.why_closed()));
+                                             context_.host.why_closed()));
   }
-  if (member.id == core_.self() && configuration.voter_count() > 1) {
+  if (member.id == context_.self() && configuration.voter_count() > 1) {
     // The caller will retry, and be redirected to the new leader.
     return hand_over(std::nullopt, respond, true);
   }
@@ -150,22 +150,22 @@ void Membership::begin_removal(const raft::Member& member, raft::Index expected,
   // died still looks alive, so removing another one now could leave no live majority.
   const raft::Configuration next = configuration.without(member.id);
   waits_.add(
-      [this, respond, next, id = member.id, expected, asked = core_.now()] {
-        const bool give_up = !core_.host.leads() || outdated(expected);
+      [this, respond, next, id = member.id, expected, asked = context_.now()] {
+        const bool give_up = !context_.host.leads() || outdated(expected);
         if (!give_up && !heard_majority_since(next, asked)) return false;
         remove(id, expected, respond);
         return true;
       },
-      core_.options.raft.election_timeout_max,
+      context_.options.raft.election_timeout_max,
       [this, respond, node = member.id.node] {
         respond(leader_.refusal(raft::Refusal::kNoLiveQuorum, node));
       });
 }
 
 bool Membership::heard_majority_since(const raft::Configuration& next, raft::Time since) const {
-  const raft::Time now = core_.now();
-  std::size_t heard = next.is_voter(core_.self()) ? 1 : 0;
-  for (const raft::FollowerStatus& follower : core_.node.followers(now)) {
+  const raft::Time now = context_.now();
+  std::size_t heard = next.is_voter(context_.self()) ? 1 : 0;
+  for (const raft::FollowerStatus& follower : context_.node.followers(now)) {
     const bool voter = next.is_voter(follower.id);
     if (voter && follower.last_heard && *follower.last_heard < now - since) ++heard;
   }
@@ -177,12 +177,14 @@ void Membership::remove(raft::MemberId member, raft::Index expected,
   if (auto refusal = leader_.not_leading()) return respond(*refusal);
   // The configuration may have changed in the meantime.
   if (auto refusal = outdated(expected)) return respond(*refusal);
-  const auto proposed = core_.node.remove(core_.now(), member);
+  const auto proposed = context_.node.remove(context_.now(), member);
   if (!proposed) return respond(leader_.refusal(proposed.refusal(), member.node));
   const LogEvent event("member_removed", {{"peer", member.node.value}});
   spdlog::info("node {} is being removed", member.node.value);
-  core_.host.wake();
-  const auto is_gone = [this, member] { return core_.committed_members().find(member) == nullptr; };
+  context_.host.wake();
+  const auto is_gone = [this, member] {
+    return context_.committed_members().find(member) == nullptr;
+  };
   await_change(proposed->index, is_gone,
                "node " + std::to_string(member.node.value) + " was removed", "the removal",
                respond);
@@ -193,10 +195,10 @@ void Membership::answer(const net::TransferCall& call, const net::Responder& res
   if (waits_.refuse(respond)) return;
   std::optional<raft::MemberId> target;
   if (call.target) {
-    const raft::Member* member = core_.members().find_node(*call.target);
+    const raft::Member* member = context_.members().find_node(*call.target);
     if (member == nullptr)
       return respond(leader_.refusal(raft::Refusal::kNoSuchMember, *call.target));
-    if (member->id == core_.self()) {
+    if (member->id == context_.self()) {
       return respond(
           net::DoneReply{"node " + std::to_string(call.target->value) + " is already the leader"});
     }
@@ -207,9 +209,9 @@ void Membership::answer(const net::TransferCall& call, const net::Responder& res
 
 void Membership::hand_over(std::optional<raft::MemberId> target, const net::Responder& respond,
                            bool then_ask_again) {
-  const auto chosen = core_.node.transfer_leadership(core_.now(), target);
+  const auto chosen = context_.node.transfer_leadership(context_.now(), target);
   if (!chosen) {
-    return respond(leader_.refusal(chosen.refusal(), target ? target->node : core_.self().node));
+    return respond(leader_.refusal(chosen.refusal(), target ? target->node : context_.self().node));
   }
   if (then_ask_again) {
     return respond(error(Code::kBusy,
@@ -217,13 +219,13 @@ void Membership::hand_over(std::optional<raft::MemberId> target, const net::Resp
   }
   waits_.add(
       [this, respond] {
-        const auto leader = core_.node.leader();
-        if (core_.host.leads() || !leader) return false;
+        const auto leader = context_.node.leader();
+        if (context_.host.leads() || !leader) return false;
         respond(
             net::DoneReply{"node " + std::to_string(leader->node.value) + " is now the leader"});
         return true;
       },
-      2 * core_.options.raft.election_timeout_max,
+      2 * context_.options.raft.election_timeout_max,
       [respond, node = chosen->node] {
         respond(error(Code::kBusy, "node " + std::to_string(node.value) +
                                        " did not take over in time; check with `ticketd status` "
@@ -234,7 +236,7 @@ void Membership::hand_over(std::optional<raft::MemberId> target, const net::Resp
 void Membership::answer(const net::LeaveCall&, const net::Responder& respond) {
   // Expect the removal only for a limited time, because the leader may refuse it. Otherwise, if an
   // operator removed this node much later, the node would think that it had asked to leave.
-  leaving_until_ = core_.now() + kLeaveTimeout;
+  leaving_until_ = context_.now() + kLeaveTimeout;
   respond(net::DoneReply{"this node will shut down once the cluster has removed it"});
 }
 
@@ -242,37 +244,37 @@ void Membership::answer(const net::LeaveCall&, const net::Responder& respond) {
 
 void Membership::await_voter(raft::NodeId node, const std::string& address,
                              net::Responder respond) {
-  if (core_.has_ended()) return respond(error(Code::kNoLeader, "this node is shutting down"));
+  if (context_.has_ended()) return respond(error(Code::kNoLeader, "this node is shutting down"));
   if (auto refusal = leader_.not_leading()) return respond(*refusal);
   if (waits_.refuse(respond)) return;
-  const raft::Member* waiting = core_.members().find_node(node);
+  const raft::Member* waiting = context_.members().find_node(node);
   if (waiting == nullptr || peers_.book().addresses(*waiting).peer != address) {
     return respond(error(Code::kRefused, "no node is waiting to join at " + address +
                                              "; start it with: ticketd join " +
-                                             core_.options.addresses.peer + " --id " +
+                                             context_.options.addresses.peer + " --id " +
                                              std::to_string(node.value)));
   }
   const raft::MemberId id = waiting->id;
   if (waiting->stays_learner()) {
     raft::Member wanted = *waiting;
     wanted.promote = true;
-    const auto promoted = core_.node.add_learner(core_.now(), std::move(wanted), false);
+    const auto promoted = context_.node.add_learner(context_.now(), std::move(wanted), false);
     if (!promoted) return respond(leader_.refusal(promoted.refusal(), node));
   }
-  const auto done = waits_.answer_in_time(std::move(respond), core_.options.request_timeout,
+  const auto done = waits_.answer_in_time(std::move(respond), context_.options.request_timeout,
                                           "the node has not caught up yet; try again");
   waits_.add(
       [this, done, id] {
-        const raft::Member* member = core_.committed_members().find(id);
+        const raft::Member* member = context_.committed_members().find(id);
         if (member == nullptr || !member->voter) return false;
         done(net::DoneReply{"node " + std::to_string(id.node.value) + " is a voter"});
         return true;
       },
-      core_.options.request_timeout, [] {});
+      context_.options.request_timeout, [] {});
 }
 
 std::optional<net::ErrorReply> Membership::outdated(raft::Index expected) const {
-  const raft::Index newest = core_.node.configuration().index;
+  const raft::Index newest = context_.node.configuration().index;
   if (expected == raft::Index(0) || expected == newest) return std::nullopt;
   return error(Code::kRefused, "configuration changed since " + std::to_string(expected.value) +
                                    " (latest is " + std::to_string(newest.value) + ")");
@@ -280,10 +282,10 @@ std::optional<net::ErrorReply> Membership::outdated(raft::Index expected) const 
 
 void Membership::remove_server(raft::NodeId node, const std::string& address, raft::Index expected,
                                const net::Responder& respond) {
-  if (core_.has_ended()) return respond(error(Code::kNoLeader, "this node is shutting down"));
+  if (context_.has_ended()) return respond(error(Code::kNoLeader, "this node is shutting down"));
   if (auto refusal = leader_.not_leading()) return respond(*refusal);
   if (auto refusal = outdated(expected)) return respond(*refusal);
-  const raft::Member* member = core_.members().find_node(node);
+  const raft::Member* member = context_.members().find_node(node);
   if (member == nullptr) return respond(leader_.refusal(raft::Refusal::kNoSuchMember, node));
   const std::string& shown = peers_.book().addresses(*member).peer;
   if (!address.empty() && shown != address) {
@@ -291,13 +293,13 @@ void Membership::remove_server(raft::NodeId node, const std::string& address, ra
                                              shown + ", not at " + address));
   }
   begin_removal(*member, expected, respond);
-  core_.host.wake();
+  context_.host.wake();
 }
 
 // --- This node -----------------------------------------------------------------------------------
 
 void Membership::ask_to_vote() const {
-  const raft::Member* self = core_.committed_members().find(core_.self());
+  const raft::Member* self = context_.committed_members().find(context_.self());
   if (self == nullptr || !self->stays_learner()) return;
   net::JoinCall call;
   call.node = self->id.node;
@@ -305,58 +307,58 @@ void Membership::ask_to_vote() const {
   call.addresses = self->addresses;
   call.newest_format = raft::kNewestLogFormat;
   call.is_member = true;
-  peers_.call_leader(call, core_.options.request_timeout, [](const net::CallResult& result) {
+  peers_.call_leader(call, context_.options.request_timeout, [](const net::CallResult& result) {
     const auto* error = reply_in<net::ErrorReply>(result);
     if (error != nullptr) spdlog::warn("waiting to be promoted: {}", error->message);
   });
 }
 
 std::string Membership::progress() const {
-  const auto leader = core_.node.leader();
+  const auto leader = context_.node.leader();
   if (!leader) {
-    return "waiting for the leader to connect to " + core_.options.addresses.peer +
+    return "waiting for the leader to connect to " + context_.options.addresses.peer +
            (peers_.why_unreachable().empty() ? "" : ": " + peers_.why_unreachable());
   }
-  if (core_.members().is_voter(core_.self())) {
+  if (context_.members().is_voter(context_.self())) {
     return "waiting for the promotion to a voter to be committed";
   }
-  const raft::Member* self = core_.members().find(core_.self());
+  const raft::Member* self = context_.members().find(context_.self());
   if (self == nullptr || self->stays_learner()) {
     const net::MemberStatus* status = peers_.book().status(*leader);
     return "waiting to catch up with the leader: this node has applied entry " +
-           std::to_string(core_.host.state().position().index.value) +
+           std::to_string(context_.host.state().position().index.value) +
            (status != nullptr ? " of " + std::to_string(status->applied_index.value) : "");
   }
   return "waiting to be promoted to a voter: this node's log ends at index " +
-         std::to_string(core_.node.last_index().value) + "; the commit index is " +
-         std::to_string(core_.node.commit_index().value);
+         std::to_string(context_.node.last_index().value) + "; the commit index is " +
+         std::to_string(context_.node.commit_index().value);
 }
 
 /// Returns true if this node is a permanent learner and lacks only entries that are in flight.
 bool Membership::keeps_up_as_learner() const {
-  const raft::Member* self = core_.committed_members().find(core_.self());
+  const raft::Member* self = context_.committed_members().find(context_.self());
   if (self == nullptr || !self->stays_learner()) return false;
   const auto leader = peers_.leader();
   const net::MemberStatus* status = leader ? peers_.book().status(*leader) : nullptr;
   return status != nullptr &&
-         core_.host.state().position().index + kUnderWayMax >= status->applied_index;
+         context_.host.state().position().index + kUnderWayMax >= status->applied_index;
 }
 
 void Membership::follow() {
-  if (core_.has_ended()) return;
-  const raft::ConfigurationAt& committed = core_.node.committed_configuration();
-  const raft::MemberId self = core_.self();
+  if (context_.has_ended()) return;
+  const raft::ConfigurationAt& committed = context_.node.committed_configuration();
+  const raft::MemberId self = context_.self();
   if (!voting_ && committed.configuration.is_voter(self)) {
     voting_ = true;
-    if (core_.callbacks.voting) core_.callbacks.voting();
+    if (context_.callbacks.voting) context_.callbacks.voting();
   }
   if (!has_joined() && keeps_up_as_learner()) {
     learning_ = true;
-    if (core_.callbacks.learning) core_.callbacks.learning();
+    if (context_.callbacks.learning) context_.callbacks.learning();
   }
   if (!committed.configuration.empty() && committed.configuration.find(self) == nullptr &&
-      committed.index.value > self.incarnation.value && !core_.host.leads()) {
-    core_.end(End::kRemoved, "this node was removed from the cluster");
+      committed.index.value > self.incarnation.value && !context_.host.leads()) {
+    context_.end(End::kRemoved, "this node was removed from the cluster");
   }
 }
 
@@ -367,9 +369,9 @@ void Membership::follow() {
 std::string Membership::obstacle_to(raft::LogFormat format) const {
   // Refuse if space is low. The entry that activates the format bypasses the journal and goes
   // straight to the database. If it did not fit there, it would block all later entries.
-  if (std::string lack = core_.host.lack_of_space(); !lack.empty()) return lack;
-  for (const raft::Member& member : core_.members().members()) {
-    if (member.id == core_.self()) continue;
+  if (std::string lack = context_.host.lack_of_space(); !lack.empty()) return lack;
+  for (const raft::Member& member : context_.members().members()) {
+    if (member.id == context_.self()) continue;
     const std::string node = "node " + std::to_string(member.id.node.value);
     const net::MemberStatus* status = peers_.book().status(member.id);
     // A member that is down may return with a different release.
@@ -390,19 +392,19 @@ std::string Membership::obstacle_to(raft::LogFormat format) const {
 /// Tracks how long all members have been able to read a newer format. Followers track this too, so
 /// that the wait does not restart when the leader changes.
 void Membership::follow_formats() {
-  const raft::Configuration& configuration = core_.members();
-  raft::LogFormat common = core_.options.newest_format;
+  const raft::Configuration& configuration = context_.members();
+  raft::LogFormat common = context_.options.newest_format;
   for (const raft::Member& member : configuration.members()) {
-    if (member.id == core_.self()) continue;
+    if (member.id == context_.self()) continue;
     const net::MemberStatus* status = peers_.book().status(member.id);
     common = std::min(common, status == nullptr ? raft::kOldestLogFormat : status->newest_format);
   }
-  const raft::Time now = core_.now();
+  const raft::Time now = context_.now();
   if (std::exchange(common_format_, common) != common) common_since_ = now;
   const bool due =
-      core_.options.upgrade_after && now >= common_since_ + *core_.options.upgrade_after;
-  if (!due || common <= configuration.log_format() || !core_.node.ready_to_serve()) return;
-  if (obstacle_to(common).empty() && core_.node.raise_log_format(now, common)) {
+      context_.options.upgrade_after && now >= common_since_ + *context_.options.upgrade_after;
+  if (!due || common <= configuration.log_format() || !context_.node.ready_to_serve()) return;
+  if (obstacle_to(common).empty() && context_.node.raise_log_format(now, common)) {
     spdlog::info("activating log format {}: all members have supported it for long enough", common);
   }
 }
@@ -410,7 +412,7 @@ void Membership::follow_formats() {
 /// Warns if the member cannot read the active log format. The warning is repeated only if the
 /// member is upgraded and later downgraded.
 void Membership::warn_of_old_program(raft::MemberId member, const net::MemberStatus& status) const {
-  const raft::LogFormat in_force = core_.committed_members().log_format();
+  const raft::LogFormat in_force = context_.committed_members().log_format();
   if (status.newest_format >= in_force) return;
   const net::MemberStatus* before = peers_.book().status(member);
   if (before != nullptr && before->newest_format < in_force) return;
@@ -422,21 +424,21 @@ void Membership::warn_of_old_program(raft::MemberId member, const net::MemberSta
 
 void Membership::answer(const net::UpgradeCall&, const net::Responder& respond) {
   if (auto refusal = leader_.not_leading()) return respond(*refusal);
-  const raft::LogFormat format = core_.options.newest_format;
+  const raft::LogFormat format = context_.options.newest_format;
   const std::string name = "log format " + std::to_string(format);
-  if (core_.committed_members().log_format() >= format) {
+  if (context_.committed_members().log_format() >= format) {
     return respond(net::DoneReply{name + " is already active"});
   }
   if (std::string obstacle = obstacle_to(format); !obstacle.empty()) {
     return respond(error(Code::kRefused, std::move(obstacle)));
   }
   if (waits_.refuse(respond)) return;
-  const auto proposed = core_.node.raise_log_format(core_.now(), format);
-  if (!proposed) return respond(leader_.refusal(proposed.refusal(), core_.self().node));
+  const auto proposed = context_.node.raise_log_format(context_.now(), format);
+  if (!proposed) return respond(leader_.refusal(proposed.refusal(), context_.self().node));
   const LogEvent event("log_format", {{"format", std::uint64_t{format}}});
   spdlog::info("activating log format {}", format);
   const auto in_force_here = [this, format] {
-    return core_.committed_members().log_format() >= format;
+    return context_.committed_members().log_format() >= format;
   };
   await_change(proposed->index, in_force_here, name + " is now active", "the upgrade", respond);
 }

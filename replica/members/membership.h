@@ -23,13 +23,14 @@ namespace ticketd::replica {
 /// no more entries, and the others log a warning.
 class Membership {
  public:
-  Membership(const Core& core, Peers& peers, const LeaderCalls& leader, Reads& reads, Waits& waits)
-      : core_(core),
+  Membership(const Context& context, Peers& peers, const LeaderCalls& leader, Reads& reads,
+             Waits& waits)
+      : context_(context),
         peers_(peers),
         leader_(leader),
         reads_(reads),
         waits_(waits),
-        common_since_(core.began) {}
+        common_since_(context.began) {}
 
   // --- Calls on the peer port --------------------------------------------------------------------
   void answer(const net::MembersCall& call, net::Responder respond);
@@ -60,7 +61,7 @@ class Membership {
   /// Asks the leader to promote this node if it is a permanent learner.
   void ask_to_vote() const;
   /// Returns true if this node was asked to leave, so that its removal is expected.
-  bool leaving() const { return core_.now() < leaving_until_; }
+  bool leaving() const { return context_.now() < leaving_until_; }
   /// Call this after each turn. Ends the replica if the cluster has removed this node.
   void follow();
 
@@ -82,7 +83,7 @@ class Membership {
   void await_change(raft::Index index, std::function<bool()> is_so, std::string done,
                     const std::string& what, const net::Responder& respond);
 
-  const Core& core_;
+  const Context& context_;
   Peers& peers_;
   const LeaderCalls& leader_;
   Reads& reads_;

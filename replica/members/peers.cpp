@@ -55,55 +55,55 @@ std::string why_other_cluster_counts(const net::Hello& hello, raft::MemberId sel
 
 }  // namespace
 
-Peers::Peers(const Core& core)
-    : core_(core),
-      book_(core.self(), core.options.addresses),
-      old_members_(core.options.cluster_id,
-                   kOldMemberCounts + core.options.raft.election_timeout_max) {}
+Peers::Peers(const Context& context)
+    : context_(context),
+      book_(context.self(), context.options.addresses),
+      old_members_(context.options.cluster_id,
+                   kOldMemberCounts + context.options.raft.election_timeout_max) {}
 
 // --- Members and their addresses -----------------------------------------------------------------
 
 void Peers::introduce() {
   net::Hello hello;
-  hello.cluster_id = core_.options.cluster_id;
-  hello.from = core_.self();
-  hello.addresses = core_.options.addresses;
-  hello.newest_format = core_.options.newest_format;
-  const raft::ConfigurationAt& committed = core_.node.committed_configuration();
+  hello.cluster_id = context_.options.cluster_id;
+  hello.from = context_.self();
+  hello.addresses = context_.options.addresses;
+  hello.newest_format = context_.options.newest_format;
+  const raft::ConfigurationAt& committed = context_.node.committed_configuration();
   hello.configuration_index = committed.index;
   hello.log_format = committed.configuration.log_format();
-  core_.transport.set_self(std::move(hello));
+  context_.transport.set_self(std::move(hello));
 }
 
 std::vector<net::Peer> Peers::all() const {
-  return book_.peers(core_.members(), core_.committed_members());
+  return book_.peers(context_.members(), context_.committed_members());
 }
 
 void Peers::configured() {
-  book_.committed(core_.node.committed_configuration());
+  book_.committed(context_.node.committed_configuration());
   connect();
 }
 
 std::optional<net::Refused> Peers::check_hello(const net::Hello& hello) {
-  const raft::MemberId self = core_.self();
-  const raft::ConfigurationAt& configuration = core_.node.configuration();
-  auto refused = refuse_hello(hello, core_.options.cluster_id, self, configuration,
-                              core_.node.committed_configuration());
+  const raft::MemberId self = context_.self();
+  const raft::ConfigurationAt& configuration = context_.node.configuration();
+  auto refused = refuse_hello(hello, context_.options.cluster_id, self, configuration,
+                              context_.node.committed_configuration());
   if (refused && refused->reason == net::Refused::Reason::kWrongCluster) {
     const std::string why = why_other_cluster_counts(hello, self, configuration.configuration);
-    if (!why.empty()) core_.end(End::kForeignCluster, why);
+    if (!why.empty()) context_.end(End::kForeignCluster, why);
     if (told_of_other_cluster(hello.cluster_id, hello.from.node, hello.addresses.peer)) {
       refused->message =
           "this node belongs to another cluster with the same data, after a recovery or a "
           "restore. It issues no numbers until one of the two clusters is stopped";
     }
   }
-  if (!refused && hello.log_format > core_.options.newest_format) {
-    core_.end(
+  if (!refused && hello.log_format > context_.options.newest_format) {
+    context_.end(
         End::kOutdated,
         "this cluster uses log format " + std::to_string(hello.log_format) +
             ", but this ticketd only reads formats up to " +
-            std::to_string(core_.options.newest_format) +
+            std::to_string(context_.options.newest_format) +
             ". Keep the data directory, and start the newer ticketd that the other members run");
   }
   // Ignore addresses that arrive on a bulk connection, because the connection may date from before
@@ -116,49 +116,49 @@ std::optional<net::Refused> Peers::check_hello(const net::Hello& hello) {
 }
 
 void Peers::refused(raft::MemberId peer, const net::Refused& refused) {
-  const bool newer = refused.configuration_index.value > core_.self().incarnation.value;
+  const bool newer = refused.configuration_index.value > context_.self().incarnation.value;
   if (refused.reason == net::Refused::Reason::kRemoved && newer &&
-      refused.cluster_id == core_.options.cluster_id) {
-    core_.end(End::kRemoved, "this node was removed from the cluster");
+      refused.cluster_id == context_.options.cluster_id) {
+    context_.end(End::kRemoved, "this node was removed from the cluster");
     return;
   }
   const bool soon = refused.reason == net::Refused::Reason::kStarting;
-  if (!soon && book_.refusal_is_news(peer, refused.reason)) {
+  if (!soon && book_.is_new_refusal(peer, refused.reason)) {
     spdlog::warn("member {} rejects this node: {}", peer.node.value, refused.message);
   }
 }
 
 /// Warns if the member's durability level differs from this node's, because the cluster is only as
 /// durable as its least durable majority. Warns once per member and level.
-void Peers::warn_of_another_level(raft::MemberId member, const net::MemberStatus& status) const {
-  if (status.durability == core_.options.durability) return;
+void Peers::warn_of_other_durability(raft::MemberId member, const net::MemberStatus& status) const {
+  if (status.durability == context_.options.durability) return;
   const net::MemberStatus* before = book_.status(member);
   if (before != nullptr && before->durability == status.durability) return;
   spdlog::warn("member {} runs with --durability {}, this node with {}: use the same on all nodes",
                member.node.value, to_string(status.durability),
-               to_string(core_.options.durability));
+               to_string(context_.options.durability));
 }
 
 void Peers::reported(raft::MemberId member, const net::MemberStatus& status) {
-  warn_of_another_level(member, status);
-  if (book_.reported(member, status, core_.now())) connect();
+  warn_of_other_durability(member, status);
+  if (book_.reported(member, status, context_.now())) connect();
 }
 
 void Peers::probe_all() {
-  mend_addresses();
+  update_moved_addresses();
   ask_for_members();
   watch_old_members();
-  if (!core_.host.leads() && !held_back_.empty()) take_over_from_unaware_leader();
+  if (!context_.host.leads() && !held_back_.empty()) take_over_from_unaware_leader();
 }
 
-void Peers::mend_addresses() {
-  if (!core_.node.ready_to_serve()) return;
-  const raft::Configuration& configuration = core_.members();
+void Peers::update_moved_addresses() {
+  if (!context_.node.ready_to_serve()) return;
+  const raft::Configuration& configuration = context_.members();
   const auto moved = book_.moved(configuration);
   if (!moved) return;
   const raft::Member* member = configuration.find(*moved);
   const raft::Addresses addresses = book_.addresses(*member);
-  if (core_.node.change_addresses(core_.now(), *moved, addresses)) {
+  if (context_.node.change_addresses(context_.now(), *moved, addresses)) {
     spdlog::info("node {} is now at {}", moved->node.value, addresses.peer);
   }
 }
@@ -167,31 +167,31 @@ void Peers::mend_addresses() {
 /// joined or moved, it may not know the leader's address, and the leader may not know this member's
 /// new address.
 void Peers::ask_for_members() {
-  const raft::Micros timeout = kElectionsAlone * core_.options.raft.election_timeout_max;
-  if (core_.now() < core_.node.leader_heard_at() + timeout) {
+  const raft::Micros timeout = kElectionsAlone * context_.options.raft.election_timeout_max;
+  if (context_.now() < context_.node.leader_heard_at() + timeout) {
     unreachable_.clear();
     if (book_.forget_told()) connect();
     return;
   }
-  if (all().empty() && book_.told_of(raft::Index(0), core_.options.contacts)) connect();
+  if (all().empty() && book_.told_of(raft::Index(0), context_.options.contacts)) connect();
   for (const net::Peer& peer : all()) {
-    core_.transport.call(peer.id, net::StatusCall{}, core_.options.raft.election_timeout_max,
-                         core_.when_open([this](const net::CallResult& result) {
-                           const auto* status = reply_in<net::StatusReply>(result);
-                           if (status == nullptr || core_.has_ended()) return;
-                           learn_about_self(*status);
-                           receive(*status);
-                         }));
+    context_.transport.call(peer.id, net::StatusCall{}, context_.options.raft.election_timeout_max,
+                            context_.when_open([this](const net::CallResult& result) {
+                              const auto* status = reply_in<net::StatusReply>(result);
+                              if (status == nullptr || context_.has_ended()) return;
+                              learn_about_self(*status);
+                              receive(*status);
+                            }));
   }
 }
 
 /// Checks whether the sender of `status` has failed to connect to this node. Such a failure would
 /// explain why this node hears from no leader.
 void Peers::learn_about_self(const net::StatusReply& status) {
-  if (status.cluster_id != core_.options.cluster_id) return;
+  if (status.cluster_id != context_.options.cluster_id) return;
   const auto self =
       std::find_if(status.members.begin(), status.members.end(),
-                   [this](const auto& view) { return view.member.id == core_.self(); });
+                   [this](const auto& view) { return view.member.id == context_.self(); });
   if (self == status.members.end()) return;
   if (self->unreachable.empty()) {
     if (status.role == raft::Role::kLeader) unreachable_.clear();
@@ -210,8 +210,9 @@ void Peers::learn_about_self(const net::StatusReply& status) {
 /// configuration. Even a report with the same configuration is useful: the sender may be the only
 /// node that knows the new address of a member that has moved.
 void Peers::receive(const net::StatusReply& status) {
-  const raft::Index newest = core_.node.configuration().index;
-  if (status.cluster_id != core_.options.cluster_id || status.configuration_index < newest) return;
+  const raft::Index newest = context_.node.configuration().index;
+  if (status.cluster_id != context_.options.cluster_id || status.configuration_index < newest)
+    return;
   std::vector<net::Peer> told;
   told.reserve(status.members.size());
   for (const net::MemberView& view : status.members) {
@@ -221,13 +222,13 @@ void Peers::receive(const net::StatusReply& status) {
 }
 
 void Peers::told_of(const std::vector<net::Peer>& peers) {
-  if (!core_.has_ended()) take_told(core_.node.configuration().index, peers);
+  if (!context_.has_ended()) take_told(context_.node.configuration().index, peers);
 }
 
 void Peers::take_told(raft::Index committed, const std::vector<net::Peer>& peers) {
   std::vector<net::Peer> told;
   for (const net::Peer& peer : peers) {
-    const raft::Member* known = core_.members().find(peer.id);
+    const raft::Member* known = context_.members().find(peer.id);
     const bool news = known == nullptr || known->addresses.peer != peer.address;
     if (news && parse_address(peer.address)) told.push_back(peer);
   }
@@ -237,11 +238,11 @@ void Peers::take_told(raft::Index committed, const std::vector<net::Peer>& peers
 // --- Views ---------------------------------------------------------------------------------------
 
 std::optional<raft::Member> Peers::other_leader() const {
-  const auto leader = core_.node.leader();
-  const raft::Time heard_at = core_.node.leader_heard_at();
-  const bool fresh = core_.now() < heard_at + core_.options.raft.election_timeout_max;
-  if (!leader || *leader == core_.self() || !fresh) return std::nullopt;
-  const raft::Member* member = core_.members().find(*leader);
+  const auto leader = context_.node.leader();
+  const raft::Time heard_at = context_.node.leader_heard_at();
+  const bool fresh = context_.now() < heard_at + context_.options.raft.election_timeout_max;
+  if (!leader || *leader == context_.self() || !fresh) return std::nullopt;
+  const raft::Member* member = context_.members().find(*leader);
   if (member == nullptr) return std::nullopt;
   raft::Member known = *member;
   known.addresses = book_.addresses(*member);
@@ -249,67 +250,68 @@ std::optional<raft::Member> Peers::other_leader() const {
 }
 
 std::optional<raft::MemberId> Peers::leader() const {
-  if (core_.host.leads()) return core_.self();
+  if (context_.host.leads()) return context_.self();
   const auto leader = other_leader();
   return leader ? std::optional(leader->id) : std::nullopt;
 }
 
 std::optional<raft::Micros> Peers::last_contact() const {
-  if (core_.host.leads()) return 0;
-  const raft::Time heard = core_.node.leader_heard_at();
-  if (heard == core_.began) return std::nullopt;
-  return core_.now() - heard;
+  if (context_.host.leads()) return 0;
+  const raft::Time heard = context_.node.leader_heard_at();
+  if (heard == context_.began) return std::nullopt;
+  return context_.now() - heard;
 }
 
 bool Peers::call_leader(net::Call call, raft::Micros timeout,
                         std::function<void(net::CallResult)> done) const {
   const auto leader = other_leader();
   if (!leader) return false;
-  core_.transport.call(leader->id, std::move(call), timeout, std::move(done));
+  context_.transport.call(leader->id, std::move(call), timeout, std::move(done));
   return true;
 }
 
 /// Returns true if the member seems to be running. This works without a leader, because all members
 /// send each other status reports.
 bool Peers::is_present(raft::MemberId member) const {
-  if (member == core_.self() || member == leader()) return true;
+  if (member == context_.self() || member == leader()) return true;
   const raft::Micros timeout =
-      std::max(core_.options.raft.election_timeout_max, 3 * report_interval());
-  const raft::Time now = core_.now();
+      std::max(context_.options.raft.election_timeout_max, 3 * report_interval());
+  const raft::Time now = context_.now();
   // Just after our start, the member may not have reported yet.
-  if (now < core_.began + timeout) return true;
+  if (now < context_.began + timeout) return true;
   return book_.is_present(member, raft::Time(now.value - timeout));
 }
 
 raft::Micros Peers::silent_for(raft::MemberId member) const {
-  return core_.now() - book_.heard_at(member).value_or(core_.began);
+  return context_.now() - book_.heard_at(member).value_or(context_.began);
 }
 
 // --- Old members ---------------------------------------------------------------------------------
 
 bool Peers::told_of_other_cluster(std::uint64_t cluster_id, raft::NodeId node,
                                   const std::string& address) {
-  const bool is_old = !core_.has_ended() && parse_address(address).ok() &&
-                      old_members_.heard(cluster_id, node, address, core_.now());
+  const bool is_old = !context_.has_ended() && parse_address(address).ok() &&
+                      old_members_.heard(cluster_id, node, address, context_.now());
   if (is_old) watch_old_members();
   return is_old;
 }
 
-std::vector<std::string> Peers::places_of_old_members() const {
-  std::vector<std::string> places = core_.options.old_addresses;
-  for (const raft::Member& member : core_.members().members()) {
+std::vector<std::string> Peers::old_member_addresses() const {
+  std::vector<std::string> places = context_.options.old_addresses;
+  for (const raft::Member& member : context_.members().members()) {
     std::erase(places, book_.addresses(member).peer);
   }
   return places;
 }
 
 bool Peers::looks_for_old_members() const {
-  return !core_.options.old_addresses.empty() && core_.now() < core_.began + kSearchForOldMembers &&
-         core_.members().members().size() == 1 && !places_of_old_members().empty();
+  return !context_.options.old_addresses.empty() &&
+         context_.now() < context_.began + kSearchForOldMembers &&
+         context_.members().members().size() == 1 && !old_member_addresses().empty();
 }
 
 void Peers::watch_old_members() {
-  std::string reason = old_members_.present(core_.now());
+  std::string reason = old_members_.present(context_.now());
   if (reason == held_back_) return;
   held_back_ = std::move(reason);
   if (held_back_.empty()) {
@@ -322,13 +324,13 @@ void Peers::watch_old_members() {
 /// Takes over leadership from a leader that has not noticed that the old cluster is still running.
 /// That leader would keep issuing numbers, whereas this member refuses to.
 void Peers::take_over_from_unaware_leader() {
-  const raft::Micros timeout = core_.options.raft.election_timeout_max;
+  const raft::Micros timeout = context_.options.raft.election_timeout_max;
   const auto answered = [this, timeout](const net::CallResult& result) {
     const auto* status = reply_in<net::StatusReply>(result);
-    if (status == nullptr || !status->closed.empty() || core_.has_ended()) return;
-    call_leader(net::TransferCall{core_.self().node}, timeout, [](const net::CallResult&) {});
+    if (status == nullptr || !status->closed.empty() || context_.has_ended()) return;
+    call_leader(net::TransferCall{context_.self().node}, timeout, [](const net::CallResult&) {});
   };
-  call_leader(net::StatusCall{}, timeout, core_.when_open(answered));
+  call_leader(net::StatusCall{}, timeout, context_.when_open(answered));
 }
 
 }  // namespace ticketd::replica

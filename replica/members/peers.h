@@ -19,7 +19,7 @@ namespace ticketd::replica {
 /// Replica. Use only on the event loop's thread.
 class Peers {
  public:
-  explicit Peers(const Core& core);
+  explicit Peers(const Context& context);
 
   // --- Events from the transport -----------------------------------------------------------------
   /// Accepts or refuses a handshake. Ends the replica if the caller's cluster shows that this node
@@ -35,7 +35,7 @@ class Peers {
   /// Call this when the newest or the committed configuration has changed.
   void configured();
   /// Interval at which members report to each other.
-  raft::Micros report_interval() const { return 5 * core_.options.raft.heartbeat_interval; }
+  raft::Micros report_interval() const { return 5 * context_.options.raft.heartbeat_interval; }
   /// Call this every report_interval(). Updates the addresses of members that moved, and searches
   /// for a leader and for old members.
   void probe_all();
@@ -48,7 +48,7 @@ class Peers {
   bool told_of_other_cluster(std::uint64_t cluster_id, raft::NodeId node,
                              const std::string& address);
   /// Returns the old cluster's peer addresses, except those that members of this cluster use now.
-  std::vector<std::string> places_of_old_members() const;
+  std::vector<std::string> old_member_addresses() const;
   /// Returns true while this node delays requests, because members of the old cluster may still be
   /// starting.
   bool looks_for_old_members() const;
@@ -82,14 +82,14 @@ class Peers {
   const MemberBook& book() const { return book_; }
   /// Updates the addresses of a joiner, which may have moved since it was admitted.
   void admitted(raft::MemberId member, const raft::Addresses& addresses) {
-    book_.note_advertised(member, addresses, core_.node.configuration().index);
+    book_.note_advertised(member, addresses, context_.node.configuration().index);
   }
 
  private:
   std::vector<net::Peer> all() const;
-  void connect() { core_.transport.set_peers(all()); }
-  void warn_of_another_level(raft::MemberId member, const net::MemberStatus& status) const;
-  void mend_addresses();
+  void connect() { context_.transport.set_peers(all()); }
+  void warn_of_other_durability(raft::MemberId member, const net::MemberStatus& status) const;
+  void update_moved_addresses();
   void ask_for_members();
   void receive(const net::StatusReply& status);
   void learn_about_self(const net::StatusReply& status);
@@ -97,7 +97,7 @@ class Peers {
   void watch_old_members();
   void take_over_from_unaware_leader();
 
-  const Core& core_;
+  const Context& context_;
   MemberBook book_;
   OldMembers old_members_;
   std::string held_back_;

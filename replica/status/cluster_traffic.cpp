@@ -22,7 +22,7 @@ bool started_over(const metrics::Answers& now, const metrics::Answers& before) {
 void ClusterTraffic::count(raft::Time now, View view, std::uint64_t tickets,
                            std::map<raft::MemberId, metrics::Answers> answers) {
   ENSURE(is_due(now));
-  metrics::TrafficBook::Second second;
+  metrics::TrafficHistory::Second second;
   second.known = view != View::kBehind && view_ != View::kBehind;
   second.tickets = tickets - tickets_;
   for (const auto& [member, counted] : answers) {

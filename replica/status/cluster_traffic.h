@@ -35,12 +35,12 @@ class ClusterTraffic {
   void count(raft::Time now, View view, std::uint64_t tickets,
              std::map<raft::MemberId, metrics::Answers> answers);
 
-  const metrics::TrafficBook& book() const { return book_; }
+  const metrics::TrafficHistory& book() const { return book_; }
 
  private:
   static std::uint64_t second_of(raft::Time time) { return time.value / 1'000'000; }
 
-  metrics::TrafficBook book_;
+  metrics::TrafficHistory book_;
   // The second in which count() was last called.
   std::optional<std::uint64_t> second_;
   View view_ = View::kBehind;

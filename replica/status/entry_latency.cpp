@@ -15,22 +15,22 @@ TimePoint to_time_point(raft::Time time) {
 
 }  // namespace
 
-void EntryClock::proposed(services::LogPosition log_position, raft::Time now) {
+void EntryLatency::proposed(services::LogPosition log_position, raft::Time now) {
   // A leader that was deposed and re-elected may reuse the indexes of uncommitted entries.
   while (!entries_.empty() && entries_.back().log_position.index >= log_position.index)
     entries_.pop_back();
   entries_.push_back({log_position, {.proposed = to_time_point(now)}});
 }
 
-void EntryClock::note(raft::Index last, raft::Time now, TimePoint metrics::EntryTimes::*event) {
+void EntryLatency::note(raft::Index last, raft::Time now, TimePoint metrics::EntryTimes::*event) {
   for (Entry& entry : entries_) {
     if (entry.log_position.index > last) return;
     if (entry.times.*event == TimePoint()) entry.times.*event = to_time_point(now);
   }
 }
 
-std::optional<metrics::EntryTimes> EntryClock::applied(services::LogPosition log_position,
-                                                       raft::Time now) {
+std::optional<metrics::EntryTimes> EntryLatency::applied(services::LogPosition log_position,
+                                                         raft::Time now) {
   while (!entries_.empty() && entries_.front().log_position.index < log_position.index)
     entries_.pop_front();
   if (entries_.empty() || entries_.front().log_position != log_position) return std::nullopt;

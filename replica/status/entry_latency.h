@@ -16,7 +16,7 @@ namespace ticketd::replica {
 /// For each entry proposed by this node, records the times at which it was proposed, saved,
 /// committed and applied. The cost is per entry, not per request. Holds only entries that have not
 /// been applied yet, and raft::Node limits their number.
-class EntryClock {
+class EntryLatency {
  public:
   void proposed(services::LogPosition log_position, raft::Time now);
   // Each of these functions sets one timestamp for all entries up to the index `last`.
@@ -61,7 +61,7 @@ class RoundTrips {
     /// timed.
     std::optional<raft::Index> last;
     raft::Time sent_at;
-    metrics::Histogram times{metrics::kRequestSteps};
+    metrics::Histogram times{metrics::kRequestBuckets};
   };
 
   std::map<raft::NodeId, Follower> followers_;

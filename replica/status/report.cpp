@@ -23,11 +23,11 @@ net::MemberView Report::view_of(const raft::Member& member,
   view.member = member;
   view.member.addresses = peers_.book().addresses(member);
   if (const net::MemberStatus* status = peers_.book().status(member.id)) view.status = *status;
-  view.unreachable = core_.transport.unreachable(member.id);
-  const auto lists = [&list = core_.options.list](const std::string& address) {
+  view.unreachable = context_.transport.unreachable(member.id);
+  const auto lists = [&list = context_.options.list](const std::string& address) {
     return std::find(list.begin(), list.end(), address) != list.end();
   };
-  view.unlisted = lists(core_.options.addresses.peer) && !lists(view.member.addresses.peer);
+  view.unlisted = lists(context_.options.addresses.peer) && !lists(view.member.addresses.peer);
   const auto follower = std::find_if(followers.begin(), followers.end(),
                                      [&](const auto& known) { return known.id == member.id; });
   if (follower != followers.end()) {
@@ -36,25 +36,25 @@ net::MemberView Report::view_of(const raft::Member& member,
   }
   // Fall back on the member's last status report. Members exchange these even without a leader.
   const auto reported = peers_.book().heard_at(member.id);
-  if (!view.last_heard_us && reported) view.last_heard_us = core_.now() - *reported;
+  if (!view.last_heard_us && reported) view.last_heard_us = context_.now() - *reported;
   return view;
 }
 
 net::StatusReply Report::status() const {
-  const store::SpaceReport space = core_.disk.space();
-  const store::DiskCounters counters = core_.disk.counters();
+  const store::SpaceReport space = context_.disk.space();
+  const store::DiskCounters counters = context_.disk.counters();
   net::StatusReply reply;
-  reply.cluster_id = core_.options.cluster_id;
-  reply.self = core_.self();
-  reply.role = core_.node.role();
-  reply.term = core_.node.current_term();
-  reply.leader = core_.node.leader();
-  reply.commit_index = core_.node.commit_index();
-  reply.applied_index = core_.host.state().position().index;
-  reply.last_index = core_.node.last_index();
-  reply.compacted_index = core_.node.compacted_snapshot().index;
-  reply.configuration_index = core_.node.committed_configuration().index;
-  reply.digest = core_.host.state().position().digest;
+  reply.cluster_id = context_.options.cluster_id;
+  reply.self = context_.self();
+  reply.role = context_.node.role();
+  reply.term = context_.node.current_term();
+  reply.leader = context_.node.leader();
+  reply.commit_index = context_.node.commit_index();
+  reply.applied_index = context_.host.state().position().index;
+  reply.last_index = context_.node.last_index();
+  reply.compacted_index = context_.node.compacted_snapshot().index;
+  reply.configuration_index = context_.node.committed_configuration().index;
+  reply.digest = context_.host.state().position().digest;
   services_.describe(reply);
   reply.map_bytes = space.map_bytes;
   reply.used_bytes = space.used_bytes;
@@ -66,16 +66,16 @@ net::StatusReply Report::status() const {
   reply.last_checkpoint_bytes = counters.last_checkpoint_bytes;
   reply.snapshots_made = counters.snapshots_made;
   reply.snapshots_installed = counters.snapshots_installed;
-  reply.version = core_.options.version;
+  reply.version = context_.options.version;
   reply.last_minute = traffic().last_minute();
-  reply.log_format = core_.committed_members().log_format();
-  reply.closed = core_.host.why_closed();
-  const auto followers = core_.node.followers(core_.now());
-  for (const raft::Member& member : core_.members().members()) {
+  reply.log_format = context_.committed_members().log_format();
+  reply.closed = context_.host.why_closed();
+  const auto followers = context_.node.followers(context_.now());
+  for (const raft::Member& member : context_.members().members()) {
     reply.members.push_back(view_of(member, followers));
-    if (member.id != core_.self()) continue;
+    if (member.id != context_.self()) continue;
     net::MemberView& own = reply.members.back();
-    own.match_index = core_.node.last_index();
+    own.match_index = context_.node.last_index();
     own.last_heard_us = 0;
     own.status = own_status();
   }
@@ -83,49 +83,49 @@ net::StatusReply Report::status() const {
 }
 
 net::MemberStatus Report::own_status() const {
-  const store::SpaceReport space = core_.disk.space();
+  const store::SpaceReport space = context_.disk.space();
   net::MemberStatus status;
-  status.applied_index = core_.host.state().position().index;
-  status.digest = core_.host.state().position().digest;
+  status.applied_index = context_.host.state().position().index;
+  status.digest = context_.host.state().position().digest;
   services_.describe(status);
   status.free_bytes = space.free_bytes;
   status.space_low = space.low || space.full;
-  status.newest_format = core_.options.newest_format;
-  status.version = core_.options.version;
-  if (core_.callbacks.access) status.access = core_.callbacks.access();
-  if (core_.callbacks.certificate_end_s)
-    status.certificate_end_s = core_.callbacks.certificate_end_s();
+  status.newest_format = context_.options.newest_format;
+  status.version = context_.options.version;
+  if (context_.callbacks.access) status.access = context_.callbacks.access();
+  if (context_.callbacks.certificate_end_s)
+    status.certificate_end_s = context_.callbacks.certificate_end_s();
   status.certificate_misfits =
-      core_.callbacks.certificate_misfits && core_.callbacks.certificate_misfits();
-  status.durability = core_.options.durability;
-  status.addresses = core_.options.addresses;
-  status.uptime_us = core_.now() - core_.began;
+      context_.callbacks.certificate_misfits && context_.callbacks.certificate_misfits();
+  status.durability = context_.options.durability;
+  status.addresses = context_.options.addresses;
+  status.uptime_us = context_.now() - context_.began;
   if (status.space_low) status.disk_short = space.disk_short;
   status.last_backup_s = last_backup_s_;
-  status.tls = core_.transport.tls_report();
-  for (const raft::Member& member : core_.members().members()) {
+  status.tls = context_.transport.tls_report();
+  for (const raft::Member& member : context_.members().members()) {
     const net::MemberStatus* other = peers_.book().status(member.id);
     if (other == nullptr) continue;
     status.last_backup_s = std::max(status.last_backup_s, other->last_backup_s);
     status.peak_rate.add(other->peak_rate);
   }
-  if (core_.callbacks.answers) status.answers = core_.callbacks.answers();
+  if (context_.callbacks.answers) status.answers = context_.callbacks.answers();
   return status;
 }
 
 void Report::send() {
   const net::MemberStatus status = own_status();
-  for (const raft::Member& member : core_.members().members()) {
-    if (member.id != core_.self()) core_.transport.send(member.id, status);
+  for (const raft::Member& member : context_.members().members()) {
+    if (member.id != context_.self()) context_.transport.send(member.id, status);
   }
   watch_followers();
   watch_space();
 }
 
 void Report::watch_space() {
-  const store::SpaceReport space = core_.disk.space();
+  const store::SpaceReport space = context_.disk.space();
   const bool was_low = space_watch_.is_low();
-  const std::string warning = space_watch_.news(space);
+  const std::string warning = space_watch_.new_warning(space);
   if (!warning.empty()) {
     const LogEvent event("space_low", {{"free_bytes", space.free_bytes}});
     spdlog::warn("{}", warning);
@@ -137,11 +137,11 @@ void Report::watch_space() {
 
 /// Logs which members are far behind, and when they have caught up.
 void Report::watch_followers() {
-  if (!core_.host.leads()) return behind_.clear();
-  for (const raft::FollowerStatus& follower : core_.node.followers(core_.now())) {
+  if (!context_.host.leads()) return behind_.clear();
+  for (const raft::FollowerStatus& follower : context_.node.followers(context_.now())) {
     // A new leader does not know yet which entries the follower has.
     if (follower.match_index.value == 0) continue;
-    const std::uint64_t lag = core_.node.last_index().value - follower.match_index.value;
+    const std::uint64_t lag = context_.node.last_index().value - follower.match_index.value;
     const std::uint64_t node = follower.id.node.value;
     if (lag >= kBehindMax && behind_.insert(follower.id).second) {
       const LogEvent event("member_behind", {{"peer", node}, {"entries", lag}});
@@ -156,13 +156,14 @@ void Report::watch_followers() {
 void Report::expire(raft::Time now) {
   if (!traffic_.is_due(now)) return;
   std::map<raft::MemberId, metrics::Answers> all;
-  if (core_.callbacks.answers) all.emplace(core_.self(), core_.callbacks.answers());
-  for (const raft::Member& member : core_.members().members()) {
+  if (context_.callbacks.answers) all.emplace(context_.self(), context_.callbacks.answers());
+  for (const raft::Member& member : context_.members().members()) {
     const net::MemberStatus* status = peers_.book().status(member.id);
     if (status != nullptr) all.emplace(member.id, status->answers);
   }
   const bool behind =
-      core_.node.commit_index().value - core_.host.state().position().index.value >= kBehindMax;
+      context_.node.commit_index().value - context_.host.state().position().index.value >=
+      kBehindMax;
   // If this node cannot reach a majority, the cluster may still be working without it. So do not
   // record this time as an outage.
   const bool alone = !peers_.leader() && !leader_.majority_is_present();

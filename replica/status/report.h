@@ -20,14 +20,15 @@ namespace ticketd::replica {
 /// thread.
 class Report {
  public:
-  Report(const Core& core, const Peers& peers, const LeaderCalls& leader, const Services& services)
-      : core_(core), peers_(peers), leader_(leader), services_(services) {}
+  Report(const Context& context, const Peers& peers, const LeaderCalls& leader,
+         const Services& services)
+      : context_(context), peers_(peers), leader_(leader), services_(services) {}
 
   net::StatusReply status() const;
   /// Returns the status that this node reports to the other members.
   net::MemberStatus own_status() const;
   /// Returns the recent traffic of the whole cluster.
-  const metrics::TrafficBook& traffic() const { return traffic_.book(); }
+  const metrics::TrafficHistory& traffic() const { return traffic_.book(); }
   /// Call this after a backup has been made through this node. `time_s` is the Unix time of the
   /// backup, in seconds.
   void note_backup(std::uint64_t time_s) { last_backup_s_ = time_s; }
@@ -44,7 +45,7 @@ class Report {
   void watch_followers();
   void watch_space();
 
-  const Core& core_;
+  const Context& context_;
   const Peers& peers_;
   const LeaderCalls& leader_;
   const Services& services_;

@@ -60,15 +60,15 @@ std::string space_warning(const store::SpaceReport& space) {
          (fitting == 0 ? "" : ", or restart this node with " + option(fitting));
 }
 
-std::string SpaceWatch::news(const store::SpaceReport& space) {
+std::string SpaceWatch::new_warning(const store::SpaceReport& space) {
   const bool low = space.low || space.full;
-  const bool is_news = (low && !told_low_) || (space.disk_short && !told_short_);
+  const bool is_news = (low && !warned_low_) || (space.disk_short && !warned_disk_short_);
   if (low) {
-    told_low_ = true;
+    warned_low_ = true;
   } else if (space.free_bytes >= space.map_bytes / kGoodPart) {
-    told_low_ = false;
+    warned_low_ = false;
   }
-  told_short_ = told_short_ || space.disk_short;
+  warned_disk_short_ = warned_disk_short_ || space.disk_short;
   return is_news ? space_warning(space) : std::string();
 }
 

@@ -24,13 +24,13 @@ class SpaceWatch {
  public:
   /// Returns a warning if space has become low, or if the disk turns out to be smaller than
   /// --db-size. Otherwise returns an empty string.
-  std::string news(const store::SpaceReport& space);
-  /// Returns true if news() has warned about low space, and space has not recovered since.
-  bool is_low() const { return told_low_; }
+  std::string new_warning(const store::SpaceReport& space);
+  /// Returns true if new_warning() has warned about low space, and space has not recovered since.
+  bool is_low() const { return warned_low_; }
 
  private:
-  bool told_low_ = false;
-  bool told_short_ = false;
+  bool warned_low_ = false;
+  bool warned_disk_short_ = false;
 };
 
 }  // namespace ticketd::replica

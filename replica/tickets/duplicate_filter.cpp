@@ -5,13 +5,13 @@
 
 namespace ticketd::replica {
 
-ForwardedChanges::Asker* ForwardedChanges::find(std::uint64_t id) {
+DuplicateFilter::Asker* DuplicateFilter::find(std::uint64_t id) {
   const auto found = std::find_if(askers_.begin(), askers_.end(),
                                   [id](const Asker& asker) { return asker.id == id; });
   return found == askers_.end() ? nullptr : &*found;
 }
 
-ForwardedChanges::Asker& ForwardedChanges::admit(std::uint64_t id) {
+DuplicateFilter::Asker& DuplicateFilter::admit(std::uint64_t id) {
   if (askers_.size() == kAskersMax) {
     askers_.erase(
         std::min_element(askers_.begin(), askers_.end(),
@@ -20,7 +20,7 @@ ForwardedChanges::Asker& ForwardedChanges::admit(std::uint64_t id) {
   return askers_.emplace_back(Asker{id});
 }
 
-bool ForwardedChanges::begin(const net::ForwardCall& call, const net::Responder& respond) {
+bool DuplicateFilter::begin(const net::ForwardCall& call, const net::Responder& respond) {
   const net::CallId& id = call.id;
   if (std::exchange(term_, id.term) != id.term) askers_.clear();
   Asker* known = find(id.asker);
@@ -48,7 +48,7 @@ bool ForwardedChanges::begin(const net::ForwardCall& call, const net::Responder&
   return is_new;
 }
 
-void ForwardedChanges::finish(const net::CallId& id, const net::Reply& reply) {
+void DuplicateFilter::finish(const net::CallId& id, const net::Reply& reply) {
   if (Asker* asker = id.term == term_ ? find(id.asker) : nullptr) {
     const auto call = asker->calls.find(id.number);
     if (call != asker->calls.end()) call->second.reply = reply;

@@ -16,14 +16,14 @@ namespace ticketd::replica {
 
 /// Recognizes a repeated net::ForwardCall, so that it is carried out only once:
 ///
-///   if (!changes.begin(call, respond)) return;
+///   if (!filter.begin(call, respond)) return;
 ///   ...
-///   changes.finish(call.id, reply);
+///   filter.finish(call.id, reply);
 ///   respond(reply);
 ///
 /// Remembers the newest calls of each asker (a member that forwards changes). An older call is
 /// answered with "unknown outcome", because it may have been carried out and forgotten.
-class ForwardedChanges {
+class DuplicateFilter {
  public:
   /// Maximum total weight of the calls that are remembered for one member. A call's weight is its
   /// number of requests plus kCallWeight.

@@ -33,8 +33,8 @@ void Tickets::answer(const net::ForwardCall& call, net::Responder respond) {
     const std::string why = "the request was addressed to the leader of a different term";
     return respond(net::ErrorReply{net::ErrorReply::Code::kNoLeader, why, {}});
   }
-  if (!forwarded_->begin(call, respond)) return;
-  auto answered = [forwarded = forwarded_, id = call.id,
+  if (!duplicate_filter_->begin(call, respond)) return;
+  auto answered = [forwarded = duplicate_filter_, id = call.id,
                    respond = std::move(respond)](const ticket::GroupAnswer& answer) {
     net::Reply reply = to_reply(answer);
     forwarded->finish(id, reply);
@@ -75,26 +75,26 @@ bool lacks_leader(const Answer& answer) {
 
 }  // namespace
 
-/// Calls `go_on(done)` once a leader is known. If the leader is another member and `elsewhere` is
+/// Calls `go_on(done)` once a leader is known. If the leader is another member and `if_follower` is
 /// kRefuse, refuses the request instead.
 template <class Answer, class GoOn>
-void Tickets::find_leader(ticket::Elsewhere elsewhere, std::function<void(Answer)> done,
+void Tickets::find_leader(ticket::IfFollower if_follower, std::function<void(Answer)> done,
                           GoOn go_on) {
   const bool is_known = leads() && finding_leader_ == 0;
-  if (is_known && elsewhere == ticket::Elsewhere::kForward) return go_on(std::move(done));
+  if (is_known && if_follower == ticket::IfFollower::kForward) return go_on(std::move(done));
   // If this member loses leadership, it searches for the new leader. That search must begin by
   // `latest` to finish before the request times out.
   const raft::Time latest = replica_.now() + replica_.timeout();
-  if (is_known) return go_on(naming_leader(elsewhere, latest, std::move(done)));
+  if (is_known) return go_on(with_leader_address(if_follower, latest, std::move(done)));
   ++finding_leader_;
-  replica_.find_leader([this, alive = alive_, elsewhere, latest, done = std::move(done),
+  replica_.find_leader([this, alive = alive_, if_follower, latest, done = std::move(done),
                         go_on = std::move(go_on)](const services::Leader& leader) mutable {
     if (*alive) --finding_leader_;
     const bool is_here = std::holds_alternative<services::LeaderHere>(leader);
     const bool is_forwarded = std::holds_alternative<services::LeaderThere>(leader) &&
-                              elsewhere == ticket::Elsewhere::kForward;
+                              if_follower == ticket::IfFollower::kForward;
     if (!*alive || (!is_here && !is_forwarded)) return done(no_leader(leader));
-    go_on(naming_leader(elsewhere, latest, std::move(done)));
+    go_on(with_leader_address(if_follower, latest, std::move(done)));
   });
 }
 
@@ -102,9 +102,10 @@ void Tickets::find_leader(ticket::Elsewhere elsewhere, std::function<void(Answer
 /// no longer leads, the wrapper looks up the new leader and names it in the refusal. It skips the
 /// lookup once `latest` has passed.
 template <class Answer>
-std::function<void(Answer)> Tickets::naming_leader(ticket::Elsewhere elsewhere, raft::Time latest,
-                                                   std::function<void(Answer)> done) {
-  if (elsewhere == ticket::Elsewhere::kForward) return done;
+std::function<void(Answer)> Tickets::with_leader_address(ticket::IfFollower if_follower,
+                                                         raft::Time latest,
+                                                         std::function<void(Answer)> done) {
+  if (if_follower == ticket::IfFollower::kForward) return done;
   return [this, alive = alive_, latest, done = std::move(done)](Answer answer) {
     if (!lacks_leader(answer) || !*alive || replica_.now() > latest) {
       return done(std::move(answer));
@@ -114,11 +115,12 @@ std::function<void(Answer)> Tickets::naming_leader(ticket::Elsewhere elsewhere, 
 }
 
 template <class Change, class Answer>
-void Tickets::change(Change asked, ticket::Elsewhere elsewhere, std::function<void(Answer)> done) {
+void Tickets::change(Change asked, ticket::IfFollower if_follower,
+                     std::function<void(Answer)> done) {
   const raft::Micros timeout = replica_.timeout();
   if (!replica_.leads()) return forwarder_.add(std::move(asked), timeout, std::move(done));
   const raft::Time began = replica_.now();
-  if (elsewhere == ticket::Elsewhere::kRefuse) {
+  if (if_follower == ticket::IfFollower::kRefuse) {
     return issuer_.change(began, std::move(asked), timeout, std::move(done));
   }
   auto answered = [this, alive = alive_, deadline = began + timeout, asked,
@@ -130,33 +132,34 @@ void Tickets::change(Change asked, ticket::Elsewhere elsewhere, std::function<vo
   issuer_.change(began, std::move(asked), timeout, std::move(answered));
 }
 
-void Tickets::ask(ticket::Request request, ticket::Elsewhere elsewhere, ticket::AnswerDone done) {
-  find_leader(elsewhere, std::move(done),
-              [this, elsewhere, request = std::move(request)](ticket::AnswerDone then) mutable {
-                change(std::move(request), elsewhere, std::move(then));
+void Tickets::ask(ticket::Request request, ticket::IfFollower if_follower,
+                  ticket::AnswerDone done) {
+  find_leader(if_follower, std::move(done),
+              [this, if_follower, request = std::move(request)](ticket::AnswerDone then) mutable {
+                change(std::move(request), if_follower, std::move(then));
               });
 }
 
-void Tickets::ask(std::vector<ticket::Request> requests, ticket::Elsewhere elsewhere,
+void Tickets::ask(std::vector<ticket::Request> requests, ticket::IfFollower if_follower,
                   ticket::GroupDone done) {
-  find_leader(elsewhere, std::move(done),
-              [this, elsewhere, requests = std::move(requests)](ticket::GroupDone then) mutable {
-                change(std::move(requests), elsewhere, std::move(then));
+  find_leader(if_follower, std::move(done),
+              [this, if_follower, requests = std::move(requests)](ticket::GroupDone then) mutable {
+                change(std::move(requests), if_follower, std::move(then));
               });
 }
 
-void Tickets::ask(ticket::Read read, ticket::Elsewhere elsewhere, ticket::QueryDone done) {
+void Tickets::ask(ticket::Read read, ticket::IfFollower if_follower, ticket::QueryDone done) {
   if (read.at_least) return await(std::move(read), std::move(done));
   if (read.stale) return issuer_.queries().read_stale(std::move(read.query), std::move(done));
-  find_leader(elsewhere, std::move(done),
-              [this, elsewhere, query = std::move(read.query)](ticket::QueryDone then) mutable {
-                this->read(std::move(query), elsewhere, std::move(then));
+  find_leader(if_follower, std::move(done),
+              [this, if_follower, query = std::move(read.query)](ticket::QueryDone then) mutable {
+                this->read(std::move(query), if_follower, std::move(then));
               });
 }
 
-void Tickets::read(ticket::Query query, ticket::Elsewhere elsewhere, ticket::QueryDone done) {
+void Tickets::read(ticket::Query query, ticket::IfFollower if_follower, ticket::QueryDone done) {
   const raft::Micros timeout = replica_.timeout();
-  if (elsewhere == ticket::Elsewhere::kRefuse) {
+  if (if_follower == ticket::IfFollower::kRefuse) {
     return issuer_.queries().read(std::move(query), timeout, std::move(done));
   }
   const auto* lookup = std::get_if<ticket::Lookup>(&query);
@@ -172,7 +175,7 @@ void Tickets::read(ticket::Query query, ticket::Elsewhere elsewhere, ticket::Que
 void Tickets::await(ticket::Read read, ticket::QueryDone done) {
   const raft::Time deadline = replica_.now() + replica_.request_timeout();
   const ticket::Read first{read.query, read.stale};
-  ask(first, ticket::Elsewhere::kForward,
+  ask(first, ticket::IfFollower::kForward,
       [this, alive = alive_, deadline, read = std::move(read),
        done = std::move(done)](const ticket::QueryAnswer& answer) {
         if (!*alive) return done(answer);

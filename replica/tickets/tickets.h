@@ -18,7 +18,7 @@ namespace ticketd::replica {
 
 /// Passes each request to the leader: to the local Issuer if this member leads, or over the peer
 /// protocol. Owned by LocalMember. Use only on the event loop's thread.
-class Tickets final : public ticket::Service {
+class Tickets final : public ticket::Api {
  public:
   /// `issuer` is one of the replica's services. `replica` and `issuer` must outlive this object.
   Tickets(Replica& replica, ticket::Issuer& issuer) : replica_(replica), issuer_(issuer) {}
@@ -28,18 +28,19 @@ class Tickets final : public ticket::Service {
 
   /// Answers a ChangeCall, ForwardCall or QueryCall of another member or of the command line.
   void answer(const net::Call& call, net::Responder respond);
-  /// See ReplicaCallbacks::send_gathered.
-  void send_gathered() { forwarder_.send(); }
+  /// See ReplicaCallbacks::send_batched.
+  void send_batched() { forwarder_.send(); }
 
-  // --- ticket::Service ---------------------------------------------------------------------------
+  // --- ticket::Api -------------------------------------------------------------------------------
   /// Also returns false while this member is shutting down, because the next leader can answer.
   bool leads() const override {
     return replica_.leads() && replica_.life() == services::Life::kServing;
   }
-  void ask(ticket::Request request, ticket::Elsewhere elsewhere, ticket::AnswerDone done) override;
-  void ask(std::vector<ticket::Request> requests, ticket::Elsewhere elsewhere,
+  void ask(ticket::Request request, ticket::IfFollower if_follower,
+           ticket::AnswerDone done) override;
+  void ask(std::vector<ticket::Request> requests, ticket::IfFollower if_follower,
            ticket::GroupDone done) override;
-  void ask(ticket::Read read, ticket::Elsewhere elsewhere, ticket::QueryDone done) override;
+  void ask(ticket::Read read, ticket::IfFollower if_follower, ticket::QueryDone done) override;
 
  private:
   void answer(const net::ChangeCall& call, net::Responder respond);
@@ -47,14 +48,14 @@ class Tickets final : public ticket::Service {
   void answer(const net::QueryCall& call, net::Responder respond);
 
   template <class Answer, class GoOn>
-  void find_leader(ticket::Elsewhere elsewhere, std::function<void(Answer)> done, GoOn go_on);
+  void find_leader(ticket::IfFollower if_follower, std::function<void(Answer)> done, GoOn go_on);
   template <class Answer>
-  std::function<void(Answer)> naming_leader(ticket::Elsewhere elsewhere, raft::Time latest,
-                                            std::function<void(Answer)> done);
+  std::function<void(Answer)> with_leader_address(ticket::IfFollower if_follower, raft::Time latest,
+                                                  std::function<void(Answer)> done);
   /// `Change` is a ticket::Request, or a vector of them.
   template <class Change, class Answer>
-  void change(Change asked, ticket::Elsewhere elsewhere, std::function<void(Answer)> done);
-  void read(ticket::Query query, ticket::Elsewhere elsewhere, ticket::QueryDone done);
+  void change(Change asked, ticket::IfFollower if_follower, std::function<void(Answer)> done);
+  void read(ticket::Query query, ticket::IfFollower if_follower, ticket::QueryDone done);
   void await(ticket::Read read, ticket::QueryDone done);
 
   Replica& replica_;
@@ -64,7 +65,7 @@ class Tickets final : public ticket::Service {
   /// order is kept.
   std::size_t finding_leader_ = 0;
   /// Shared with pending changes, whose answers may arrive after this object is destroyed.
-  std::shared_ptr<ForwardedChanges> forwarded_ = std::make_shared<ForwardedChanges>();
+  std::shared_ptr<DuplicateFilter> duplicate_filter_ = std::make_shared<DuplicateFilter>();
   /// Becomes false when this object is destroyed.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

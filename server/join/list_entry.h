@@ -70,7 +70,7 @@ class ListEntry {
 
   const NodeOptions& options_;
   const PeerSecurity& security_;
-  replica::Listed node_;
+  replica::ListedNode node_;
   const RunAside aside_;
   const std::function<void(const std::string&)> waits_;
   std::string reason_;

@@ -67,7 +67,7 @@ bool ListWatch::has_leader_contact() const {
 }
 
 void ListWatch::consider(const std::vector<replica::ProbeResult>& results) {
-  replica::Listed node{callbacks_.self()};
+  replica::ListedNode node{callbacks_.self()};
   const bool closed = node.self.state == State::kClosed;
   const std::vector<std::string>& list = closed ? node.self.founders : options_.cluster;
   if (results.size() != list.size()) return;  // the state has changed meanwhile

@@ -25,9 +25,9 @@ void CertificateEnds::set(const std::string& use,
   certificates_.erase(use);
   if (!facts) return;
   spdlog::info("the certificate for {} in {} is issued to {}, and expires at {}", use, facts->file,
-               tls::names_in_words(*facts), tls::in_words(facts->ends));
+               tls::format_names(*facts), tls::in_words(facts->ends));
   const tls::Time now = tls::now();
-  const std::string fault = tls::fault_at(*facts, now);
+  const std::string fault = tls::validity_error(*facts, now);
   if (!fault.empty()) spdlog::warn("{}: {} will reject it", fault, use);
   certificates_[use] = {*facts, now > facts->ends ? days(0) : days::max()};
   check();

@@ -45,7 +45,7 @@ std::string in_words(const access::Refusal& refusal) {
   }
 }
 
-class PrincipalRights final : public net::Rights {
+class PrincipalRights final : public net::CallerRights {
  public:
   PrincipalRights(std::shared_ptr<access::Guard> guard, const net::ClientCredentials& credentials)
       : guard_(std::move(guard)),
@@ -146,13 +146,14 @@ class PrincipalRights final : public net::Rights {
 
 }  // namespace
 
-net::RightsOf rights_by(std::shared_ptr<access::Guard> guard) {
-  return [guard = std::move(guard)](
-             const net::ClientCredentials& credentials) -> Result<std::unique_ptr<net::Rights>> {
-    auto rights = std::make_unique<PrincipalRights>(guard, credentials);
-    if (const auto objection = rights->objection()) return Error{in_words(*objection)};
-    return std::unique_ptr<net::Rights>(std::move(rights));
-  };
+net::CallerRightsOf rights_by(std::shared_ptr<access::Guard> guard) {
+  return
+      [guard = std::move(guard)](
+          const net::ClientCredentials& credentials) -> Result<std::unique_ptr<net::CallerRights>> {
+        auto rights = std::make_unique<PrincipalRights>(guard, credentials);
+        if (const auto objection = rights->objection()) return Error{in_words(*objection)};
+        return std::unique_ptr<net::CallerRights>(std::move(rights));
+      };
 }
 
 }  // namespace ticketd::server

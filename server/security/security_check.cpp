@@ -12,11 +12,11 @@
 namespace ticketd::server {
 
 std::string warning_of_hosts(const tls::Context& clients, const SecurityOptions& options) {
-  if (tls::is_for_one_of(clients, options.client_hosts)) return {};
+  if (tls::matches_any_host(clients, options.client_hosts)) return {};
   std::string hosts;
   for (const std::string& host : options.client_hosts) hosts += (hosts.empty() ? "" : ", ") + host;
   return "the certificate in " + clients.certificate()->file + " is for " +
-         tls::names_in_words(*clients.certificate()) + ", but clients are redirected to " + hosts +
+         tls::format_names(*clients.certificate()) + ", but clients are redirected to " + hosts +
          ", so they will reject the certificate. Set --advertise to a name in the certificate";
 }
 
@@ -24,7 +24,7 @@ bool is_for_all(const tls::Context& clients, const raft::Addresses& addresses) {
   return std::all_of(addresses.front_ends.begin(), addresses.front_ends.end(),
                      [&clients](const raft::FrontEnd& front_end) {
                        const Result<Address> at = parse_address(front_end.address);
-                       return !at || tls::is_for_one_of(clients, {at->host});
+                       return !at || tls::matches_any_host(clients, {at->host});
                      });
 }
 
@@ -32,7 +32,7 @@ Result<std::vector<std::string>> check_security_files(const SecurityOptions& opt
   std::vector<std::string> warnings;
   const auto check_dates = [&](const tls::Context& context) {
     if (!context.certificate()) return;
-    const std::string fault = tls::fault_at(*context.certificate(), tls::now());
+    const std::string fault = tls::validity_error(*context.certificate(), tls::now());
     if (!fault.empty()) warnings.push_back(fault);
   };
   if (!options.client_certificate.certificate.empty()) {

@@ -13,12 +13,12 @@ Status check_apart(const tls::Authorities& members, const tls::Authorities& othe
                    const std::string& danger) {
   const std::string in_members = " in " + members.file + " (--peer-ca)";
   std::string found;
-  if (const std::string both = tls::in_both(members, others); !both.empty()) {
+  if (const std::string both = tls::common_authority(members, others); !both.empty()) {
     found = both + " is" + in_members + " and in ";
-  } else if (const std::string below = tls::signed_by_one(members.file, others.file);
+  } else if (const std::string below = tls::authority_signed_by(members.file, others.file);
              !below.empty()) {
     found = below + in_members + " is signed by an authority in ";
-  } else if (const std::string other = tls::signed_by_one(others.file, members.file);
+  } else if (const std::string other = tls::authority_signed_by(others.file, members.file);
              !other.empty()) {
     found = other + " is signed by an authority" + in_members + " and is listed in ";
   }

@@ -9,8 +9,8 @@
 namespace ticketd::status {
 
 /// Returns charts of the tickets per second and the 99th percentile of the latency. The lines have
-/// gaps where no tickets could be issued or no data exists. See metrics::TrafficBook::steps() for
-/// `steps`.
+/// gaps where no tickets could be issued or no data exists. See metrics::TrafficHistory::steps()
+/// for `steps`.
 Html charts(const std::vector<metrics::Traffic>& steps, const metrics::Traffic& last_minute);
 
 }  // namespace ticketd::status

@@ -44,7 +44,7 @@ class Monitor final : public http::Monitor {
     replica::Replica* replica = nullptr;
     const store::Disk* disk = nullptr;
     const net::TcpTransport* transport = nullptr;
-    ticket::Service* tickets = nullptr;
+    ticket::Api* tickets = nullptr;
   };
 
   /// All arguments must outlive this object, and so must everything that is passed to its

@@ -121,7 +121,7 @@ void Monitor::tell_peers(metrics::Page& page) {
        "On the leader: time from sending entries to a member until it has them on disk.",
        [&](raft::MemberId id) {
          const metrics::Histogram* times = replica.round_trips().of(id.node);
-         return times == nullptr ? metrics::Histogram(metrics::kRequestSteps) : *times;
+         return times == nullptr ? metrics::Histogram(metrics::kRequestBuckets) : *times;
        });
 }
 
@@ -230,7 +230,7 @@ void Monitor::tell_state(metrics::Page& page) {
   const replica::Services& services = member_.replica->services();
   page.only("ticketd_requests_waiting", Kind::kGauge, "Requests waiting for a majority.",
             services.request_counts().waiting);
-  for (const services::Service* service : services.all) service->tell_metrics(page);
+  for (const services::Service* service : services.all) service->write_metrics(page);
   page.only("ticketd_idempotency_keys_limit", Kind::kGauge,
             "Maximum number of idempotency keys (--idempotency-keys).", options_.idempotency_keys);
   page.only("ticketd_last_backup_timestamp_seconds", Kind::kGauge,

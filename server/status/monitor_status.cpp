@@ -84,9 +84,9 @@ void Monitor::look_up_sequences(status::Page page, const PageDone& done) {
     if (const auto* result = std::get_if<ticket::QueryResult>(&answer)) {
       shared->unnamed = result->found.at(0).last;
     }
-    member_.tickets->ask(ticket::Read{shared->listing, true}, ticket::Elsewhere::kForward, listed);
+    member_.tickets->ask(ticket::Read{shared->listing, true}, ticket::IfFollower::kForward, listed);
   };
-  member_.tickets->ask(ticket::Read{ticket::Lookup{{""}}, true}, ticket::Elsewhere::kForward,
+  member_.tickets->ask(ticket::Read{ticket::Lookup{{""}}, true}, ticket::IfFollower::kForward,
                        looked_up);
 }
 

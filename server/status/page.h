@@ -15,7 +15,7 @@ namespace ticketd::status {
 
 struct Page {
   StatusView view;
-  /// Recent traffic of the cluster (see metrics::TrafficBook::steps()).
+  /// Recent traffic of the cluster (see metrics::TrafficHistory::steps()).
   std::vector<metrics::Traffic> steps;
   /// The query for the sequences to show.
   ticket::Listing listing;

@@ -23,7 +23,7 @@ class StallWatch {
 
  private:
   asio::steady_timer timer_;
-  metrics::Histogram delays_{metrics::kFineSteps};
+  metrics::Histogram delays_{metrics::kFineBuckets};
 };
 
 }  // namespace ticketd::server

@@ -290,7 +290,7 @@ void Locks::applied(services::LogPosition place, const services::Command* comman
   for (const Summary& summary : effects.changed) answer_fulfilled(summary.view.name);
 }
 
-void Locks::tell_metrics(metrics::Page& page) const {
+void Locks::write_metrics(metrics::Page& page) const {
   using metrics::Kind;
   page.only("ticketd_locks_held", Kind::kGauge, "Locks that have a holder.", table_.held());
   page.only("ticketd_lock_waiters", Kind::kGauge, "Owners in the queues of all locks.",

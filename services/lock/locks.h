@@ -89,7 +89,7 @@ class Locks final : public services::Service {
   services::RequestCounts request_counts() const override {
     return {applied_, proposer_.waiting()};
   }
-  void tell_metrics(metrics::Page& page) const override;
+  void write_metrics(metrics::Page& page) const override;
   void check_invariants() const override { proposer_.check_invariants(); }
 
  private:

@@ -115,7 +115,7 @@ void Issuer::note_applied(const BatchCommand& batch) {
     }
   }
   numbers_applied_ += numbers;
-  if (host_->leads()) numbers_given_ += numbers;
+  if (host_->leads()) numbers_issued_ += numbers;
   peak_rate_.given(batch.time_us(), numbers);
 }
 
@@ -128,7 +128,7 @@ void Issuer::replaced(raft::Index index) {
 
 void Issuer::not_leading() {
   proposer_.not_leading();
-  queries_->refuse_unread("leadership was lost; nothing was done");
+  queries_->refuse_unconfirmed("leadership was lost; nothing was done");
 }
 
 std::optional<raft::Time> Issuer::next_deadline() const {
@@ -163,11 +163,11 @@ void Issuer::close() {
 
 // --- Views ---------------------------------------------------------------------------------------
 
-void Issuer::tell_metrics(metrics::Page& page) const {
+void Issuer::write_metrics(metrics::Page& page) const {
   using metrics::Kind;
   const Counters now = counters();
   page.only("ticketd_tickets_total", Kind::kCounter,
-            "Numbers issued while this node was the leader.", numbers_given_);
+            "Numbers issued while this node was the leader.", numbers_issued_);
   page.only("ticketd_sequences", Kind::kGauge, "Sequences.", now.sequences);
   page.only("ticketd_idempotency_keys", Kind::kGauge, "Idempotency keys currently remembered.",
             now.keys());

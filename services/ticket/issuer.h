@@ -35,7 +35,7 @@ struct IssuerOptions {
 /// request whose entry is not confirmed in time is answered with Unknown. Reads go through
 /// queries() and write no entry.
 ///
-/// Owned by replica::Services. Front ends use it through ticket::Service, which also finds the
+/// Owned by replica::Services. Front ends use it through ticket::Api, which also finds the
 /// leader and forwards requests. Use only on the event loop's thread.
 class Issuer final : public services::Service {
  public:
@@ -77,7 +77,7 @@ class Issuer final : public services::Service {
   services::RequestCounts request_counts() const override {
     return {requests_applied_, proposer_.waiting()};
   }
-  void tell_metrics(metrics::Page& page) const override;
+  void write_metrics(metrics::Page& page) const override;
   void check_invariants() const override;
 
  private:
@@ -89,10 +89,10 @@ class Issuer final : public services::Service {
   services::Host* host_ = nullptr;
   Proposer proposer_;
   std::optional<Queries> queries_;
-  /// Totals of the entries that this member has applied since it started. numbers_given_ includes
+  /// Totals of the entries that this member has applied since it started. numbers_issued_ includes
   /// only entries that were applied while this member was the leader.
   std::uint64_t requests_applied_ = 0;
-  std::uint64_t numbers_given_ = 0;
+  std::uint64_t numbers_issued_ = 0;
   PeakRateMeter peak_rate_;
   std::uint64_t numbers_applied_ = 0;
 };

@@ -34,7 +34,7 @@ void Queries::read(Query query, raft::Micros timeout, QueryDone done) {
     return done(NotDone{NotDone::Why::kNoLeader, "this node is not the leader"});
   }
   if (!has_room_for(query)) return done(too_many());
-  put_into(*unread_, add(std::move(query), timeout, std::move(done)));
+  put_into(*unconfirmed_, add(std::move(query), timeout, std::move(done)));
   host_.wake();
 }
 
@@ -107,8 +107,8 @@ void Queries::settle(Pending& pending, QueryAnswer answer) {
 // --- Confirmed by the log ------------------------------------------------------------------------
 
 void Queries::begin_reads() {
-  if (unread_->empty()) return;
-  const auto batch = std::exchange(unread_, std::make_shared<List>());
+  if (unconfirmed_->empty()) return;
+  const auto batch = std::exchange(unconfirmed_, std::make_shared<List>());
   const Status begun = host_.confirm_read([this, batch](bool confirmed) {
     while (!batch->empty()) {
       const Shared pending = batch->front();
@@ -260,9 +260,9 @@ void Queries::answer_changed() {
 
 // --- Ending --------------------------------------------------------------------------------------
 
-void Queries::refuse_unread(std::string_view message) {
-  if (unread_->empty()) return;
-  const auto refused = std::exchange(unread_, std::make_shared<List>());
+void Queries::refuse_unconfirmed(std::string_view message) {
+  if (unconfirmed_->empty()) return;
+  const auto refused = std::exchange(unconfirmed_, std::make_shared<List>());
   while (!refused->empty()) {
     const Shared pending = refused->front();
     settle(*pending, NotDone{NotDone::Why::kNoLeader, std::string(message)});
@@ -302,7 +302,7 @@ void Queries::close() {
 void Queries::check_invariants() const {
   ENSURE_LE(all_.size(), kMaxWaiting);
   ENSURE_LE(bytes_, kMaxBytes);
-  ENSURE_LE(unread_->size() + uncached_.size() + awaiting_.size(), all_.size());
+  ENSURE_LE(unconfirmed_->size() + uncached_.size() + awaiting_.size(), all_.size());
   ENSURE_LE(awaiting_.size(), awaited_);
   ENSURE_LE(awaited_, kMaxAwaiting);
   ENSURE(changed_.empty());

@@ -60,7 +60,7 @@ class Queries {
   void answer_changed();
 
   /// Refuses all queries that are waiting for leadership to be confirmed.
-  void refuse_unread(std::string_view message);
+  void refuse_unconfirmed(std::string_view message);
   void refuse_awaiting();
   std::optional<raft::Time> next_expiry() const;
   void expire(raft::Time now);
@@ -115,7 +115,7 @@ class Queries {
   ByDeadline all_;
   std::size_t bytes_ = 0;
   /// Queries that wait until leadership is confirmed. One confirmation serves the whole list.
-  std::shared_ptr<List> unread_ = std::make_shared<List>();
+  std::shared_ptr<List> unconfirmed_ = std::make_shared<List>();
   /// Queries that can be answered once their records are cached.
   List uncached_;
   bool caching_ = false;

@@ -101,7 +101,7 @@ std::optional<Acl> accept_acl(const Acl& asked, const Identities& client) {
   return accepted;
 }
 
-Acl spelled_out(const Acl& acl) { return acl.empty() ? Acl{kOpen} : acl; }
+Acl expanded_acl(const Acl& acl) { return acl.empty() ? Acl{kOpen} : acl; }
 
 Acl readers_of(const Acl& acl) { return permits(acl, kRead, {}) ? Acl() : acl; }
 

@@ -50,7 +50,7 @@ inline constexpr std::size_t kAclEntriesMax = 64;
 std::optional<Acl> accept_acl(const Acl& asked, const Identities& client);
 
 /// Returns `acl`, but expands an empty ACL into an entry that allows everything to everybody.
-Acl spelled_out(const Acl& acl);
+Acl expanded_acl(const Acl& acl);
 
 /// Returns an empty (open) ACL if `acl` lets everybody read. Otherwise returns `acl`.
 Acl readers_of(const Acl& acl);

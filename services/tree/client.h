@@ -43,8 +43,8 @@ class Client {
   /// Called after on_written(), once all events of the log entry were delivered. Only then may the
   /// client use a Reader.
   virtual void on_settled() = 0;
-  /// Called when contact with the leader is restored. Only called if Tree::may_hear() has returned
-  /// false for this client.
+  /// Called when contact with the leader is restored. Only called if Tree::may_send_to() has
+  /// returned false for this client.
   virtual void on_contact() = 0;
   /// Called when the outcomes of pending requests can no longer be known. The client must close the
   /// connection without answering these requests. This is the last callback.

@@ -49,7 +49,7 @@ void Draft<Value>::put(Slot& slot, std::optional<Value>&& value) {
 }
 
 template <class Value>
-void Draft<Value>::take_back() {
+void Draft<Value>::roll_back() {
   for (; !undo_.empty(); undo_.pop_back()) {
     undo_.back().first->content = std::move(undo_.back().second);
   }

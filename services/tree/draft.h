@@ -34,12 +34,12 @@ class Draft {
   /// Adds a record. The caller must ensure that the record does not exist yet.
   void add(std::string key, Value value);
 
-  /// Starts a group of changes. Call take_back() to undo the group.
+  /// Starts a group of changes. Call roll_back() to undo the group.
   void begin() {
     undo_.clear();
     ++write_;
   }
-  void take_back();
+  void roll_back();
 
   /// Writes all changes to the state store. To use the draft again, call rewind() first.
   void finish();
@@ -57,7 +57,7 @@ class Draft {
     std::optional<std::string> before;
     Content content;
     /// Number of the last group of changes (see begin()) that modified this record. Used to detect
-    /// a group's first change to the record, which must save the old value for take_back().
+    /// a group's first change to the record, which must save the old value for roll_back().
     std::uint64_t write = 0;
   };
   Slot& slot(const std::string& key);

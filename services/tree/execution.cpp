@@ -115,9 +115,9 @@ std::optional<Node> Execution::node_after(std::size_t operations, std::string_vi
   ENSURE_LE(applied_, operations);
   while (applied_ < operations) apply_next();
   std::optional<Node> found = node(path);
-  if (found && found->data_apart > 0) {
+  if (found && found->external_data_bytes > 0) {
     found->data = draft_.find(data_key(path));
-    found->data_apart = 0;
+    found->external_data_bytes = 0;
   }
   return found;
 }
@@ -178,8 +178,8 @@ Outcome Execution::apply(const Close& operation) {
     return outcome;
   }
   if (found->ephemerals > 0) ++totals_.zxid;
-  const bool in_steps = batch_.large_sessions && found->ephemerals > kEndedAtOnce;
-  const std::uint32_t left = in_steps ? found->ephemerals - kEndedAtOnce : 0;
+  const bool in_steps = batch_.large_sessions && found->ephemerals > kEphemeralsPerEntry;
+  const std::uint32_t left = in_steps ? found->ephemerals - kEphemeralsPerEntry : 0;
   for (std::uint32_t slot = found->ephemerals; slot-- > left;) {
     const std::string path = draft_.find(ephemeral_key(operation.session, slot)).value();
     remove_node(path, node(path).value(), outcome);
@@ -219,9 +219,9 @@ Outcome Execution::apply(const Write& operation) {
     if (outcome.results.back().code == Code::kOk) continue;
     // Roll back the whole write. The changes before the failed change still report success. The
     // changes after it report kNotTried.
-    nodes_.take_back();
-    sessions_.take_back();
-    draft_.take_back();
+    nodes_.roll_back();
+    sessions_.roll_back();
+    draft_.roll_back();
     totals_ = before;
     outcome.events.clear();
     const std::size_t failed = outcome.results.size() - 1;
@@ -377,7 +377,7 @@ void Execution::remove_node(const std::string& path, const Node& removed, Outcom
   if (removed.kind == Node::Kind::kContainer || removed.kind == Node::Kind::kTtl) {
     draft_.put(unused_key(path), std::nullopt);
   }
-  if (removed.data_apart > 0) draft_.put(data_key(path), std::nullopt);
+  if (removed.external_data_bytes > 0) draft_.put(data_key(path), std::nullopt);
   nodes_.put(node_key(path), std::nullopt);
   --totals_.nodes;
   totals_.data_bytes -= removed.data_bytes();
@@ -393,9 +393,9 @@ void Execution::remove_node(const std::string& path, const Node& removed, Outcom
 
 void Execution::keep_data(const std::string& path, Node& node, std::optional<std::string> data) {
   totals_.data_bytes -= node.data_bytes();
-  if (node.data_apart > 0) draft_.put(data_key(path), std::nullopt);
-  const bool apart = data && data->size() > kDataHereMax;
-  node.data_apart = apart ? static_cast<std::uint32_t>(data->size()) : 0;
+  if (node.external_data_bytes > 0) draft_.put(data_key(path), std::nullopt);
+  const bool apart = data && data->size() > kInlineDataMax;
+  node.external_data_bytes = apart ? static_cast<std::uint32_t>(data->size()) : 0;
   if (apart) draft_.add(data_key(path), *std::exchange(data, std::nullopt));
   node.data = std::move(data);
   totals_.data_bytes += node.data_bytes();

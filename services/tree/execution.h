@@ -28,7 +28,7 @@ inline constexpr SessionLimits kSmallSession{10'000, 16 << 20};
 inline constexpr SessionLimits kLargeSession{1'000'000, 256 << 20};
 /// Maximum number of ephemeral nodes that one entry deletes when a large session ends, because
 /// every member is blocked while it applies the entry.
-inline constexpr std::uint32_t kEndedAtOnce = 10'000;
+inline constexpr std::uint32_t kEphemeralsPerEntry = 10'000;
 inline constexpr std::uint64_t kMaxSessions = 100'000;
 
 class Execution {

@@ -19,7 +19,7 @@ void Listings::list(const std::string& path, Done done) {
   } else {
     used_.splice(used_.begin(), used_, listing.use);
   }
-  if (listing.complete) return tell(listing, {std::move(done)});
+  if (listing.complete) return notify(listing, {std::move(done)});
   listing.waiting.push_back(std::move(done));
   if (is_new) read_on(path);
 }
@@ -43,16 +43,16 @@ void Listings::read_on(const std::string& path) {
       return read_on(path);
     }
     listing.complete = true;
-    tell(listing, std::exchange(listing.waiting, {}));
+    notify(listing, std::exchange(listing.waiting, {}));
   });
 }
 
 /// Passes the names to the waiting callbacks. Eviction is paused meanwhile, because a callback may
 /// call list() again.
-void Listings::tell(const Listing& listing, const std::vector<Done>& waiting) {
-  ++telling_;
+void Listings::notify(const Listing& listing, const std::vector<Done>& waiting) {
+  ++notifying_;
   for (const Done& done : waiting) done({&listing.names});
-  --telling_;
+  --notifying_;
   settle();
 }
 
@@ -98,7 +98,7 @@ void Listings::drop(All::iterator listing) {
 }
 
 void Listings::settle() {
-  if (telling_ > 0) return;
+  if (notifying_ > 0) return;
   for (auto path = used_.end(); bytes_ > kBytesMax && path != used_.begin();) {
     const auto listing = all_.find(*--path);
     if (!listing->second.complete) continue;

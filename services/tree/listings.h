@@ -71,7 +71,7 @@ class Listings {
   using All = std::unordered_map<std::string, Listing>;
 
   void read_on(const std::string& path);
-  void tell(const Listing& listing, const std::vector<Done>& waiting);
+  void notify(const Listing& listing, const std::vector<Done>& waiting);
   void add(Listing& listing, std::string name);
   void drop(All::iterator listing);
   /// Drops the list. Callers that are waiting for it receive no names.
@@ -83,7 +83,7 @@ class Listings {
   /// Most recently used first.
   std::list<std::string> used_;
   std::size_t bytes_ = 0;
-  int telling_ = 0;
+  int notifying_ = 0;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -29,7 +29,7 @@ void Needs::visit(const Close& operation) {
   has(pass_key(operation.session));
   const std::optional<Session> closed = session(operation.session);
   if (!closed) return;
-  const std::uint32_t ended = std::min(closed->ephemerals, kEndedAtOnce);
+  const std::uint32_t ended = std::min(closed->ephemerals, kEphemeralsPerEntry);
   for (std::uint32_t slot = closed->ephemerals - ended; slot < closed->ephemerals; ++slot) {
     const std::string key = ephemeral_key(operation.session, slot);
     if (!has(key)) continue;
@@ -58,14 +58,14 @@ Needs::Parent& Needs::parent(std::string_view path) {
 
 void Needs::visit(const SetData& change) {
   const std::optional<Node> found = node(change.path);
-  if (found && found->data_apart > 0) has(data_key(change.path));
+  if (found && found->external_data_bytes > 0) has(data_key(change.path));
 }
 
 void Needs::remove(const std::string& path) {
   has(node_key(parent_path(path)));
   const std::optional<Node> found = node(path);
   if (!found) return;
-  if (found->data_apart > 0) has(data_key(path));
+  if (found->external_data_bytes > 0) has(data_key(path));
   if (found->kind == Node::Kind::kContainer || found->kind == Node::Kind::kTtl) {
     has(unused_key(path));
   }

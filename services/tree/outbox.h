@@ -51,7 +51,9 @@ class Outbox {
   void drop(std::uint64_t number) { waiting_.erase(number); }
   /// Removes the operation and returns true, unless it was already sent to the current leader. A
   /// sent operation is kept, because it may still be applied.
-  bool take_back(std::uint64_t number) { return number > sent_ && waiting_.erase(number) > 0; }
+  bool remove_if_unsent(std::uint64_t number) {
+    return number > sent_ && waiting_.erase(number) > 0;
+  }
   /// Call this when no client is waiting for the operation any more. The operation is dropped once
   /// a leader has accepted it.
   void abandon(std::uint64_t number);

@@ -51,14 +51,14 @@ void Reader::node(const std::string& path, std::function<void(const Found&)> don
         with_records({node_key(path)}, [this, path, done, data] {
           Found counted{cached_node(path), data, nullptr};
           if (counted.node) {
-            counted.node->data_apart = 0;
+            counted.node->external_data_bytes = 0;
             counted.node->data = data;
           }
           done(counted);
         });
       });
     }
-    if (found.node->data_apart == 0) {
+    if (found.node->external_data_bytes == 0) {
       found.data = found.node->data;
       return done(found);
     }
@@ -79,7 +79,7 @@ void Reader::bare_node(const std::string& path,
 
 bool Reader::is_self_contained(const std::string& path) const {
   const std::optional<Node> found = cached_node(path);
-  return !limited_by(path) && (!found || found->data_apart == 0);
+  return !limited_by(path) && (!found || found->external_data_bytes == 0);
 }
 
 void Reader::stats(const std::vector<std::string>& paths,

@@ -134,8 +134,8 @@ std::string encode(const Node& node) {
   out.varint(node.children);
   out.varint(node.free_from);
   put_acl(out, node.acl);
-  out.varint(node.data_apart);
-  if (node.data_apart == 0) put_data(out, node.data);
+  out.varint(node.external_data_bytes);
+  if (node.external_data_bytes == 0) put_data(out, node.data);
   out.string(node.long_name);
   if (node.kind == Node::Kind::kTtl) out.varint(node.used_us);
   return out.take();
@@ -160,8 +160,8 @@ std::optional<Node> decode_node(std::string_view value) {
   node.children = in.varint();
   node.free_from = in.varint();
   node.acl = take_acl(in);
-  node.data_apart = take_u32(in);
-  if (node.data_apart == 0) node.data = take_data(in);
+  node.external_data_bytes = take_u32(in);
+  if (node.external_data_bytes == 0) node.data = take_data(in);
   node.long_name = in.string(services::kMaxValueBytes);
   if (node.kind == Node::Kind::kTtl) node.used_us = in.varint();
   return in.at_end() ? std::optional(std::move(node)) : std::nullopt;
@@ -231,7 +231,7 @@ bool is_record(std::string_view key, std::string_view value) {
     case 'n':
       return decode_node(value).has_value();
     case 'd':
-      return value.size() > kDataHereMax;
+      return value.size() > kInlineDataMax;
     case 's':
       return key.size() == 2 + kSessionBytes && decode_session(value).has_value();
     case 'p':

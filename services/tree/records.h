@@ -29,7 +29,7 @@ namespace ticketd::tree {
 inline constexpr char kService = 't';
 /// Maximum size of data that is stored in the node's own record. Longer data has a separate record,
 /// so that listing and counting children stays fast.
-inline constexpr std::size_t kDataHereMax = 1'024;
+inline constexpr std::size_t kInlineDataMax = 1'024;
 
 inline constexpr std::size_t kPasswordBytes = 16;
 
@@ -72,11 +72,11 @@ struct Node {
   /// Unset if the data is null (as opposed to empty), or is stored in a separate record.
   std::optional<std::string> data;
   /// Size of the data in the separate record, or 0 if there is none.
-  std::uint32_t data_apart = 0;
+  std::uint32_t external_data_bytes = 0;
   /// See hashed_name().
   std::string long_name;
 
-  std::size_t data_bytes() const { return data ? data->size() : data_apart; }
+  std::size_t data_bytes() const { return data ? data->size() : external_data_bytes; }
   bool operator==(const Node&) const = default;
 };
 /// Returns true if the next sequential name may already exist.

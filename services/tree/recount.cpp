@@ -72,7 +72,8 @@ void count_node(std::string_view key, const Node& node, services::Census::Sums& 
   sums[kDataSize].counted += node.data_bytes();
   if (node.children > 0) sums[kChildCounts].kept += node.children * weight_as_parent(key, node);
   if (key.substr(2) != "/") sums[kChildCounts].counted += parent_weight(key);
-  if (node.data_apart > 0) sums[kSizesApart].kept += node.data_apart * weight_of(key);
+  if (node.external_data_bytes > 0)
+    sums[kSizesApart].kept += node.external_data_bytes * weight_of(key);
   if (node.kind == Node::Kind::kEphemeral) {
     ++sums[kEphemeralCount].counted;
     sums[kOwnedCounts].counted += weight_of(session_key(node.owner));

@@ -42,7 +42,7 @@ void Tree::start(services::Host& host) {
 void Tree::read_totals() {
   const Totals stored = totals();
   zxid_ = stored.zxid;
-  founded_ = stored.nodes > 0;
+  has_records_ = stored.nodes > 0;
 }
 
 Totals Tree::totals() const {
@@ -50,7 +50,7 @@ Totals Tree::totals() const {
   return stored ? decode_totals(*stored).value() : Totals();
 }
 
-void Tree::tell_metrics(metrics::Page& page) const {
+void Tree::write_metrics(metrics::Page& page) const {
   using metrics::Kind;
   const Totals now = totals();
   page.only("ticketd_tree_nodes", Kind::kGauge, "Nodes in the ZooKeeper tree.", now.nodes);
@@ -170,14 +170,14 @@ void Tree::answer_written(std::uint64_t ordinal, const Outcome& outcome) {
     case Outcome::Fate::kDone:
       break;
     case Outcome::Fate::kAhead:
-      came_ahead_ = true;
+      has_missing_write_ = true;
       return;
     case Outcome::Fate::kNoSession:
-      return cut_off(*session.client, "its session has expired");
+      return disconnect(*session.client, "its session has expired");
     case Outcome::Fate::kFenced:
       // The write was rejected because the session has moved. It may be a duplicate of a write that
       // was already answered, so disconnect the client only if it is still waiting for the answer.
-      if (is_first) cut_off(*session.client, "its session moved to another connection");
+      if (is_first) disconnect(*session.client, "its session moved to another connection");
       return;
     case Outcome::Fate::kRepeated:
     case Outcome::Fate::kFull:
@@ -203,7 +203,7 @@ void Tree::leave(Client& client, bool ends_soon) {
   if (const auto token = token_by_client_.extract(client.number())) {
     const Opening opening = openings_.extract(token.mapped()).mapped();
     const bool opens = opening.asked.session == 0;
-    if (opens && !outbox_->take_back(opening.number)) {
+    if (opens && !outbox_->remove_if_unsent(opening.number)) {
       unclaimed_.emplace(token.mapped(), opening.number);
     } else {
       outbox_->drop(opening.number);
@@ -220,17 +220,17 @@ void Tree::leave(Client& client, bool ends_soon) {
   ending_.emplace_back(end, Close{id.mapped(), session.mapped().epoch, 0});
 }
 
-void Tree::cut_off(Client& client, std::string_view why) {
+void Tree::disconnect(Client& client, std::string_view why) {
   leave(client);
   client.on_lost(why);
 }
 
-void Tree::cut_off_all(std::string_view why) {
+void Tree::disconnect_all(std::string_view why) {
   std::vector<Client*> clients;
   clients.reserve(sessions_.size() + openings_.size());
   for (const auto& [id, session] : sessions_) clients.push_back(session.client);
   for (const auto& [token, opening] : openings_) clients.push_back(opening.client);
-  for (Client* client : clients) cut_off(*client, why);
+  for (Client* client : clients) disconnect(*client, why);
   for (const auto& [token, number] : std::exchange(unclaimed_, {})) outbox_->drop(number);
   ending_.clear();
   for (const Sync& sync : std::exchange(syncs_, {})) sync.done(false);
@@ -238,19 +238,19 @@ void Tree::cut_off_all(std::string_view why) {
 
 void Tree::stop() {
   stopping_ = true;
-  part_with_idle();
+  disconnect_idle();
 }
 
 /// Disconnects the clients that have no pending writes, so that they move to another member. A
 /// client with pending writes stays connected until they are answered. Otherwise it would have to
 /// retry them, and a retry could fail or be applied twice.
-void Tree::part_with_idle() {
+void Tree::disconnect_idle() {
   std::vector<Client*> clients;
   for (const auto& [id, session] : sessions_) {
     if (session.writes.empty()) clients.push_back(session.client);
   }
   for (const auto& [token, opening] : openings_) clients.push_back(opening.client);
-  for (Client* client : clients) cut_off(*client, "this node is shutting down");
+  for (Client* client : clients) disconnect(*client, "this node is shutting down");
 }
 
 // --- The log -------------------------------------------------------------------------------------
@@ -259,7 +259,7 @@ void Tree::applied(services::LogPosition /*place*/, const services::Command* com
   if (command == nullptr) return;
   // The command has this type because machine() created it.
   const auto& entry = static_cast<const BatchCommand&>(*command);
-  founded_ = true;
+  has_records_ = true;
   operations_applied_ += entry.outcomes().size();
   if (leads_) batch_delay_.answered(entry.outcomes().size());
   for (std::size_t i = 0; i < entry.outcomes().size(); ++i) {
@@ -292,7 +292,7 @@ void Tree::answer(const Operation& operation, const Outcome& outcome) {
       // would keep reconnecting and taking the session from each other.
       carried->second.newest = outcome.epoch;
       if (openings_.contains(token)) {
-        cut_off(*carried->second.client, "its session moved to another connection");
+        disconnect(*carried->second.client, "its session moved to another connection");
       }
     }
     answer_entered(token, outcome);
@@ -308,24 +308,24 @@ void Tree::answer(const Operation& operation, const Outcome& outcome) {
     const bool is_late =
         outcome.fate == Outcome::Fate::kFenced && outcome.epoch > ended->second.epoch;
     if (outcome.fate == Outcome::Fate::kDone || is_late) {
-      cut_off(*ended->second.client, "its session has expired");
+      disconnect(*ended->second.client, "its session has expired");
     }
   }
 }
 
 /// Disconnects all clients, because the events and outcomes of the skipped entries are unknown.
 void Tree::replaced(raft::Index /*index*/) {
-  cut_off_all("this node was far behind and installed a snapshot");
+  disconnect_all("this node was far behind and installed a snapshot");
   listings_->clear();
   read_totals();
 }
 
 void Tree::settled() {
   for (const auto& [number, client] : std::exchange(answered_, {})) client->on_settled();
-  if (stopping_) part_with_idle();
+  if (stopping_) disconnect_idle();
   finish_syncs();
   listings_->settle();
-  if (std::exchange(came_ahead_, false)) outbox_->send_again();
+  if (std::exchange(has_missing_write_, false)) outbox_->send_again();
 }
 
 void Tree::finish_syncs() {
@@ -348,7 +348,7 @@ void Tree::leader_changed() {
 
 std::optional<raft::Time> Tree::next_deadline() const {
   const std::optional<raft::Time> gathered = batch_delay_.until();
-  if (!options_.serves && !(leads_ && founded_)) return gathered;
+  if (!options_.serves && !(leads_ && has_records_)) return gathered;
   return gathered ? std::min(*gathered, next_tick_) : next_tick_;
 }
 
@@ -361,7 +361,7 @@ void Tree::tick(raft::Time now) {
   }
   if (options_.serves) {
     report(now);
-    cut_off_silenced(now);
+    disconnect_out_of_contact(now);
   }
   if (leads_) {
     end_silent_sessions(now);

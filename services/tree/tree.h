@@ -91,7 +91,7 @@ class Tree final : public services::Service {
   /// Returns false if nothing may be sent to the client now, because this member is out of contact
   /// with the leader. The client would take any message as proof that its session is alive. If the
   /// result is false, Client::on_contact() or Client::on_lost() is called later.
-  bool may_hear(Client& client);
+  bool may_send_to(Client& client);
   bool is_serving() const {
     return is_in_contact(std::min(options_.timeout_min_ms, Options().timeout_min_ms));
   }
@@ -116,11 +116,11 @@ class Tree final : public services::Service {
   void tick(raft::Time now) override;
   void stop() override;
   bool is_idle() const override { return sessions_.empty(); }
-  void close() override { cut_off_all("this node is shutting down"); }
+  void close() override { disconnect_all("this node is shutting down"); }
   services::RequestCounts request_counts() const override {
     return {operations_applied_, outbox_->size()};
   }
-  void tell_metrics(metrics::Page& page) const override;
+  void write_metrics(metrics::Page& page) const override;
   void check_invariants() const override;
   bool serve(std::string_view request, raft::Micros timeout,
              std::function<void(services::LeaderReply)> reply) override;
@@ -169,9 +169,9 @@ class Tree final : public services::Service {
   void answer(const Operation& operation, const Outcome& outcome);
   void answer_written(std::uint64_t ordinal, const Outcome& outcome);
   void finish_syncs();
-  void cut_off(Client& client, std::string_view why);
-  void cut_off_all(std::string_view why);
-  void part_with_idle();
+  void disconnect(Client& client, std::string_view why);
+  void disconnect_all(std::string_view why);
+  void disconnect_idle();
   Session* session_of(const Client& client);
 
   // Work of the leader (tree_leader.cpp)
@@ -194,8 +194,8 @@ class Tree final : public services::Service {
   void reply_with_index(std::function<void(services::LeaderReply)> reply);
   void await_index(const services::LeaderReply& reply, std::function<void(bool)> done);
   void note_contact(raft::Time at);
-  void hear_report(std::string_view signs);
-  void cut_off_silenced(raft::Time now);
+  void on_activity_report(std::string_view signs);
+  void disconnect_out_of_contact(raft::Time now);
 
   const Options options_;
   const StateMachine machine_;
@@ -205,10 +205,10 @@ class Tree final : public services::Service {
   std::uint64_t operations_applied_ = 0;
   bool stopping_ = false;
   /// True if the tree has records, which means that it has been used.
-  bool founded_ = false;
+  bool has_records_ = false;
   /// True if a write was skipped because an earlier write is missing. The outbox then sends both
   /// again.
-  bool came_ahead_ = false;
+  bool has_missing_write_ = false;
   Watches watches_;
   std::optional<Outbox> outbox_;
   std::optional<Listings> listings_;

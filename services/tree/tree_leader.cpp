@@ -62,7 +62,7 @@ bool Tree::serve(std::string_view request, raft::Micros /*timeout*/,
       return true;
     }
     case kReport:
-      hear_report(rest);
+      on_activity_report(rest);
       reply_with_index(std::move(reply));
       return true;
     case kSync:
@@ -95,7 +95,7 @@ bool Tree::take(std::vector<std::string> operations, Origin origin) {
     queued_bytes_ += bytes.size();
     queue_.push_back(std::move(bytes));
   }
-  batch_delay_.came(host_->now(), operations.size());
+  batch_delay_.arrived(host_->now(), operations.size());
   host_->wake();
   return true;
 }
@@ -104,7 +104,8 @@ void Tree::propose() {
   if (!leads_) begin_to_lead();
   if (queue_.empty()) return batch_delay_.stop();
   if (batch_delay_.wait(host_->now())) return;
-  if (!founded_ && !host_->propose(first_entry(host_->time_us(), options_.wall_clock_ms()))) return;
+  if (!has_records_ && !host_->propose(first_entry(host_->time_us(), options_.wall_clock_ms())))
+    return;
   batch_delay_.proposed();
   while (!queue_.empty()) {
     std::vector<std::string> operations;
@@ -215,7 +216,7 @@ void Tree::report(raft::Time now) {
     if (*alive && confirmed) note_contact(now);
   };
   if (host_->leads()) {
-    hear_report(signs.view());
+    on_activity_report(signs.view());
     return confirm(answered);
   }
   host_->ask_leader(machine_, kReport + signs.take(), kReportTimeout, true,
@@ -231,7 +232,7 @@ void Tree::note_contact(raft::Time at) {
   for (const auto& [number, client] : std::exchange(held_, {})) client->on_contact();
 }
 
-void Tree::hear_report(std::string_view signs) {
+void Tree::on_activity_report(std::string_view signs) {
   const raft::Time now = host_->now();
   ByteReader in(signs);
   while (in.ok() && in.remaining() > 0) {
@@ -246,7 +247,7 @@ bool Tree::is_in_contact(std::uint32_t timeout_ms) const {
   return contact_at_ && host_->now() - *contact_at_ < raft::Micros{timeout_ms} * 1'000 / kPart;
 }
 
-bool Tree::may_hear(Client& client) {
+bool Tree::may_send_to(Client& client) {
   // Fast path: if this member is serving, its last contact with the leader is recent enough for
   // even the shortest session timeout.
   if (is_serving()) return true;
@@ -261,7 +262,7 @@ bool Tree::may_hear(Client& client) {
 ///
 /// Call this right after report(), before the leader's reply can restore contact. Otherwise delayed
 /// answers might be sent to a client whose session has expired.
-void Tree::cut_off_silenced(raft::Time now) {
+void Tree::disconnect_out_of_contact(raft::Time now) {
   std::vector<Client*> silenced;
   for (const auto& [token, opening] : openings_) {
     if (now - opening.since > kOpeningTimeout) silenced.push_back(opening.client);
@@ -272,7 +273,7 @@ void Tree::cut_off_silenced(raft::Time now) {
     }
   }
   for (Client* client : silenced)
-    cut_off(*client, "this node has had no contact with the leader for too long");
+    disconnect(*client, "this node has had no contact with the leader for too long");
 }
 
 // --- Ending sessions and deleting unused nodes ---------------------------------------------------
@@ -285,7 +286,7 @@ void Tree::begin_to_lead() {
   // Restart the timeout of each session, because this leader does not know when the clients were
   // last heard from.
   expiry_.begin(now);
-  if (founded_) load_sessions({});
+  if (has_records_) load_sessions({});
 }
 
 void Tree::load_sessions(std::string after) {
@@ -330,16 +331,16 @@ void Tree::end_silent_sessions(raft::Time now) {
 }
 
 /// Closes expired sessions. Deleting ephemeral nodes blocks every member, so one batch deletes at
-/// most kEndedAtOnce nodes. The remaining sessions are closed later, when Expiry reports them
-/// again.
+/// most kEphemeralsPerEntry nodes. The remaining sessions are closed later, when Expiry reports
+/// them again.
 void Tree::end_sessions(const std::vector<Expiry::Silent>& silent) {
   std::vector<std::string> ends;
   std::uint32_t nodes = 0;
   for (const Expiry::Silent& each : silent) {
     const auto stored = state().find(session_key(each.session));
     if (!stored) continue;
-    nodes += std::min(decode_session(*stored).value().ephemerals, kEndedAtOnce);
-    if (nodes > kEndedAtOnce && !ends.empty()) break;
+    nodes += std::min(decode_session(*stored).value().ephemerals, kEphemeralsPerEntry);
+    if (nodes > kEphemeralsPerEntry && !ends.empty()) break;
     ends.push_back(encode(Close{each.session, each.epoch, 0}));
   }
   if (leads_ && !ends.empty()) take(std::move(ends), Origin::kOwn);

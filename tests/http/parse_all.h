@@ -64,7 +64,7 @@ inline std::vector<std::string> parse_all(std::string_view bytes, std::size_t fi
         CHECK(input.empty());
       }
     }
-    if (bytes.size() % 2 == 0) parser.give_back_memory();  // must not change the result
+    if (bytes.size() % 2 == 0) parser.release_memory();  // must not change the result
   }
   if (parser.in_request()) {
     result.push_back("...");

@@ -164,14 +164,14 @@ class OneConnection final : public serve::Connection::Owner, public Connection::
   const Options& options() const override { return options_; }
   const ResponseWriter& writer() override { return writer_; }
   metrics::Requests& counted_requests(serve::Transport) override { return requests_; }
-  std::unique_ptr<serve::Protocol> speak(serve::Connection& made) override {
+  std::unique_ptr<serve::Protocol> make_protocol(serve::Connection& made) override {
     return std::make_unique<Connection>(made, *this);
   }
   const serve::Limits& limits() const override { return options_.limits; }
   std::span<char> read_buffer() override { return buffer_; }
   serve::ReadySet& ready_set() override { return *ready_set_; }
   serve::Encryption* encryption() override { return nullptr; }
-  void turned_away(const serve::Connection&, const std::string&) override {}
+  void on_tls_rejected(const serve::Connection&, const std::string&) override {}
   void resume_later(std::shared_ptr<serve::Connection> later) override {
     asio::post(loop_, [later] { later->resume(); });
   }

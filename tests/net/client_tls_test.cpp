@@ -23,7 +23,7 @@ Security keyed(Mode mode, const std::string& key) {
 }
 
 /// Allows only StatusCall.
-class OnlyStatus final : public Rights {
+class OnlyStatus final : public CallerRights {
  public:
   std::optional<ErrorReply> refuse(const Call& call) override {
     if (std::holds_alternative<StatusCall>(call)) return std::nullopt;
@@ -67,9 +67,9 @@ class NodeThread {
     options.election_timeout = 1'000'000;
     options.security = security;
     options.rights_of =
-        [](const ClientCredentials& credentials) -> Result<std::unique_ptr<Rights>> {
+        [](const ClientCredentials& credentials) -> Result<std::unique_ptr<CallerRights>> {
       if (credentials.token != kToken) return Error{"nobody has that token"};
-      return std::unique_ptr<Rights>(std::make_unique<OnlyStatus>());
+      return std::unique_ptr<CallerRights>(std::make_unique<OnlyStatus>());
     };
     return options;
   }
@@ -91,7 +91,8 @@ TEST_CASE("a client without the cluster key is refused, and the error says what 
   CHECK(node.ask(security) == "done");
   CHECK(node.probe_node(security) == "7");
   for (const std::string& error : {node.ask({}), node.probe_node({})}) {
-    CHECK(contains(error, "this port requires TLS with the cluster key " + security.dials_with() +
+    CHECK(contains(error, "this port requires TLS with the cluster key " +
+                              security.outgoing_protection() +
                               ": pass the key file with --cluster-key"));
   }
 }
@@ -101,8 +102,8 @@ TEST_CASE("if the cluster keys of client and node differ, the error names both k
   const Security theirs = keyed(Mode::kRequire, tls::new_cluster_key());
   NodeThread node(ours);
   for (const std::string& error : {node.ask(theirs), node.probe_node(theirs)}) {
-    CHECK(contains(error, "cluster.key (" + theirs.dials_with() + ")"));
-    CHECK(contains(error, ours.dials_with()));
+    CHECK(contains(error, "cluster.key (" + theirs.outgoing_protection() + ")"));
+    CHECK(contains(error, ours.outgoing_protection()));
   }
 }
 

@@ -23,7 +23,7 @@ TEST_CASE("the TLS mode decides how the node dials and which connections it acce
   const std::string id = identity(key);
   struct Expected {
     Mode mode;
-    bool takes_plain, takes_tls, dials_tls;
+    bool accepts_plain, accepts_tls, dials_tls;
   };
   for (const Expected& each :
        {Expected{Mode::kOff, true, false, false}, Expected{Mode::kAccept, true, true, false},
@@ -31,17 +31,17 @@ TEST_CASE("the TLS mode decides how the node dials and which connections it acce
     const std::string mode = to_string(each.mode);
     CAPTURE(mode);
     const Security security = secured(each.mode, key);
-    CHECK(security.takes("") == each.takes_plain);
-    CHECK(security.takes(id) == each.takes_tls);
-    CHECK(security.dials_with() == (each.dials_tls ? id : ""));
-    CHECK(security.objection(nullptr, ClientHello{}).empty() == each.takes_plain);
+    CHECK(security.takes("") == each.accepts_plain);
+    CHECK(security.takes(id) == each.accepts_tls);
+    CHECK(security.outgoing_protection() == (each.dials_tls ? id : ""));
+    CHECK(security.objection(nullptr, ClientHello{}).empty() == each.accepts_plain);
   }
 }
 
 TEST_CASE("the first cluster key is used for dialing, and every listed key is accepted") {
   const std::string old = tls::new_cluster_key(), fresh = tls::new_cluster_key();
   const Security both = secured(Mode::kRequire, fresh + "\n" + old);
-  CHECK(both.dials_with() == identity(fresh));
+  CHECK(both.outgoing_protection() == identity(fresh));
   CHECK(both.takes(identity(old)));
   CHECK(both.report().keys == identity(fresh) + ", " + identity(old));
   CHECK_FALSE(secured(Mode::kRequire, fresh).takes(identity(old)));
@@ -49,16 +49,16 @@ TEST_CASE("the first cluster key is used for dialing, and every listed key is ac
 
 TEST_CASE("a peer's explanation after a TLS alert is quoted and truncated in the error") {
   std::string received("\x15\x03\x03\x00\x02\x02\x28", 7);
-  CHECK(words_behind_alert(received).empty());
+  CHECK(explanation_after_alert(received).empty());
   std::string refusal = received;
   encode(Refused{Refused::Reason::kRemoved, 1, {}, "go\naway"}, refusal);
-  CHECK(words_behind_alert(refusal) == "; it says \"go\\x0aaway\"");
-  CHECK(words_behind_alert(refusal.substr(0, refusal.size() - 1)).empty());
+  CHECK(explanation_after_alert(refusal) == "; it says \"go\\x0aaway\"");
+  CHECK(explanation_after_alert(refusal.substr(0, refusal.size() - 1)).empty());
   encode(Welcome{}, received);
-  CHECK(words_behind_alert(received).empty());
+  CHECK(explanation_after_alert(received).empty());
   std::string long_one;
   encode(Refused{Refused::Reason::kRemoved, 1, {}, std::string(1'000, 'x')}, long_one);
-  CHECK(words_behind_alert(long_one).size() < 250);
+  CHECK(explanation_after_alert(long_one).size() < 250);
 }
 
 }  // namespace

@@ -90,8 +90,8 @@ TEST_CASE("a member with a different cluster key is refused, and the error names
   REQUIRE(run_until(nodes.loop,
                     [&] { return !nodes.a.transport().unreachable(nodes.b.id()).empty(); }));
   const std::string reason = nodes.a.transport().unreachable(nodes.b.id());
-  CHECK(reason.find(ours.dials_with()) != std::string::npos);
-  CHECK(reason.find(theirs.dials_with()) != std::string::npos);
+  CHECK(reason.find(ours.outgoing_protection()) != std::string::npos);
+  CHECK(reason.find(theirs.outgoing_protection()) != std::string::npos);
   CHECK(nodes.b.hellos.empty());
 }
 

@@ -50,7 +50,7 @@ inline Read parse_all(std::string_view bytes, std::size_t first, std::size_t siz
         ENSURE(input.empty());
       }
     }
-    if (bytes.size() % 2 == 0) parser.give_back_memory();  // must not change the result
+    if (bytes.size() % 2 == 0) parser.release_memory();  // must not change the result
   }
   read.end = parser.in_request() ? "..." : "";
   return read;

@@ -153,7 +153,7 @@ ticket::Answer Cluster::take(std::uint64_t id, std::uint64_t count) {
 
 ticket::Answer Cluster::change(std::uint64_t id, ticket::Request request) {
   std::optional<ticket::Answer> answer;
-  at(id).tickets->ask(std::move(request), ticket::Elsewhere::kRefuse,
+  at(id).tickets->ask(std::move(request), ticket::IfFollower::kRefuse,
                       [&](ticket::Answer a) { answer = std::move(a); });
   REQUIRE(world.run_until([&] { return answer.has_value(); }));
   return *answer;
@@ -161,7 +161,7 @@ ticket::Answer Cluster::change(std::uint64_t id, ticket::Request request) {
 
 ticket::QueryAnswer Cluster::read(std::uint64_t id, ticket::Query query) {
   std::optional<ticket::QueryAnswer> answer;
-  at(id).tickets->ask(ticket::Read{std::move(query)}, ticket::Elsewhere::kRefuse,
+  at(id).tickets->ask(ticket::Read{std::move(query)}, ticket::IfFollower::kRefuse,
                       [&](ticket::QueryAnswer a) { answer = std::move(a); });
   REQUIRE(world.run_until([&] { return answer.has_value(); }));
   return *answer;

@@ -24,7 +24,7 @@ class Cluster {
     std::unique_ptr<LocalMember> member;
     /// Null while the node is down.
     Replica* replica = nullptr;
-    ticket::Service* tickets = nullptr;
+    ticket::Api* tickets = nullptr;
     std::optional<End> ended;
     std::string end_message;
     bool voting = false;

@@ -25,7 +25,7 @@ struct Forwarding : Three {
   }
   void add(ticket::Request request) {
     ++pending;
-    at(asked).tickets->ask(std::move(request), ticket::Elsewhere::kForward,
+    at(asked).tickets->ask(std::move(request), ticket::IfFollower::kForward,
                            [this, &answer = answers.emplace_back()](ticket::Answer given) {
                              answer = std::move(given);
                              --pending;
@@ -33,7 +33,7 @@ struct Forwarding : Three {
   }
   void add_group(std::vector<ticket::Request> requests) {
     ++pending;
-    at(asked).tickets->ask(std::move(requests), ticket::Elsewhere::kForward,
+    at(asked).tickets->ask(std::move(requests), ticket::IfFollower::kForward,
                            [this](ticket::GroupAnswer given) {
                              group = std::move(given);
                              --pending;

@@ -88,7 +88,7 @@ TEST_CASE("an empty node bootstraps a cluster, joins one, or waits, depending on
        "such host); if this node cannot reach its own address, set it with --advertise-peer"},
       {"me me empty", "refuse: --cluster: a:1 and b:1 are the same node; list each node once"},
   };
-  Listed node;
+  ListedNode node;
   node.self.process = kSelf;
   node.self.founders = kList;
   for (const Case& each : kCases) {
@@ -100,7 +100,7 @@ TEST_CASE("an empty node bootstraps a cluster, joins one, or waits, depending on
 TEST_CASE("a node waits if one address on its --cluster list leads to several nodes") {
   const std::string advice = "; start all nodes with a list that has a separate address for each";
   const std::string shared = " leads to more than one node (it also leads to 10.0.0.9)";
-  Listed node;
+  ListedNode node;
   node.self.process = kSelf;
   node.self.founders = {"tickets:1"};
   CHECK(text_of(decide_by_list(node, parse_probes("me", node.self))) == "found as 1");
@@ -126,7 +126,7 @@ TEST_CASE("a node waits if one address on its --cluster list leads to several no
 }
 
 TEST_CASE("a node obeys --found no, and uses its configured position on the --cluster list") {
-  Listed node;
+  ListedNode node;
   node.self.process = kSelf;
   node.self.founders = kList;
   node.may_found = false;
@@ -154,7 +154,7 @@ TEST_CASE(
       {"6closed me empty", false, true},    {"8open me empty", true, true},
       {"8open me 7full", false, false},     {"8full me 7closed", true, true},
   };
-  Listed node;
+  ListedNode node;
   node.self.process = kSelf;
   node.self.founders = kList;
   node.self.cluster_id = 7;

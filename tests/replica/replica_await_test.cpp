@@ -30,7 +30,7 @@ struct Awaiting : Three {
   std::shared_ptr<Wait> await(std::uint64_t id, std::uint64_t at_least, bool stale = false) {
     auto wait = std::make_shared<Wait>();
     at(id).tickets->ask(ticket::Read{ticket::Lookup{{"a"}}, stale, at_least},
-                        ticket::Elsewhere::kForward, [wait](QueryAnswer answer) {
+                        ticket::IfFollower::kForward, [wait](QueryAnswer answer) {
                           REQUIRE_FALSE(wait->over());
                           wait->answer = std::move(answer);
                         });

@@ -19,7 +19,7 @@ using ticket::Unknown;
 struct Asking : Three {
   void take(std::uint64_t id, std::string key = "") {
     ++asked;
-    at(id).tickets->ask(ticket::Request{.key = std::move(key)}, ticket::Elsewhere::kForward,
+    at(id).tickets->ask(ticket::Request{.key = std::move(key)}, ticket::IfFollower::kForward,
                         [this](const ticket::Answer& answer) {
                           const auto* done = std::get_if<Done>(&answer);
                           done != nullptr ? static_cast<void>(numbers.insert(done->first))
@@ -28,7 +28,7 @@ struct Asking : Three {
   }
   void read(std::uint64_t id) {
     ++asked;
-    at(id).tickets->ask(ticket::Read{ticket::Lookup{{"a"}}}, ticket::Elsewhere::kForward,
+    at(id).tickets->ask(ticket::Read{ticket::Lookup{{"a"}}}, ticket::IfFollower::kForward,
                         [this](const ticket::QueryAnswer& answer) {
                           reads += std::holds_alternative<ticket::QueryResult>(answer);
                         });
@@ -238,7 +238,7 @@ TEST_CASE("requests that wait for a leader are carried out in the order in which
   std::size_t open = 0;
   const auto take = [&](std::uint64_t id, char name) {
     ++open;
-    cluster.at(id).tickets->ask(ticket::Request{}, ticket::Elsewhere::kRefuse,
+    cluster.at(id).tickets->ask(ticket::Request{}, ticket::IfFollower::kRefuse,
                                 [&, id, name](const ticket::Answer& answer) {
                                   --open;
                                   if (std::holds_alternative<Done>(answer)) order[id] += name;

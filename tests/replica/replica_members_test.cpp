@@ -403,14 +403,14 @@ TEST_CASE("a replica does not busy-loop if it stops while it is waiting to batch
   cluster.cluster_id = 78;
   cluster.bootstrap(alone);
   Replica& replica = *cluster.at(alone).replica;
-  ticket::Service& tickets = *cluster.at(alone).tickets;
+  ticket::Api& tickets = *cluster.at(alone).tickets;
   REQUIRE(cluster.world.run_until([&] { return replica.node().ready_to_serve(); }));
   int answers = 0;
   const auto count = [&](const ticket::Answer&) { ++answers; };
-  for (int i = 0; i < 2; ++i) tickets.ask(ticket::Request{}, ticket::Elsewhere::kRefuse, count);
+  for (int i = 0; i < 2; ++i) tickets.ask(ticket::Request{}, ticket::IfFollower::kRefuse, count);
   REQUIRE(cluster.world.run_until([&] { return answers == 2; }));
   // One of the two clients sends its next request.
-  tickets.ask(ticket::Request{}, ticket::Elsewhere::kRefuse, count);
+  tickets.ask(ticket::Request{}, ticket::IfFollower::kRefuse, count);
   cluster.world.run_for(services::BatchDelay::kTimeout / 2);
   REQUIRE(answers == 2);
   net::Hello hello;

@@ -145,7 +145,7 @@ TEST_CASE("concurrent reads share one heartbeat round instead of appending to th
   const raft::Index before = cluster.at(leader).replica->node().last_index();
   int answered = 0;
   for (int i = 0; i < 100; ++i) {
-    cluster.at(leader).tickets->ask(ticket::Read{Lookup{{"a", "b"}}}, ticket::Elsewhere::kRefuse,
+    cluster.at(leader).tickets->ask(ticket::Read{Lookup{{"a", "b"}}}, ticket::IfFollower::kRefuse,
                                     [&](ticket::QueryAnswer answer) {
                                       const auto& found = std::get<QueryResult>(answer).found;
                                       REQUIRE(found.size() == 2);
@@ -185,15 +185,15 @@ TEST_CASE("a follower forwards reads to the leader, but answers stale reads itse
   cluster.settle();
   const std::uint64_t follower = cluster.follower();
   Replica& replica = *cluster.at(follower).replica;
-  ticket::Service& tickets = *cluster.at(follower).tickets;
+  ticket::Api& tickets = *cluster.at(follower).tickets;
   std::optional<ticket::QueryAnswer> answer;
   const auto note = [&](ticket::QueryAnswer a) { answer = std::move(a); };
-  tickets.ask(ticket::Read{Lookup{{"a"}}}, ticket::Elsewhere::kForward, note);
+  tickets.ask(ticket::Read{Lookup{{"a"}}}, ticket::IfFollower::kForward, note);
   REQUIRE(cluster.world.run_until([&] { return answer.has_value(); }));
   CHECK(std::get<QueryResult>(*answer).found.at(0).last == 6);
-  tickets.ask(ticket::Read{Lookup{{"a"}}}, ticket::Elsewhere::kRefuse, note);
+  tickets.ask(ticket::Read{Lookup{{"a"}}}, ticket::IfFollower::kRefuse, note);
   CHECK(std::get<NotDone>(*answer).why == NotDone::Why::kNoLeader);
-  tickets.ask(ticket::Read{Lookup{{"a"}}, true}, ticket::Elsewhere::kForward, note);
+  tickets.ask(ticket::Read{Lookup{{"a"}}, true}, ticket::IfFollower::kForward, note);
   CHECK(std::get<QueryResult>(*answer).found.at(0).last == 6);
   CHECK(std::get<QueryResult>(*answer).applied_index == replica.position().index.value);
 }
@@ -205,7 +205,7 @@ TEST_CASE("a leader that is cut off does not answer reads from its own state") {
   cluster.network.cut(raft::NodeId(old_leader));
   std::optional<ticket::QueryAnswer> answer;
   cluster.at(old_leader)
-      .tickets->ask(ticket::Read{Lookup{{"a"}}}, ticket::Elsewhere::kRefuse,
+      .tickets->ask(ticket::Read{Lookup{{"a"}}}, ticket::IfFollower::kRefuse,
                     [&](ticket::QueryAnswer a) { answer = std::move(a); });
   const std::uint64_t new_leader = cluster.await_leader();
   CHECK(std::get<Done>(cluster.change(new_leader, take("a"))).first == 1);
@@ -232,11 +232,11 @@ TEST_CASE("close() answers all pending reads, whatever stage they have reached")
   int answers = 0;
   const auto count = [&](const ticket::QueryAnswer&) { ++answers; };
   Replica& replica = *cluster.at(leader).replica;
-  ticket::Service& tickets = *cluster.at(leader).tickets;
-  tickets.ask(ticket::Read{Lookup{{"cold"}}, true}, ticket::Elsewhere::kForward, count);
-  tickets.ask(ticket::Read{Lookup{{"a"}}}, ticket::Elsewhere::kRefuse, count);
+  ticket::Api& tickets = *cluster.at(leader).tickets;
+  tickets.ask(ticket::Read{Lookup{{"cold"}}, true}, ticket::IfFollower::kForward, count);
+  tickets.ask(ticket::Read{Lookup{{"a"}}}, ticket::IfFollower::kRefuse, count);
   cluster.world.run_for(50);
-  tickets.ask(ticket::Read{Lookup{{"a"}}}, ticket::Elsewhere::kRefuse, count);
+  tickets.ask(ticket::Read{Lookup{{"a"}}}, ticket::IfFollower::kRefuse, count);
   replica.close();
   CHECK(answers == 3);
 }
@@ -253,10 +253,10 @@ TEST_CASE("every member reads uncached records before it applies the entry that 
   const auto note = [&](const ticket::Answer& answer) {
     firsts.push_back(std::get<Done>(answer).first);
   };
-  cluster.at(leader).tickets->ask(take("a"), ticket::Elsewhere::kRefuse, note);
+  cluster.at(leader).tickets->ask(take("a"), ticket::IfFollower::kRefuse, note);
   cluster.world.run_for(20);
-  cluster.at(leader).tickets->ask(take("a", 3, "key"), ticket::Elsewhere::kRefuse, note);
-  cluster.at(leader).tickets->ask(take("b"), ticket::Elsewhere::kRefuse, note);
+  cluster.at(leader).tickets->ask(take("a", 3, "key"), ticket::IfFollower::kRefuse, note);
+  cluster.at(leader).tickets->ask(take("b"), ticket::IfFollower::kRefuse, note);
   REQUIRE(cluster.world.run_until([&] { return firsts.size() == 3; }));
   CHECK(firsts == std::vector<std::uint64_t>{3, 0, 0});
   cluster.settle();
@@ -303,10 +303,10 @@ TEST_CASE("many small concurrent queries are answered quickly, because they shar
   };
   for (int i = 0; i < 300; ++i) {
     cluster.at(leader).tickets->ask(ticket::Read{Lookup{{"a" + std::to_string(i), "b"}}},
-                                    ticket::Elsewhere::kRefuse, count);
+                                    ticket::IfFollower::kRefuse, count);
     if (i % 100 == 0)
-      cluster.at(leader).tickets->ask(ticket::Read{Listing{"", "", 10}}, ticket::Elsewhere::kRefuse,
-                                      count);
+      cluster.at(leader).tickets->ask(ticket::Read{Listing{"", "", 10}},
+                                      ticket::IfFollower::kRefuse, count);
   }
   const raft::Time asked = cluster.world.now();
   REQUIRE(cluster.world.run_until([&] { return answered == 303; }));
@@ -323,12 +323,12 @@ TEST_CASE("if disk reads hang, the leader hands over leadership, and every reque
   std::optional<net::Reply> members;
   std::optional<ticket::QueryAnswer> read;
   Replica& replica = *cluster.at(leader).replica;
-  ticket::Service& tickets = *cluster.at(leader).tickets;
-  tickets.ask(take("a"), ticket::Elsewhere::kRefuse,
+  ticket::Api& tickets = *cluster.at(leader).tickets;
+  tickets.ask(take("a"), ticket::IfFollower::kRefuse,
               [&](ticket::Answer a) { change = std::move(a); });
   cluster.world.run_for(100'000);
   replica.on_request(net::MembersCall{}, [&](net::Reply r) { members = std::move(r); });
-  tickets.ask(ticket::Read{Lookup{{"b"}}}, ticket::Elsewhere::kRefuse,
+  tickets.ask(ticket::Read{Lookup{{"b"}}}, ticket::IfFollower::kRefuse,
               [&](ticket::QueryAnswer a) { read = std::move(a); });
   const raft::Time asked = cluster.world.now();
   REQUIRE(cluster.world.run_until([&] { return change && members && read; }));
@@ -348,7 +348,7 @@ TEST_CASE("the number of waiting queries is limited, even while disk reads hang"
   cluster.at(1).disk->clear_cache();
   cluster.at(1).disk->hang_reads();
   Replica& replica = *cluster.at(1).replica;
-  ticket::Service& tickets = *cluster.at(1).tickets;
+  ticket::Api& tickets = *cluster.at(1).tickets;
   std::size_t refused = 0, expired = 0;
   const auto note = [&](const ticket::QueryAnswer& answer) {
     const bool full = std::get<NotDone>(answer).message.find("too many") != std::string::npos;
@@ -357,8 +357,9 @@ TEST_CASE("the number of waiting queries is limited, even while disk reads hang"
   for (int round = 1; round <= 2; ++round) {
     for (std::size_t i = 0; i < kMaxWaiting + 100; ++i) {
       if (i % 2 == 0)
-        tickets.ask(ticket::Read{Lookup{{"cold"}}, true}, ticket::Elsewhere::kForward, note);
-      if (i % 2 == 1) tickets.ask(ticket::Read{Lookup{{"cold"}}}, ticket::Elsewhere::kRefuse, note);
+        tickets.ask(ticket::Read{Lookup{{"cold"}}, true}, ticket::IfFollower::kForward, note);
+      if (i % 2 == 1)
+        tickets.ask(ticket::Read{Lookup{{"cold"}}}, ticket::IfFollower::kRefuse, note);
     }
     CHECK(refused == static_cast<std::size_t>(round) * 100);
     replica.check_invariants();
@@ -377,14 +378,14 @@ TEST_CASE("the queue of confirmed reads is limited while entries cannot be appli
   cluster.at(1).disk->clear_cache();
   cluster.at(1).disk->hang_reads();
   Replica& replica = *cluster.at(1).replica;
-  ticket::Service& tickets = *cluster.at(1).tickets;
-  tickets.ask(take("a"), ticket::Elsewhere::kRefuse, [](const ticket::Answer&) {});
+  ticket::Api& tickets = *cluster.at(1).tickets;
+  tickets.ask(take("a"), ticket::IfFollower::kRefuse, [](const ticket::Answer&) {});
   cluster.world.run_for(100'000);
   REQUIRE(replica.node().commit_index() > replica.position().index);
   std::size_t answered = 0;
   constexpr std::size_t kRounds = 20'000;
   for (std::size_t i = 0; i < kRounds; ++i) {
-    tickets.ask(ticket::Read{Lookup{{"b"}}}, ticket::Elsewhere::kRefuse,
+    tickets.ask(ticket::Read{Lookup{{"b"}}}, ticket::IfFollower::kRefuse,
                 [&](const ticket::QueryAnswer& answer) {
                   CHECK(std::holds_alternative<NotDone>(answer));
                   ++answered;
@@ -407,7 +408,7 @@ TEST_CASE("if a node crashes while reading a request's records, the request can 
   cluster.at(1).disk->clear_cache();
   cluster.at(1).disk->hang_reads();
   std::optional<ticket::Answer> answer;
-  cluster.at(1).tickets->ask(take("a", 2, "key"), ticket::Elsewhere::kRefuse,
+  cluster.at(1).tickets->ask(take("a", 2, "key"), ticket::IfFollower::kRefuse,
                              [&](ticket::Answer a) { answer = std::move(a); });
   cluster.world.run_for(100'000);
   CHECK_FALSE(answer.has_value());
@@ -426,15 +427,15 @@ TEST_CASE("requests that a callback makes during close() are also answered") {
   cluster.bootstrap(1);
   cluster.await_leader();
   Replica& replica = *cluster.at(1).replica;
-  ticket::Service& tickets = *cluster.at(1).tickets;
+  ticket::Api& tickets = *cluster.at(1).tickets;
   int answers = 0;
-  tickets.ask(ticket::Read{Lookup{{"a"}}}, ticket::Elsewhere::kRefuse,
+  tickets.ask(ticket::Read{Lookup{{"a"}}}, ticket::IfFollower::kRefuse,
               [&](const ticket::QueryAnswer&) {
                 ++answers;
-                tickets.ask(ticket::Read{Lookup{{"a"}}}, ticket::Elsewhere::kRefuse,
+                tickets.ask(ticket::Read{Lookup{{"a"}}}, ticket::IfFollower::kRefuse,
                             [&](const ticket::QueryAnswer&) { ++answers; });
                 replica.find_leader([&](const services::Leader&) { ++answers; });
-                tickets.ask(take("a"), ticket::Elsewhere::kRefuse,
+                tickets.ask(take("a"), ticket::IfFollower::kRefuse,
                             [&](const ticket::Answer&) { ++answers; });
               });
   replica.close();

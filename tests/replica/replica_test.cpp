@@ -33,7 +33,7 @@ TEST_CASE("waiting requests share one log entry") {
   std::vector<std::uint64_t> tickets;
   for (int i = 0; i < 50; ++i) {
     cluster.at(leader).tickets->ask(
-        ticket::Request{}, ticket::Elsewhere::kRefuse,
+        ticket::Request{}, ticket::IfFollower::kRefuse,
         [&](const ticket::Answer& answer) { tickets.push_back(std::get<Done>(answer).first); });
   }
   REQUIRE(cluster.world.run_until([&] { return tickets.size() == 50; }));
@@ -81,7 +81,7 @@ TEST_CASE("a follower either forwards a request to the leader or refuses it and 
         "http-" + cluster.at(leader).address);
   CHECK(is_unavailable(cluster.take(follower)));
   std::optional<ticket::Answer> forwarded;
-  cluster.at(follower).tickets->ask(ticket::Request{}, ticket::Elsewhere::kForward,
+  cluster.at(follower).tickets->ask(ticket::Request{}, ticket::IfFollower::kForward,
                                     [&](ticket::Answer answer) { forwarded = std::move(answer); });
   REQUIRE(cluster.world.run_until([&] { return forwarded.has_value(); }));
   CHECK(std::get<Done>(*forwarded).first == 1);
@@ -150,7 +150,7 @@ TEST_CASE("when the quorum is lost, only requests already in the log have an unk
     if (id != leader) cluster.crash(id);
   }
   std::optional<ticket::Answer> first;
-  cluster.at(leader).tickets->ask(ticket::Request{}, ticket::Elsewhere::kRefuse,
+  cluster.at(leader).tickets->ask(ticket::Request{}, ticket::IfFollower::kRefuse,
                                   [&](ticket::Answer a) { first = std::move(a); });
   cluster.world.run_for(600'000);
   CHECK(is_unavailable(cluster.take(leader)));
@@ -166,7 +166,7 @@ TEST_CASE("a request gets its ticket if its entry is committed after the leader 
     if (id != leader) cluster.crash(id);
   }
   std::optional<ticket::Answer> answer;
-  cluster.at(leader).tickets->ask(ticket::Request{}, ticket::Elsewhere::kRefuse,
+  cluster.at(leader).tickets->ask(ticket::Request{}, ticket::IfFollower::kRefuse,
                                   [&](ticket::Answer a) { answer = std::move(a); });
   cluster.world.run_for(1'000'000);
   CHECK_FALSE(answer.has_value());
@@ -194,7 +194,7 @@ TEST_CASE("a leader whose disk hangs is replaced") {
   Three cluster;
   const std::uint64_t leader = cluster.await_leader();
   cluster.at(leader).disk->hang();
-  cluster.at(leader).tickets->ask(ticket::Request{}, ticket::Elsewhere::kRefuse,
+  cluster.at(leader).tickets->ask(ticket::Request{}, ticket::IfFollower::kRefuse,
                                   [](const ticket::Answer&) {});
   REQUIRE(cluster.world.run_until(
       [&] { return cluster.at(leader).replica->node().role() != raft::Role::kLeader; }));
@@ -266,7 +266,7 @@ TEST_CASE("once too many requests are uncommitted, further requests wait or are 
   Three cluster;
   const std::uint64_t leader = cluster.await_leader();
   Replica& replica = *cluster.at(leader).replica;
-  ticket::Service& tickets = *cluster.at(leader).tickets;
+  ticket::Api& tickets = *cluster.at(leader).tickets;
   for (const std::uint64_t id : {1u, 2u, 3u}) {
     if (id != leader) cluster.network.cut(raft::NodeId(id));
   }
@@ -278,7 +278,7 @@ TEST_CASE("once too many requests are uncommitted, further requests wait or are 
   };
   constexpr std::size_t kRound = 4'096, kRounds = 90, kRequests = kRound * kRounds;
   for (std::size_t i = 0; i < kRequests; ++i) {
-    tickets.ask(ticket::Request{}, ticket::Elsewhere::kRefuse, note);
+    tickets.ask(ticket::Request{}, ticket::IfFollower::kRefuse, note);
     if (i % kRound == kRound - 1) cluster.world.run_for(1'000);
     if (i % (10 * kRound) == 0) replica.check_invariants();
   }
@@ -296,11 +296,11 @@ TEST_CASE("close() answers all pending requests") {
   const std::uint64_t leader = cluster.await_leader();
   int answers = 0;
   for (int i = 0; i < 10; ++i) {
-    cluster.at(leader).tickets->ask(ticket::Request{}, ticket::Elsewhere::kRefuse,
+    cluster.at(leader).tickets->ask(ticket::Request{}, ticket::IfFollower::kRefuse,
                                     [&](const ticket::Answer&) { ++answers; });
   }
   cluster.world.run_for(50);
-  cluster.at(leader).tickets->ask(ticket::Request{}, ticket::Elsewhere::kRefuse,
+  cluster.at(leader).tickets->ask(ticket::Request{}, ticket::IfFollower::kRefuse,
                                   [&](const ticket::Answer&) { ++answers; });
   cluster.at(leader).replica->close();
   CHECK(answers == 11);

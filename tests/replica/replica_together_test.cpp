@@ -16,7 +16,7 @@ struct Together : Three {
   using Answered = std::optional<ticket::GroupAnswer>;
 
   void ask(std::uint64_t id, std::vector<ticket::Request> requests, Answered& answer) {
-    at(id).tickets->ask(std::move(requests), ticket::Elsewhere::kRefuse,
+    at(id).tickets->ask(std::move(requests), ticket::IfFollower::kRefuse,
                         [&answer](ticket::GroupAnswer a) { answer = std::move(a); });
   }
   ticket::GroupAnswer change(std::uint64_t id, std::vector<ticket::Request> requests) {

@@ -61,13 +61,13 @@ TEST_CASE(
 TEST_CASE(
     "a warning about low space is repeated only if there was plenty of space in the meantime") {
   SpaceWatch watch;
-  CHECK(watch.news(report(1000, 100, 900, false)).empty());
-  CHECK_FALSE(watch.news(report(1000, 950, 50, false)).empty());
-  CHECK(watch.news(report(1000, 950, 50, false)).empty());
-  CHECK(watch.news(report(1000, 890, 110, false)).empty());
-  CHECK(watch.news(report(1000, 950, 50, false)).empty());
-  CHECK(watch.news(report(1000, 500, 500, false)).empty());
-  CHECK_FALSE(watch.news(report(1000, 950, 50, false)).empty());
+  CHECK(watch.new_warning(report(1000, 100, 900, false)).empty());
+  CHECK_FALSE(watch.new_warning(report(1000, 950, 50, false)).empty());
+  CHECK(watch.new_warning(report(1000, 950, 50, false)).empty());
+  CHECK(watch.new_warning(report(1000, 890, 110, false)).empty());
+  CHECK(watch.new_warning(report(1000, 950, 50, false)).empty());
+  CHECK(watch.new_warning(report(1000, 500, 500, false)).empty());
+  CHECK_FALSE(watch.new_warning(report(1000, 950, 50, false)).empty());
 }
 
 }  // namespace ticketd::replica

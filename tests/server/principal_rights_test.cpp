@@ -35,7 +35,7 @@ struct User {
   }
 
   std::shared_ptr<access::Guard> guard = std::make_shared<access::Guard>();
-  std::unique_ptr<net::Rights> rights;
+  std::unique_ptr<net::CallerRights> rights;
 };
 
 net::Call change(ticket::Kind kind, const std::string& name = "a") {

@@ -11,7 +11,7 @@ raft::Time after(raft::Micros span) { return kStart + span; }
 
 TEST_CASE("an entry is delayed only if clients were just answered") {
   BatchDelay batch_delay;
-  batch_delay.came(kStart, 1);
+  batch_delay.arrived(kStart, 1);
   CHECK_FALSE(batch_delay.wait(kStart));
   CHECK_FALSE(batch_delay.until());
 }
@@ -21,15 +21,15 @@ TEST_CASE("the batch delay ends once every client that was just answered has sen
   batch_delay.answered(3);
   CHECK(batch_delay.wait(kStart));
   CHECK(batch_delay.until() == after(BatchDelay::kTimeout));
-  batch_delay.came(after(100), 2);
+  batch_delay.arrived(after(100), 2);
   CHECK(batch_delay.wait(after(100)));
   CHECK(batch_delay.until() == after(100 + BatchDelay::kTimeout));
-  batch_delay.came(after(150), 1);
+  batch_delay.arrived(after(150), 1);
   CHECK_FALSE(batch_delay.wait(after(150)));
   batch_delay.proposed();
   CHECK_FALSE(batch_delay.until());
   // No client has been answered since the last entry, so there are no requests to wait for.
-  batch_delay.came(after(200), 1);
+  batch_delay.arrived(after(200), 1);
   CHECK_FALSE(batch_delay.wait(after(200)));
 }
 
@@ -37,16 +37,16 @@ TEST_CASE("the batch delay does not wait for requests that arrived before it beg
   BatchDelay batch_delay;
   batch_delay.answered(64);
   batch_delay.stop();
-  batch_delay.came(after(10), 63);
+  batch_delay.arrived(after(10), 63);
   CHECK(batch_delay.wait(after(10)));
-  batch_delay.came(after(20), 1);
+  batch_delay.arrived(after(20), 1);
   CHECK_FALSE(batch_delay.wait(after(20)));
 }
 
 TEST_CASE("the requests of a single client are not delayed") {
   BatchDelay batch_delay;
   batch_delay.answered(1);
-  batch_delay.came(after(10), 1);
+  batch_delay.arrived(after(10), 1);
   CHECK_FALSE(batch_delay.wait(after(10)));
 }
 
@@ -62,7 +62,7 @@ TEST_CASE("the batch delay ends when requests stop arriving, or when it reaches 
   raft::Micros now = 0;
   while (slow.wait(after(now))) {
     now += BatchDelay::kTimeout / 2;
-    slow.came(after(now), 1);
+    slow.arrived(after(now), 1);
     REQUIRE(now <= BatchDelay::kLimit);
   }
   CHECK(now == BatchDelay::kLimit);
@@ -80,7 +80,7 @@ TEST_CASE("the batch delay backs off after useless waits, and resumes after a us
     for (int entries = 1;; ++entries) {
       batch_delay.answered(2);
       const bool waits = batch_delay.wait(kStart);
-      if (!useless) batch_delay.came(kStart, 2);
+      if (!useless) batch_delay.arrived(kStart, 2);
       if (waits) CHECK_FALSE(batch_delay.wait(after(useless ? BatchDelay::kTimeout : 0)));
       batch_delay.proposed();
       if (waits) return entries;

@@ -153,7 +153,7 @@ Step any_step(const std::string& parent, int number) {
   Step step{op, op == Op::kGetChildren ? parent : parent + "/" + std::to_string(below(3)), "",
             (op == Op::kGetData || op == Op::kExists) && below(2) == 0};
   if (op == Op::kSetData) {
-    step.data = std::to_string(number) + std::string(below(6) == 0 ? tree::kDataHereMax : 0, '.');
+    step.data = std::to_string(number) + std::string(below(6) == 0 ? tree::kInlineDataMax : 0, '.');
   }
   return step;
 }
@@ -234,7 +234,7 @@ TEST_CASE("a deferred read returns no data if the client loses its permission wh
 
 TEST_CASE("only a limited number of reads are deferred, and reads of large nodes never are") {
   CHECK(entries_for(Op::kGetData, 10) >= 4);
-  CHECK(entries_for(Op::kGetData, tree::kDataHereMax + 1) == 64);
+  CHECK(entries_for(Op::kGetData, tree::kInlineDataMax + 1) == 64);
 }
 
 }  // namespace

@@ -43,7 +43,7 @@ TEST_CASE("durations are printed in seconds, with nanosecond precision") {
 }
 
 TEST_CASE("the buckets of a histogram are cumulative") {
-  Histogram histogram(kRequestSteps);
+  Histogram histogram(kRequestBuckets);
   histogram.add(500us);
   histogram.add(501us, 2);
   histogram.add(3ms);

@@ -25,7 +25,7 @@ void check(std::string_view content) {
     ENSURE(rules->find(digest) == &rules->users[place]);
   }
   for (const auto& [name, place] : rules->certificates) {
-    ENSURE(in_small_letters(name) == name && rules->find_certified(name) == &rules->users[place]);
+    ENSURE(to_lower_case(name) == name && rules->find_by_certificate(name) == &rules->users[place]);
   }
   Guard guard(*std::move(rules));
   Principal anonymous(guard, "127.0.0.1");

@@ -27,13 +27,13 @@ namespace {
 constexpr MessageLimits kLimits{.header_bytes = 512, .body_bytes = 256};
 
 /// A service that is never called.
-class NoService final : public ticket::Service {
+class NoService final : public ticket::Api {
  public:
   bool leads() const override { return false; }
-  void ask(ticket::Request, ticket::Elsewhere, std::function<void(ticket::Answer)>) override {}
-  void ask(std::vector<ticket::Request>, ticket::Elsewhere,
+  void ask(ticket::Request, ticket::IfFollower, std::function<void(ticket::Answer)>) override {}
+  void ask(std::vector<ticket::Request>, ticket::IfFollower,
            std::function<void(ticket::GroupAnswer)>) override {}
-  void ask(ticket::Read, ticket::Elsewhere, std::function<void(ticket::QueryAnswer)>) override {}
+  void ask(ticket::Read, ticket::IfFollower, std::function<void(ticket::QueryAnswer)>) override {}
 };
 
 const std::vector<Route>& routes() {

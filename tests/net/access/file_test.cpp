@@ -62,10 +62,10 @@ TEST_CASE("a user can be identified by a token or by a name in a certificate") {
   const Rules rules = rules_of("ops cert:Ops.example," + kOne + ",cert:10.0.0.7 admin");
   REQUIRE(rules.users.size() == 1);
   for (const char* name : {"ops.example", "10.0.0.7"}) {
-    CHECK(rules.find_certified(name) == &rules.users.front());
+    CHECK(rules.find_by_certificate(name) == &rules.users.front());
   }
   CHECK(&may(rules, '1') == &rules.users.front().may);
-  CHECK(rules.find_certified("example") == nullptr);
+  CHECK(rules.find_by_certificate("example") == nullptr);
 }
 
 TEST_CASE("the admin permission includes all others") {

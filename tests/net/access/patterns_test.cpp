@@ -14,13 +14,13 @@ namespace {
 struct Model {
   struct Pattern {
     std::string text;
-    bool is_beginning = false;
+    bool is_prefix = false;
   };
 
   bool cover(const Subject& subject) const {
     return std::any_of(patterns.begin(), patterns.end(), [&](const Pattern& each) {
-      return each.is_beginning ? subject.name.starts_with(each.text)
-                               : !subject.is_beginning && subject.name == each.text;
+      return each.is_prefix ? subject.name.starts_with(each.text)
+                            : !subject.is_prefix && subject.name == each.text;
     });
   }
 
@@ -46,7 +46,7 @@ TEST_CASE("patterns match the same names as a simple model") {
     for (std::uint64_t left = random.below(8); left > 0; --left) {
       const Model::Pattern pattern{any_name(random), random.chance(1, 3)};
       model.patterns.push_back(pattern);
-      pattern.is_beginning ? patterns.add_beginning(pattern.text) : patterns.add_name(pattern.text);
+      pattern.is_prefix ? patterns.add_prefix(pattern.text) : patterns.add_name(pattern.text);
     }
     for (int i = 0; i < 20; ++i) {
       const std::string name = any_name(random);
@@ -63,8 +63,8 @@ TEST_CASE("patterns match the same names as a simple model") {
 TEST_CASE("narrower() finds a prefix pattern that extends the given prefix") {
   Patterns patterns;
   patterns.add_name("ordinary");
-  patterns.add_beginning("orders");
-  patterns.add_beginning("public");
+  patterns.add_prefix("orders");
+  patterns.add_prefix("public");
   CHECK(patterns.narrower("") == "orders");
   CHECK(patterns.narrower("p") == "public");
   CHECK_FALSE(patterns.narrower("ordi").has_value());

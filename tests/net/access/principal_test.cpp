@@ -87,10 +87,10 @@ TEST_CASE_FIXTURE(
   }
   principal.set_token("app", token);
   CHECK(principal.refuse_wrong_token().has_value());
-  CHECK_FALSE(principal.guesses_tokens());
+  CHECK_FALSE(principal.has_too_many_wrong_tokens());
   CHECK(principal.refuse_wrong_token().has_value());
   CHECK(principal.refuse_wrong_token().has_value());
-  CHECK(principal.guesses_tokens());
+  CHECK(principal.has_too_many_wrong_tokens());
   CHECK(guard.denied(Denial::kWrongToken) == 5);
 }
 

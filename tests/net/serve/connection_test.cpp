@@ -36,12 +36,12 @@ class Echo final : public Protocol {
   }
   Load load() const override { return {ready_.size(), ready_.size(), false}; }
   void write_ready(std::string& out) override { out += std::exchange(ready_, std::string()); }
-  void last_words(Reason why) override {
+  void send_close_reason(Reason why) override {
     if (why == Reason::kNotServing) {
       ready_ += "not yet";
     }
   }
-  void give_back_memory() override { ++given_back_; }
+  void release_memory() override { ++given_back_; }
   void note_reading() override { ++readings_; }
 
   /// Sends data that the client did not request.
@@ -69,7 +69,7 @@ class EchoServer final : public Server {
   Echo* echo = nullptr;
 
  private:
-  std::unique_ptr<Protocol> speak(Connection& connection) override {
+  std::unique_ptr<Protocol> make_protocol(Connection& connection) override {
     auto made = std::make_unique<Echo>(connection, given_back, readings);
     echo = made.get();
     return made;

@@ -39,13 +39,13 @@ class LineEcho final : public Protocol {
   std::size_t message_bytes(std::string_view out) const override {
     return std::min(out.size(), out.substr(0, out.find('\n')).size() + 1);
   }
-  void last_words(Reason why) override {
+  void send_close_reason(Reason why) override {
     if (why == Reason::kNotServing) ready_ += "not yet";
     if (why == Reason::kTlsRequired) ready_ += "speak TLS";
     if (why == Reason::kTlsUnknown) ready_ += "speak plain text";
   }
-  void give_back_memory() override {}
-  void know_client(const std::vector<std::string>& names) override {
+  void release_memory() override {}
+  void set_certificate_names(const std::vector<std::string>& names) override {
     CHECK(line_.empty());
     client = names;
   }
@@ -75,7 +75,7 @@ class LineServer final : public Server {
   LineEcho* echo = nullptr;
 
  private:
-  std::unique_ptr<Protocol> speak(Connection& connection) override {
+  std::unique_ptr<Protocol> make_protocol(Connection& connection) override {
     auto made = std::make_unique<LineEcho>(connection);
     echo = made.get();
     return made;
@@ -324,7 +324,7 @@ TEST_CASE("at the handshake limit, a new client waits until another handshake en
   for (Client* silent : {first.get(), &second}) silent->send("\x16\x03\x01");
   REQUIRE(run_until(secured.loop, [&] { return slots.count() == 2; }));
   TlsClient third(secured.loop, secured.server->port(), secured.dialer);
-  REQUIRE(run_until(secured.loop, [&] { return slots.are_scarce(); }));
+  REQUIRE(run_until(secured.loop, [&] { return slots.has_waiters(); }));
   first.reset();
   REQUIRE(third.begin());
   third.send("x\n");
@@ -344,10 +344,10 @@ TEST_CASE("stalled handshakes from one address do not delay clients at other add
     socket.connect({asio::ip::make_address("127.0.0.1"), secured.server->port()});
     asio::write(socket, asio::buffer(std::string("\x16\x03\x01")));
   }
-  REQUIRE(run_until(secured.loop, [&] { return slots.are_scarce(); }));
+  REQUIRE(run_until(secured.loop, [&] { return slots.has_waiters(); }));
   TlsClient client(secured.loop, secured.server->port(), secured.dialer);
   REQUIRE(client.begin());
-  CHECK(slots.are_scarce());  // the silent clients are still waiting
+  CHECK(slots.has_waiters());  // the silent clients are still waiting
 }
 
 TEST_CASE("a client's certificate is known before its first request") {

@@ -41,14 +41,14 @@ TEST_CASE_FIXTURE(Clients,
                   "clients from one address get half of the slots, and further ones wait") {
   for (const char name : {'a', 'b', 'c', 'x', 'd', 'e'}) come(kHere, name);
   CHECK(came == "ab");
-  CHECK(slots.are_scarce());
+  CHECK(slots.has_waiters());
   first_leaves();
   CHECK(came == "abc");
   first_leaves();
   CHECK(came == "abcxd");
   first_leaves();
   CHECK(came == "abcxde");
-  CHECK_FALSE(slots.are_scarce());
+  CHECK_FALSE(slots.has_waiters());
   all_leave();
   CHECK(slots.count() == 4);
 }

@@ -49,7 +49,7 @@ struct SlowLog {
 };
 
 TEST_CASE_FIXTURE(SlowLog, "a slow request is logged with a breakdown of its time") {
-  slow.tell(request());
+  slow.log(request());
   CHECK(
       log.str() ==
       "slow take of \"invoices\" over http from 10.0.0.7: 808 ms: queued 3, disk 790, majority 15, "
@@ -57,13 +57,13 @@ TEST_CASE_FIXTURE(SlowLog, "a slow request is logged with a breakdown of its tim
 }
 
 TEST_CASE_FIXTURE(SlowLog, "for a read or a forwarded request, only the total time is logged") {
-  slow.tell(request(Operation::kRead));
+  slow.log(request(Operation::kRead));
   CHECK(log.str() == "slow read of \"invoices\" over http from 10.0.0.7: 808 ms\n");
   answering = nullptr;
   log.str("");
   SlowRequests::Request forwarded = request();
   forwarded.counted.came -= 5s;
-  slow.tell(forwarded);  // without an entry, this reads the real clock
+  slow.log(forwarded);  // without an entry, this reads the real clock
   const auto longest = (Clock::now() - forwarded.counted.came) / 1ms;
   const std::string prefix = "slow take of \"invoices\" over http from 10.0.0.7: ";
   const long took = std::stol(log.str().substr(prefix.size()));
@@ -74,7 +74,7 @@ TEST_CASE_FIXTURE(SlowLog, "for a read or a forwarded request, only the total ti
 TEST_CASE_FIXTURE(SlowLog, "a line break in the name of a sequence is escaped") {
   SlowRequests::Request hostile = request();
   hostile.subject.name = "a\nb";
-  slow.tell(hostile);
+  slow.log(hostile);
   CHECK(log.str().find("of \"a\\x0ab\" over") != std::string::npos);
 }
 
@@ -93,12 +93,12 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(SlowLog, "after ten slow requests in a second, further ones are only counted") {
-  for (int i = 0; i < 17; ++i) slow.tell(request());
+  for (int i = 0; i < 17; ++i) slow.log(request());
   loop.run();
   const std::string lines = log.str();
   CHECK(std::count(lines.begin(), lines.end(), '\n') == 11);
   CHECK(lines.ends_with("7 more slow requests in the last second were not logged\n"));
-  slow.tell(request());
+  slow.log(request());
   CHECK(log.str().size() > lines.size());
 }
 

@@ -44,7 +44,7 @@ TEST_CASE("two sides with the same cluster key can communicate") {
   pair.carry();
   CHECK(pair.dialed.plain == "hello");
   CHECK(pair.dialer.plain == large);
-  CHECK_FALSE(pair.dialed.channel->other_certificate());
+  CHECK_FALSE(pair.dialed.channel->peer_certificate());
 }
 
 TEST_CASE("data may arrive in pieces of any size") {
@@ -128,7 +128,7 @@ TEST_CASE("the peer port shows the client-facing certificate to callers without 
     REQUIRE(pair.is_open());
     CHECK(pair.dialed.channel->is_caller());
     CHECK(pair.dialed.channel->key().empty());
-    CHECK_FALSE(pair.dialed.channel->other_certificate());
+    CHECK_FALSE(pair.dialed.channel->peer_certificate());
     pair.dialer.channel->seal("hello", pair.dialer.to_send);
     pair.carry();
     CHECK(pair.dialed.plain == "hello");
@@ -174,8 +174,8 @@ TEST_CASE("a certificate must name the host that was dialed") {
     Pair pair(context, context, host);
     pair.carry();
     CHECK(pair.is_open());
-    CHECK(pair.dialed.channel->other_is(host));
-    CHECK_FALSE(pair.dialed.channel->other_is("c.example"));
+    CHECK(pair.dialed.channel->peer_has_name(host));
+    CHECK_FALSE(pair.dialed.channel->peer_has_name("c.example"));
   }
   for (const std::string host : {"c.example", "two.one.b.example", "10.0.0.8", "ignored.example"}) {
     CAPTURE(host);
@@ -260,8 +260,8 @@ TEST_CASE("a client shows its certificate to a server that asks for one") {
   Pair pair(*Context::for_clients({own, "", authority.file()}), client, "a.example");
   pair.carry();
   REQUIRE(pair.is_open());
-  REQUIRE(pair.dialed.channel->other_certificate());
-  CHECK(names_in_words(*pair.dialed.channel->other_certificate()) == "me.example");
+  REQUIRE(pair.dialed.channel->peer_certificate());
+  CHECK(format_names(*pair.dialed.channel->peer_certificate()) == "me.example");
   const Status no_key = use_certificate(client->get(), authority.file());
   REQUIRE_FALSE(no_key);
   CHECK(no_key.error().message.ends_with("contains no private key in PEM format: append the key"));
@@ -308,7 +308,7 @@ TEST_CASE("a certificate's common name is ignored, even if the certificate has n
   Pair right(context, context, "10.0.0.7");
   right.carry();
   REQUIRE(right.is_open());
-  CHECK_FALSE(right.dialed.channel->other_is("ignored.example"));
+  CHECK_FALSE(right.dialed.channel->peer_has_name("ignored.example"));
 }
 
 TEST_CASE("an intermediate authority can be trusted without its root") {

@@ -21,7 +21,7 @@ TEST_CASE("a TLS context knows the names, the issuer and the validity of its cer
       {authority.issue({"DNS:a.example,DNS:*.b.example,IP:10.0.0.7,IP:::1"}), "", ""});
   REQUIRE(made);
   const CertificateFacts& facts = *(*made)->certificate();
-  CHECK(names_in_words(facts) == "a.example, *.b.example, 10.0.0.7, ::1");
+  CHECK(format_names(facts) == "a.example, *.b.example, 10.0.0.7, ::1");
   CHECK(facts.issuer == "/CN=Shop CA");
   CHECK(facts.ends - facts.begins == std::chrono::days(31));
 }

@@ -9,12 +9,12 @@ namespace ticketd::tls {
 TEST_CASE("the error for an invalid certificate contains its date and the current time") {
   const Time noon{std::chrono::hours(12)};
   const CertificateFacts facts{{}, "", noon, noon + std::chrono::hours(1), "a.pem"};
-  CHECK(fault_at(facts, noon).empty());
-  CHECK(fault_at(facts, noon + std::chrono::hours(1)).empty());
-  CHECK(fault_at(facts, noon - std::chrono::minutes(1)) ==
+  CHECK(validity_error(facts, noon).empty());
+  CHECK(validity_error(facts, noon + std::chrono::hours(1)).empty());
+  CHECK(validity_error(facts, noon - std::chrono::minutes(1)) ==
         "the certificate in a.pem is not valid before 1970-01-01 12:00 UTC; the time here is "
         "1970-01-01 11:59 UTC");
-  CHECK(fault_at(facts, noon + std::chrono::hours(2)) ==
+  CHECK(validity_error(facts, noon + std::chrono::hours(2)) ==
         "the certificate in a.pem expired at 1970-01-01 13:00 UTC; the time here is 1970-01-01 "
         "14:00 UTC");
 }
@@ -45,9 +45,9 @@ TEST_CASE("a certificate matches only the hosts that it names") {
   const auto made =
       Context::for_clients({authority.issue({"DNS:*.a.example,IP:10.0.0.7"}), "", ""});
   REQUIRE(made);
-  CHECK(is_for_one_of(**made, {"x.example", "t.a.example"}));
-  CHECK(is_for_one_of(**made, {"10.0.0.7"}));
-  CHECK_FALSE(is_for_one_of(**made, {"a.example", "10.0.0.8", "ignored.example"}));
+  CHECK(matches_any_host(**made, {"x.example", "t.a.example"}));
+  CHECK(matches_any_host(**made, {"10.0.0.7"}));
+  CHECK_FALSE(matches_any_host(**made, {"a.example", "10.0.0.8", "ignored.example"}));
 }
 
 }  // namespace ticketd::tls

@@ -19,7 +19,7 @@ Page page() {
   page.view = healthy();
   page.now_s = testing::kNow;
   // Give every step different values, which makes the chart's SVG paths as long as possible.
-  for (std::uint64_t i = 0; i < metrics::TrafficBook::kSteps; ++i) {
+  for (std::uint64_t i = 0; i < metrics::TrafficHistory::kSteps; ++i) {
     page.steps.push_back({5, i % 2, 1000 * i, 0, 100 + 997 * i});
   }
   return page;

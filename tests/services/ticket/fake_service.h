@@ -16,7 +16,7 @@ namespace ticketd::ticket::testing {
 
 /// Issues numbers like the real service, but without idempotency keys and limits. The test can
 /// replace or delay its answers.
-class FakeService : public Service {
+class FakeService : public Api {
  public:
   using LeaderDone = std::function<void(services::Leader)>;
   using ChangeDone = std::function<void(Answer)>;
@@ -24,15 +24,15 @@ class FakeService : public Service {
   using QueryDone = std::function<void(QueryAnswer)>;
 
   bool leads() const override { return std::holds_alternative<services::LeaderHere>(leader); }
-  void ask(Request request, Elsewhere elsewhere, ChangeDone done) override {
-    with_leader(elsewhere, done, [this, request = std::move(request), done] {
+  void ask(Request request, IfFollower if_follower, ChangeDone done) override {
+    with_leader(if_follower, done, [this, request = std::move(request), done] {
       changed = request;
       if (hold) return waiting.push_back(done);
       done(answer ? *answer : apply(*changed));
     });
   }
-  void ask(std::vector<Request> requests, Elsewhere elsewhere, GroupDone done) override {
-    with_leader(elsewhere, done, [this, requests = std::move(requests), done] {
+  void ask(std::vector<Request> requests, IfFollower if_follower, GroupDone done) override {
+    with_leader(if_follower, done, [this, requests = std::move(requests), done] {
       changed_together = requests;
       if (hold) return group_waiting.push_back(done);
       if (answer_group) return done(*answer_group);
@@ -42,13 +42,13 @@ class FakeService : public Service {
       done(std::move(answers));
     });
   }
-  void ask(Read read, Elsewhere elsewhere, QueryDone done) override {
+  void ask(Read read, IfFollower if_follower, QueryDone done) override {
     const auto look_up = [this, read, done] {
       asked = read;
       if (hold) return queries_waiting.push_back(done);
       done(query_answer ? *query_answer : look(read.query));
     };
-    read.stale || read.at_least ? look_up() : with_leader(elsewhere, done, look_up);
+    read.stale || read.at_least ? look_up() : with_leader(if_follower, done, look_up);
   }
   /// Looks up the leader for each request that only the leader can answer.
   void find_leader(LeaderDone done) {
@@ -90,11 +90,11 @@ class FakeService : public Service {
 
  private:
   template <class Done, class GoOn>
-  void with_leader(Elsewhere elsewhere, const Done& done, const GoOn& go_on) {
-    find_leader([this, elsewhere, done, go_on](const services::Leader& found) {
+  void with_leader(IfFollower if_follower, const Done& done, const GoOn& go_on) {
+    find_leader([this, if_follower, done, go_on](const services::Leader& found) {
       const auto* there = std::get_if<services::LeaderThere>(&found);
       const bool here = std::holds_alternative<services::LeaderHere>(found);
-      if (!here && (there == nullptr || elsewhere == Elsewhere::kRefuse)) {
+      if (!here && (there == nullptr || if_follower == IfFollower::kRefuse)) {
         NotDone refusal{NotDone::Why::kNoLeader, "no leader here"};
         if (there != nullptr) refusal.leader = there->addresses;
         return done(std::move(refusal));

@@ -12,7 +12,7 @@ const Identity kHere{"ip", "10.1.2.3"};
 TEST_CASE("an ACL that allows everything to everybody is stored as an empty ACL") {
   CHECK(accept_acl({{kAll, kAnyone}}, {}) == Acl{});
   CHECK(accept_acl({{kAll, kAnyone}, {kAll, kAnyone}}, {}) == Acl{});
-  CHECK(spelled_out({}) == Acl{{kAll, kAnyone}});
+  CHECK(expanded_acl({}) == Acl{{kAll, kAnyone}});
 }
 
 TEST_CASE("an ACL that is empty or has an invalid identity is refused") {

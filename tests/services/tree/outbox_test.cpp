@@ -104,8 +104,8 @@ TEST_CASE_FIXTURE(OutboxFixture,
                   "an operation can be withdrawn from the outbox only before it is sent") {
   const std::uint64_t sent = outbox.add("a");
   const std::uint64_t waiting = outbox.add("b");
-  CHECK_FALSE(outbox.take_back(sent));
-  CHECK(outbox.take_back(waiting));
+  CHECK_FALSE(outbox.remove_if_unsent(sent));
+  CHECK(outbox.remove_if_unsent(waiting));
   host.answer(kTaken);
   CHECK(host.asked == Calls{{"a"}});
 }

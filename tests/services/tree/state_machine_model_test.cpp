@@ -119,7 +119,7 @@ rc::Gen<Change> any_change() {
   return rc::gen::exec([]() -> Change {
     const std::string path = *any_path();
     const auto version = *rc::gen::weightedElement<std::int32_t>({{3, -1}, {2, 0}, {1, 1}});
-    const std::string data(*rc::gen::element<std::size_t>(0, 3, kDataHereMax, kDataHereMax + 1),
+    const std::string data(*rc::gen::element<std::size_t>(0, 3, kInlineDataMax, kInlineDataMax + 1),
                            'd');
     switch (*rc::gen::inRange(0, 9)) {
       case 0:

@@ -179,7 +179,7 @@ TEST_CASE("a recount notices any record that is missing, and any total that is w
     REQUIRE(nodes.create(session, path, Node::Kind::kContainer) == Code::kOk);
     REQUIRE(nodes.create(session, path + "/e", Node::Kind::kEphemeral) == Code::kOk);
   }
-  nodes.change(session, SetData{path, std::string(kDataHereMax + 1, 'x'), -1});
+  nodes.change(session, SetData{path, std::string(kInlineDataMax + 1, 'x'), -1});
   // Goes through the state store, so that the digest stays right.
   const auto fault_with = [&](const std::string& key, const std::optional<std::string>& value) {
     const std::optional<std::string> before = nodes.state.find(key);
@@ -296,10 +296,10 @@ TEST_CASE(
   nodes.large_sessions = true;
   const std::uint64_t session = nodes.open();
   const Change lock = Create{"/lock-", "", {}, Node::Kind::kEphemeral, true, 0};
-  const std::vector<Change> locks(kEndedAtOnce, lock);
+  const std::vector<Change> locks(kEphemeralsPerEntry, lock);
   REQUIRE(nodes.apply_one(nodes.write(session, locks)).results.front().code == Code::kOk);
   REQUIRE(nodes.change(session, lock).code == Code::kOk);
-  CHECK(nodes.apply_one(Close{session, 1, 0}).events.size() == 2 * kEndedAtOnce);
+  CHECK(nodes.apply_one(Close{session, 1, 0}).events.size() == 2 * kEphemeralsPerEntry);
   CHECK(nodes.totals().ephemerals == 1);
   CHECK(nodes.fault() == "");
   CHECK(nodes.apply_one(nodes.write(session, {lock})).fate == Fate::kFenced);

@@ -71,16 +71,16 @@ TEST_CASE("the leader closes a session with many ephemeral nodes step by step") 
   used.host.format = kLargeSessionsSince;
   const std::uint64_t session = used.open();
   const Change lock = Create{"/lock-", "", {}, Node::Kind::kEphemeral, true, 0};
-  const std::vector<Change> locks(kEndedAtOnce, lock);
+  const std::vector<Change> locks(kEphemeralsPerEntry, lock);
   for (int times = 0; times < 3; ++times) {
     REQUIRE(used.takes({encode(Write{session, 1, ++used.ordinals[session], {}, locks})}));
     used.host.turn(used.tree);
   }
-  REQUIRE(used.tree.totals().ephemerals == 3 * kEndedAtOnce);
+  REQUIRE(used.tree.totals().ephemerals == 3 * kEphemeralsPerEntry);
   REQUIRE(used.takes({encode(Close{session, 1, 0})}));
   for (const std::uint32_t left : {2U, 1U, 0U}) {
     used.host.turn(used.tree);
-    CHECK(used.tree.totals().ephemerals == left * kEndedAtOnce);
+    CHECK(used.tree.totals().ephemerals == left * kEphemeralsPerEntry);
   }
   CHECK(used.tree.totals().sessions == 0);
 }
@@ -88,19 +88,19 @@ TEST_CASE("the leader closes a session with many ephemeral nodes step by step") 
 TEST_CASE("if many sessions expire together, each entry deletes a limited number of nodes") {
   Used used;
   const Change lock = Create{"/lock-", "", {}, Node::Kind::kEphemeral, true, 0};
-  for (const std::uint32_t count : {kEndedAtOnce / 2, kEndedAtOnce + 1, 1U}) {
+  for (const std::uint32_t count : {kEphemeralsPerEntry / 2, kEphemeralsPerEntry + 1, 1U}) {
     REQUIRE(used.takes({encode(Write{used.open(), 1, 1, {}, std::vector<Change>(count, lock)})}));
     used.host.turn(used.tree);
   }
   for (int i = 0; i < 2'500; ++i) used.open();  // more than expire in one tick
-  REQUIRE(used.tree.totals().ephemerals > kEndedAtOnce);
+  REQUIRE(used.tree.totals().ephemerals > kEphemeralsPerEntry);
   while (used.tree.totals().sessions > 0) {
     REQUIRE(used.host.clock < raft::Time() + 20'000'000);
     const std::uint64_t before = used.tree.totals().ephemerals;
     used.host.clock = used.host.clock + 200'000;
     used.tree.tick(used.host.clock);
     used.host.turn(used.tree);
-    CHECK(before - used.tree.totals().ephemerals <= kEndedAtOnce);
+    CHECK(before - used.tree.totals().ephemerals <= kEphemeralsPerEntry);
   }
   CHECK(used.tree.totals().ephemerals == 0);
 }

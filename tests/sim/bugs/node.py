@@ -58,10 +58,10 @@ BUGS = (
     Bug("no-answer-taken-for-not-done",
         "a forwarded request without an answer is reported as failed", (
         Edit("replica/leader_calls.cpp",
-             "return attempted(asked, unknown(kAnswerLost), true);",
-             "return finish(*asked, no_leader(\"no answer\"));"),)),
+             "return attempted(pending, unknown(kAnswerLost), true);",
+             "return finish(*pending, no_leader(\"no answer\"));"),)),
     Bug("forwarded-twice", "a forwarded request without an answer is sent again as a new one", (
-        Edit("replica/leader_calls.cpp", "if (!asked->may_be_done) forward->id = ",
+        Edit("replica/leader_calls.cpp", "if (!pending->may_be_done) forward->id = ",
              "forward->id = "),)),
     Bug("forwarded-change-forgotten", "a leader forgets a forwarded change once it has answered", (
         Edit("replica/tickets/duplicate_filter.cpp",

@@ -29,7 +29,7 @@ BUGS = (
     # Totals.
     Bug("deleted-data-kept", "long data stays in the state when its node is deleted", (
         Edit("services/tree/execution.cpp",
-             "  if (removed.data_apart > 0) draft_.put(data_key(path), std::nullopt);\n", ""),),
+             "  if (removed.external_data_bytes > 0) draft_.put(data_key(path), std::nullopt);\n", ""),),
         test="test_tree"),
 
     # Second pages.
@@ -98,8 +98,8 @@ BUGS = (
              ""),),
         test=TIMEOUTS),
     Bug("stalled-reader-kept", "a client that reads nothing counts as reading", (
-        Edit("net/serve/socket.cpp", "if (untaken_ >= before) return false;",
-             "if (untaken_ > before) return false;"),), test=TIMEOUTS),
+        Edit("net/serve/socket.cpp", "if (unacknowledged_ >= before) return false;",
+             "if (unacknowledged_ > before) return false;"),), test=TIMEOUTS),
     Bug("only-pings-keep-a-session", "other requests are no sign of life", (
         Edit("zookeeper/connection.cpp", "  owner_.tree().heard(*this);",
              "  if (frame.size() == 8) owner_.tree().heard(*this);"),), test=TIMEOUTS),
@@ -107,7 +107,7 @@ BUGS = (
         Edit("server/join/list_watch.cpp", "  if (led) leader_seen_at_ = replica_.now();\n", ""),),
         test="test_server"),
     Bug("silent-leader-still-reported", "a learner stays ready although its leader is silent", (
-        Edit("replica/members/peers.cpp", "core_.self() || !fresh)", "core_.self())"),
+        Edit("replica/members/peers.cpp", "context_.self() || !fresh)", "context_.self())"),
         Edit("raft/election.cpp", "std::nullopt);\n    arm_next_attempt();",
              "leader);\n    arm_next_attempt();")),
         test="test_server"),

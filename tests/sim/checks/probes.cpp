@@ -122,13 +122,13 @@ void Probes::ask(Probe& probe) {
   std::visit([&](auto& asked) { asked.committed = simulation_.oracle.reference.last(); },
              probe.asked);
   process.on_loop([&process, asked = probe.asked, note] {
-    ticket::Service& tickets = process.tickets();
-    using ticket::Elsewhere;
+    ticket::Api& tickets = process.tickets();
+    using ticket::IfFollower;
     if (const auto* change = std::get_if<SentRequest>(&asked)) {
-      return tickets.ask(change->request, Elsewhere::kForward, note);
+      return tickets.ask(change->request, IfFollower::kForward, note);
     }
     const auto& read = std::get<SentQuery>(asked);
-    tickets.ask(ticket::Read{read.query, read.stale}, Elsewhere::kForward, note);
+    tickets.ask(ticket::Read{read.query, read.stale}, IfFollower::kForward, note);
   });
 }
 

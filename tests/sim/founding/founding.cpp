@@ -206,7 +206,7 @@ void Founding::probe_list(Host& host) {
 }
 
 void Founding::act(Host& host, const std::vector<replica::ProbeResult>& results) {
-  replica::Listed node{probed(host)};
+  replica::ListedNode node{probed(host)};
   if (node.self.state == State::kFull || node.self.state == State::kOpen) return;
   if (results.size() != node.self.founders.size()) return;
   if (host.node) {

@@ -157,7 +157,7 @@ bool Process::recover() {
 
 replica::Replica& Process::replica() { return member_->replica(); }
 const replica::Replica& Process::replica() const { return member_->replica(); }
-ticket::Service& Process::tickets() { return member_->tickets(); }
+ticket::Api& Process::tickets() { return member_->tickets(); }
 ticket::Issuer& Process::issuer() { return services_->tickets; }
 
 tree::Tree& Process::tree() { return services_->tree; }

@@ -25,8 +25,8 @@ enum class End;
 }  // namespace ticketd::replica
 
 namespace ticketd::ticket {
+class Api;
 class Issuer;
-class Service;
 }  // namespace ticketd::ticket
 
 namespace ticketd::tree {
@@ -99,7 +99,7 @@ class Process : public replica::Loop {
   replica::Replica& replica();
   const replica::Replica& replica() const;
   /// Returns the ticket service that the node's front ends use.
-  ticket::Service& tickets();
+  ticket::Api& tickets();
   /// Answers requests on this node only, without forwarding them.
   ticket::Issuer& issuer();
   tree::Tree& tree();

@@ -96,7 +96,7 @@ void Scenario::send_change(Process& process, const std::string& label, bool dire
     if (direct || replica.leads()) {
       return process.issuer().change(replica.now(), std::move(request), replica.timeout(), done);
     }
-    process.tickets().ask(std::move(request), ticket::Elsewhere::kForward, done);
+    process.tickets().ask(std::move(request), ticket::IfFollower::kForward, done);
   });
 }
 
@@ -110,7 +110,8 @@ void Scenario::send_query(Process& process, const std::string& label, bool stale
     if (!stale && replica.leads()) {
       return process.issuer().queries().read(std::move(query), replica.timeout(), done);
     }
-    process.tickets().ask(ticket::Read{std::move(query), stale}, ticket::Elsewhere::kForward, done);
+    process.tickets().ask(ticket::Read{std::move(query), stale}, ticket::IfFollower::kForward,
+                          done);
   });
 }
 

@@ -167,7 +167,7 @@ void Clients::at_front_end(Process& process, std::uint64_t id, ticket::Request r
   attempts_.at(id).reached_replica = true;
   std::get<SentRequest>(attempts_.at(id).asked).forwarded = !redirects;
   process.tickets().ask(std::move(request),
-                        redirects ? ticket::Elsewhere::kRefuse : ticket::Elsewhere::kForward,
+                        redirects ? ticket::IfFollower::kRefuse : ticket::IfFollower::kForward,
                         [this, &process, id](const ticket::Answer& answer) {
                           note_redirect(process, id, std::get_if<NotDone>(&answer));
                           note(id, answer);
@@ -178,7 +178,7 @@ void Clients::at_front_end(Process& process, std::uint64_t id, ticket::Read read
   const auto at_least = read.at_least;
   const bool redirects = !read.stale && !at_least && random_.chance(1, 2);
   process.tickets().ask(std::move(read),
-                        redirects ? ticket::Elsewhere::kRefuse : ticket::Elsewhere::kForward,
+                        redirects ? ticket::IfFollower::kRefuse : ticket::IfFollower::kForward,
                         [this, &process, id, at_least](const ticket::QueryAnswer& answer) {
                           const auto* result = std::get_if<ticket::QueryResult>(&answer);
                           require(!at_least || !result || result->found.at(0).last >= at_least,

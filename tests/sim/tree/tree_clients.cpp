@@ -40,7 +40,7 @@ class TreeClients::Connection final : public tree::Client {
   /// Tells the client that its session is alive. Like the real front end, delays this while the
   /// node has no contact with the leader.
   void report_contact() {
-    if (tree()->may_hear(*this)) all_.heard(*this);
+    if (tree()->may_send_to(*this)) all_.heard(*this);
   }
   /// Returns the tree on the connected node, or nullptr if that node's process has ended.
   tree::Tree* tree() const {
@@ -265,7 +265,7 @@ tree::Change TreeClients::draw_change(Client& client) {
       return tree::Delete{child, tree::kAnyVersion};
     case 9: {
       // Write the largest data that fits into the znode's own record, or one byte more.
-      const std::string data(tree::kDataHereMax + random_.below(2), 'x');
+      const std::string data(tree::kInlineDataMax + random_.below(2), 'x');
       return tree::SetData{child, data, tree::kAnyVersion};
     }
     case 10: {

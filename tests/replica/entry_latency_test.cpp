@@ -1,6 +1,6 @@
-#include <doctest/doctest.h>
-
 #include "replica/status/entry_latency.h"
+
+#include <doctest/doctest.h>
 
 namespace ticketd::replica {
 namespace {
@@ -16,8 +16,8 @@ std::int64_t us(metrics::Clock::time_point time) {
   return std::chrono::duration_cast<std::chrono::microseconds>(time.time_since_epoch()).count();
 }
 
-TEST_CASE("EntryClock reports when an entry was proposed, saved, committed and applied") {
-  EntryClock clock;
+TEST_CASE("EntryLatency reports when an entry was proposed, saved, committed and applied") {
+  EntryLatency clock;
   clock.proposed(place(5), Time(10));
   clock.proposed(place(6), Time(11));
   clock.saved(Index(5), Time(20));
@@ -32,8 +32,8 @@ TEST_CASE("EntryClock reports when an entry was proposed, saved, committed and a
   CHECK(us(clock.applied(place(6), Time(41))->saved) == 21);
 }
 
-TEST_CASE("EntryClock reports no timestamps for entries that another node proposed") {
-  EntryClock clock;
+TEST_CASE("EntryLatency reports no timestamps for entries that another node proposed") {
+  EntryLatency clock;
   clock.proposed(place(5), Time(10));
   CHECK_FALSE(clock.applied(place(4), Time(20)));
   CHECK_FALSE(clock.applied(place(7), Time(20)));
@@ -43,7 +43,7 @@ TEST_CASE("EntryClock reports no timestamps for entries that another node propos
 }
 
 TEST_CASE("an entry that replaces another one does not inherit its times") {
-  EntryClock clock;
+  EntryLatency clock;
   clock.proposed(place(5), Time(10));
   clock.proposed(place(6), Time(11));
   clock.proposed(place(5), Time(50));

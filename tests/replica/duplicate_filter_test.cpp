@@ -1,6 +1,6 @@
-#include <doctest/doctest.h>
-
 #include "replica/tickets/duplicate_filter.h"
+
+#include <doctest/doctest.h>
 
 namespace ticketd::replica {
 namespace {
@@ -9,7 +9,7 @@ using Done = net::ChangeReply;
 
 /// Number of single-request calls that the leader remembers.
 constexpr std::uint64_t kRemembered =
-    ForwardedChanges::kRemembered / (ForwardedChanges::kCallWeight + 1);
+    DuplicateFilter::kRemembered / (DuplicateFilter::kCallWeight + 1);
 
 net::CallId call(std::uint64_t asker, std::uint64_t number, std::uint64_t term = 1) {
   return {asker, number, raft::Term(term)};
@@ -17,7 +17,7 @@ net::CallId call(std::uint64_t asker, std::uint64_t number, std::uint64_t term =
 
 /// Delivers one copy of a forwarded change, and records the reply.
 struct Copy {
-  Copy(ForwardedChanges& changes, const net::CallId& id, std::size_t requests = 1)
+  Copy(DuplicateFilter& changes, const net::CallId& id, std::size_t requests = 1)
       : is_new(changes.begin({std::vector<ticket::Request>(requests), 0, id},
                              [reply = reply](const net::Reply& answer) { *reply = answer; })) {}
   /// Returns the number that was issued, if any.
@@ -37,7 +37,7 @@ struct Copy {
 using Code = net::ErrorReply::Code;
 
 TEST_CASE("duplicates of a forwarded change get the same answer as the original") {
-  ForwardedChanges changes;
+  DuplicateFilter changes;
   CHECK(Copy(changes, call(7, 1)).is_new);
   const Copy second(changes, call(7, 1));
   const Copy third(changes, call(7, 1));
@@ -52,14 +52,14 @@ TEST_CASE("duplicates of a forwarded change get the same answer as the original"
 }
 
 TEST_CASE("a refused change is not carried out if it arrives again") {
-  ForwardedChanges changes;
+  DuplicateFilter changes;
   CHECK(Copy(changes, call(7, 1)).is_new);
   changes.finish(call(7, 1), net::ErrorReply{Code::kBusy, "busy", ""});
   CHECK(Copy(changes, call(7, 1)).error() == Code::kBusy);
 }
 
 TEST_CASE("a change is not carried out again, even if its answer has been forgotten") {
-  ForwardedChanges changes;
+  DuplicateFilter changes;
   for (std::uint64_t number = 1; number <= kRemembered + 1; ++number) {
     CHECK(Copy(changes, call(7, number)).is_new);
     changes.finish(call(7, number), Done{number, 1});
@@ -71,8 +71,8 @@ TEST_CASE("a change is not carried out again, even if its answer has been forgot
 }
 
 TEST_CASE("a leader remembers fewer forwarded calls if each call contains many requests") {
-  ForwardedChanges changes;
-  const std::uint64_t calls = ForwardedChanges::kRemembered / ticket::kMaxGroup;
+  DuplicateFilter changes;
+  const std::uint64_t calls = DuplicateFilter::kRemembered / ticket::kMaxGroup;
   for (std::uint64_t number = 1; number <= calls; ++number) {
     CHECK(Copy(changes, call(7, number), ticket::kMaxGroup).is_new);
     changes.finish(call(7, number), Done{number, 1});
@@ -82,15 +82,15 @@ TEST_CASE("a leader remembers fewer forwarded calls if each call contains many r
 }
 
 TEST_CASE("forwarded changes may arrive out of order") {
-  ForwardedChanges changes;
+  DuplicateFilter changes;
   CHECK(Copy(changes, call(7, 5)).is_new);
   CHECK(Copy(changes, call(7, 4)).is_new);
   CHECK_FALSE(Copy(changes, call(7, 5)).is_new);
 }
 
 TEST_CASE("if too many nodes forward changes, the least recently active one is forgotten") {
-  ForwardedChanges changes;
-  for (std::uint64_t asker = 1; asker <= ForwardedChanges::kAskersMax + 5; ++asker) {
+  DuplicateFilter changes;
+  for (std::uint64_t asker = 1; asker <= DuplicateFilter::kAskersMax + 5; ++asker) {
     CHECK(Copy(changes, call(100, asker)).is_new);
     CHECK(Copy(changes, call(asker, 1)).is_new);
   }
@@ -99,7 +99,7 @@ TEST_CASE("if too many nodes forward changes, the least recently active one is f
 }
 
 TEST_CASE("a call in a new term does not get the answer to a call from an earlier term") {
-  ForwardedChanges changes;
+  DuplicateFilter changes;
   CHECK(Copy(changes, call(7, 1, 1)).is_new);
   const Copy earlier(changes, call(7, 1, 1));
   CHECK(Copy(changes, call(7, 1, 2)).is_new);
