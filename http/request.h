@@ -38,9 +38,9 @@ struct Request {
   std::string_view idempotency_key{};
   /// The value of the last Authorization header.
   std::string_view authorization{};
-  /// See Provenance::is_of_foreign_page().
+  /// See CrossSiteCheck::is_cross_site().
   bool of_foreign_page = false;
-  /// See Provenance::origin().
+  /// See CrossSiteCheck::origin().
   std::string_view origin{};
   /// Empty if the parser discarded the body.
   std::string_view body{};

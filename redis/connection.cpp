@@ -232,7 +232,7 @@ void Connection::reset() {
 /// Replies with an error, and marks an open transaction as failed.
 void Connection::refuse(std::string_view text) {
   if (transaction_ != nullptr) {
-    transaction_->spoil();
+    transaction_->mark_failed();
   }
   reply_error(text);
 }

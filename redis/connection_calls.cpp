@@ -40,7 +40,7 @@ void Connection::hand_over(std::uint64_t place) {
   const bool reads = pipeline_.reads(place);
   ParsedCommand asked = pipeline_.take_asked(place);
   const auto* exec = std::get_if<Exec>(&asked.what);
-  if (exec != nullptr && exec->transaction->spoiled()) return discard(place);
+  if (exec != nullptr && exec->transaction->has_failed()) return discard(place);
   if (const auto* locking = std::get_if<Locking>(&asked.what)) {
     return transact(place, locking->call);
   }

@@ -66,7 +66,7 @@ void Connection::end_transaction(CommandId id) {
   if (id == CommandId::kDiscard) {
     return reply([](ReplyWriter& writer) { writer.ok(); });
   }
-  if (transaction->spoiled()) {
+  if (transaction->has_failed()) {
     return reply_error(kDiscarded);
   }
   if (const auto refusal = authorize(*transaction)) {
@@ -99,7 +99,7 @@ void Connection::on_queued(std::uint64_t place, Transaction& transaction,
   if (is_forwarded || std::holds_alternative<services::LeaderHere>(leader)) {
     return answer(place, [](ReplyWriter& writer) { writer.simple("QUEUED"); });
   }
-  transaction.spoil();
+  transaction.mark_failed();
   reply_leader(place, leader);
 }
 

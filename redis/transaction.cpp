@@ -31,7 +31,7 @@ std::size_t bytes_of(const ticket::Lookup& lookup) {
 
 Status Transaction::add(const Command& command, Arguments arguments) {
   const auto refuse = [&](std::string why) {
-    spoil();
+    mark_failed();
     return Error{std::move(why)};
   };
   for (const std::string_view argument : arguments) {
@@ -49,16 +49,16 @@ Status Transaction::add(const Command& command, Arguments arguments) {
       command.id == CommandId::kTicketMget) {
     auto asked = command.parse(arguments);
     if (!asked) return refuse(asked.error().message);
-    if (spoiled_) return {};
-    auto added = add_asked(std::move(*asked));
-    if (!added) spoil();
+    if (failed_) return {};
+    auto added = add_parsed(std::move(*asked));
+    if (!added) mark_failed();
     return added;
   }
   Part::Reply* const answer = reply_of(command.id);
   if (answer == nullptr) {
     return refuse("ERR " + std::string(command.name) + " is not allowed in a transaction");
   }
-  if (spoiled_) return {};
+  if (failed_) return {};
   parts_.push_back({.reply = answer});
   if (arguments.size() > 1) parts_.back().text = arguments[1];
   reply_bytes_ += kReplyBytes + (arguments.size() > 1 ? arguments[1].size() : 0);
@@ -82,7 +82,7 @@ Transaction::Part::Reply* Transaction::reply_of(CommandId id) {
   }
 }
 
-Status Transaction::add_asked(ParsedCommand asked) {
+Status Transaction::add_parsed(ParsedCommand asked) {
   const bool takes_now = std::holds_alternative<ticket::Request>(asked.what);
   if (takes_now ? reads() : takes()) {
     return Error{"ERR a transaction cannot mix TICKET with reads; send the reads separately"};
@@ -117,20 +117,20 @@ void Transaction::add_request(ticket::Request request, Shape shape) {
   requests_.push_back(std::move(request));
 }
 
-void Transaction::spoil() {
-  spoiled_ = true;
+void Transaction::mark_failed() {
+  failed_ = true;
   parts_ = {};
   requests_ = {};
   lookup_ = {};
 }
 
 std::vector<ticket::Request> Transaction::take_requests() {
-  ENSURE(takes() && !spoiled_);
+  ENSURE(takes() && !failed_);
   return std::exchange(requests_, {});
 }
 
 ticket::Lookup Transaction::take_lookup() {
-  ENSURE(reads() && !spoiled_);
+  ENSURE(reads() && !failed_);
   return std::exchange(lookup_, {});
 }
 

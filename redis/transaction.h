@@ -30,8 +30,8 @@ class Transaction {
   Status add(const Command& command, Arguments arguments);
 
   /// Marks the transaction as failed, because one of its commands was refused. Frees its memory.
-  void spoil();
-  bool spoiled() const { return spoiled_; }
+  void mark_failed();
+  bool has_failed() const { return failed_; }
 
   // --- Only for transactions that have not failed ------------------------------------------------
   bool takes() const { return !requests_.empty(); }
@@ -71,11 +71,11 @@ class Transaction {
   /// Returns the function that writes the reply to a command. Null for commands that need the
   /// service or cannot be part of a transaction.
   static Part::Reply* reply_of(CommandId id);
-  Status add_asked(ParsedCommand asked);
+  Status add_parsed(ParsedCommand asked);
   void add_request(ticket::Request request, Shape shape);
 
   const TransactionLimits limits_;
-  bool spoiled_ = false;
+  bool failed_ = false;
   std::vector<Part> parts_;
   /// Number of commands in all parts.
   std::size_t commands_ = 0;

@@ -122,14 +122,14 @@ class NodeProcess {
 
   std::shared_ptr<net::TcpTransport> transport_;
   Reloads reloads_;
-  CertificateEnds certificate_ends_{context_};
+  CertificateExpiry certificate_expiry_{context_};
   TrustedAuthorities authorities_;
-  ClientSecurity client_security_{context_, reloads_, certificate_ends_, authorities_};
+  ClientSecurity client_security_{context_, reloads_, certificate_expiry_, authorities_};
   PeerSecurity peer_security_{
       reloads_, authorities_, [this](const net::Security& security) {
         asio::post(context_, [this, security] {
           transport_->set_security(security);
-          certificate_ends_.set("members",
+          certificate_expiry_.set("members",
                                 security.context ? security.context->certificate() : std::nullopt);
         });
       }};
@@ -202,7 +202,7 @@ Result<raft::Addresses> NodeProcess::listen() {
     spdlog::warn("{}", warning);
   }
   if (const std::string warning =
-          warning_of_access(options_.security, begin_.how == Begin::How::kByList);
+          access_warning(options_.security, begin_.how == Begin::How::kByList);
       !warning.empty()) {
     spdlog::warn("{}", warning);
   }
@@ -213,7 +213,7 @@ Result<raft::Addresses> NodeProcess::listen() {
   if (auto secured = peer_security_.open(options_.security); !secured) return secured.error();
   signals_.on_hang_up([this] { reloads_.reload_now(); });
   peer_options.security = peer_security_.now();
-  peer_options.rights_of = rights_by(permissions_.guard());
+  peer_options.rights_of = peer_permissions(permissions_.guard());
   auto transport = net::TcpTransport::open(context_, peer_options);
   if (!transport) return transport.error();
   transport_ = std::move(*transport);
@@ -224,7 +224,7 @@ Result<raft::Addresses> NodeProcess::listen() {
   raft::Addresses listening;
   listening.peer = advertised(options_, options_.advertise_peer, transport_->port());
   if (auto secured = client_security_.open(options_.security); !secured) return secured.error();
-  monitor_.set({&reloads_, &certificate_ends_, &client_security_.encryption()});
+  monitor_.set({&reloads_, &certificate_expiry_, &client_security_.encryption()});
   if (auto served = front_ends_.listen(context_, listening, client_security_.encryption());
       !served) {
     return served.error();
@@ -255,7 +255,7 @@ void NodeProcess::run_aside(const std::function<void()>& job) {
 
 net::Probed NodeProcess::probed() const {
   net::Probed self =
-      introduce(disk_->opened(), member_ ? &member_->replica() : nullptr, options_.cluster);
+      probe_reply(disk_->opened(), member_ ? &member_->replica() : nullptr, options_.cluster);
   self.process = process_;
   self.waits_for = waits_for_;
   return self;
@@ -293,10 +293,10 @@ void NodeProcess::make_member() {
   }
   callbacks.ended = [this](replica::End why, const std::string& message) { end(why, message); };
   callbacks.access = [this] { return permissions_.guard()->rules().fingerprint; };
-  callbacks.certificate_end_s = [this] { return certificate_ends_.first_s(); };
+  callbacks.certificate_end_s = [this] { return certificate_expiry_.earliest_s(); };
   callbacks.certificate_misfits = [this] {
     const auto& clients = client_security_.encryption().context();
-    return clients && !is_for_all(*clients, disk_.addresses());
+    return clients && !covers_all_hosts(*clients, disk_.addresses());
   };
   callbacks.answers = [this] { return monitor_.answers(); };
   services_.emplace(service_options_of(options_));

@@ -76,7 +76,7 @@ ServiceManager::~ServiceManager() {
 }
 
 void ServiceManager::tell(const std::string& state) {
-  if (state != told_ && send(state)) told_ = state;
+  if (state != last_sent_ && send(state)) last_sent_ = state;
 }
 
 void ServiceManager::alive() { send("WATCHDOG=1"); }

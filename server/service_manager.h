@@ -47,7 +47,7 @@ class ServiceManager {
 
   int socket_ = -1;
   std::optional<std::chrono::microseconds> watchdog_;
-  std::string told_;
+  std::string last_sent_;
   bool warned_ = false;
 };
 

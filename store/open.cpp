@@ -94,7 +94,7 @@ Status prepare_database(const DiskOptions& options) {
                                                             : create_database(options, path);
   }
   const std::string why =
-      why_to_check(path, in_directory(options.path, kSealFile), options.boot_id);
+      reason_to_verify(path, in_directory(options.path, kSealFile), options.boot_id);
   if (why.empty()) {
     return {};
   }

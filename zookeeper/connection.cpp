@@ -18,7 +18,8 @@ constexpr std::size_t kBufferBytesKept = 4096;
 /// Approximate overhead of a request in memory.
 constexpr std::size_t kRequestBytes = 128;
 constexpr std::string_view kHasSeenMore = "it has seen newer changes than this node";
-constexpr std::string_view kNoGreeting = "its first message is not a ZooKeeper connect request";
+constexpr std::string_view kNoConnectRequest =
+    "its first message is not a ZooKeeper connect request";
 
 asio::ip::address plain(const asio::ip::address& address) {
   if (address.is_v6() && address.to_v6().is_v4_mapped()) {
@@ -105,7 +106,7 @@ std::string Connection::address() const {
 // --- Bytes ---------------------------------------------------------------------------------------
 
 void Connection::take(std::string_view& input) {
-  if (stage_ == Stage::kOver || stage_ == Stage::kAsking) {
+  if (stage_ == Stage::kOver || stage_ == Stage::kFourLetterWord) {
     input = {};
     return;
   }
@@ -120,9 +121,9 @@ void Connection::take(std::string_view& input) {
   if (!fill(kLengthBytes) || take_word()) return;
   const std::size_t length = length_of(partial_);
   // Limit the memory that a client can use before it has sent a connect request.
-  if (stage_ == Stage::kNew && length > kGreetingBytesMax) return end(kNoGreeting);
+  if (stage_ == Stage::kNew && length > kConnectRequestBytesMax) return end(kNoConnectRequest);
   if (length > kFrameBytesMax) return end("a request is longer than 1 MiB");
-  if (length > kUnauthenticatedFrameBytesMax && is_unproven()) {
+  if (length > kUnauthenticatedFrameBytesMax && lacks_credentials()) {
     return end("it sent a request of more than 64 KiB without permission to use the tree");
   }
   if (!fill(kLengthBytes + length)) return;
@@ -131,7 +132,7 @@ void Connection::take(std::string_view& input) {
 }
 
 /// Returns true if the client has no permission for the tree, and has no auth request queued.
-bool Connection::is_unproven() {
+bool Connection::lacks_credentials() {
   return !principal_.may(access::Permission::kTree) &&
          std::none_of(queue_.begin(), queue_.end(),
                       [](const Request& each) { return each.op == Op::kAuth; });
@@ -141,12 +142,12 @@ bool Connection::is_unproven() {
 /// is ignored.
 bool Connection::take_word() {
   if (stage_ != Stage::kNew || partial_.size() != kLengthBytes) return false;
-  if (!is_word(partial_)) return false;
+  if (!is_four_letter_word(partial_)) return false;
   const bool may = is_probe(partial_) || !principal_.authorize(access::Permission::kObserve);
   const std::string word = std::exchange(partial_, {});
-  stage_ = Stage::kAsking;
+  stage_ = Stage::kFourLetterWord;
   const auto answer = [this, alive = std::weak_ptr(alive_)](std::string text) {
-    if (alive.expired() || stage_ != Stage::kAsking) return;
+    if (alive.expired() || stage_ != Stage::kFourLetterWord) return;
     ready_ = std::move(text);
     end();
   };
@@ -155,7 +156,7 @@ bool Connection::take_word() {
 }
 
 serve::Load Connection::load() const {
-  const std::size_t first = stage_ == Stage::kEntering || stage_ == Stage::kAsking ? 1 : 0;
+  const std::size_t first = stage_ == Stage::kEntering || stage_ == Stage::kFourLetterWord ? 1 : 0;
   const std::size_t held = ready_.empty() ? 0 : 1;
   return {queue_.size() + first + held, queued_bytes_ + ready_.size(), !partial_.empty()};
 }
@@ -190,7 +191,7 @@ void Connection::take_frame(std::string_view frame) {
   connection_.note_request();
   ++owner_.counters().received;
   ++counters_.received;
-  if (stage_ == Stage::kNew) return greet(frame);
+  if (stage_ == Stage::kNew) return take_connect_request(frame);
   owner_.tree().heard(*this);
   jute::Reader in(frame);
   Request request;
@@ -204,43 +205,43 @@ void Connection::take_frame(std::string_view frame) {
   advance();
 }
 
-void Connection::greet(std::string_view frame) {
-  std::optional<Greeting> greeting = read_greeting(frame);
-  if (!greeting) return end(kNoGreeting);
+void Connection::take_connect_request(std::string_view frame) {
+  std::optional<ConnectRequest> request = read_connect_request(frame);
+  if (!request) return end(kNoConnectRequest);
   tree::Tree& tree = owner_.tree();
   // Refuse a new session if the client has seen a newer zxid than this node. A resumed session is
   // checked later, in on_attached(). That way, a client whose cluster was deleted first learns that
   // its session has expired.
-  if (greeting->session == 0 && tree.zxid() > 0 &&
-      greeting->last_zxid_seen > static_cast<std::int64_t>(tree.zxid())) {
+  if (request->session == 0 && tree.zxid() > 0 &&
+      request->last_zxid_seen > static_cast<std::int64_t>(tree.zxid())) {
     return end(kHasSeenMore);
   }
-  has_read_only_ = greeting->has_read_only;
-  if (greeting->session != 0 && greeting->password.size() != tree::kPasswordBytes) {
-    append_farewell(ready_, has_read_only_);
+  has_read_only_ = request->has_read_only;
+  if (request->session != 0 && request->password.size() != tree::kPasswordBytes) {
+    append_session_expired(ready_, has_read_only_);
     return end();
   }
   if (!tree.is_serving()) return end("this node has no contact with a leader");
   reader_.emplace(tree.host(), tree.listings());
   stage_ = Stage::kEntering;
-  const auto timeout_ms = static_cast<std::uint32_t>(std::max(greeting->timeout_ms, 0));
-  is_unused_ = greeting->session == 0;
+  const auto timeout_ms = static_cast<std::uint32_t>(std::max(request->timeout_ms, 0));
+  is_unused_ = request->session == 0;
   if (is_unused_) return tree.open(*this, timeout_ms);
-  last_zxid_seen_ = greeting->last_zxid_seen;
-  tree.attach(*this, static_cast<std::uint64_t>(greeting->session), std::move(greeting->password),
+  last_zxid_seen_ = request->last_zxid_seen;
+  tree.attach(*this, static_cast<std::uint64_t>(request->session), std::move(request->password),
               timeout_ms);
 }
 
 void Connection::on_attached(const std::optional<tree::Attached>& attached) {
   if (!attached) {
-    append_farewell(ready_, has_read_only_);
+    append_session_expired(ready_, has_read_only_);
     return end();
   }
   session_ = attached->session;
   timeout_ms_ = attached->timeout_ms;
   stage_ = Stage::kServing;
   if (last_zxid_seen_ > static_cast<std::int64_t>(owner_.tree().zxid())) return end(kHasSeenMore);
-  append_greeting(ready_, *attached, has_read_only_);
+  append_connect_response(ready_, *attached, has_read_only_);
   // Delay reads until all results and events of this log entry are sent. A client must receive a
   // watch event before it reads the changed data.
   unsettled_ = true;
@@ -256,7 +257,7 @@ void Connection::on_lost(std::string_view why) {
 }
 
 void Connection::end(std::string_view why) {
-  if (!why.empty()) owner_.note_end(why);
+  if (!why.empty()) owner_.log_close(why);
   leave_tree();
   stage_ = Stage::kOver;
   for (std::size_t i = 0; i < sent_; ++i) {
@@ -289,7 +290,7 @@ bool Connection::start(Request& request) {
     end("a client's token was removed from the access file");
     return true;
   }
-  if (is_certificate_void()) {
+  if (is_certificate_removed()) {
     end("the name in a client's certificate was removed from the access file");
     return true;
   }

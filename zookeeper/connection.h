@@ -51,7 +51,7 @@ class Connection final : public serve::Protocol, private tree::Client {
     virtual const std::string& super() const = 0;
     virtual access::Guard& guard() = 0;
     /// Logs why the server has closed a connection.
-    virtual void note_end(std::string_view why) = 0;
+    virtual void log_close(std::string_view why) = 0;
 
    protected:
     ~Owner() = default;
@@ -73,7 +73,7 @@ class Connection final : public serve::Protocol, private tree::Client {
     /// The client has not sent its first message yet.
     kNew,
     /// A four-letter word is being answered. Further input is ignored.
-    kAsking,
+    kFourLetterWord,
     /// The session is being opened or attached.
     kEntering,
     kServing,
@@ -115,16 +115,16 @@ class Connection final : public serve::Protocol, private tree::Client {
 
   // Frame handling (connection.cpp)
   bool take_word();
-  bool is_unproven();
+  bool lacks_credentials();
   void take_frame(std::string_view frame);
-  void greet(std::string_view frame);
+  void take_connect_request(std::string_view frame);
   void advance();
   /// Returns false if the request must wait. All later requests then wait too.
   bool start(Request& request);
   bool start_write(Request& request);
   /// Returns true if the client authenticated with a certificate that has since been removed from
   /// the access file.
-  bool is_certificate_void();
+  bool is_certificate_removed();
   void leave_tree();
   /// Closes the connection. `why` is empty if the client requested it.
   void end(std::string_view why = {});
@@ -160,7 +160,7 @@ class Connection final : public serve::Protocol, private tree::Client {
   void get_ephemerals(const std::string& prefix);
   void sync(const std::string& path);
   struct MultiRead;
-  void read_on(const std::shared_ptr<MultiRead>& multi);
+  void continue_multi_read(const std::shared_ptr<MultiRead>& multi);
   void set_watches(jute::Reader& in, bool persistent_too);
   void add_watch(jute::Reader& in);
   void find_watch(jute::Reader& in, bool remove);

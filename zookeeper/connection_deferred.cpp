@@ -48,7 +48,7 @@ void Connection::on_operation(const tree::FindNode& find) {
   // Suppress advance() during the loop. on_settled() calls it afterward.
   const bool was_advancing = std::exchange(advancing_, true);
   while (sent_ > 0 && queue_.front().is_deferred) {
-    const bool may_read = !is_certificate_void() && principal_.may(access::Permission::kTree);
+    const bool may_read = !is_certificate_removed() && principal_.may(access::Permission::kTree);
     if (queue_.front().op != Op::kPing && !may_read) {
       end("a client's permission to use the tree was removed from the access file");
       break;

@@ -66,9 +66,9 @@ void Connection::start_read(const Request& request, const tree::FindNode& find) 
       return op == Op::kGetEphemerals ? get_ephemerals(path) : count_descendants(path);
     }
     case Op::kMultiRead: {
-      auto reads = read_reads(in);
+      auto reads = read_multi_read(in);
       if (!reads) return answer(Code::kMarshallingError);
-      return read_on(std::make_shared<MultiRead>(*std::move(reads)));
+      return continue_multi_read(std::make_shared<MultiRead>(*std::move(reads)));
     }
     case Op::kSetWatches:
     case Op::kSetWatches2:
@@ -204,12 +204,13 @@ struct Connection::MultiRead {
   std::string results;
   /// Number of watch events that had been sent to the client when the multi-read began.
   std::uint64_t events = 0;
-  /// True while the loop in read_on() runs. Prevents recursion when a read completes immediately.
+  /// True while the loop in continue_multi_read() runs. Prevents recursion when a read completes
+  /// immediately.
   bool looping = false;
   bool answered = false;
 };
 
-void Connection::read_on(const std::shared_ptr<MultiRead>& multi) {
+void Connection::continue_multi_read(const std::shared_ptr<MultiRead>& multi) {
   multi->answered = true;
   if (multi->looping) return;
   multi->looping = true;
@@ -245,7 +246,7 @@ void Connection::read_on(const std::shared_ptr<MultiRead>& multi) {
         out.count(found.names->size());
         for (const std::string& name : *found.names) out.text(name);
       }
-      read_on(multi);
+      continue_multi_read(multi);
     };
     if (multi->results.size() > kMultiReadBytesMax) {
       jute::Writer out(multi->results);
@@ -356,7 +357,7 @@ void Connection::set_certificate_names(const std::vector<std::string>& names) {
   }
 }
 
-bool Connection::is_certificate_void() {
+bool Connection::is_certificate_removed() {
   if (!certified_) return false;
   const access::User* user = principal_.user();
   return user == nullptr || identity_of(*user) != *certified_;

@@ -171,7 +171,7 @@ std::string say_sessions(const Facts& facts) {
 
 }  // namespace
 
-bool is_word(std::string_view word) {
+bool is_four_letter_word(std::string_view word) {
   static const std::set<std::string_view> kWords = {"ruok", "isro", "srvr", "stat", "mntr",
                                                     "envi", "conf", "cons", "wchs", "wchc",
                                                     "wchp", "dump", "srst", "crst", "reqs"};

@@ -58,7 +58,7 @@ struct Facts {
   std::vector<std::pair<std::string, std::string>> settings;
 };
 
-bool is_word(std::string_view word);
+bool is_four_letter_word(std::string_view word);
 /// Returns true if the command is only a liveness check, which needs no permission.
 bool is_probe(std::string_view word);
 /// Returns true if the answer lists clients and their watches, which takes time to collect.

@@ -16,7 +16,7 @@ namespace ticketd::zookeeper {
 /// ZooKeeper's own limit for a request (`jute.maxbuffer`).
 inline constexpr std::size_t kFrameBytesMax = 0xfffff;
 /// Maximum size of a client's first message, which usually has about 45 bytes.
-inline constexpr std::size_t kGreetingBytesMax = 1'024;
+inline constexpr std::size_t kConnectRequestBytesMax = 1'024;
 /// Maximum size of a request before the client has proven that it may use the tree.
 inline constexpr std::size_t kUnauthenticatedFrameBytesMax = 64 << 10;
 /// Maximum number of identities per connection. Limited because every write includes all of them.

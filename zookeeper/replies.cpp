@@ -76,12 +76,12 @@ void put_header(jute::Writer& out, std::int32_t xid, tree::Zxid zxid, tree::Code
   out.i32(static_cast<std::int32_t>(code));
 }
 
-void append_greeting(std::string& out, const tree::Attached& attached, bool has_read_only) {
+void append_connect_response(std::string& out, const tree::Attached& attached, bool has_read_only) {
   put_greeting(out, static_cast<std::int32_t>(attached.timeout_ms), attached.session,
                attached.password, has_read_only);
 }
 
-void append_farewell(std::string& out, bool has_read_only) {
+void append_session_expired(std::string& out, bool has_read_only) {
   put_greeting(out, 0, 0, std::string(tree::kPasswordBytes, '\0'), has_read_only);
 }
 

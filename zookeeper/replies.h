@@ -20,9 +20,9 @@ void put_acl(jute::Writer& out, const tree::Acl& acl, bool masked);
 void put_header(jute::Writer& out, std::int32_t xid, tree::Zxid zxid, tree::Code code);
 
 /// Answers a connect request. Like all append_*() functions, appends a complete frame.
-void append_greeting(std::string& out, const tree::Attached& attached, bool has_read_only);
+void append_connect_response(std::string& out, const tree::Attached& attached, bool has_read_only);
 /// Answers a connect request whose session has expired.
-void append_farewell(std::string& out, bool has_read_only);
+void append_session_expired(std::string& out, bool has_read_only);
 void append_event(std::string& out, const tree::Event& event);
 void append_error(std::string& out, std::int32_t xid, tree::Zxid zxid, tree::Code code);
 /// Appends the answer to a write. If `multi` is set, the answer has one result per change.

@@ -162,16 +162,16 @@ std::optional<Op> read_part(jute::Reader& in) {
 
 }  // namespace
 
-std::optional<Greeting> read_greeting(std::string_view frame) {
+std::optional<ConnectRequest> read_connect_request(std::string_view frame) {
   jute::Reader in(frame);
-  Greeting greeting;
+  ConnectRequest request;
   in.i32();
-  greeting.last_zxid_seen = in.i64();
-  greeting.timeout_ms = in.i32();
-  greeting.session = in.i64();
-  greeting.password = in.buffer().value_or("");
-  greeting.has_read_only = in.remaining() > 0;
-  return in.ok() ? std::optional(std::move(greeting)) : std::nullopt;
+  request.last_zxid_seen = in.i64();
+  request.timeout_ms = in.i32();
+  request.session = in.i64();
+  request.password = in.buffer().value_or("");
+  request.has_read_only = in.remaining() > 0;
+  return in.ok() ? std::optional(std::move(request)) : std::nullopt;
 }
 
 bool writes(Op op) {
@@ -219,7 +219,7 @@ std::string path_of(Op op, std::string_view body) {
   return tree::is_valid_path(path) ? path : std::string();
 }
 
-std::optional<std::vector<Read>> read_reads(jute::Reader& in) {
+std::optional<std::vector<Read>> read_multi_read(jute::Reader& in) {
   std::vector<Read> reads;
   while (const std::optional<Op> part = read_part(in)) {
     if (*part != Op::kGetData && *part != Op::kGetChildren) return std::nullopt;

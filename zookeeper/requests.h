@@ -15,7 +15,7 @@ namespace ticketd::zookeeper {
 using jute::Op;
 
 /// The first message of a connection.
-struct Greeting {
+struct ConnectRequest {
   std::int64_t last_zxid_seen = 0;
   std::int32_t timeout_ms = 0;
   /// 0 requests a new session.
@@ -26,7 +26,7 @@ struct Greeting {
   bool has_read_only = false;
 };
 /// Parses a connect request. Returns nullopt if the frame contains anything else.
-std::optional<Greeting> read_greeting(std::string_view frame);
+std::optional<ConnectRequest> read_connect_request(std::string_view frame);
 
 /// A parsed write request.
 struct Written {
@@ -50,6 +50,6 @@ struct Read {
   bool watch = false;
 };
 /// Parses a kMultiRead request into its individual reads.
-std::optional<std::vector<Read>> read_reads(jute::Reader& in);
+std::optional<std::vector<Read>> read_multi_read(jute::Reader& in);
 
 }  // namespace ticketd::zookeeper

@@ -37,14 +37,14 @@ std::unique_ptr<serve::Protocol> Server::make_protocol(serve::Connection& connec
   return std::make_unique<Connection>(connection, *this);
 }
 
-void Server::note_end(std::string_view why) {
+void Server::log_close(std::string_view why) {
   const auto now = std::chrono::steady_clock::now();
   if (now < next_note_) {
-    ++not_noted_;
+    ++unlogged_closes_;
     return;
   }
   next_note_ = now + kBetweenNotes;
-  const std::uint64_t others = std::exchange(not_noted_, 0);
+  const std::uint64_t others = std::exchange(unlogged_closes_, 0);
   spdlog::info("closed the connection of a ZooKeeper client: {}{}", why,
                others == 0 ? ""
                            : " (and " + std::to_string(others) +

@@ -53,7 +53,7 @@ class Server final : public serve::Server, public Connection::Owner {
   void answer_word(std::string_view word, std::function<void(std::string)> done) override;
   const std::string& super() const override { return options_.super; }
   access::Guard& guard() override { return *options_.guard; }
-  void note_end(std::string_view why) override;
+  void log_close(std::string_view why) override;
 
   const Options options_;
   const std::chrono::steady_clock::time_point opened_ = std::chrono::steady_clock::now();
@@ -65,7 +65,7 @@ class Server final : public serve::Server, public Connection::Owner {
   std::uint64_t last_number_ = 0;
   /// Earliest time for the next log line about closed connections.
   std::chrono::steady_clock::time_point next_note_{};
-  std::uint64_t not_noted_ = 0;
+  std::uint64_t unlogged_closes_ = 0;
 };
 
 }  // namespace ticketd::zookeeper

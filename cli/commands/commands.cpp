@@ -92,7 +92,7 @@ struct Runner {
     return as_member([&](const net::Security& read) { return restore(command, read); });
   }
   int operator()(const BenchCommand& command) const {
-    const Result<BenchCommand> proven = with_proof(command, given_token);
+    const Result<BenchCommand> proven = with_credentials(command, given_token);
     if (proven) return bench(*proven);
     return fail(proven.error());
   }

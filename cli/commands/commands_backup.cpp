@@ -59,7 +59,7 @@ int backup(const BackupCommand& command, RpcClient& rpc) {
   preface.program = version();
   const Result<std::string> written = write_backup(**member, preface, *output);
   if (!written) return fail(Error{"no backup was made: " + written.error().message});
-  if (Status noted = (*member)->note_kept(); !noted) {
+  if (Status noted = (*member)->report_backup(); !noted) {
     print_note("the backup is complete, but the cluster could not be notified of it: " +
                noted.error().message);
   }

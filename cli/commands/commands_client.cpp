@@ -101,7 +101,7 @@ int status(const StatusCommand& command, RpcClient& rpc) {
   }
   const int printed = print(command.json ? status::status_json(view) : text);
   if (const std::string note = status::founding_note(view); !note.empty()) print_note(note);
-  return health.is_well() ? printed : server::kExitError;
+  return health.is_healthy() ? printed : server::kExitError;
 }
 
 int live(const LiveCommand& command) {

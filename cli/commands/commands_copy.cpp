@@ -26,8 +26,8 @@ constexpr std::chrono::seconds kBetweenLines{1};
 /// Reads USER:PASSWORD from each line. Credentials are in a file because other users can read the
 /// arguments of a process.
 Result<std::vector<std::string>> read_proofs(const std::string& file) {
-  std::vector<std::string> proofs;
-  if (file.empty()) return proofs;
+  std::vector<std::string> credentials;
+  if (file.empty()) return credentials;
   const Result<std::string> read = read_text_file(file);
   if (!read) return read.error();
   const Result<std::string> text = plain_text(*read);
@@ -38,10 +38,10 @@ Result<std::vector<std::string>> read_proofs(const std::string& file) {
     if (line.find(':') == std::string::npos) {
       return Error{file + " must have USER:PASSWORD on each line"};
     }
-    proofs.push_back(std::move(line));
+    credentials.push_back(std::move(line));
   }
-  if (proofs.empty()) return Error{file + " has no USER:PASSWORD"};
-  return proofs;
+  if (credentials.empty()) return Error{file + " has no USER:PASSWORD"};
+  return credentials;
 }
 
 std::string report_line(const char* name, std::uint64_t count, const std::string& more = "") {
@@ -62,8 +62,8 @@ std::string copy_text(const copy::Options& options, const copy::Report& report) 
   const bool whole = options.top == "/";
   out += report_line("skipped", report.ephemeral,
                      std::string("ephemeral nodes") + (whole ? ", and /zookeeper" : ""));
-  if (report.only_there > 0) {
-    out += report_line("only there", report.only_there,
+  if (report.only_at_target > 0) {
+    out += report_line("only there", report.only_at_target,
                        "nodes that exist only at the target; see --delete");
   }
   return out + report_line("failed", report.failed);
@@ -77,7 +77,7 @@ std::string copy_json(const copy::Options& options, const copy::Report& report) 
   json["deleted"] = report.deleted;
   json["unchanged"] = report.unchanged;
   json["ephemeral"] = report.ephemeral;
-  json["only_at_target"] = report.only_there;
+  json["only_at_target"] = report.only_at_target;
   json["counters"] = report.advanced;
   json["passes"] = report.passes;
   json["failed"] = report.failed;
@@ -157,13 +157,13 @@ int copy_tree(const CopyTreeCommand& command) {
   if (!from) return fail(from.error());
   Result<std::vector<std::string>> to = read_proofs(command.to_auth);
   if (!to) return fail(to.error());
-  options.from.proofs = *std::move(from);
-  options.to.proofs = *std::move(to);
+  options.from.credentials = *std::move(from);
+  options.to.credentials = *std::move(to);
   options.stop = options.from.stop = options.to.stop = &interrupted();
   CopyProgress progress(options.follow);
   for (copy::Session::Options* side : {&options.from, &options.to}) {
     const char* const name = side == &options.from ? "source" : "target";
-    side->on_trouble = [name](const std::string& why) {
+    side->on_outage = [name](const std::string& why) {
       print_error(std::string("the ") + name + " is unavailable: " + why + "; still trying");
     };
     // With --follow, never stop trying to reconnect.

@@ -68,7 +68,7 @@ Status check_others(const replica::RecoveryPlan& plan, const net::Security& secu
 /// cluster with the same data, which is the result of an earlier recovery or restore.
 Status ask_members(replica::RecoveryPlan& plan, NewerData& newer,
                    const net::Security& security) {
-  for (const OldPlace& place : ask_old_places(plan, security)) {
+  for (const OldAddress& place : probe_old_addresses(plan, security)) {
     const net::StatusReply* status = place.status();
     if (status != nullptr && status->leader && status->cluster_id != plan.before.cluster_id &&
         replica::have_same_origin(status->cluster_id, plan.before.cluster_id)) {
@@ -106,7 +106,7 @@ std::string described(const replica::RecoveryPlan& plan, const NewerData& newer,
       ".\nThe node's whole log is treated as committed.\n"
       "Every known sequence moves forward (" +
       std::to_string(plan.sequences.size()) + " in total):\n";
-  return text + movements(plan);
+  return text + recovery_preview(plan);
 }
 
 int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, const Numbers& floors, NewerData& newer,
@@ -141,7 +141,7 @@ int recover(const RecoverCommand& command, const net::Security& security) {
                 ": there is nothing to recover" + command.directory.commands.for_service());
   }
   // Read other files first, because the owner of the directory may not have access to them.
-  const Result<Numbers> floors = floors_in(command.floor);
+  const Result<Numbers> floors = read_floor_file(command.floor);
   if (!floors) return fail(floors.error());
   const auto identity = store::identity_in(store::in_directory(path, store::kDatabaseFile));
   NewerData newer(identity.value_or(store::Identity{}).cluster_id, path, "");

@@ -71,7 +71,7 @@ Result<Forward> forward_of(const RestoreCommand& command, const store::BackupPre
 }
 
 /// Returns the error to report if something still accepts connections at an old member's address.
-Error alive(const OldPlace& place, std::uint64_t old_cluster) {
+Error alive(const OldAddress& place, std::uint64_t old_cluster) {
   const std::string at = escaped(place.address);
   const Result<net::Reply>& reply = place.outcome.reply;
   const net::StatusReply* status = place.status();
@@ -107,7 +107,7 @@ Error alive(const OldPlace& place, std::uint64_t old_cluster) {
 Status check_old_cluster_is_gone(const replica::RecoveryPlan& plan, NewerData& newer,
                                  const net::Security& security) {
   const std::uint64_t cluster_id = plan.before.cluster_id;
-  for (const OldPlace& place : ask_old_places(plan, security)) {
+  for (const OldAddress& place : probe_old_addresses(plan, security)) {
     const bool was_member = std::ranges::any_of(plan.members.members(), [&](const auto& member) {
       return member.addresses.peer == place.address;
     });
@@ -135,7 +135,7 @@ std::string described(const replica::RecoveryPlan& plan, const store::BackupPref
          "and may repeat. Make a new backup right after the restore.\n\n"
          "Named sequences that are not in the backup will start at " +
          std::to_string(plan.beginning) + ". The others move forward (" +
-         std::to_string(plan.sequences.size()) + " in total):\n" + movements(plan);
+         std::to_string(plan.sequences.size()) + " in total):\n" + recovery_preview(plan);
 }
 
 raft::Member self_of(const RestoreCommand& command) {
@@ -167,7 +167,7 @@ Status write_node(const RestoreCommand& command, const BackupReader& backup,
 
 Result<replica::RecoveryPlan> plan_of(const RestoreCommand& command, const BackupReader& backup,
                                       std::uint64_t forward) {
-  const Result<Numbers> floors = floors_in(command.floor);
+  const Result<Numbers> floors = read_floor_file(command.floor);
   if (!floors) return floors.error();
   Result<store::SnapshotReader> snapshot = backup.snapshot();
   if (!snapshot) return snapshot.error();
@@ -205,7 +205,7 @@ int restore(const RestoreCommand& command, const net::Security& security) {
   if (Status written = write_node(command, **backup, *plan); !written) {
     return fail(Error{"nothing was restored: " + written.error().message});
   }
-  const NodeCommands& commands = command.directory.commands;
+  const SuggestedCommands& commands = command.directory.commands;
   print_note(commands.new_cluster(self_of(command).addresses.peer,
                                   ids_besides(plan->members, command.id)));
   return print("restored: start the node with `" + commands.start() +

@@ -169,7 +169,7 @@ void NewerData::read_backups(const std::vector<std::string>& paths) {
   }
 }
 
-void NewerData::read_member(const OldPlace& place, const net::Security& security) {
+void NewerData::read_member(const OldAddress& place, const net::Security& security) {
   if (!place.outcome.connected || place.is_waiting) return;
   const std::string at = " at " + escaped(place.address);
   const auto status = expect<net::StatusReply>(place.outcome.reply);
@@ -224,25 +224,25 @@ std::string NewerData::report() const {
          "none, add the jump and the numbers issued since then to --forward.\n\n";
 }
 
-const net::StatusReply* OldPlace::status() const {
+const net::StatusReply* OldAddress::status() const {
   return outcome.reply ? std::get_if<net::StatusReply>(&*outcome.reply) : nullptr;
 }
 
-std::vector<OldPlace> ask_old_places(const replica::RecoveryPlan& plan,
-                                     const net::Security& security) {
-  std::vector<std::future<OldPlace>> asked;
+std::vector<OldAddress> probe_old_addresses(const replica::RecoveryPlan& plan,
+                                            const net::Security& security) {
+  std::vector<std::future<OldAddress>> asked;
   for (const std::string& address : plan.addresses()) {
     asked.push_back(std::async(std::launch::async, [address, &security] {
-      OldPlace place{address, ask_old_member(address, net::StatusCall{}, security)};
+      OldAddress place{address, ask_old_member(address, net::StatusCall{}, security)};
       if (!place.outcome.connected) return place;
       const auto node = server::probe_all({address}, security).front().answer;
       place.is_waiting = node && node->state <= net::Probed::State::kClosed;
       return place;
     }));
   }
-  std::vector<OldPlace> places;
+  std::vector<OldAddress> places;
   places.reserve(asked.size());
-  for (std::future<OldPlace>& answer : asked) places.push_back(answer.get());
+  for (std::future<OldAddress>& answer : asked) places.push_back(answer.get());
   return places;
 }
 

@@ -16,7 +16,7 @@
 namespace ticketd::cli {
 
 /// What runs at an address of the old cluster.
-struct OldPlace {
+struct OldAddress {
   std::string address;
   /// The outcome of a StatusCall.
   net::Outcome outcome;
@@ -28,8 +28,8 @@ struct OldPlace {
 };
 
 /// Asks all addresses of the plan in parallel, each for at most four seconds.
-std::vector<OldPlace> ask_old_places(const replica::RecoveryPlan& plan,
-                                     const net::Security& security);
+std::vector<OldAddress> probe_old_addresses(const replica::RecoveryPlan& plan,
+                                            const net::Security& security);
 
 /// Data directories, backups and running members with the same origin as the data to continue with.
 /// Changes no file.
@@ -40,7 +40,7 @@ class NewerData {
   NewerData(std::uint64_t cluster_id, const std::string& path, const std::string& backup);
 
   /// Reads the numbers of the member that runs there, if any. It need not have a leader.
-  void read_member(const OldPlace& place, const net::Security& security);
+  void read_member(const OldAddress& place, const net::Security& security);
   /// Raises the plan's numbers to the ones read since the last call. Fails if that leaves no number
   /// for new sequences.
   Status add_to(replica::RecoveryPlan& plan);

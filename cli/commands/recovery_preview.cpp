@@ -38,7 +38,7 @@ class MovementList {
 
 }  // namespace
 
-std::string movements(const replica::RecoveryPlan& plan) {
+std::string recovery_preview(const replica::RecoveryPlan& plan) {
   MovementList usual("");
   MovementList used_up(
       "These sequences would run out of numbers, because the maximum is 2^64 - 1:\n");
@@ -60,7 +60,7 @@ std::string movements(const replica::RecoveryPlan& plan) {
   return usual.text() + used_up.text() + back.text() + unused.text();
 }
 
-Result<Numbers> floors_in(const std::string& path) {
+Result<Numbers> read_floor_file(const std::string& path) {
   Result<Numbers> floors = path.empty() ? Numbers{} : read_floors(path);
   if (!floors) return Error{"--floor: " + floors.error().message};
   return floors;

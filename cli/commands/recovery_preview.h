@@ -11,10 +11,10 @@ namespace ticketd::cli {
 
 /// Returns one line for each sequence, up to a limit. Sequences that need the operator's attention
 /// are listed last.
-std::string movements(const replica::RecoveryPlan& plan);
+std::string recovery_preview(const replica::RecoveryPlan& plan);
 
 /// Reads the --floor file. Returns no numbers if `path` is empty.
-Result<Numbers> floors_in(const std::string& path);
+Result<Numbers> read_floor_file(const std::string& path);
 
 /// Fails if a floor is outdated, that is, lower than the last number of its sequence.
 Status set_floors(replica::RecoveryPlan& plan, const Numbers& floors);

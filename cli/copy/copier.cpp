@@ -25,10 +25,10 @@ bool is_masked(const Acl& acl) {
 }
 
 std::string at_source(std::int32_t code) {
-  return "the source returned " + explained(code) + (code == kNoAuth ? " (--from-auth)" : "");
+  return "the source returned " + describe_code(code) + (code == kNoAuth ? " (--from-auth)" : "");
 }
 std::string at_target(std::int32_t code) {
-  return "the target returned " + explained(code) + (code == kNoAuth ? " (--to-auth)" : "");
+  return "the target returned " + describe_code(code) + (code == kNoAuth ? " (--to-auth)" : "");
 }
 
 template <class Make>
@@ -87,7 +87,7 @@ Status Copier::scan(const std::vector<std::string>& paths, Reach reach) {
     }
     begin = end;
   }
-  std::erase_if(nodes, [](const Node& node) { return !node.is_there; });
+  std::erase_if(nodes, [](const Node& node) { return !node.exists_at_target; });
   report_.compared += paths.size();
   if (on_progress_) on_progress_(report_);
   return reach == Reach::kNone ? Status() : scan_below(nodes, reach);
@@ -111,7 +111,7 @@ std::optional<Copier::Node> Copier::compare(const std::string& path, const Answe
     return std::nullopt;
   }
   if (path != options_.top) ++found_;
-  if (remembers()) record_->add(path);
+  if (keeps_record()) record_->add(path);
   if (is_masked(found->acl)) {
     return refuse(
         "the source hides the password digests in this node's ACL: reading them requires ADMIN "
@@ -126,7 +126,7 @@ std::optional<Copier::Node> Copier::compare(const std::string& path, const Answe
   return node;
 }
 
-Result<std::string> Copier::objection_to(const Node& node) {
+Result<std::string> Copier::refusal_reason(const Node& node) {
   const Stat& stat = node.from.stat;
   if (!node.to || node.to->stat.data_bytes != stat.data_bytes) {
     const Result<bool> taken = takes(bytes_of(create(node.path, "", node.from.acl, {})) +
@@ -155,11 +155,12 @@ Result<bool> Copier::takes(std::size_t request_bytes) {
   // First try one byte more than the default limit. Most servers refuse that size, which rules out
   // all larger sizes too.
   for (const std::size_t bytes : {kRequestBytesMax + 1, request_bytes}) {
-    if (request_bytes <= taken_bytes_ || bytes <= taken_bytes_ || bytes >= refused_bytes_) continue;
+    if (request_bytes <= accepted_bytes_ || bytes <= accepted_bytes_ || bytes >= refused_bytes_)
+      continue;
     const std::string name(bytes - bytes_of(get_stat("/")), 'x');
     const Result<Answer> answer = to_.ask(get_stat("/" + name));
     if (!answer) return answer.error();
-    (answer->code == kConnectionLoss ? refused_bytes_ : taken_bytes_) = bytes;
+    (answer->code == kConnectionLoss ? refused_bytes_ : accepted_bytes_) = bytes;
   }
   return request_bytes < refused_bytes_;
 }
@@ -168,11 +169,11 @@ Status Copier::copy_nodes(std::span<Node> all) {
   std::vector<Node*> nodes;
   std::vector<Request> from, to;
   for (Node& node : all) {
-    const Result<std::string> objection = objection_to(node);
+    const Result<std::string> objection = refusal_reason(node);
     if (!objection) return objection.error();
     if (!objection->empty()) {
       fail(node.path, *objection);
-      node.is_there = node.to.has_value();
+      node.exists_at_target = node.to.has_value();
       continue;
     }
     nodes.push_back(&node);
@@ -201,7 +202,7 @@ Status Copier::copy_nodes(std::span<Node> all) {
     }
     const std::optional<NodeData> data = own.code == kOk ? read_data(own.body) : std::nullopt;
     if (!data) {
-      node.is_there = false;
+      node.exists_at_target = false;
       if (own.code != kNoNode) fail(node.path, at_source(own.code));
       continue;
     }
@@ -244,10 +245,10 @@ void Copier::record_outcome(const Write& write, const Answer& answer) {
     return;
   }
   node.differs = false;
-  if (creates) node.is_there = false;
+  if (creates) node.exists_at_target = false;
   // The node already exists: another client created it, or an earlier attempt succeeded and its
   // reply was lost. Queue the node for one more comparison.
-  if (creates && answer.code == kNodeExists && met_.insert(node.path).second) {
+  if (creates && answer.code == kNodeExists && already_existed_.insert(node.path).second) {
     waiting_.push_back(node.path);
     return;
   }
@@ -257,8 +258,8 @@ void Copier::record_outcome(const Write& write, const Answer& answer) {
 Status Copier::scan_below(std::span<const Node> nodes, Reach reach) {
   std::vector<Request> from, to;
   for (const Node& node : nodes) {
-    const std::uint32_t known = node.to ? creations(node.to->stat) : 0;
-    const std::uint32_t number = creations(node.from.stat);
+    const std::uint32_t known = node.to ? children_created(node.to->stat) : 0;
+    const std::uint32_t number = children_created(node.from.stat);
     if (number > known) behind_.push_back({node.path, number});
     if (node.from.stat.children > 0) from.push_back(get_children(node.path));
     if (node.to && node.to->stat.children > 0) to.push_back(get_children(node.path));

@@ -47,7 +47,7 @@ class Copier {
     /// Unset if the target does not have the node.
     std::optional<NodeAcl> to;
     /// True if the node exists at the target. Otherwise its children cannot be copied.
-    bool is_there = true;
+    bool exists_at_target = true;
     /// True if the target's data or ACL differed from the source's. Unless this is a dry run, the
     /// copy overwrites them.
     bool differs = false;
@@ -78,7 +78,7 @@ class Copier {
   /// Copies the changes that the source's watches have reported.
   Status copy_changed();
   /// Copies the nodes in waiting_ and their descendants. Then updates counters and deletes nodes.
-  Status work_off(Reach reach);
+  Status copy_queued(Reach reach);
   Status advance_counters();
   Status use_up_names(const Behind& behind, std::uint32_t known);
   Result<std::vector<std::string>> gone_at_source(const std::vector<std::string>& paths);
@@ -88,7 +88,7 @@ class Copier {
   Status scan(const std::vector<std::string>& paths, Reach reach);
   std::optional<Node> compare(const std::string& path, const Answer& from, const Answer& to);
   /// Returns why the target would refuse the node, or an empty string.
-  Result<std::string> objection_to(const Node& node);
+  Result<std::string> refusal_reason(const Node& node);
   Result<bool> takes(std::size_t request_bytes);
   Status copy_nodes(std::span<Node> all);
   Status write(const std::vector<Request>& requests, const std::vector<Write>& writes);
@@ -97,7 +97,7 @@ class Copier {
 
   Result<Answers> ask_both(const std::vector<Request>& from, const std::vector<Request>& to);
   void fail(const std::string& path, std::string why);
-  bool remembers() const {
+  bool keeps_record() const {
     return options_.removal == Removal::kCopied || !options_.record.empty();
   }
   bool is_stopped() const { return !finishing_ && options_.stop != nullptr && *options_.stop; }
@@ -108,7 +108,7 @@ class Copier {
   Session to_;
   std::optional<Record> record_;
   /// True if nodes were deleted since record_ was last saved to its file.
-  bool record_is_old_ = false;
+  bool record_is_dirty_ = false;
   Clock::time_point next_save_;
   Report report_;
   /// True during the last pass, which begins after options_.stop was set.
@@ -117,7 +117,7 @@ class Copier {
   std::vector<std::string> waiting_;
   /// Nodes that could not be created because they already existed. Each of them is compared once
   /// more.
-  std::set<std::string> met_;
+  std::set<std::string> already_existed_;
   std::vector<Behind> behind_;
   /// Nodes that only the target has.
   std::vector<std::string> extras_;
@@ -125,7 +125,7 @@ class Copier {
   std::uint64_t found_ = 0;
   /// The largest request size known to be accepted by the target, and the smallest known to be
   /// refused.
-  std::size_t taken_bytes_ = kRequestBytesMax;
+  std::size_t accepted_bytes_ = kRequestBytesMax;
   std::size_t refused_bytes_ = std::numeric_limits<std::size_t>::max();
   /// The results of earlier ACL tests: true if the target refused the ACL. Used only in a dry run.
   std::map<Acl, bool> refused_acls_;

@@ -35,7 +35,7 @@ Request multi(const std::vector<Request>& parts) {
 
 }  // namespace
 
-std::string explained(std::int32_t code) {
+std::string describe_code(std::int32_t code) {
   static const std::map<std::int32_t, const char*> kWords = {
       {-1, "SystemError: its disk may be full"},
       {kConnectionLoss, "ConnectionLoss each time; the node may exceed the server's size limit"},

@@ -26,7 +26,7 @@ using client::Stat;
 /// code; servers never return it.
 inline constexpr std::int32_t kConnectionLoss = -4;
 /// Returns a description of the code for the operator.
-std::string explained(std::int32_t code);
+std::string describe_code(std::int32_t code);
 
 /// Default limit of servers for the size of a request (jute.maxbuffer).
 inline constexpr std::size_t kRequestBytesMax = 0xfffff;
@@ -42,7 +42,7 @@ struct Answer {
 
 /// Returns how many children were ever created, modulo 2^31 (the range of ZooKeeper's counter). The
 /// next sequential child gets this number.
-inline std::uint32_t creations(const Stat& stat) {
+inline std::uint32_t children_created(const Stat& stat) {
   return (static_cast<std::uint32_t>(stat.children_version) +
           static_cast<std::uint32_t>(stat.children)) /
          2;

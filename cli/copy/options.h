@@ -61,7 +61,7 @@ struct Report {
   std::uint64_t unchanged = 0;
   std::uint64_t ephemeral = 0;
   /// Number of nodes that exist only at the target, and were not deleted.
-  std::uint64_t only_there = 0;
+  std::uint64_t only_at_target = 0;
   std::uint64_t failed = 0;
   std::vector<Failure> failures;
 

@@ -38,7 +38,7 @@ Status Copier::run() {
   record_ = *std::move(record);
   Status done = options_.follow ? follow() : copy_all();
   // Save the record even after a failure, so that the next run knows which nodes were copied.
-  if (!options_.dry_run && remembers()) {
+  if (!options_.dry_run && keeps_record()) {
     if (Status saved = record_->save(); !saved && done) done = saved;
   }
   from_.close();
@@ -47,10 +47,10 @@ Status Copier::run() {
 }
 
 Status Copier::copy_all() {
-  report_.compared = report_.unchanged = report_.ephemeral = report_.only_there = report_.failed =
-      0;
+  report_.compared = report_.unchanged = report_.ephemeral = report_.only_at_target =
+      report_.failed = 0;
   report_.failures.clear();
-  met_.clear();
+  already_existed_.clear();
   extras_.clear();
   behind_.clear();
   found_ = 0;
@@ -62,7 +62,7 @@ Status Copier::copy_all() {
   if (top->code == kNoNode) return Error{"the source has no node " + options_.top};
   if (Status copied = copy_parents(); !copied) return copied;
   waiting_ = {options_.top};
-  if (Status done = work_off(Reach::kAll); !done) return done;
+  if (Status done = copy_queued(Reach::kAll); !done) return done;
   ++report_.passes;
   if (on_progress_) on_progress_(report_);
   return {};
@@ -80,7 +80,7 @@ Status Copier::copy_parents() {
   return {};
 }
 
-Status Copier::work_off(Reach reach) {
+Status Copier::copy_queued(Reach reach) {
   while (!waiting_.empty()) {
     if (is_stopped()) return Error{"interrupted: nodes copied so far are kept"};
     // Take nodes from the end (depth first), which keeps waiting_ short, however large the tree is.
@@ -119,7 +119,7 @@ Status Copier::advance_counters() {
     for (std::size_t i = begin; i < end; ++i) {
       const Answer& answer = (*answers)[i - begin];
       const std::optional<Stat> stat = answer.code == kOk ? read_stat(answer.body) : std::nullopt;
-      if (!stat || creations(*stat) >= behind[i].number) continue;
+      if (!stat || children_created(*stat) >= behind[i].number) continue;
       // Leave the counter of an empty container at 0. With a higher counter, the server would
       // assume that the container's last child was removed, and would delete the container.
       if (stat->children == 0 && kind_of(behind[i].path, options_.kinds).container) continue;
@@ -133,7 +133,7 @@ Status Copier::advance_counters() {
       if (*advances_) {
         requests.push_back(copy::advance(behind[i].path, behind[i].number));
         asked.push_back(&behind[i]);
-      } else if (Status used = use_up_names(behind[i], creations(*stat)); !used) {
+      } else if (Status used = use_up_names(behind[i], children_created(*stat)); !used) {
         return used;
       }
     }
@@ -146,7 +146,7 @@ Status Copier::advance_counters() {
       else
         fail(asked[i]->path,
              "cannot advance the counter for sequential names: the target returned " +
-                 explained(code));
+                 describe_code(code));
     }
   }
   return {};
@@ -194,7 +194,7 @@ Result<std::vector<std::string>> Copier::gone_at_source(const std::vector<std::s
 Status Copier::remove_extras() {
   const std::vector<std::string> extras = std::exchange(extras_, {});
   if (options_.removal == Removal::kNothing) {
-    report_.only_there += extras.size();
+    report_.only_at_target += extras.size();
     return {};
   }
   const Result<std::vector<std::string>> gone = gone_at_source(extras);
@@ -204,7 +204,7 @@ Status Copier::remove_extras() {
   const std::vector<std::string> paths = removable(*found, [&](const Found& each) {
     return options_.removal == Removal::kAll || record_->has(each.path);
   });
-  report_.only_there += found->size() - paths.size();
+  report_.only_at_target += found->size() - paths.size();
   if (options_.dry_run) {
     report_.deleted += paths.size();
     return {};
@@ -220,9 +220,9 @@ Status Copier::remove_extras() {
       if (code == kOk) ++report_.deleted;
       if (code == kOk || code == kNoNode) {
         record_->remove(paths[i]);
-        record_is_old_ = true;
+        record_is_dirty_ = true;
       } else {
-        fail(paths[i], "not deleted: the target returned " + explained(code));
+        fail(paths[i], "not deleted: the target returned " + describe_code(code));
       }
     }
   }
@@ -264,9 +264,9 @@ Status Copier::follow() {
 /// `--delete copied` would delete it.
 Status Copier::save_deletions() {
   const auto began = Clock::now();
-  if (!record_is_old_ || began < next_save_) return {};
+  if (!record_is_dirty_ || began < next_save_) return {};
   Status saved = record_->save();
-  record_is_old_ = false;
+  record_is_dirty_ = false;
   next_save_ = Clock::now() + kSavePauses * (Clock::now() - began);
   return saved;
 }
@@ -284,10 +284,10 @@ Status Copier::copy_changed() {
       if (is_within(each, options_.top) && !is_system) paths.insert(each);
     }
   }
-  met_.clear();
-  // In reverse order, because work_off() takes nodes from the end, and parents must come first.
+  already_existed_.clear();
+  // In reverse order, because copy_queued() takes nodes from the end, and parents must come first.
   waiting_.assign(paths.rbegin(), paths.rend());
-  return work_off(Reach::kNew);
+  return copy_queued(Reach::kNew);
 }
 
 }  // namespace ticketd::copy

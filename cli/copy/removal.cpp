@@ -55,11 +55,11 @@ Result<std::vector<Found>> find_all(Session& session, std::vector<std::string> t
 }
 
 std::vector<std::string> removable(const std::vector<Found>& found,
-                                   const std::function<bool(const Found&)>& may_go) {
+                                   const std::function<bool(const Found&)>& may_delete) {
   std::vector<std::string> paths;
   std::unordered_map<std::string, std::int32_t> gone;
   for (auto each = found.rbegin(); each != found.rend(); ++each) {
-    if (each->ephemeral || !may_go(*each) || gone[each->path] != each->children) continue;
+    if (each->ephemeral || !may_delete(*each) || gone[each->path] != each->children) continue;
     ++gone[parent_of(each->path)];
     paths.push_back(each->path);
   }

@@ -45,8 +45,8 @@ struct Found {
 Result<std::vector<Found>> find_all(Session& session, std::vector<std::string> tops);
 
 /// Returns the nodes that can be deleted, in an order with children before their parents. A node
-/// can be deleted if `may_go` returns true for it, and all of its children can be deleted too.
+/// can be deleted if `may_delete` returns true for it, and all of its children can be deleted too.
 std::vector<std::string> removable(const std::vector<Found>& found,
-                                   const std::function<bool(const Found&)>& may_go);
+                                   const std::function<bool(const Found&)>& may_delete);
 
 }  // namespace ticketd::copy

@@ -58,7 +58,7 @@ Status Session::connect() {
     }
     const bool hurried = connects_ == 0 || is_stopped();
     if (Clock::now() >= began + (hurried ? options_.silence : options_.timeout)) return entered;
-    if (!told && options_.on_trouble) options_.on_trouble(entered.error().message);
+    if (!told && options_.on_outage) options_.on_outage(entered.error().message);
   }
 }
 
@@ -119,8 +119,8 @@ Status Session::enter(const std::string& server) {
 }
 
 Status Session::authenticate(Clock::time_point until) {
-  for (const std::string& proof : options_.proofs) {
-    connection_.unsent() += client::message(client::kAuthXid, client::authenticate(proof));
+  for (const std::string& credential : options_.credentials) {
+    connection_.unsent() += client::message(client::kAuthXid, client::authenticate(credential));
     const Result<std::string_view> answer = next_frame(until);
     if (!answer) return answer.error();
     const std::optional<client::Header> header = client::read_header(*answer);

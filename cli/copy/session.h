@@ -32,7 +32,7 @@ class Session {
     /// Addresses as HOST:PORT, at least one.
     std::vector<std::string> servers;
     /// Credentials as USER:PASSWORD.
-    std::vector<std::string> proofs;
+    std::vector<std::string> credentials;
     /// Null for plain text.
     std::shared_ptr<const tls::Context> tls{};
     /// Give up on a server that has sent nothing for this long.
@@ -43,7 +43,7 @@ class Session {
     /// `timeout`. May be null.
     const std::atomic<bool>* stop = nullptr;
     /// Called once per outage, when no server is available. Optional.
-    std::function<void(const std::string& why)> on_trouble;
+    std::function<void(const std::string& why)> on_outage;
   };
 
   explicit Session(Options options) : options_(std::move(options)) {}

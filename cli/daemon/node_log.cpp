@@ -61,7 +61,7 @@ NodeLog::NodeLog(std::string file, LogOptions::Format format)
       writer_(STDERR_FILENO, [formatter = std::shared_ptr(make_log_formatter(format))](
                                  std::uint64_t lines) { return lost_note(*formatter, lines); }),
       lines_(stream_to<&LogWriter::write>(writer_)),
-      last_words_(stream_to<&LogWriter::write_and_flush>(writer_)),
+      stderr_stream_(stream_to<&LogWriter::write_and_flush>(writer_)),
       stderr_before_(stderr),
       logger_before_(spdlog::default_logger()) {
   const bool colours = spdlog::sinks::stderr_color_sink_mt().should_color();
@@ -72,14 +72,14 @@ NodeLog::NodeLog(std::string file, LogOptions::Format format)
   logger->set_level(logger_before_->level());
   spdlog::set_default_logger(std::move(logger));
   std::setvbuf(lines_, nullptr, _IOFBF, kLineBytesMax);
-  std::setvbuf(last_words_, nullptr, _IONBF, 0);
-  stderr = last_words_;
+  std::setvbuf(stderr_stream_, nullptr, _IONBF, 0);
+  stderr = stderr_stream_;
 }
 
 NodeLog::~NodeLog() {
   stderr = stderr_before_;
   spdlog::set_default_logger(logger_before_);
-  std::fclose(last_words_);
+  std::fclose(stderr_stream_);
   std::fclose(lines_);
 }
 

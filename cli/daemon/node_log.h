@@ -36,7 +36,7 @@ class NodeLog {
   const std::string file_;
   LogWriter writer_;
   std::FILE* const lines_;
-  std::FILE* const last_words_;
+  std::FILE* const stderr_stream_;
   std::FILE* const stderr_before_;
   const std::shared_ptr<spdlog::logger> logger_before_;
 };

@@ -44,7 +44,7 @@ void Generator::connect_clients(Nanos at) {
 void Generator::connect(Client& client, Nanos at) {
   client.node = nodes_.current();
   const client::Endpoint& node = nodes_.at(client.node);
-  if (!options_.work.token.empty() && options_.tls == nullptr && !is_here(node)) {
+  if (!options_.work.token.empty() && options_.tls == nullptr && !is_on_this_machine(node)) {
     fault_ = Error{"tokens are sent to other machines only over TLS: add --tls for " + node.name};
     return;
   }
@@ -73,10 +73,10 @@ void Generator::on_connected(Client& client, Nanos at) {
     --never_open_;
   }
   client.opening = opening_.size();
-  opening_.empty() ? fill(client, at) : go_on_opening(client, at);
+  opening_.empty() ? fill(client, at) : continue_opening(client, at);
 }
 
-void Generator::go_on_opening(Client& client, Nanos at) {
+void Generator::continue_opening(Client& client, Nanos at) {
   client.heard_at = at;
   client.connection.unsent() += opening_[opening_.size() - client.opening];
   client.waiting.push_back(at);
@@ -273,7 +273,7 @@ void Generator::take_reply(Client& client, const Reply& reply, Nanos at) {
   }
   tally_.add(reply.outcome, due, at);
   if (reply.outcome == Outcome::kDone) {
-    check_growth(client, reply);
+    check_increasing(client, reply);
     found(client);
     return;
   }
@@ -294,7 +294,7 @@ void Generator::take_opening_reply(Client& client, const Reply& reply, Nanos at)
   --client.opening;
   if (reply.outcome == Outcome::kDone || reply.outcome == Outcome::kRefused) {
     if (client.opening != 0) {
-      go_on_opening(client, at);
+      continue_opening(client, at);
     } else if (options_.work.protocol != Protocol::kRedis) {
       found(client);
     }
@@ -332,7 +332,7 @@ void Generator::search_elsewhere(Client& client, const Reply& reply, Nanos at) {
 
 /// Checks that the tickets on each connection increase. The requests of a connection are processed
 /// in order, so a lower ticket means that the server has a bug.
-void Generator::check_growth(Client& client, const Reply& reply) {
+void Generator::check_increasing(Client& client, const Reply& reply) {
   if (!options_.work.takes_tickets() || options_.work.keys != 1) {
     return;
   }

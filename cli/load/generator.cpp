@@ -108,7 +108,7 @@ void Generator::turn() {
     connect_clients(at);
   }
   if (schedule_) {
-    send_what_is_due(at);
+    send_due_requests(at);
   }
   wait();
   release_locks();
@@ -144,8 +144,8 @@ void Generator::advance(Nanos at) {
       }
       break;
     case Phase::kEnding:
-      if (stopped || is_all_over(at)) {
-        end_what_is_left(at);
+      if (stopped || is_finished(at)) {
+        time_out_pending(at);
       }
       break;
     case Phase::kEnded:
@@ -174,14 +174,14 @@ bool Generator::is_measured_enough(Nanos at) const {
   return at >= end_at_ || (options_.requests != 0 && asked_ >= options_.requests);
 }
 
-bool Generator::is_all_over(Nanos at) const {
+bool Generator::is_finished(Nanos at) const {
   const bool waits = std::any_of(clients_.begin(), clients_.end(),
                                  [](const Client& client) { return !client.waiting.empty(); });
   const bool sends = schedule_ && may_send_on_schedule();
   return (!waits && !sends) || at >= end_at_ + options_.timeout;
 }
 
-void Generator::end_what_is_left(Nanos at) {
+void Generator::time_out_pending(Nanos at) {
   for (Client& client : clients_) {
     drop(client, Outcome::kTimedOut, at);
   }
@@ -247,7 +247,7 @@ bool Generator::may_send_on_schedule() const {
   return schedule_->next() < end_at_ && (options_.requests == 0 || asked_ < options_.requests);
 }
 
-void Generator::send_what_is_due(Nanos at) {
+void Generator::send_due_requests(Nanos at) {
   no_room_ = false;
   while (may_send_on_schedule() && schedule_->next() <= at) {
     Client* client = next_with_room();
@@ -268,9 +268,9 @@ void Generator::send_what_is_due(Nanos at) {
 
 Generator::Client* Generator::next_with_room() {
   for (std::size_t looked = 0; looked < clients_.size(); ++looked) {
-    turn_of_ = (turn_of_ + 1) % clients_.size();
-    if (allowed(clients_[turn_of_]) > 0) {
-      return &clients_[turn_of_];
+    last_examined_ = (last_examined_ + 1) % clients_.size();
+    if (allowed(clients_[last_examined_]) > 0) {
+      return &clients_[last_examined_];
     }
   }
   return nullptr;

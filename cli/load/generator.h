@@ -88,14 +88,14 @@ class Generator {
   void turn();
   void advance(Nanos at);
   void begin_warm_up(Nanos at);
-  bool is_all_over(Nanos at) const;
+  bool is_finished(Nanos at) const;
   bool is_measured_enough(Nanos at) const;
   void tick(Nanos at);
   void report_progress(Nanos at);
-  void end_what_is_left(Nanos at);
+  void time_out_pending(Nanos at);
   void wait();
   bool may_send_on_schedule() const;
-  void send_what_is_due(Nanos at);
+  void send_due_requests(Nanos at);
   Client* next_with_room();
 
   // Defined in clients.cpp: functions that handle a single connection.
@@ -107,9 +107,9 @@ class Generator {
   void on_bytes(Client& client);
   bool take_replies(Client& client, Nanos at);
   void take_reply(Client& client, const Reply& reply, Nanos at);
-  void go_on_opening(Client& client, Nanos at);
+  void continue_opening(Client& client, Nanos at);
   void take_opening_reply(Client& client, const Reply& reply, Nanos at);
-  void check_growth(Client& client, const Reply& reply);
+  void check_increasing(Client& client, const Reply& reply);
   void found(Client& client);
   void search_elsewhere(Client& client, const Reply& reply, Nanos at);
   void fill(Client& client, Nanos at);
@@ -154,7 +154,7 @@ class Generator {
   std::uint64_t asked_ = 0;
   std::optional<Schedule> schedule_;
   /// The last client that next_with_room() has examined.
-  std::size_t turn_of_ = 0;
+  std::size_t last_examined_ = 0;
   /// True if no client may send until a reply arrives.
   bool no_room_ = false;
   /// Clients with new requests that were not passed to the kernel yet.

@@ -28,7 +28,7 @@ Result<client::Endpoint> unix_endpoint(const std::string& name, std::string_view
 
 }  // namespace
 
-bool is_here(const client::Endpoint& node) {
+bool is_on_this_machine(const client::Endpoint& node) {
   if (node.address.ss_family == AF_UNIX) return true;
   char host[NI_MAXHOST] = "";
   const auto* const place = static_cast<const sockaddr*>(static_cast<const void*>(&node.address));

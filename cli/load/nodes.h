@@ -39,6 +39,6 @@ class Nodes {
 };
 
 /// Returns true if the node is on this machine.
-bool is_here(const client::Endpoint& node);
+bool is_on_this_machine(const client::Endpoint& node);
 
 }  // namespace ticketd::load

@@ -93,7 +93,7 @@ class Watchdog {
     }
     witness_ = check(fork_dependent(SIGKILL));
     if (witness_ == 0) be_witness();
-    job_.strangers = {witness_};
+    job_.other_children = {witness_};
     ::setsid();
     check(static_cast<int>(::write(gate[1], "!", 1)));
   }
@@ -225,7 +225,7 @@ Status Job::start(std::vector<std::string> words, const Variables& variables,
   report_ = new (shared) Report{deadlines.terminate, deadlines.kill};
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);  // adopt the job if the watchdog is killed
   const pid_t parent = ::getpid();
-  strangers_ = children_of(parent);
+  other_children_ = children_of(parent);
   watchdog_ = fork_dependent(SIGCHLD);
   if (watchdog_ != 0) return watchdog_ < 0 ? Status(failure()) : Status();
   // No other thread changes the environment, so none can have held its lock during the fork.
@@ -246,7 +246,7 @@ const Job::Report& Job::wait() {
   if (status == 0) return *report_;
 
   report_->has_fired = true;
-  JobProcesses job{.strangers = strangers_,
+  JobProcesses job{.other_children = other_children_,
                    .daemons = {report_->daemons.begin(), std::ranges::find(report_->daemons, 0)}};
   while (!job.roots().empty()) {
     job.signal(SIGKILL);

@@ -82,7 +82,7 @@ class Job {
   Report* report_ = nullptr;
   pid_t watchdog_ = 0;
   /// Children that this process had before the job, such as the `tee` of `> >(tee log)`.
-  std::vector<pid_t> strangers_;
+  std::vector<pid_t> other_children_;
 };
 
 }  // namespace ticketd::cli

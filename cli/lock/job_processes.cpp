@@ -72,7 +72,8 @@ bool is_in_job_of(pid_t holder) {
 std::vector<pid_t> JobProcesses::roots() const {
   std::vector<pid_t> children = children_of(::getpid());
   std::erase_if(children, [this](pid_t child) {
-    return child == command || daemons.contains(child) || std::ranges::count(strangers, child) > 0;
+    return child == command || daemons.contains(child) ||
+           std::ranges::count(other_children, child) > 0;
   });
   if (command != 0) children.insert(children.begin(), command);
   return children;

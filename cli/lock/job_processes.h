@@ -44,7 +44,7 @@ struct JobProcesses {
   std::set<pid_t> surveyed{};
   std::set<pid_t> lasting{};
   /// Children that the job did not start.
-  std::vector<pid_t> strangers{};
+  std::vector<pid_t> other_children{};
   std::set<pid_t> daemons{};
 };
 

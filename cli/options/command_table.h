@@ -53,7 +53,7 @@ inline constexpr CommandSet kClientCommands =
 
 /// Commands that default to the node of the installed service. `leave` is not one of them, because
 /// it destroys data without asking for confirmation.
-inline constexpr CommandSet kFindingCommands =
+inline constexpr CommandSet kInstalledServiceCommands =
     kClientCommands |
     only(CommandName::kDrop, CommandName::kRecover, CommandName::kVerify, CommandName::kRestore);
 

@@ -68,7 +68,7 @@ std::vector<std::string> add_environment(Given& given,
 bool means_service(const Given& given, const Surroundings& surroundings) {
   constexpr Option kTelling[] = {"config", "path", "peer", "raft_port", "cluster", "verify", "yes"};
   const bool checks = given.command == CommandName::kRejoin && given.flag("check_config");
-  const bool finds = checks || (kFindingCommands & only(given.command)) != 0;
+  const bool finds = checks || (kInstalledServiceCommands & only(given.command)) != 0;
   return finds && !surroundings.has_default_node &&
          std::none_of(std::begin(kTelling), std::end(kTelling),
                       [&](Option option) { return given.has(option); });

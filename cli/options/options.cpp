@@ -20,7 +20,7 @@ bool was_typed(const Given& given, Option option) {
 Directory directory(const Values& values) {
   const Given& given = values.given;
   const server::NodeOptions& node = values.fields.node;
-  Directory directory{node.path, node.map_bytes, {}, NodeCommands(given)};
+  Directory directory{node.path, node.map_bytes, {}, SuggestedCommands(given)};
   if (given.has("path") && !was_typed(given, "path")) {
     const std::string& place = given.origin("path").place;
     directory.origin = place.empty() ? variable_of("path") : place;
@@ -66,13 +66,13 @@ RunCommand run_command(Values& values) {
   server::Begin& begin = command.begin;
   if (given.command == CommandName::kRejoin) {
     if (!command.node.cluster.empty()) begin.how = server::Begin::How::kByList;
-    begin.advice = NodeCommands(given).beginning();
+    begin.advice = SuggestedCommands(given).beginning();
     return command;
   }
   begin.how = server::Begin::How::kStart;
   if (given.command == CommandName::kJoin) {
     begin.how = server::Begin::How::kJoin;
-    command.next_start = NodeCommands(given).after_joining();
+    command.next_start = SuggestedCommands(given).after_joining();
     if (given.argument.value_or("").empty()) {
       values.wrong("join needs the peer address of any member: ticketd join HOST:PORT --id ID");
     } else if (const auto contact = parse_peer(*given.argument)) {
@@ -255,7 +255,7 @@ std::vector<std::string> files_of(const Given& given) {
                          std::string_view(row.value) == "FILE" && Option("pid_file") != row;
     if (is_read && given.has(row)) files.push_back(given.all(row).front());
   }
-  if (NodeCommands(given).is_service()) files.push_back(given.service_file);
+  if (SuggestedCommands(given).is_service()) files.push_back(given.service_file);
   return files;
 }
 
@@ -272,7 +272,7 @@ Result<Invocation> parse_arguments(const std::vector<std::string>& arguments,
                                    const Surroundings& surroundings) {
   // --print is used only to build packages, so the help does not mention it.
   if (arguments.size() == 2 && arguments.front() == "--print") {
-    const Result<std::string> text = generated(arguments.back());
+    const Result<std::string> text = package_file(arguments.back());
     return text ? Result<Invocation>(Invocation{{}, HelpCommand{*text}}) : text.error();
   }
   Result<Given> given = read_arguments(arguments);

@@ -57,7 +57,7 @@ struct Directory {
   std::uint64_t map_bytes = 0;
   /// Where the path was set: FILE:LINE or a variable. Empty for the command line or the default.
   std::string origin{};
-  NodeCommands commands{};
+  SuggestedCommands commands{};
 
   /// Returns the path and its origin for messages, such as "'/var/lib/ticketd'
   /// (/etc/ticketd/ticketd.conf:5)".

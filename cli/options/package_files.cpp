@@ -50,7 +50,7 @@ std::string sample_config() {
   return out;
 }
 
-Result<std::string> generated(const std::string& name) {
+Result<std::string> package_file(const std::string& name) {
   constexpr std::pair<const char*, std::string (*)()> kFiles[] = {
       {"man", man_page},         {"man5", config_man_page}, {"conf", sample_config},
       {"bash", bash_completion}, {"zsh", zsh_completion},   {"fish", fish_completion}};

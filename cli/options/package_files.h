@@ -22,6 +22,6 @@ std::string fish_completion();
 std::string wrapped(std::string_view text, const std::string& indent);
 
 /// Returns the file that `ticketd --print NAME` prints.
-Result<std::string> generated(const std::string& name);
+Result<std::string> package_file(const std::string& name);
 
 }  // namespace ticketd::cli

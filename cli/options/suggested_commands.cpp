@@ -32,7 +32,7 @@ std::string as_owner(const std::string& directory) {
 
 }  // namespace
 
-NodeCommands::NodeCommands(const Given& given)
+SuggestedCommands::SuggestedCommands(const Given& given)
     : service_file_(given.service_file),
       has_list_(given.has("cluster")),
       may_found_(!given.has("found") || given.all("found").front() != "no") {
@@ -52,28 +52,29 @@ NodeCommands::NodeCommands(const Given& given)
   is_service_ = file == service_file_ || std::filesystem::equivalent(file, service_file_, missing);
 }
 
-std::string NodeCommands::start() const {
+std::string SuggestedCommands::start() const {
   return is_service_ ? "systemctl start ticketd" : as_owner(directory_) + with_options("ticketd");
 }
 
-std::string NodeCommands::for_service() const {
+std::string SuggestedCommands::for_service() const {
   return is_service_ || service_file_.empty()
              ? ""
              : ". To use the node of the installed service, add --config " + service_file_;
 }
 
-std::string NodeCommands::stop_first() const {
+std::string SuggestedCommands::stop_first() const {
   return is_service_ ? "stop it first with `systemctl stop ticketd`" : "stop it first";
 }
 
-std::string NodeCommands::join(const std::string& contact, const std::string& id_and_flags) const {
+std::string SuggestedCommands::join(const std::string& contact,
+                                    const std::string& id_and_flags) const {
   const std::string command = "ticketd join " + contact + " --id " + id_and_flags;
   // Run the command as the service's user. The service could not read files created by root.
   return is_service_ ? "runuser -u ticketd -- " + command + " --config " + service_file_
                      : with_options(command);
 }
 
-std::string NodeCommands::beginning() const {
+std::string SuggestedCommands::beginning() const {
   if (is_service_) {
     return " To let the service create or join a cluster, add this line to " + service_file_ +
            " on every node, with the addresses of all nodes: cluster = "
@@ -90,8 +91,8 @@ std::string NodeCommands::beginning() const {
          "`. `ticketd --help` lists the commands.";
 }
 
-std::string NodeCommands::new_cluster(const std::string& address,
-                                      const std::vector<std::uint64_t>& others) const {
+std::string SuggestedCommands::new_cluster(const std::string& address,
+                                           const std::vector<std::uint64_t>& others) const {
   std::string text = "Start the node:\n  " + start() + "\n";
   if (others.empty()) return text;
   if (has_list_) {
@@ -107,27 +108,28 @@ std::string NodeCommands::new_cluster(const std::string& address,
       "Start each remaining node with its command below, plus its usual options:\n";
   for (const std::uint64_t id : others) {
     // Omit this node's options, because the other nodes have their own paths and ports.
-    text += "  " +
-            (is_service_ ? *this : NodeCommands()).join(address, std::to_string(id) + " --force") +
-            "\n";
+    text +=
+        "  " +
+        (is_service_ ? *this : SuggestedCommands()).join(address, std::to_string(id) + " --force") +
+        "\n";
   }
   return text + (is_service_
                      ? "Once a node is a voter, stop it with Ctrl-C and run\n  " + start() + "\n"
                      : "");
 }
 
-std::string NodeCommands::after_joining() const {
+std::string SuggestedCommands::after_joining() const {
   return is_service_
              ? "to hand this node over to the service, stop this process and run `" + start() + "`"
              : "from now on, start this node with `" + start() + "`";
 }
 
-std::string NodeCommands::after_drop() const {
+std::string SuggestedCommands::after_drop() const {
   return "To let the node join its cluster again:\n  " +
          (has_list_ ? start() : join("HOST:PORT", "ID --replace"));
 }
 
-std::string NodeCommands::after_leaving() const {
+std::string SuggestedCommands::after_leaving() const {
   if (!has_list_) return "";
   return "The node has a --cluster list, so it would rejoin the cluster if it were restarted: " +
          std::string(is_service_ ? "run `systemctl disable ticketd`" : "do not start it");

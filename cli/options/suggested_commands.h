@@ -12,10 +12,10 @@ struct Given;
 /// Builds the shell commands that ticketd suggests in its messages. Each command includes the
 /// options that the user gave. For the node of the installed service, the commands use systemctl
 /// and the service's configuration file instead.
-class NodeCommands {
+class SuggestedCommands {
  public:
-  NodeCommands() = default;
-  explicit NodeCommands(const Given& given);
+  SuggestedCommands() = default;
+  explicit SuggestedCommands(const Given& given);
 
   bool is_service() const { return is_service_; }
   /// Appends the options that select the node, as in "ticketd drop --path store2".

@@ -55,7 +55,7 @@ Result<net::Security> read_security(const server::SecurityOptions& options,
   return security;
 }
 
-Result<BenchCommand> with_proof(const BenchCommand& command, const TokenOptions& options) {
+Result<BenchCommand> with_credentials(const BenchCommand& command, const TokenOptions& options) {
   BenchCommand proven = command;
   // Do not send the token from the environment to servers that may not be ticketd.
   if (command.load.work.takes_tickets() || !options.file.empty()) {

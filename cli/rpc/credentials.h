@@ -13,6 +13,6 @@ Result<net::Security> read_security(const server::SecurityOptions& options,
                                     const TokenOptions& given);
 
 /// Adds the credentials for client ports, and the TLS context if TLS is used.
-Result<BenchCommand> with_proof(const BenchCommand& command, const TokenOptions& options);
+Result<BenchCommand> with_credentials(const BenchCommand& command, const TokenOptions& options);
 
 }  // namespace ticketd::cli

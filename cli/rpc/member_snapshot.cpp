@@ -113,7 +113,7 @@ Status MemberSnapshot::read(std::uint64_t offset, std::span<char> out) const {
   return {};
 }
 
-Status MemberSnapshot::note_kept() {
+Status MemberSnapshot::report_backup() {
   net::BackupCall call = next_;
   call.kept = true;
   const auto noted = expect<net::DoneReply>(ask(call));

@@ -35,7 +35,7 @@ class MemberSnapshot final : public store::ReadableFile {
   std::uint64_t counted_s() const { return counted_s_; }
   std::uint64_t cluster_id() const { return cluster_id_; }
   /// Notifies the member that a backup was made.
-  Status note_kept();
+  Status report_backup();
 
   // --- store::ReadableFile -----------------------------------------------------------------------
   const std::string& name() const override { return name_; }

@@ -49,7 +49,7 @@ bool is_forbidden(const Result<net::Reply>& reply) {
   return error != nullptr && error->code == net::ErrorReply::Code::kForbidden;
 }
 
-std::string words(const net::ErrorReply& error) {
+std::string error_text(const net::ErrorReply& error) {
   using Code = net::ErrorReply::Code;
   std::string said = error.message.empty() ? "the member gave no reason" : error.message;
   switch (error.code) {

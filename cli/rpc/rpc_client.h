@@ -70,7 +70,7 @@ class PeerRpcClient : public RpcClient {
 };
 
 /// Returns the message of an error reply, with advice on what to do next.
-std::string words(const net::ErrorReply& error);
+std::string error_text(const net::ErrorReply& error);
 
 /// Extracts a reply of type T. Fails if the call failed, or if the reply is an error or has a
 /// different type.
@@ -78,7 +78,7 @@ template <class T>
 Result<T> expect(Result<net::Reply> reply) {
   if (!reply) return std::move(reply).error();
   if (T* wanted = std::get_if<T>(&*reply)) return std::move(*wanted);
-  if (const auto* error = std::get_if<net::ErrorReply>(&*reply)) return Error{words(*error)};
+  if (const auto* error = std::get_if<net::ErrorReply>(&*reply)) return Error{error_text(*error)};
   return Error{"unexpected reply from the member; check that all members run the same version"};
 }
 

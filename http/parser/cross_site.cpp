@@ -17,7 +17,7 @@ bool leads_to_one_machine(std::string_view host) {
 
 }  // namespace
 
-void Provenance::add(std::string_view name, std::string_view value) {
+void CrossSiteCheck::add(std::string_view name, std::string_view value) {
   if (equals_ignoring_case(name, "sec-fetch-site")) {
     fetch_site_ = value;
   } else if (equals_ignoring_case(name, "origin")) {
@@ -25,7 +25,7 @@ void Provenance::add(std::string_view name, std::string_view value) {
   }
 }
 
-bool Provenance::is_of_foreign_page(std::string_view host) const {
+bool CrossSiteCheck::is_cross_site(std::string_view host) const {
   // "none" means that the request comes from the user or a browser extension, not from a page.
   const bool is_own = fetch_site_ == "same-origin" || fetch_site_ == "none";
   if (!fetch_site_.empty() && !is_own) return true;

@@ -5,7 +5,7 @@
 
 namespace ticketd::http {
 
-class Provenance {
+class CrossSiteCheck {
  public:
   /// Call this for every header. The strings must outlive this object.
   void add(std::string_view name, std::string_view value);
@@ -14,7 +14,7 @@ class Provenance {
   /// request's own host. Browsers send Sec-Fetch-Site only over HTTPS or to a node on the same
   /// machine. In all other cases, the Origin header is the only evidence of where the page came
   /// from.
-  bool is_of_foreign_page(std::string_view host) const;
+  bool is_cross_site(std::string_view host) const;
   /// The site of the page, such as "http://shop.example". Empty if the headers do not contain it.
   std::string_view origin() const { return origin_; }
 

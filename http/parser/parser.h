@@ -65,7 +65,7 @@ class Parser {
     /// header (RFC 9112, 3.2.2).
     std::string_view authority;
     Accept accept;
-    Provenance provenance;
+    CrossSiteCheck cross_site;
     bool keeps_body = false;
     std::size_t hosts = 0;
     std::size_t transfer_codings = 0;

@@ -150,7 +150,7 @@ bool Parser::read_header(std::string_view name, std::string_view value) {
   } else if (equals_ignoring_case(name, "authorization")) {
     fields_.request.authorization = value;
   } else {
-    fields_.provenance.add(name, value);
+    fields_.cross_site.add(name, value);
   }
   return true;
 }
@@ -200,8 +200,8 @@ bool Parser::read_end_of_head() {
   if (!fields_.authority.empty()) {
     request.host = fields_.authority;
   }
-  request.of_foreign_page = fields_.provenance.is_of_foreign_page(request.host);
-  request.origin = fields_.provenance.origin();
+  request.of_foreign_page = fields_.cross_site.is_cross_site(request.host);
+  request.origin = fields_.cross_site.origin();
   request.prefers_json = fields_.accept.prefers_json();
   request.prefers_html = fields_.accept.prefers_html();
   request.persistent = !fields_.close && (!request.http10 || fields_.keep_alive);

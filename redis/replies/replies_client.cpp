@@ -56,7 +56,7 @@ struct HelloArguments {
   Protocol protocol = Protocol::kResp2;
   std::optional<std::string> name;
   /// The arguments of AUTH: user and password.
-  std::optional<Arguments> proof;
+  std::optional<Arguments> auth;
 };
 
 /// Parses the arguments of HELLO. On error, the message is the complete error reply.
@@ -75,7 +75,7 @@ Result<HelloArguments> parse_hello(Arguments arguments, Protocol protocol) {
   for (std::size_t at = 2; at < arguments.size();) {
     const std::size_t behind = arguments.size() - at - 1;
     if (equals_ignoring_case(arguments[at], "AUTH") && behind >= 2) {
-      hello.proof = arguments.subspan(at, 3);
+      hello.auth = arguments.subspan(at, 3);
       at += 3;
     } else if (equals_ignoring_case(arguments[at], "SETNAME") && behind >= 1) {
       if (!is_client_name(arguments[at + 1])) return Error{bad_client_name("Client names")};
@@ -143,8 +143,8 @@ void reply_hello(Arguments arguments, const Surroundings& around, access::Princi
   if (!hello) {
     return ReplyWriter(out, session.protocol).error(hello.error().message);
   }
-  if (hello->proof) {
-    const auto fault = fault_of((*hello->proof)[1], (*hello->proof)[2], principal);
+  if (hello->auth) {
+    const auto fault = fault_of((*hello->auth)[1], (*hello->auth)[2], principal);
     if (fault) return ReplyWriter(out, session.protocol).error(*fault);
   }
   // Like Redis, refuse HELLO if the client has no permissions, because the reply reveals this

@@ -120,7 +120,7 @@ std::variant<net::JoinReply, Admission> wait_for_decision(const std::vector<std:
 
 /// Asks to join with the identity `asking`. If admitted, calls `store` with the new identity.
 Result<Admission> ask(store::Identity asking, const raft::Addresses& addresses,
-                      const RunAside& aside, const PeerSecurity& security,
+                      const RunBlocking& run_blocking, const PeerSecurity& security,
                       const std::function<Status(const store::Identity&)>& store) {
   net::JoinCall call;
   call.node = asking.node;
@@ -131,7 +131,8 @@ Result<Admission> ask(store::Identity asking, const raft::Addresses& addresses,
   call.newest_format = raft::kNewestLogFormat;
   spdlog::info("asking {} to join", asking.contacts);
   std::variant<net::JoinReply, Admission> decision;
-  aside([&] { decision = wait_for_decision(split_contacts(asking.contacts), call, security); });
+  run_blocking(
+      [&] { decision = wait_for_decision(split_contacts(asking.contacts), call, security); });
   if (const auto* refused = std::get_if<Admission>(&decision)) return *refused;
   const auto& joined = std::get<net::JoinReply>(decision);
   asking.incarnation = joined.self.incarnation;
@@ -219,17 +220,18 @@ bool stays_learner(const store::Opened& opened) {
 }
 
 Result<Admission> ask_for_admission(store::LmdbDisk& disk, const raft::Addresses& addresses,
-                                    const Begin& begin, const RunAside& aside,
+                                    const Begin& begin, const RunBlocking& run_blocking,
                                     const PeerSecurity& security) {
   store::Identity identity = *disk.opened().identity;
   identity.replace = identity.replace || begin.replace;
   if (begin.how == Begin::How::kJoin) identity.learner = begin.learner;
-  return ask(identity, addresses, aside, security,
+  return ask(identity, addresses, run_blocking, security,
              [&](const store::Identity& admitted) { return disk.set_identity(admitted); });
 }
 
 Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Addresses& addresses,
-                                      const RunAside& aside, const PeerSecurity& security) {
+                                      const RunBlocking& run_blocking,
+                                      const PeerSecurity& security) {
   const store::Opened& opened = disk.opened();
   if (!opened.readmission) {
     store::Identity asking;
@@ -252,10 +254,10 @@ Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Address
       "recover --help'");
   store::Identity asking = *opened.readmission;
   Standing standing;
-  aside([&] { standing = standing_of(*opened.identity, asking, security); });
+  run_blocking([&] { standing = standing_of(*opened.identity, asking, security); });
   if (standing.removed) return Admission{"this node was removed from the cluster", true, {}};
   asking.learner = standing.learner;
-  return ask(std::move(asking), addresses, aside, security,
+  return ask(std::move(asking), addresses, run_blocking, security,
              [&](const store::Identity& admitted) { return disk.start_over(admitted); });
 }
 

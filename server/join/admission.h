@@ -43,13 +43,13 @@ struct Admission {
 };
 
 /// Runs a blocking job on another thread, and returns when it is done.
-using RunAside = std::function<void(const std::function<void()>&)>;
+using RunBlocking = std::function<void(const std::function<void()>&)>;
 
 /// Asks the members until one admits or refuses this node, and stores the new incarnation. Logs
-/// what the node is waiting for. `aside` runs the blocking calls on another thread. Options in
-/// `begin` override the ones stored in the directory. Fails only on disk errors.
+/// what the node is waiting for. Options in `begin` override the ones stored in the directory.
+/// Fails only on disk errors.
 Result<Admission> ask_for_admission(store::LmdbDisk& disk, const raft::Addresses& addresses,
-                                    const Begin& begin, const RunAside& aside,
+                                    const Begin& begin, const RunBlocking& run_blocking,
                                     const PeerSecurity& security);
 
 /// Like ask_for_admission(), but for a node that may have lost acknowledged data. The node rejoins
@@ -57,6 +57,7 @@ Result<Admission> ask_for_admission(store::LmdbDisk& disk, const raft::Addresses
 /// the disk again. A node that was removed in the meantime does not ask to rejoin. Rejoining would
 /// undo the removal, or displace another node that now has the same id.
 Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Addresses& addresses,
-                                      const RunAside& aside, const PeerSecurity& security);
+                                      const RunBlocking& run_blocking,
+                                      const PeerSecurity& security);
 
 }  // namespace ticketd::server

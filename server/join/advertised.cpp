@@ -46,8 +46,8 @@ std::string advertised_to_clients(const NodeOptions& options, const std::optiona
                            own && own->port != 0 ? own->port : port});
 }
 
-raft::Addresses at_entry(const NodeOptions& options, raft::Addresses listening,
-                         const std::string& entry) {
+raft::Addresses addresses_for_entry(const NodeOptions& options, raft::Addresses listening,
+                                    const std::string& entry) {
   const Result<Address> peer = parse_address(entry);
   listening.peer = entry;
   if (!peer || !options.advertise.empty()) {

@@ -26,8 +26,8 @@ std::string advertised_to_clients(const NodeOptions& options, const std::optiona
 
 /// Returns the addresses to advertise if `entry` is this node's address on the --cluster list.
 /// Clients are given the same host, unless the options specify a different one.
-raft::Addresses at_entry(const NodeOptions& options, raft::Addresses listening,
-                         const std::string& entry);
+raft::Addresses addresses_for_entry(const NodeOptions& options, raft::Addresses listening,
+                                    const std::string& entry);
 
 /// Returns all hosts that the node may advertise to clients. With a --cluster list, this may be any
 /// host on the list, because the node does not know which entry is its own until it runs.

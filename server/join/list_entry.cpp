@@ -39,7 +39,7 @@ bool listens_at(const NodeOptions& options, const std::string& entry) {
 
 }  // namespace
 
-std::optional<std::size_t> place_said(const NodeOptions& options) {
+std::optional<std::size_t> own_list_index(const NodeOptions& options) {
   std::string own_address;
   if (options.advertise_peer) {
     const std::uint16_t port = options.advertise_peer->port;
@@ -54,12 +54,15 @@ std::optional<std::size_t> place_said(const NodeOptions& options) {
 }
 
 ListEntry::ListEntry(const NodeOptions& options, const PeerSecurity& security,
-                     std::uint64_t process, RunAside aside,
+                     std::uint64_t process, RunBlocking run_blocking,
                      std::function<void(const std::string&)> waits)
-    : options_(options), security_(security), aside_(std::move(aside)), waits_(std::move(waits)) {
+    : options_(options),
+      security_(security),
+      run_blocking_(std::move(run_blocking)),
+      waits_(std::move(waits)) {
   node_.self.process = process;
   node_.self.founders = options.cluster;
-  node_.place = place_said(options);
+  node_.place = own_list_index(options);
   node_.may_found = options.found;
 }
 
@@ -75,17 +78,17 @@ bool ListEntry::is_needed(const store::Opened& opened) {
 void ListEntry::wait_for(const std::string& reason) {
   const Clock::time_point now = Clock::now();
   if (reason != reason_) waits_(reason);
-  if (!reason.empty() && (reason_.empty() || now >= said_at_ + kSayAgain)) {
+  if (!reason.empty() && (reason_.empty() || now >= logged_at_ + kSayAgain)) {
     spdlog::info("waiting for {}", reason);
-    said_at_ = now;
+    logged_at_ = now;
   }
   reason_ = reason;
 }
 
 std::vector<replica::ProbeResult> ListEntry::probe(const std::vector<std::string>& list) {
   std::vector<replica::ProbeResult> results;
-  aside_([&] {
-    if (std::exchange(looked_, true)) std::this_thread::sleep_for(kBetweenPolls);
+  run_blocking_([&] {
+    if (std::exchange(has_probed_, true)) std::this_thread::sleep_for(kBetweenPolls);
     results = probe_all(list, security_.now(), node_.self.process);
   });
   return results;
@@ -107,13 +110,13 @@ Status ListEntry::check_protection() {
 bool ListEntry::is_settled(replica::ProbeResult& result) {
   const Clock::time_point now = Clock::now();
   const bool leads_elsewhere = result.answer && result.answer->process != node_.self.process;
-  led_elsewhere_ = led_elsewhere_ || leads_elsewhere;
-  if (led_elsewhere_ && result.shared.empty())
+  saw_other_node_ = saw_other_node_ || leads_elsewhere;
+  if (saw_other_node_ && result.shared.empty())
     result.shared = "a different node answered at this address earlier";
   if (!result.shared.empty()) alone_since_.reset();
   if (result.shared.empty() && !alone_since_) alone_since_ = now;
   // If the probe got no answer, the node cannot reach its own address, so stop probing. The node
-  // may still find itself on the list by its advertised address (see place_said()).
+  // may still find itself on the list by its advertised address (see own_list_index()).
   return alone_since_ && (!result.answer || now - *alone_since_ >= kWrongAtMost ||
                           listens_at(options_, options_.cluster.front()));
 }
@@ -201,7 +204,7 @@ std::optional<net::JoinReply> ListEntry::ask(const replica::Verdict& verdict,
       "the cluster at " + verdict.contacts.front() + " to admit this node";
   if (!reason_.starts_with(admission)) wait_for(admission);
   Result<net::Reply> reply = Error{""};
-  aside_([&] {
+  run_blocking_([&] {
     net::Client client{kAskFor, security_.now()};
     client.do_not_wait_for_a_leader();
     reply = client.call_leader(verdict.contacts, net::MembersCall{});

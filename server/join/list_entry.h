@@ -20,10 +20,10 @@ namespace ticketd::server {
 
 /// Returns the index of this node's advertised address in the --cluster list. Returns nullopt if
 /// the address is not listed, or if the options do not set it.
-std::optional<std::size_t> place_said(const NodeOptions& options);
+std::optional<std::size_t> own_list_index(const NodeOptions& options);
 
 /// Founds or joins a cluster with the nodes on the --cluster list. Use only on the event loop's
-/// thread. `aside` runs blocking work on another thread.
+/// thread.
 class ListEntry {
  public:
   /// The node's address, and the members that admitted it.
@@ -35,7 +35,7 @@ class ListEntry {
   /// `process` is the random id that this process reports to probes. `waits` is called with the
   /// reason for waiting whenever that changes, and with an empty string when the wait is over.
   ListEntry(const NodeOptions& options, const PeerSecurity& security, std::uint64_t process,
-            RunAside aside, std::function<void(const std::string&)> waits);
+            RunBlocking run_blocking, std::function<void(const std::string&)> waits);
 
   /// Returns true if the node on this disk has never been a member of an open cluster, and so must
   /// call enter().
@@ -71,17 +71,17 @@ class ListEntry {
   const NodeOptions& options_;
   const PeerSecurity& security_;
   replica::ListedNode node_;
-  const RunAside aside_;
+  const RunBlocking run_blocking_;
   const std::function<void(const std::string&)> waits_;
   std::string reason_;
-  Clock::time_point said_at_;
+  Clock::time_point logged_at_;
   /// The time at which probes first showed that two listed addresses lead to the same node.
   std::optional<Clock::time_point> wrong_since_;
   /// Start of the period in which probes have found no other node at our address. Used only if the
   /// list has a single address (see is_settled()).
   std::optional<Clock::time_point> alone_since_;
-  bool led_elsewhere_ = false;
-  bool looked_ = false;
+  bool saw_other_node_ = false;
+  bool has_probed_ = false;
 };
 
 }  // namespace ticketd::server

@@ -20,8 +20,8 @@ constexpr raft::Micros kElectionsMax = 4;
 
 }  // namespace
 
-net::Probed introduce(const store::Opened& opened, const replica::Replica* replica,
-                      const std::vector<std::string>& list) {
+net::Probed probe_reply(const store::Opened& opened, const replica::Replica* replica,
+                        const std::vector<std::string>& list) {
   net::Probed self;
   self.founders = list;
   if (!opened.identity || (replica == nullptr && ListEntry::is_needed(opened))) return self;
@@ -40,7 +40,7 @@ ListWatch::ListWatch(asio::io_context& loop, const NodeOptions& options,
     : options_(options),
       replica_(replica),
       callbacks_(std::move(callbacks)),
-      is_to_open_(callbacks_.self().state != State::kOpen),
+      awaits_opening_(callbacks_.self().state != State::kOpen),
       prober_(loop, security) {
   prober_.start([this] { return list_to_probe(); },
                 [this](const std::vector<replica::ProbeResult>& results) { consider(results); });
@@ -51,7 +51,7 @@ std::vector<std::string> ListWatch::list_to_probe() {
   const bool led = replica_.peers().leader().has_value();
   if (led) leader_seen_at_ = replica_.now();
   const net::Probed self = callbacks_.self();
-  if (std::exchange(is_to_open_, self.state != State::kOpen) && !is_to_open_) {
+  if (std::exchange(awaits_opening_, self.state != State::kOpen) && !awaits_opening_) {
     spdlog::info("the cluster is open{}",
                  options_.found ? ". Now add `found = no` to the configuration. Otherwise the "
                                   "nodes would start a new cluster if they all lost their volumes"
@@ -72,7 +72,7 @@ void ListWatch::consider(const std::vector<replica::ProbeResult>& results) {
   const std::vector<std::string>& list = closed ? node.self.founders : options_.cluster;
   if (results.size() != list.size()) return;  // the state has changed meanwhile
   if (closed) {
-    node.place = place_said(options_);
+    node.place = own_list_index(options_);
     node.has_new_list = node.self.founders != options_.cluster;
     node.has_leader_contact = has_leader_contact();
     if (replica::decide_by_list(node, results).act == replica::Verdict::Act::kForget)

@@ -16,8 +16,8 @@
 namespace ticketd::server {
 
 /// Returns this node's answer to Probes. `replica` is null until the replica has been created.
-net::Probed introduce(const store::Opened& opened, const replica::Replica* replica,
-                      const std::vector<std::string>& list);
+net::Probed probe_reply(const store::Opened& opened, const replica::Replica* replica,
+                        const std::vector<std::string>& list);
 
 /// Probes the nodes on the list periodically. Use only on the event loop's thread.
 class ListWatch {
@@ -46,7 +46,7 @@ class ListWatch {
   replica::Replica& replica_;
   const Callbacks callbacks_;
   /// True if the cluster was not open at the last check.
-  bool is_to_open_;
+  bool awaits_opening_;
   raft::Time leader_seen_at_ = replica_.now();
   Prober prober_;
 };

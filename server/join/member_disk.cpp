@@ -19,11 +19,11 @@ Status MemberDisk::open(store::DirectoryLock lock, const std::string& local,
   addresses_ = listening;
   if (auto opened = open_database(std::move(lock)); !opened) return opened;
   if (begin_.how == Begin::How::kByList) {
-    const auto entered = go_by_list();
+    const auto entered = enter_by_list();
     if (!entered) return entered.error();
     if (*entered) return {};
   }
-  return disk_->opened().must_rejoin ? be_readmitted() : be_admitted();
+  return disk_->opened().must_rejoin ? request_readmission() : request_admission();
 }
 
 bool MemberDisk::is_member() const {
@@ -52,18 +52,18 @@ Status MemberDisk::open_database(store::DirectoryLock lock) {
   auto disk = store::LmdbDisk::open(std::move(lock), disk_options, post, make_writer);
   if (!disk) return disk.error();
   disk_ = std::move(*disk);
-  if (const auto warning = store::volume_warning(options_.path)) spdlog::warn("{}", *warning);
+  if (const auto warning = store::file_system_warning(options_.path)) spdlog::warn("{}", *warning);
   return {};
 }
 
 /// Follows the --cluster list: determines this node's address, and joins or founds a cluster.
 /// Returns false if the node was a member already.
-Result<bool> MemberDisk::go_by_list() {
-  ListEntry entry(options_, security_, process_, aside_, callbacks_.waits);
+Result<bool> MemberDisk::enter_by_list() {
+  ListEntry entry(options_, security_, process_, run_blocking_, callbacks_.waits);
   // Answer Probes only after the disk is open. Otherwise a member could be taken for an empty node.
   callbacks_.opened();
   const auto addresses_at = [this](const std::string& own) {
-    return at_entry(options_, addresses_, own);
+    return addresses_for_entry(options_, addresses_, own);
   };
   if (!ListEntry::is_needed(disk_->opened())) {
     addresses_ = addresses_at(entry.find_again(disk_->opened()));
@@ -80,14 +80,14 @@ Result<bool> MemberDisk::go_by_list() {
 }
 
 /// Founds or joins a cluster, unless the node is a member already.
-Status MemberDisk::be_admitted() {
+Status MemberDisk::request_admission() {
   if (auto settled = settle_identity(*disk_, options_.path, begin_, addresses_); !settled) {
     return settled;
   }
   const bool needed = needs_admission(disk_->opened());
   is_joining_ = begin_.how == Begin::How::kJoin || needed;
   if (!needed) return {};
-  auto admission = ask_for_admission(*disk_, addresses_, begin_, aside_, security_);
+  auto admission = ask_for_admission(*disk_, addresses_, begin_, run_blocking_, security_);
   if (!admission) return admission.error();
   contacts_ = admission->members;
   if (admission->refusal.empty()) return {};
@@ -97,8 +97,8 @@ Status MemberDisk::be_admitted() {
 
 /// Rejoins as a new incarnation, because the old incarnation may have lost votes and acknowledged
 /// entries. Then opens the disk again.
-Status MemberDisk::be_readmitted() {
-  auto admission = ask_for_readmission(*disk_, addresses_, aside_, security_);
+Status MemberDisk::request_readmission() {
+  auto admission = ask_for_readmission(*disk_, addresses_, run_blocking_, security_);
   if (!admission) return admission.error();
   if (!admission->refusal.empty()) {
     was_removed_ = admission->removed;

@@ -18,8 +18,7 @@
 
 namespace ticketd::server {
 
-/// Owns the disk of a node. Use only on the event loop's thread. `aside` runs blocking work on
-/// another thread.
+/// Owns the disk of a node. Use only on the event loop's thread.
 class MemberDisk {
  public:
   struct Callbacks {
@@ -32,16 +31,16 @@ class MemberDisk {
     std::function<void(const std::string& reason)> waits;
   };
 
-  /// `process` is the random id that this process reports to probes. `aside` runs blocking jobs.
+  /// `process` is the random id that this process reports to probes.
   MemberDisk(asio::io_context& loop, const NodeOptions& options, const Begin& begin,
-             const PeerSecurity& security, std::uint64_t process, RunAside aside,
+             const PeerSecurity& security, std::uint64_t process, RunBlocking run_blocking,
              Callbacks callbacks)
       : loop_(loop),
         options_(options),
         begin_(begin),
         security_(security),
         process_(process),
-        aside_(std::move(aside)),
+        run_blocking_(std::move(run_blocking)),
         callbacks_(std::move(callbacks)) {}
 
   /// Opens the disk, and returns once the node is a member or has failed to become one. `local` is
@@ -71,16 +70,16 @@ class MemberDisk {
 
  private:
   Status open_database(store::DirectoryLock lock);
-  Result<bool> go_by_list();
-  Status be_admitted();
-  Status be_readmitted();
+  Result<bool> enter_by_list();
+  Status request_admission();
+  Status request_readmission();
 
   asio::io_context& loop_;
   const NodeOptions& options_;
   const Begin& begin_;
   const PeerSecurity& security_;
   const std::uint64_t process_;
-  const RunAside aside_;
+  const RunBlocking run_blocking_;
   const Callbacks callbacks_;
 
   std::string local_;

@@ -20,8 +20,8 @@ constexpr std::chrono::hours kBetweenReminders{1};
 
 }  // namespace
 
-void CertificateEnds::set(const std::string& use,
-                          const std::optional<tls::CertificateFacts>& facts) {
+void CertificateExpiry::set(const std::string& use,
+                            const std::optional<tls::CertificateFacts>& facts) {
   certificates_.erase(use);
   if (!facts) return;
   spdlog::info("the certificate for {} in {} is issued to {}, and expires at {}", use, facts->file,
@@ -33,7 +33,7 @@ void CertificateEnds::set(const std::string& use,
   check();
 }
 
-std::uint64_t CertificateEnds::first_s() const {
+std::uint64_t CertificateExpiry::earliest_s() const {
   std::uint64_t first = 0;
   for (const auto& [_, certificate] : certificates_) {
     // 0 means "no certificate", so use 1 for a certificate that expired before 1970.
@@ -44,7 +44,7 @@ std::uint64_t CertificateEnds::first_s() const {
   return first;
 }
 
-std::vector<std::string> CertificateEnds::reminders(tls::Time now) {
+std::vector<std::string> CertificateExpiry::reminders(tls::Time now) {
   std::vector<std::string> reminders;
   for (auto& [use, certificate] : certificates_) {
     const auto left = certificate.facts.ends - now;
@@ -59,7 +59,7 @@ std::vector<std::string> CertificateEnds::reminders(tls::Time now) {
   return reminders;
 }
 
-void CertificateEnds::check() {
+void CertificateExpiry::check() {
   for (const std::string& reminder : reminders(tls::now())) spdlog::warn("{}", reminder);
   timer_.expires_after(kBetweenReminders);
   timer_.async_wait([this](const asio::error_code& cancelled) {

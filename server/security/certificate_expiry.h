@@ -16,7 +16,7 @@ namespace ticketd::server {
 
 /// Tracks when the active certificates expire, and logs warnings 14, 7, 3 and 1 days in advance.
 /// Use only on the event loop's thread.
-class CertificateEnds {
+class CertificateExpiry {
  public:
   struct Certificate {
     tls::CertificateFacts facts;
@@ -24,7 +24,7 @@ class CertificateEnds {
     std::chrono::days reminded = std::chrono::days::max();
   };
 
-  explicit CertificateEnds(asio::io_context& loop) : timer_(loop) {}
+  explicit CertificateExpiry(asio::io_context& loop) : timer_(loop) {}
 
   /// `use` says to whom the certificate is presented, such as "clients". `facts` is unset if there
   /// is no longer a certificate for this use.
@@ -32,7 +32,7 @@ class CertificateEnds {
   /// The certificates, by their use.
   const std::map<std::string, Certificate>& certificates() const { return certificates_; }
   /// Unix time at which the first certificate expires, or 0 if there is none.
-  std::uint64_t first_s() const;
+  std::uint64_t earliest_s() const;
 
   /// Returns the warnings that are due. Each one is returned only once.
   std::vector<std::string> reminders(tls::Time now);

@@ -27,11 +27,11 @@ std::vector<std::string> client_files(const tls::CertificateFiles& files) {
 
 }  // namespace
 
-ClientSecurity::ClientSecurity(asio::io_context& loop, Reloads& reloads, CertificateEnds& ends,
+ClientSecurity::ClientSecurity(asio::io_context& loop, Reloads& reloads, CertificateExpiry& expiry,
                                TrustedAuthorities& authorities)
     : loop_(loop),
       reloads_(reloads),
-      ends_(ends),
+      expiry_(expiry),
       authorities_(authorities),
       encryption_([&loop](std::function<void()> job) { asio::post(loop, std::move(job)); }) {}
 
@@ -40,8 +40,7 @@ ClientSecurity::~ClientSecurity() { reloads_.forget(kCertificateGroup); }
 Status ClientSecurity::open(const SecurityOptions& options) {
   options_ = options;
   if (options.client_tls == Tls::kOff) return {};
-  return reloads_.set(kCertificateGroup, client_files(options.client_certificate),
-                      loading(options));
+  return reloads_.set(kCertificateGroup, client_files(options.client_certificate), loader(options));
 }
 
 void ClientSecurity::change(const SecurityOptions& options) {
@@ -52,18 +51,18 @@ void ClientSecurity::change(const SecurityOptions& options) {
   }
   if (options.client_tls != Tls::kOff) {
     return reloads_.replace(kCertificateGroup, client_files(options.client_certificate),
-                            loading(options));
+                            loader(options));
   }
   reloads_.forget(kCertificateGroup);
   authorities_.forget_clients();
   current_.reset();
   asio::post(loop_, [this] {
     encryption_.set(nullptr, false);
-    ends_.set(kUse, std::nullopt);
+    expiry_.set(kUse, std::nullopt);
   });
 }
 
-Reloads::Load ClientSecurity::loading(const SecurityOptions& options) {
+Reloads::Load ClientSecurity::loader(const SecurityOptions& options) {
   return [this, options]() -> Status {
     const tls::Context::Made made = tls::Context::for_clients(options.client_certificate);
     if (!made) return made.error();
@@ -72,11 +71,11 @@ Reloads::Load ClientSecurity::loading(const SecurityOptions& options) {
     }
     if (Status apart = authorities_.set_clients((*made)->authorities()); !apart) return apart;
     current_ = *made;
-    const std::string warning = warning_of_hosts(**made, options);
+    const std::string warning = certificate_host_warning(**made, options);
     if (!warning.empty()) spdlog::warn("{}", warning);
     asio::post(loop_, [this, context = *made, required = options.client_tls == Tls::kRequire] {
       encryption_.set(context, required);
-      ends_.set(kUse, context->certificate());
+      expiry_.set(kUse, context->certificate());
     });
     return {};
   };

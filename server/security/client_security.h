@@ -19,7 +19,7 @@ namespace ticketd::server {
 class ClientSecurity {
  public:
   /// All arguments must outlive this object.
-  ClientSecurity(asio::io_context& loop, Reloads& reloads, CertificateEnds& ends,
+  ClientSecurity(asio::io_context& loop, Reloads& reloads, CertificateExpiry& expiry,
                  TrustedAuthorities& authorities);
   ~ClientSecurity();
   ClientSecurity(const ClientSecurity&) = delete;
@@ -35,11 +35,11 @@ class ClientSecurity {
   serve::Encryption& encryption() { return encryption_; }
 
  private:
-  Reloads::Load loading(const SecurityOptions& options);
+  Reloads::Load loader(const SecurityOptions& options);
 
   asio::io_context& loop_;
   Reloads& reloads_;
-  CertificateEnds& ends_;
+  CertificateExpiry& expiry_;
   TrustedAuthorities& authorities_;
   serve::Encryption encryption_;
   SecurityOptions options_;

@@ -146,7 +146,7 @@ class PrincipalRights final : public net::CallerRights {
 
 }  // namespace
 
-net::CallerRightsOf rights_by(std::shared_ptr<access::Guard> guard) {
+net::CallerRightsOf peer_permissions(std::shared_ptr<access::Guard> guard) {
   return
       [guard = std::move(guard)](
           const net::ClientCredentials& credentials) -> Result<std::unique_ptr<net::CallerRights>> {

@@ -10,6 +10,6 @@ namespace ticketd::server {
 
 /// Checks each call against the current rules of `guard`. docs/security.md lists the permission
 /// that each call requires.
-net::CallerRightsOf rights_by(std::shared_ptr<access::Guard> guard);
+net::CallerRightsOf peer_permissions(std::shared_ptr<access::Guard> guard);
 
 }  // namespace ticketd::server

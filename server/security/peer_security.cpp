@@ -110,10 +110,10 @@ Status PeerSecurity::open(const SecurityOptions& options) {
   options_ = options;
   Status opened;
   if (!peer_files(options).empty()) {
-    opened = reloads_.set(kPeerGroup, peer_files(options), loading(options));
+    opened = reloads_.set(kPeerGroup, peer_files(options), loader(options));
   }
   if (opened && !caller_files(options).empty()) {
-    opened = reloads_.set(kCallerGroup, caller_files(options), loading_callers(options));
+    opened = reloads_.set(kCallerGroup, caller_files(options), callers_loader(options));
   }
   return opened;
 }
@@ -123,7 +123,7 @@ void PeerSecurity::change(const SecurityOptions& options) {
   if (peer_files(options) != peer_files(before) || options.peer_names != before.peer_names ||
       options.peer_tls != before.peer_tls) {
     if (!peer_files(options).empty()) {
-      reloads_.replace(kPeerGroup, peer_files(options), loading(options));
+      reloads_.replace(kPeerGroup, peer_files(options), loader(options));
     } else {
       reloads_.forget(kPeerGroup);
       authorities_.forget_members();
@@ -132,7 +132,7 @@ void PeerSecurity::change(const SecurityOptions& options) {
   }
   if (caller_files(options) == caller_files(before)) return;
   if (!caller_files(options).empty()) {
-    return reloads_.replace(kCallerGroup, caller_files(options), loading_callers(options));
+    return reloads_.replace(kCallerGroup, caller_files(options), callers_loader(options));
   }
   reloads_.forget(kCallerGroup);
   install_callers(nullptr);
@@ -143,7 +143,7 @@ net::Security PeerSecurity::now() const {
   return now_;
 }
 
-Reloads::Load PeerSecurity::loading(const SecurityOptions& options) {
+Reloads::Load PeerSecurity::loader(const SecurityOptions& options) {
   return [this, options]() -> Status {
     Result<net::Security> security = read_peer_security(options);
     if (!security) return security.error();
@@ -161,7 +161,7 @@ Reloads::Load PeerSecurity::loading(const SecurityOptions& options) {
   };
 }
 
-Reloads::Load PeerSecurity::loading_callers(const SecurityOptions& options) {
+Reloads::Load PeerSecurity::callers_loader(const SecurityOptions& options) {
   return [this, options]() -> Status {
     const tls::Context::Made made = tls::Context::for_clients(options.client_certificate);
     if (!made) return made.error();

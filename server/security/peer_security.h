@@ -41,8 +41,8 @@ class PeerSecurity {
  private:
   /// Reload the members' credentials separately from the certificate that clients see. Otherwise,
   /// while that certificate's files are being replaced, a new cluster key could not be loaded.
-  Reloads::Load loading(const SecurityOptions& options);
-  Reloads::Load loading_callers(const SecurityOptions& options);
+  Reloads::Load loader(const SecurityOptions& options);
+  Reloads::Load callers_loader(const SecurityOptions& options);
   void install(net::Security security);
   void install_callers(std::shared_ptr<const tls::Context> callers);
 

@@ -34,19 +34,19 @@ Rules rules_without_file(bool is_open, bool by_list) {
 }  // namespace
 
 Status Permissions::install(const SecurityOptions& options, Reloads& reloads) {
-  if (!options.access.empty()) return reloads.set(kAccessGroup, {options.access}, loading(options));
+  if (!options.access.empty()) return reloads.set(kAccessGroup, {options.access}, loader(options));
   change(options, reloads);
   return {};
 }
 
 void Permissions::change(const SecurityOptions& options, Reloads& reloads) {
   if (!options.access.empty())
-    return reloads.replace(kAccessGroup, {options.access}, loading(options));
+    return reloads.replace(kAccessGroup, {options.access}, loader(options));
   reloads.forget(kAccessGroup);
   put(rules_without_file(options.open_access, by_list_));
 }
 
-Reloads::Load Permissions::loading(const SecurityOptions& options) {
+Reloads::Load Permissions::loader(const SecurityOptions& options) {
   return [this, file = options.access,
           asks_for_certificates = !options.client_certificate.ca.empty()]() -> Status {
     const Result<std::string> content = read_text_file(file);
@@ -70,7 +70,7 @@ void Permissions::put(Rules rules) {
   });
 }
 
-std::string warning_of_access(const SecurityOptions& options, bool by_list) {
+std::string access_warning(const SecurityOptions& options, bool by_list) {
   if (options.open_access) {
     return "--open-access: anyone who can reach the client ports has full access";
   }

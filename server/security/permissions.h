@@ -32,7 +32,7 @@ class Permissions {
   void change(const SecurityOptions& options, Reloads& reloads);
 
  private:
-  Reloads::Load loading(const SecurityOptions& options);
+  Reloads::Load loader(const SecurityOptions& options);
   void put(access::Rules rules);
 
   asio::io_context& loop_;
@@ -41,6 +41,6 @@ class Permissions {
 };
 
 /// Returns a warning to log when the node starts, or an empty string.
-std::string warning_of_access(const SecurityOptions& options, bool by_list);
+std::string access_warning(const SecurityOptions& options, bool by_list);
 
 }  // namespace ticketd::server

@@ -11,7 +11,7 @@
 
 namespace ticketd::server {
 
-std::string warning_of_hosts(const tls::Context& clients, const SecurityOptions& options) {
+std::string certificate_host_warning(const tls::Context& clients, const SecurityOptions& options) {
   if (tls::matches_any_host(clients, options.client_hosts)) return {};
   std::string hosts;
   for (const std::string& host : options.client_hosts) hosts += (hosts.empty() ? "" : ", ") + host;
@@ -20,7 +20,7 @@ std::string warning_of_hosts(const tls::Context& clients, const SecurityOptions&
          ", so they will reject the certificate. Set --advertise to a name in the certificate";
 }
 
-bool is_for_all(const tls::Context& clients, const raft::Addresses& addresses) {
+bool covers_all_hosts(const tls::Context& clients, const raft::Addresses& addresses) {
   return std::all_of(addresses.front_ends.begin(), addresses.front_ends.end(),
                      [&clients](const raft::FrontEnd& front_end) {
                        const Result<Address> at = parse_address(front_end.address);
@@ -39,7 +39,7 @@ Result<std::vector<std::string>> check_security_files(const SecurityOptions& opt
     const tls::Context::Made clients = tls::Context::for_clients(options.client_certificate);
     if (!clients) return clients.error();
     check_dates(**clients);
-    if (std::string warning = warning_of_hosts(**clients, options); !warning.empty()) {
+    if (std::string warning = certificate_host_warning(**clients, options); !warning.empty()) {
       warnings.push_back(std::move(warning));
     }
   }

@@ -13,10 +13,10 @@ namespace ticketd::server {
 
 /// Returns a warning if the certificate for client ports is not valid for any host that this node
 /// advertises to clients. Otherwise returns an empty string.
-std::string warning_of_hosts(const tls::Context& clients, const SecurityOptions& options);
+std::string certificate_host_warning(const tls::Context& clients, const SecurityOptions& options);
 
 /// Returns true if the certificate is valid for the hosts of all client addresses in `addresses`.
-bool is_for_all(const tls::Context& clients, const raft::Addresses& addresses);
+bool covers_all_hosts(const tls::Context& clients, const raft::Addresses& addresses);
 
 /// Checks that a node could start with the files in these options. Returns a list of warnings, or
 /// an error that names the file.

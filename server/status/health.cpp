@@ -88,8 +88,8 @@ Health health_of(const StatusView& view) {
   if (!faults.empty()) return {Level::kAtRisk, lacking(voters, faults)};
   const std::string of = std::to_string(voters);
   const std::size_t spare = voters == 0 ? 0 : (voters - 1) / 2;
-  return {Level::kWell, "healthy: " + of + " of " + of + " voters, may lose " +
-                            (spare == 0 ? "none" : std::to_string(spare))};
+  return {Level::kHealthy, "healthy: " + of + " of " + of + " voters, may lose " +
+                               (spare == 0 ? "none" : std::to_string(spare))};
 }
 
 std::vector<std::string> learner_faults(const net::StatusReply& leader) {

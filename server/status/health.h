@@ -16,13 +16,13 @@ inline constexpr std::uint64_t kSilentUs = 3'000'000;
 struct Health {
   enum class Level : std::uint8_t {
     /// All voters are running and up to date, and the cluster issues numbers.
-    kWell,
+    kHealthy,
     /// The cluster issues numbers, as far as this node knows, but something is wrong.
     kAtRisk,
     kDown,
   };
   Level level = Level::kDown;
-  bool is_well() const { return level == Level::kWell; }
+  bool is_healthy() const { return level == Level::kHealthy; }
   /// Says how many voters may fail, or what is wrong. Has no final period.
   std::string sentence;
 };

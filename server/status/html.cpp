@@ -97,7 +97,7 @@ Html visible(std::string_view text, bool whole) {
   return out << text.substr(shown);
 }
 
-std::string in_query(std::string_view text) {
+std::string escape_query(std::string_view text) {
   static constexpr std::string_view kPlain =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~";
   static constexpr char kDigits[] = "0123456789ABCDEF";

@@ -47,6 +47,6 @@ class Html {
 Html visible(std::string_view text, bool whole = true);
 
 /// Escapes a value for the query of a URL, except letters, digits and "-._~".
-std::string in_query(std::string_view text);
+std::string escape_query(std::string_view text);
 
 }  // namespace ticketd::status

@@ -42,20 +42,20 @@ bool Monitor::is_ready() {
 
 std::string Monitor::metrics() {
   metrics::Page page;
-  tell_node(page);
+  write_node_metrics(page);
   if (member_.replica != nullptr) {
-    tell_log(page);
-    tell_peers(page);
+    write_log_metrics(page);
+    write_peer_metrics(page);
   }
-  tell_requests(page);
-  tell_connections(page);
-  tell_security(page);
-  tell_access(page);
+  write_request_metrics(page);
+  write_connection_metrics(page);
+  write_security_metrics(page);
+  write_access_metrics(page);
   if (member_.replica != nullptr) {
-    tell_disk(page);
-    tell_state(page);
+    write_disk_metrics(page);
+    write_state_metrics(page);
   }
-  tell_process(page);
+  write_process_metrics(page);
   return page.take();
 }
 

@@ -36,7 +36,7 @@ class Monitor final : public http::Monitor {
   /// Keys and certificates.
   struct Security {
     const Reloads* reloads = nullptr;
-    const CertificateEnds* ends = nullptr;
+    const CertificateExpiry* expiry = nullptr;
     const serve::Encryption* clients = nullptr;
   };
   /// The parts of the node that exist once it is a member.
@@ -81,16 +81,16 @@ class Monitor final : public http::Monitor {
   void look_up_sequences(status::Page page, const PageDone& done);
 
   // Implemented in monitor_metrics.cpp:
-  void tell_node(metrics::Page& page);
-  void tell_log(metrics::Page& page);
-  void tell_peers(metrics::Page& page);
-  void tell_requests(metrics::Page& page) const;
-  void tell_connections(metrics::Page& page) const;
-  void tell_security(metrics::Page& page) const;
-  void tell_access(metrics::Page& page) const;
-  void tell_disk(metrics::Page& page);
-  void tell_state(metrics::Page& page);
-  void tell_process(metrics::Page& page) const;
+  void write_node_metrics(metrics::Page& page);
+  void write_log_metrics(metrics::Page& page);
+  void write_peer_metrics(metrics::Page& page);
+  void write_request_metrics(metrics::Page& page) const;
+  void write_connection_metrics(metrics::Page& page) const;
+  void write_security_metrics(metrics::Page& page) const;
+  void write_access_metrics(metrics::Page& page) const;
+  void write_disk_metrics(metrics::Page& page);
+  void write_state_metrics(metrics::Page& page);
+  void write_process_metrics(metrics::Page& page) const;
 
   const NodeOptions& options_;
   const StallWatch& stalls_;

@@ -32,7 +32,7 @@ std::map<std::string, raft::MemberId> peers_of(const replica::Replica& replica) 
 
 }  // namespace
 
-void Monitor::tell_node(metrics::Page& page) {
+void Monitor::write_node_metrics(metrics::Page& page) {
   page.family("ticketd_build_info", Kind::kGauge,
               "Always 1. The labels are the version and its commit.");
   page.value({{"version", version()}, {"revision", revision()}}, 1);
@@ -56,7 +56,7 @@ void Monitor::tell_node(metrics::Page& page) {
             flag(replica.node().configuration().configuration.is_voter(self)));
 }
 
-void Monitor::tell_log(metrics::Page& page) {
+void Monitor::write_log_metrics(metrics::Page& page) {
   replica::Replica& replica = *member_.replica;
   const raft::Node& node = replica.node();
   const replica::ReplicaCounters& counters = replica.counters();
@@ -87,7 +87,7 @@ void Monitor::tell_log(metrics::Page& page) {
             node.malformed_messages());
 }
 
-void Monitor::tell_peers(metrics::Page& page) {
+void Monitor::write_peer_metrics(metrics::Page& page) {
   replica::Replica& replica = *member_.replica;
   const auto peers = peers_of(replica);
   if (replica.leads()) {
@@ -125,7 +125,7 @@ void Monitor::tell_peers(metrics::Page& page) {
        });
 }
 
-void Monitor::tell_requests(metrics::Page& page) const {
+void Monitor::write_request_metrics(metrics::Page& page) const {
   page.family("ticketd_requests_total", Kind::kCounter, "Completed requests, by outcome.");
   for (const auto& [protocol, server, transport] : front_ends_) {
     for (const Operation operation : server->requests(transport).operations()) {
@@ -154,7 +154,7 @@ void Monitor::tell_requests(metrics::Page& page) const {
   }
 }
 
-void Monitor::tell_connections(metrics::Page& page) const {
+void Monitor::write_connection_metrics(metrics::Page& page) const {
   page.family("ticketd_connections", Kind::kGauge, "Open client connections.");
   for (const auto& [protocol, server, transport] : front_ends_) {
     page.value({{"protocol", protocol}}, server->connections(transport));
@@ -172,12 +172,12 @@ void Monitor::tell_connections(metrics::Page& page) const {
   }
 }
 
-void Monitor::tell_security(metrics::Page& page) const {
+void Monitor::write_security_metrics(metrics::Page& page) const {
   page.only("ticketd_tls_handshake_duration_seconds", Kind::kHistogram,
             "CPU time of a TLS handshake with a client.", security_.clients->handshake_times());
   page.family("ticketd_certificate_expiry_timestamp_seconds", Kind::kGauge,
               "Unix time at which the active certificate expires.");
-  for (const auto& [use, certificate] : security_.ends->certificates()) {
+  for (const auto& [use, certificate] : security_.expiry->certificates()) {
     const std::int64_t ends = certificate.facts.ends.time_since_epoch().count();
     page.value({{"use", use}}, static_cast<std::uint64_t>(std::max<std::int64_t>(ends, 0)));
   }
@@ -189,7 +189,7 @@ void Monitor::tell_security(metrics::Page& page) const {
   }
 }
 
-void Monitor::tell_access(metrics::Page& page) const {
+void Monitor::write_access_metrics(metrics::Page& page) const {
   using access::Denial;
   page.family("ticketd_access_info", Kind::kGauge,
               "Always 1. The label identifies the active access file.");
@@ -203,7 +203,7 @@ void Monitor::tell_access(metrics::Page& page) const {
   for (const auto& [reason, why] : kReasons) page.value({{"reason", reason}}, guard_.denied(why));
 }
 
-void Monitor::tell_disk(metrics::Page& page) {
+void Monitor::write_disk_metrics(metrics::Page& page) {
   const store::DiskCounters counters = member_.disk->counters();
   const store::SpaceReport space = member_.disk->space();
   page.only("ticketd_journal_flush_duration_seconds", Kind::kHistogram,
@@ -226,7 +226,7 @@ void Monitor::tell_disk(metrics::Page& page) {
             flag(!member_.replica->lack_of_space().empty()));
 }
 
-void Monitor::tell_state(metrics::Page& page) {
+void Monitor::write_state_metrics(metrics::Page& page) {
   const replica::Services& services = member_.replica->services();
   page.only("ticketd_requests_waiting", Kind::kGauge, "Requests waiting for a majority.",
             services.request_counts().waiting);
@@ -238,7 +238,7 @@ void Monitor::tell_state(metrics::Page& page) {
             member_.replica->report().own_status().last_backup_s);
 }
 
-void Monitor::tell_process(metrics::Page& page) const {
+void Monitor::write_process_metrics(metrics::Page& page) const {
   const ProcessFigures process = process_figures();
   page.only("ticketd_loop_stall_duration_seconds", Kind::kHistogram,
             "Event loop lag, sampled ten times a second.", stalls_.delays());

@@ -34,7 +34,7 @@ struct Banner {
 
 Banner banner_of(Health::Level level) {
   switch (level) {
-    case Health::Level::kWell:
+    case Health::Level::kHealthy:
       return {"well", "\u2713", "All is well", "12683a"};
     case Health::Level::kAtRisk:
       return {"risk", "!", "Needs attention", "f7c948"};
@@ -114,7 +114,7 @@ Html with_commands(std::string_view text) {
 Html notes(const StatusView& view, std::uint64_t now_s) {
   Html out;
   out << "<div id=\"attention\" data-live>";
-  const std::vector<std::string> found = attention(view, now_s);
+  const std::vector<std::string> found = warnings_of(view, now_s);
   if (!found.empty()) {
     out << "<section><h2>Worth a look</h2><ul>";
     for (const std::string& note : found)
@@ -217,14 +217,14 @@ Html row(const Html& name, std::optional<std::uint64_t> last) {
 Html pages(const ticket::Listing& listing, const ticket::Found* last) {
   Html out;
   if (listing.after.empty() && last == nullptr) return out;
-  const std::string prefix = in_query(listing.prefix);
+  const std::string prefix = escape_query(listing.prefix);
   out << "<nav aria-label=\"Pages of sequences\">";
   if (!listing.after.empty()) {
     out << "<a id=\"first\" href=\"?prefix=" << prefix << "\">First page</a>";
   }
   if (last != nullptr) {
-    out << "<a id=\"next\" href=\"?prefix=" << prefix << "&amp;after=" << in_query(last->sequence)
-        << "\">Next page</a>";
+    out << "<a id=\"next\" href=\"?prefix=" << prefix
+        << "&amp;after=" << escape_query(last->sequence) << "\">Next page</a>";
   }
   out << "</nav>";
   return out;

@@ -32,7 +32,7 @@ std::string size(std::uint64_t bytes) {
   return mib < 10'000 ? short_number(mib) + " MiB" : short_number(mib / 1024) + " GiB";
 }
 
-std::string heard(std::uint64_t ms) {
+std::string format_age(std::uint64_t ms) {
   return ms < 10'000 ? number(ms) + " ms" : number(ms / 1000) + " s";
 }
 

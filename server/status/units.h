@@ -19,7 +19,7 @@ std::string mebibytes(std::uint64_t bytes);
 /// Like mebibytes(), but more compact: "0.4 MiB", "1000 MiB" or "20 GiB".
 std::string size(std::uint64_t bytes);
 /// Returns text such as "12 ms" or "40 s".
-std::string heard(std::uint64_t ms);
+std::string format_age(std::uint64_t ms);
 /// Returns text such as "0.9 ms", "12 ms" or "1.2 s".
 std::string latency(std::uint64_t us);
 /// Returns text such as "0.5", "17" or "12,345".

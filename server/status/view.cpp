@@ -170,7 +170,7 @@ std::vector<Cell> cells_of(const StatusView& view, const MemberRow& row) {
       {"TLS", tls.value_or("-"), "tls", or_null(tls)},
       {"MATCH", or_dash(match, number), "match_index", or_null(match)},
       {"LAG", or_dash(row.lag, number), "lag", or_null(row.lag)},
-      {"LAST HEARD", or_dash(heard_ms, heard), "last_heard_ms", or_null(heard_ms)},
+      {"LAST HEARD", or_dash(heard_ms, format_age), "last_heard_ms", or_null(heard_ms)},
       {"APPLIED", or_dash(applied, number), "applied_index", or_null(applied)},
       {"", "", "digest", or_null(digest)},
       {"", "", "access", or_null(access)},
@@ -226,7 +226,7 @@ std::string status_json(const StatusView& view) {
   json["role"] = role_name(node);
   json["term"] = node.term.value;
   const Health health = health_of(view);
-  json["healthy"] = health.is_well();
+  json["healthy"] = health.is_healthy();
   json["health"] = health.sentence;
   json["leader"] = node.leader ? Json(node.leader->node.value) : Json(nullptr);
   json["commit_index"] = node.commit_index.value;
@@ -297,13 +297,13 @@ std::string traffic_text(const metrics::Traffic& traffic) {
 
 /// Describes the active log format, and what prevents a newer one.
 std::string format_text(const StatusView& view) {
-  const std::string news = format_news(view);
+  const std::string news = log_format_note(view);
   return "log format " + number(view.node.log_format) + (news.empty() ? "" : "; " + news);
 }
 
 }  // namespace
 
-std::string format_news(const StatusView& view) {
+std::string log_format_note(const StatusView& view) {
   const raft::LogFormat active = view.node.log_format;
   std::optional<raft::LogFormat> oldest, newest;
   for (const MemberRow& row : merged_members(view)) {

@@ -59,7 +59,7 @@ std::uint64_t last_backup_s(const net::StatusReply& node);
 
 /// Returns a message that says why a newer log format cannot be activated, or which member cannot
 /// read the active format. May be empty.
-std::string format_news(const StatusView& view);
+std::string log_format_note(const StatusView& view);
 
 /// Formats the status as text, with a table of members.
 std::string status_text(const StatusView& view);

@@ -89,7 +89,7 @@ std::string founding_note(const StatusView& view) {
          "`found = no` into the configuration of each node";
 }
 
-std::vector<std::string> attention(const StatusView& view, std::uint64_t now_s) {
+std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s) {
   std::vector<std::string> notes;
   std::map<std::string, std::vector<std::string>> versions, levels;
   const std::vector<MemberRow> members = merged_members(view);
@@ -125,7 +125,7 @@ std::vector<std::string> attention(const StatusView& view, std::uint64_t now_s) 
   }
   for (std::string difference : {replaced_note(members), differences(versions, "runs", "run"),
                                  differences(levels, "has durability", "have durability"),
-                                 access_note(members), format_news(view)}) {
+                                 access_note(members), log_format_note(view)}) {
     if (!difference.empty()) notes.push_back(std::move(difference));
   }
   for (std::string note : {backup_note(last_backup_s(view.node), now_s), founding_note(view)}) {

@@ -22,6 +22,6 @@ std::string founding_note(const StatusView& view);
 
 /// Returns one sentence per problem, without a final period. Omits problems that health_of()
 /// reports. `now_s` is Unix time.
-std::vector<std::string> attention(const StatusView& view, std::uint64_t now_s);
+std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s);
 
 }  // namespace ticketd::status

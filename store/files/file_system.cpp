@@ -50,7 +50,7 @@ std::string mount_options(const std::string& path) {
 
 }  // namespace
 
-std::optional<std::string> volume_warning(const std::string& path) {
+std::optional<std::string> file_system_warning(const std::string& path) {
   struct statfs status {};
   if (::statfs(path.c_str(), &status) != 0) return std::nullopt;
   const auto type = static_cast<std::uint32_t>(status.f_type);

@@ -9,7 +9,7 @@ namespace ticketd::store {
 
 /// Returns a warning if the directory is on a network file system, in memory, or on an overlay that
 /// may lose its contents.
-std::optional<std::string> volume_warning(const std::string& path);
+std::optional<std::string> file_system_warning(const std::string& path);
 
 /// Creates `file` and allocates `bytes` of disk space for it, as a reserve. Does nothing if the
 /// file exists, or if less than 4 * `bytes` are free.

@@ -130,8 +130,8 @@ void Seal::write(std::int64_t changed_until_ns, const std::string& boot_id) {
   (void)file_->try_write(0, encode({{inode_, changed_ns_}, changed_until_ns, noted_, boot_id}));
 }
 
-std::string why_to_check(const std::string& database, const std::string& seal,
-                         const std::string& boot_id) {
+std::string reason_to_verify(const std::string& database, const std::string& seal,
+                             const std::string& boot_id) {
   const auto file = File::open(seal, File::Mode::kRead);
   const std::optional<Content> content = file ? read(*file) : std::nullopt;
   if (!content) return "its seal file is missing or unreadable";

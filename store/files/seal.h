@@ -49,8 +49,8 @@ class Seal {
 };
 
 /// Returns an empty string if the seal is valid, otherwise the reason to verify the whole database.
-std::string why_to_check(const std::string& database, const std::string& seal,
-                         const std::string& boot_id);
+std::string reason_to_verify(const std::string& database, const std::string& seal,
+                             const std::string& boot_id);
 
 /// Breaks the seal of the database that this process opened last, so that the next start verifies
 /// the whole database. Call this if the database may be damaged. Safe in signal handlers.

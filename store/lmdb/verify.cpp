@@ -70,7 +70,7 @@ Verdict verify_in_this_process(const std::string& path, const services::StateMac
       if (on_progress) on_progress("pages", done, all);
     });
     if (verified.ok()) {
-      verified = verify_contents(path, machines, on_progress);
+      verified = verify_records(path, machines, on_progress);
     }
     return verified ? Verdict{} : Verdict{kDamagedExit, verified.error().message};
   } catch (const Refused& refused) {

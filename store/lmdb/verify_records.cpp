@@ -206,8 +206,8 @@ Status verify_schema(const Transaction& transaction) {
   return {};
 }
 
-Status verify_contents(const std::string& path, const services::StateMachines& machines,
-                       const OnProgress& on_progress) {
+Status verify_records(const std::string& path, const services::StateMachines& machines,
+                      const OnProgress& on_progress) {
   const Result<Environment::Options> options = options_to_read(path);
   if (!options) {
     return options.error();

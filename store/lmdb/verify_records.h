@@ -34,8 +34,8 @@ Result<Batch> read_journal(const std::string& directory, const Transaction& view
 Status verify_schema(const Transaction& transaction);
 
 /// Checks the whole database. Call this in a child process, because LMDB may crash on damaged data.
-Status verify_contents(const std::string& path, const services::StateMachines& machines,
-                       const OnProgress& on_progress);
+Status verify_records(const std::string& path, const services::StateMachines& machines,
+                      const OnProgress& on_progress);
 
 /// Verifies the journal by reading it as a starting node would. Requires a verified database.
 /// Returns a description of the contents of the database and the journal.

@@ -15,7 +15,7 @@ inline constexpr std::size_t kSnapshotFilesMax = 2;
 /// recently read one. `File` must have the fields `snapshot_id` and `last_read`. A higher
 /// `last_read` means a more recent read, and 0 means that the file was never read.
 template <class File>
-typename std::vector<File>::iterator surplus(std::vector<File>& files) {
+typename std::vector<File>::iterator snapshot_to_delete(std::vector<File>& files) {
   if (files.size() <= kSnapshotFilesMax) {
     return files.end();
   }

@@ -285,7 +285,8 @@ void Snapshots::give_up() {
 }
 
 void Snapshots::drop_surplus() {
-  for (auto held = surplus(held_); held != held_.end(); held = surplus(held_)) {
+  for (auto held = snapshot_to_delete(held_); held != held_.end();
+       held = snapshot_to_delete(held_)) {
     durable_step("snapshot: remove");
     (void)remove_file(held->file.name());
     held_.erase(held);

@@ -9,7 +9,7 @@ ticketd_test(http
     parser_refusal_test.cpp
     parser_test.cpp
     pipeline_test.cpp
-    provenance_test.cpp
+    cross_site_test.cpp
     response_test.cpp
     router_test.cpp
     server_access_test.cpp

@@ -22,7 +22,8 @@ TEST_CASE("a link-local address is advertised to clients without its IPv6 zone")
   CHECK(advertised(options, {}, 9000) == "[fe80::5%eth0]:9000");
   CHECK(advertised_to_clients(options, {}, 8000) == "[fe80::5]:8000");
   const raft::Addresses listening{"[::]:9000", {{"http", "[::]:8000"}}};
-  CHECK(at_entry(options, listening, "[fe80::6%eth0]:9000").of("http") == "[fe80::6]:8000");
+  CHECK(addresses_for_entry(options, listening, "[fe80::6%eth0]:9000").of("http") ==
+        "[fe80::6]:8000");
 }
 
 TEST_CASE("client_hosts() returns the hosts on the --cluster list, unless --advertise is set") {

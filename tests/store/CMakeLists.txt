@@ -9,7 +9,7 @@ ticketd_test(store
 
 # These start no threads, so they do not run with the thread sanitizer.
 ticketd_test(store_formats
-  SOURCES access_test.cpp backup_format_test.cpp journal_test.cpp overlay_test.cpp
+  SOURCES permissions_test.cpp backup_format_test.cpp journal_test.cpp overlay_test.cpp
           snapshot_format_test.cpp storage_doc_test.cpp
   LINKS store_fixture store rapidcheck::rapidcheck
   LABELS store

@@ -67,12 +67,12 @@ TEST_CASE("a write to a full disk waits for space until the node shuts down") {
   CHECK_FALSE(journal.is_full());
 }
 
-TEST_CASE("volume_warning() reports a directory that is in memory") {
-  const auto warning = volume_warning("/dev/shm");
+TEST_CASE("file_system_warning() reports a directory that is in memory") {
+  const auto warning = file_system_warning("/dev/shm");
   REQUIRE(warning);
   CHECK(warning->find("/dev/shm is in memory") != std::string::npos);
-  CHECK_FALSE(volume_warning("/proc"));
-  CHECK_FALSE(volume_warning("/no/such/directory"));
+  CHECK_FALSE(file_system_warning("/proc"));
+  CHECK_FALSE(file_system_warning("/no/such/directory"));
 }
 
 }  // namespace

@@ -116,7 +116,7 @@ TEST_CASE("the seal stays valid if the process is killed while it writes the dat
     ::_exit(1);
   });
   REQUIRE(ended.code == 0);
-  CHECK(why_to_check(database, path, "boot") == "");
+  CHECK(reason_to_verify(database, path, "boot") == "");
   // The seal tolerates changes to the database for a while after a write has begun. Edit the seal
   // so that this period is over. The next change to the database must then break the seal.
   std::istringstream text(read_text(path));
@@ -125,7 +125,7 @@ TEST_CASE("the seal stays valid if the process is killed while it writes the dat
   std::getline(text, rest);
   std::ofstream(path) << inode << " " << from << " " << from << rest << "\n";
   std::ofstream(database, std::ios::app) << "much later";
-  CHECK(contains(why_to_check(database, path, "boot"), "changed"));
+  CHECK(contains(reason_to_verify(database, path, "boot"), "changed"));
 }
 
 TEST_CASE("the database is verified if it was copied or changed, or has no valid seal") {

@@ -52,16 +52,16 @@ std::string answer(const tree::Outcome& outcome, const std::vector<Op>& ops, boo
 
 TEST_CASE("the response to a connect request has the session, its password and its timeout") {
   std::string out;
-  append_greeting(out, {77, "0123456789abcdef", 10'000}, false);
+  append_connect_response(out, {77, "0123456789abcdef", 10'000}, false);
   CHECK(out == bytes("00000024 00000000 00002710 000000000000004d 00000010 '0123456789abcdef'"));
   out.clear();
-  append_greeting(out, {77, "0123456789abcdef", 10'000}, true);
+  append_connect_response(out, {77, "0123456789abcdef", 10'000}, true);
   CHECK(out == bytes("00000025 00000000 00002710 000000000000004d 00000010 '0123456789abcdef' 00"));
 }
 
 TEST_CASE("the connect response for an expired session has a zero timeout, id and password") {
   std::string out;
-  append_farewell(out, false);
+  append_session_expired(out, false);
   CHECK(out == bytes("00000024 00000000 00000000 0000000000000000 00000010 "
                      "00000000000000000000000000000000"));
 }

@@ -237,14 +237,14 @@ TEST_CASE("a multi-read request can read data and lists of children") {
   };
   const std::string body = multi({{Op::kGetData, part("/a")}, {Op::kGetChildren, part("/b")}});
   jute::Reader in(body);
-  const auto reads = read_reads(in);
+  const auto reads = read_multi_read(in);
   REQUIRE(reads);
   REQUIRE(reads->size() == 2);
   CHECK((*reads)[0].path == "/a");
   CHECK((*reads)[1].op == Op::kGetChildren);
   const std::string wrong = multi({{Op::kExists, part("/a")}});
   jute::Reader other(wrong);
-  CHECK_FALSE(read_reads(other));
+  CHECK_FALSE(read_multi_read(other));
 }
 
 TEST_CASE("a connect request may have a read-only flag") {
@@ -256,7 +256,7 @@ TEST_CASE("a connect request may have a read-only flag") {
     out.text("secret");
   });
   for (const bool is_old : {true, false}) {
-    const auto greeting = read_greeting(is_old ? old : old + '\0');
+    const auto greeting = read_connect_request(is_old ? old : old + '\0');
     REQUIRE(greeting);
     CHECK(greeting->last_zxid_seen == 5);
     CHECK(greeting->timeout_ms == 10'000);
@@ -264,7 +264,7 @@ TEST_CASE("a connect request may have a read-only flag") {
     CHECK(greeting->password == "secret");
     CHECK(greeting->has_read_only != is_old);
   }
-  CHECK_FALSE(read_greeting(old.substr(0, old.size() - 1)));
+  CHECK_FALSE(read_connect_request(old.substr(0, old.size() - 1)));
 }
 
 TEST_CASE("path_of() returns a request's path only if the request has exactly one valid path") {

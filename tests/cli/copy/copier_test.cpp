@@ -123,7 +123,7 @@ TEST_CASE_FIXTURE(
   target.make("/own", "3");
   const Report report = copy(options());
   CHECK(report.changed == 1);
-  CHECK(report.only_there == 1);
+  CHECK(report.only_at_target == 1);
   CHECK(target.content() == Content{{"/a", "new"}, {"/own", "3"}});
 }
 

@@ -47,20 +47,20 @@ TEST_CASE("copy-tree encodes its write requests in a form that the server can pa
   CHECK(written->changes.size() == 6);
 }
 
-TEST_CASE("creations() uses a node's stat to compute how many children were ever created") {
+TEST_CASE("children_created() uses a node's stat to compute how many children were ever created") {
   Stat stat;
   // A new root already has one child (/zookeeper), which does not count as created.
   stat.children = 1;
   stat.children_version = -1;
-  CHECK(creations(stat) == 0);
+  CHECK(children_created(stat) == 0);
   // Three children were created, and one of them was deleted.
   stat.children = 2;
   stat.children_version = 4;
-  CHECK(creations(stat) == 3);
+  CHECK(children_created(stat) == 3);
   // After 2^31 - 1 creations and as many deletions, the version has wrapped around to -2.
   stat.children = 0;
   stat.children_version = -2;
-  CHECK(creations(stat) == 2'147'483'647);
+  CHECK(children_created(stat) == 2'147'483'647);
 }
 
 }  // namespace

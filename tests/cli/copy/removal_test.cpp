@@ -27,8 +27,8 @@ TEST_CASE("a node is deleted only after all of its children") {
   const std::vector<Found> found{{"/a", 2, false},     {"/a/x", 0, false},  {"/a/y", 1, false},
                                  {"/a/y/z", 0, false}, {"/b", 1, false},    {"/b/held", 0, true},
                                  {"/c", 1, false},     {"/c/own", 0, false}};
-  const auto may_go = [](const Found& each) { return each.path != "/c/own"; };
-  CHECK(removable(found, may_go) == std::vector<std::string>{"/a/y/z", "/a/y", "/a/x", "/a"});
+  const auto may_delete = [](const Found& each) { return each.path != "/c/own"; };
+  CHECK(removable(found, may_delete) == std::vector<std::string>{"/a/y/z", "/a/y", "/a/x", "/a"});
 }
 
 TEST_CASE("the list of copied nodes can be saved and loaded, but an unrelated file is refused") {

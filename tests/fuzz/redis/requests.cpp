@@ -93,7 +93,7 @@ void check_in_transaction(const Command& command, Arguments arguments) {
   for (int i = 0; i < 2; ++i) {
     const Status added = transaction.add(command, arguments);
     ENSURE(added.ok() || added.error().message.starts_with("ERR "));
-    ENSURE(transaction.spoiled() != added.ok());
+    ENSURE(transaction.has_failed() != added.ok());
   }
   ENSURE(!(transaction.takes() && transaction.reads()));
   std::string out;
@@ -108,10 +108,10 @@ void check_in_transaction(const Command& command, Arguments arguments) {
     const ticket::Lookup lookup = transaction.take_lookup();
     transaction.reply(
         ticket::QueryResult{.found = std::vector<ticket::Found>(lookup.sequences.size())}, writer);
-  } else if (!transaction.spoiled()) {
+  } else if (!transaction.has_failed()) {
     transaction.reply(writer);
   }
-  ENSURE(transaction.spoiled() == out.empty());
+  ENSURE(transaction.has_failed() == out.empty());
 }
 
 /// Runs a lock command or an EVAL script, and checks that the leader could decode the resulting

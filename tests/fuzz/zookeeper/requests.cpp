@@ -13,11 +13,11 @@ namespace ticketd::zookeeper {
 namespace {
 
 void take(tree::Nodes& nodes, std::uint64_t session, std::string_view frame) {
-  (void)read_greeting(frame);
+  (void)read_connect_request(frame);
   jute::Reader in(frame);
   in.i32();
   const Op op{in.i32()};
-  if (op == Op::kMultiRead) (void)read_reads(in);
+  if (op == Op::kMultiRead) (void)read_multi_read(in);
   if (!writes(op)) return;
   const tree::Identities client{{"ip", "127.0.0.1"}, {"digest", "ann:x"}};
   const auto written = read_changes(op, in, client);

@@ -26,13 +26,13 @@ StatusView cluster_of(std::uint64_t voters) {
 
 std::string fault(const StatusView& view) {
   const Health health = health_of(view);
-  CHECK_FALSE(health.is_well());
+  CHECK_FALSE(health.is_healthy());
   return health.sentence;
 }
 
 std::string sentence(const StatusView& view) {
   const Health health = health_of(view);
-  CHECK(health.is_well());
+  CHECK(health.is_healthy());
   return health.sentence;
 }
 
@@ -71,7 +71,7 @@ TEST_CASE("a voter that refuses connections is reported immediately") {
 TEST_CASE("a voter counts as healthy as soon as it has caught up") {
   StatusView view = cluster_of(3);
   view.leader->members[1].match_index = raft::Index(4'001);
-  CHECK(health_of(view).is_well());
+  CHECK(health_of(view).is_healthy());
   view.leader->members[1].match_index = raft::Index(4'000);
   CHECK(fault(view) ==
         "at risk, one more failure stops the cluster: node 2 is 1000 entries behind");
@@ -91,7 +91,7 @@ TEST_CASE("problems are reported for permanent learners, but not for joining one
   for (const std::size_t i : {3U, 4U}) view.leader->members[i].last_heard_us = 40'000'000;
   view.leader->members[4].member.promote = true;
   CHECK(learner_faults(*view.leader) == std::vector<std::string>{"node 4 silent for 40 s"});
-  CHECK(health_of(view).is_well());
+  CHECK(health_of(view).is_healthy());
 }
 
 TEST_CASE("a cluster without a leader is not healthy") {

@@ -32,7 +32,7 @@ struct SnapshotFile {
   std::uint64_t file_id = 0;
   std::shared_ptr<const std::string> bytes;
   /// Sequence number of this file's most recent read, or 0 if it was never read. See
-  /// store::surplus().
+  /// store::snapshot_to_delete().
   std::uint64_t last_read = 0;
 };
 

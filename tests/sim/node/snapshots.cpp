@@ -97,7 +97,7 @@ void SimulatedSnapshots::make() {
   ENSURE(file.read(0, *bytes).ok());
   simulation_.statistics.count(Overlap::kMadeWhileAnotherIsRead, being_read_.has_value());
   durable_.files.push_back({header.snapshot_id(), header.file_id, std::move(bytes)});
-  if (const auto gone = store::surplus(durable_.files); gone != durable_.files.end()) {
+  if (const auto gone = store::snapshot_to_delete(durable_.files); gone != durable_.files.end()) {
     durable_.files.erase(gone);
   }
   ++made_;

@@ -1,4 +1,6 @@
 // check_access() on directories whose permissions deny access.
+#include "store/files/permissions.h"
+
 #include <doctest/doctest.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -6,7 +8,6 @@
 #include <filesystem>
 
 #include "store/directory.h"
-#include "store/files/permissions.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::store::testing {

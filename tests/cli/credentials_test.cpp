@@ -1,8 +1,9 @@
+#include "cli/rpc/credentials.h"
+
 #include <doctest/doctest.h>
 
 #include <fstream>
 
-#include "cli/rpc/credentials.h"
 #include "net/access/token.h"
 #include "net/tls/cluster_key.h"
 #include "tests/cli/captured.h"
@@ -54,13 +55,13 @@ TEST_CASE_FIXTURE(Files, "an invalid token is refused without printing it") {
 
 TEST_CASE_FIXTURE(Files, "bench does not send TICKETD_TOKEN with a custom HTTP request") {
   BenchCommand command;
-  CHECK(with_proof(command, {"", token, ""})->load.work.token == token);
+  CHECK(with_credentials(command, {"", token, ""})->load.work.token == token);
   command.load.work.target = "/";
-  CHECK(with_proof(command, {"", token, ""})->load.work.token.empty());
-  CHECK(with_proof(command, {write("web", token), "", ""})->load.work.token == token);
-  CHECK(with_proof(command, {})->load.tls == nullptr);
+  CHECK(with_credentials(command, {"", token, ""})->load.work.token.empty());
+  CHECK(with_credentials(command, {write("web", token), "", ""})->load.work.token == token);
+  CHECK(with_credentials(command, {})->load.tls == nullptr);
   command.tls = true;
-  CHECK(with_proof(command, {})->load.tls != nullptr);
+  CHECK(with_credentials(command, {})->load.tls != nullptr);
 }
 
 }  // namespace

@@ -1,9 +1,10 @@
 // The commands that messages suggest to an operator.
+#include "cli/options/suggested_commands.h"
+
 #include <doctest/doctest.h>
 
 #include "cli/options/given.h"
 #include "cli/options/option_sources.h"
-#include "cli/options/suggested_commands.h"
 #include "tests/cli/captured.h"
 #include "tests/cli/parsed.h"
 
@@ -11,14 +12,15 @@ namespace ticketd::cli {
 namespace {
 
 /// Parses a command line on a machine with an installed service. `file` is its configuration.
-NodeCommands commands_of(const std::vector<std::string>& arguments, const std::string& file = "") {
+SuggestedCommands commands_of(const std::vector<std::string>& arguments,
+                              const std::string& file = "") {
   Surroundings surroundings;
   surroundings.read_file = [&](const std::string&) { return Result<std::string>(file); };
   surroundings.service_file = kServiceFile;
   Result<Given> given = read_arguments(arguments);
   REQUIRE(given.ok());
   REQUIRE(add_sources(*given, surroundings).ok());
-  return NodeCommands(*given);
+  return SuggestedCommands(*given);
 }
 
 constexpr const char* kPath = "path = /data\n";
@@ -27,8 +29,9 @@ constexpr const char* kList = "path = /data\ncluster = a:1,b:1";
 }  // namespace
 
 TEST_CASE("the suggested command to start a node repeats the given options, quoted for a shell") {
-  const NodeCommands commands = commands_of({"recover", "-P", "my store's", "--yes", "--forward",
-                                             "7", "--allow-delete=no", "--redis-admin", "-p9001"});
+  const SuggestedCommands commands =
+      commands_of({"recover", "-P", "my store's", "--yes", "--forward", "7", "--allow-delete=no",
+                   "--redis-admin", "-p9001"});
   CHECK(commands.start() ==
         R"(ticketd --path 'my store'\''s' --raft-port 9001 --redis-admin --allow-delete=no)");
   CHECK(commands.with_options("ticketd drop").starts_with("ticketd drop --path "));
@@ -41,13 +44,13 @@ TEST_CASE("suggested commands use --path instead of TICKETD_PATH, which sudo wou
   Result<Given> given = read_arguments({"recover"});
   REQUIRE(given.ok());
   REQUIRE(add_sources(*given, surroundings).ok());
-  CHECK(NodeCommands(*given).start() == "ticketd --path store2");
+  CHECK(SuggestedCommands(*given).start() == "ticketd --path store2");
 }
 
 TEST_CASE("for the installed service, the suggested start command uses systemctl") {
   for (const std::vector<std::string>& line :
        {std::vector<std::string>{"recover"}, {"recover", "--config", kServiceFile}}) {
-    const NodeCommands commands = commands_of(line, kPath);
+    const SuggestedCommands commands = commands_of(line, kPath);
     CHECK(commands.start() == "systemctl start ticketd");
     CHECK(contains(commands.stop_first(), "systemctl stop ticketd"));
   }

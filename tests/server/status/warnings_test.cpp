@@ -1,6 +1,7 @@
+#include "server/status/warnings.h"
+
 #include <doctest/doctest.h>
 
-#include "server/status/warnings.h"
 #include "tests/server/status/views.h"
 
 namespace ticketd::status {
@@ -11,30 +12,31 @@ using testing::healthy;
 using testing::kNow;
 using Notes = std::vector<std::string>;
 
-TEST_CASE("a healthy cluster needs no attention") { CHECK(attention(healthy(), kNow).empty()); }
+TEST_CASE("a healthy cluster needs no attention") { CHECK(warnings_of(healthy(), kNow).empty()); }
 
 TEST_CASE("members with different versions or settings are reported") {
   StatusView view = healthy();
   change(view, 2, [](net::MemberView& member) { member.status->version = "1.1.0"; });
-  CHECK(attention(view, kNow) == Notes{"node 3 runs 1.1.0, nodes 1 and 2 run 1.2.0"});
+  CHECK(warnings_of(view, kNow) == Notes{"node 3 runs 1.1.0, nodes 1 and 2 run 1.2.0"});
   view = healthy();
   change(view, 0, [](net::MemberView& member) { member.status->durability = Durability::kLow; });
-  CHECK(attention(view, kNow) ==
+  CHECK(warnings_of(view, kNow) ==
         Notes{"nodes 2 and 3 have durability high, node 1 has durability low"});
   view = healthy();
   for (std::size_t member = 0; member < 3; ++member) {
     change(view, member, [](net::MemberView& of) { of.status->access = "1f0c22ab"; });
   }
-  CHECK(attention(view, kNow).empty());
+  CHECK(warnings_of(view, kNow).empty());
   change(view, 1, [](net::MemberView& member) { member.status->access = "none"; });
-  CHECK(attention(view, kNow) == Notes{"nodes 1 and 3 have access file 1f0c22ab, node 2 has no "
-                                       "access file: start all nodes with the same --access FILE"});
+  CHECK(warnings_of(view, kNow) ==
+        Notes{"nodes 1 and 3 have access file 1f0c22ab, node 2 has no "
+              "access file: start all nodes with the same --access FILE"});
 }
 
 TEST_CASE("an unreachable member is reported with its address and the reason") {
   StatusView view = healthy();
   change(view, 1, [](net::MemberView& member) { member.unreachable = "Connection refused"; });
-  CHECK(attention(view, kNow) ==
+  CHECK(warnings_of(view, kNow) ==
         Notes{"node 2 cannot be reached at 10.0.0.2:9000: Connection refused"});
 }
 
@@ -42,7 +44,7 @@ TEST_CASE("`ticketd remove` is suggested for a silent voter that is not on the -
   StatusView view = healthy();
   const auto silent_for = [&view](std::optional<std::uint64_t> heard_us) {
     change(view, 2, [heard_us](net::MemberView& each) { each.last_heard_us = heard_us; });
-    return attention(view, kNow);
+    return warnings_of(view, kNow);
   };
   CHECK(silent_for(7'200'000'000).empty());
   change(view, 2, [](net::MemberView& each) { each.unlisted = true; });
@@ -63,9 +65,9 @@ TEST_CASE("`ticketd remove` is suggested for a silent voter that is not on the -
 TEST_CASE("the status warns about a learner that is out of date") {
   StatusView view = healthy();
   change(view, 2, [](net::MemberView& member) { member.member.voter = false; });
-  CHECK(attention(view, kNow).empty());
+  CHECK(warnings_of(view, kNow).empty());
   change(view, 2, [](net::MemberView& member) { member.last_heard_us = 40'000'000; });
-  CHECK(attention(view, kNow) ==
+  CHECK(warnings_of(view, kNow) ==
         Notes{"node 3 silent for 40 s: this learner's copy of the data is out of date"});
 }
 
@@ -75,10 +77,10 @@ TEST_CASE("a member that is low on space is reported, with advice on what to do"
     member.status->space_low = true;
     member.status->free_bytes = 50 << 20;
   });
-  CHECK(attention(view, kNow) ==
+  CHECK(warnings_of(view, kNow) ==
         Notes{"node 2 has 50.0 MiB of free space left: start it with a larger --db-size"});
   change(view, 1, [](net::MemberView& member) { member.status->disk_short = true; });
-  CHECK(attention(view, kNow) ==
+  CHECK(warnings_of(view, kNow) ==
         Notes{"node 2 has 50.0 MiB of free space left: make room on its disk"});
 }
 
@@ -87,18 +89,18 @@ TEST_CASE("the status warns if a running cluster's options still allow founding 
   view.may_found = true;
   const std::string note = founding_note(view);
   CHECK(note.find("`found = no`") != std::string::npos);
-  CHECK(attention(view, kNow) == Notes{note});
+  CHECK(warnings_of(view, kNow) == Notes{note});
   view.leader->closed = "2 of 3 initial members have joined";
   CHECK(founding_note(view).empty());
 }
 
 TEST_CASE("the status warns if there is no backup from the last two days") {
-  CHECK(attention(healthy(), kNow + 47UL * 3600 - 1).empty());
-  CHECK(attention(healthy(), kNow + 47UL * 3600) ==
+  CHECK(warnings_of(healthy(), kNow + 47UL * 3600 - 1).empty());
+  CHECK(warnings_of(healthy(), kNow + 47UL * 3600) ==
         Notes{"the last backup was made 2 d ago: run `ticketd backup FILE`"});
   StatusView view = healthy();
   change(view, 0, [](net::MemberView& member) { member.status->last_backup_s = 0; });
-  CHECK(attention(view, kNow) == Notes{"no backup so far: run `ticketd backup FILE`"});
+  CHECK(warnings_of(view, kNow) == Notes{"no backup so far: run `ticketd backup FILE`"});
 }
 
 TEST_CASE("a certificate is reported 14 days before it expires") {
@@ -106,7 +108,7 @@ TEST_CASE("a certificate is reported 14 days before it expires") {
   StatusView view = healthy();
   const auto ends = [&view](std::uint64_t end) {
     change(view, 1, [end](net::MemberView& each) { each.status->certificate_end_s = end; });
-    return attention(view, kNow);
+    return warnings_of(view, kNow);
   };
   CHECK(ends(kNow + 14 * kDay + 1).empty());
   CHECK(ends(kNow + 14 * kDay) == Notes{"a certificate of node 2 expires in 14 d: renew it"});
@@ -119,7 +121,7 @@ TEST_CASE("a certificate that does not match the advertised host is reported") {
   StatusView view = healthy();
   change(view, 1, [](net::MemberView& each) { each.status->certificate_misfits = true; });
   CHECK(
-      attention(view, kNow) ==
+      warnings_of(view, kNow) ==
       Notes{
           "node 2 redirects clients to 10.0.0.2:8000, but its certificate is for a different host: "
           "set --advertise to a host in the certificate, or get a certificate for the advertised "
@@ -129,7 +131,7 @@ TEST_CASE("a certificate that does not match the advertised host is reported") {
 TEST_CASE("an unfinished upgrade is reported") {
   StatusView view = healthy();
   view.node.log_format = 3;
-  CHECK(attention(view, kNow) ==
+  CHECK(warnings_of(view, kNow) ==
         Notes{"all members support log format 4: run `ticketd upgrade` to activate it"});
 }
 

@@ -1,10 +1,10 @@
+#include "http/parser/cross_site.h"
+
 #include <doctest/doctest.h>
 
 #include <string>
 #include <utility>
 #include <vector>
-
-#include "http/parser/cross_site.h"
 
 namespace ticketd::http {
 namespace {
@@ -12,9 +12,9 @@ namespace {
 using Headers = std::vector<std::pair<std::string_view, std::string_view>>;
 
 bool is_foreign(const Headers& headers, std::string_view host) {
-  Provenance provenance;
-  for (const auto& [name, value] : headers) provenance.add(name, value);
-  return provenance.is_of_foreign_page(host);
+  CrossSiteCheck cross_site;
+  for (const auto& [name, value] : headers) cross_site.add(name, value);
+  return cross_site.is_cross_site(host);
 }
 
 }  // namespace

@@ -1,4 +1,6 @@
 // What each permission allows on the peer port.
+#include "server/security/peer_permissions.h"
+
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -10,7 +12,6 @@
 
 #include "net/access/file.h"
 #include "net/access/token.h"
-#include "server/security/peer_permissions.h"
 #include "services/lock/encoding.h"
 #include "services/ticket/command.h"
 #include "services/ticket/import.h"
@@ -26,7 +27,7 @@ struct User {
     const std::string token = access::new_token();
     const std::string line = access::line_for("web", token);
     guard->install(*access::parse_rules(line.substr(0, line.find("take")) + grants, "access"));
-    rights = *rights_by(guard)({"127.0.0.1", token, by_tls});
+    rights = *peer_permissions(guard)({"127.0.0.1", token, by_tls});
   }
 
   std::string ask(const net::Call& call) const {
@@ -122,7 +123,7 @@ TEST_CASE("a lock permission applies only to locks that match its patterns") {
 TEST_CASE("a TLS caller needs a token that the current access rules accept") {
   const User user("observe");
   for (const std::string& token : {std::string(), access::new_token()}) {
-    CHECK_FALSE(rights_by(user.guard)({"127.0.0.1", token, true}).ok());
+    CHECK_FALSE(peer_permissions(user.guard)({"127.0.0.1", token, true}).ok());
   }
   user.guard->install(*access::parse_rules("* - take", "access"));
   CHECK(user.ask(net::StatusCall{}) ==
@@ -133,10 +134,10 @@ TEST_CASE(
     "without an access file, callers without TLS are allowed and callers with TLS are refused") {
   const auto guard =
       std::make_shared<access::Guard>(access::Rules::without_file({Permission::kTake}));
-  const auto here = rights_by(guard)({"127.0.0.1", access::new_token(), false});
+  const auto here = peer_permissions(guard)({"127.0.0.1", access::new_token(), false});
   REQUIRE(here.ok());
   CHECK_FALSE((*here)->refuse(net::LeaveCall{}));
-  CHECK_FALSE(rights_by(guard)({"127.0.0.1", access::new_token(), true}).ok());
+  CHECK_FALSE(peer_permissions(guard)({"127.0.0.1", access::new_token(), true}).ok());
 }
 
 }  // namespace

@@ -1,12 +1,13 @@
-// The content of files that ticketd generates for packages. generated_test.py tests the files with
-// the programs that read them.
+// The content of files that ticketd generates for packages. package_files_test.py tests the files
+// with the programs that read them.
+#include "cli/options/package_files.h"
+
 #include <doctest/doctest.h>
 
 #include <algorithm>
 #include <sstream>
 
 #include "cli/options/config_file.h"
-#include "cli/options/package_files.h"
 #include "tests/cli/captured.h"
 #include "tests/cli/parsed.h"
 
@@ -15,7 +16,7 @@ namespace {
 
 TEST_CASE("the --print option outputs manual pages, a sample configuration and completions") {
   for (const std::string name : {"man", "man5", "conf", "bash", "zsh", "fish"}) {
-    CHECK(parsed<HelpCommand>("--print " + name).text == *generated(name));
+    CHECK(parsed<HelpCommand>("--print " + name).text == *package_file(name));
   }
   CHECK(fault("--print pdf") ==
         "--print: must be one of man, man5, conf, bash, zsh, fish, not 'pdf'");

@@ -1,6 +1,6 @@
-#include <doctest/doctest.h>
-
 #include "server/security/certificate_expiry.h"
+
+#include <doctest/doctest.h>
 
 namespace ticketd::server {
 
@@ -9,20 +9,20 @@ TEST_CASE(
   using std::chrono::days;
   using std::chrono::hours;
   asio::io_context loop;
-  CertificateEnds ends(loop);
+  CertificateExpiry expiry(loop);
   const auto now =
       std::chrono::time_point_cast<std::chrono::seconds>(std::chrono::system_clock::now());
   const tls::Time end = now + days(100);
   const auto seconds = [](tls::Time at) {
     return static_cast<std::uint64_t>(at.time_since_epoch().count());
   };
-  CHECK(ends.first_s() == 0);
-  ends.set("clients", tls::CertificateFacts{{"a.example"}, "", now, end, "a.pem"});
-  ends.set("members", tls::CertificateFacts{{"a.example"}, "", now, end + days(900), "b.pem"});
-  CHECK(ends.first_s() == seconds(end));
+  CHECK(expiry.earliest_s() == 0);
+  expiry.set("clients", tls::CertificateFacts{{"a.example"}, "", now, end, "a.pem"});
+  expiry.set("members", tls::CertificateFacts{{"a.example"}, "", now, end + days(900), "b.pem"});
+  CHECK(expiry.earliest_s() == seconds(end));
   std::vector<long> warned;
   for (tls::Time at = end - days(20); at < end + days(3); at += hours(1)) {
-    for (const std::string& reminder : ends.reminders(at)) {
+    for (const std::string& reminder : expiry.reminders(at)) {
       warned.push_back(std::chrono::duration_cast<hours>(end - at).count());
       CHECK(reminder == "the certificate for clients in a.pem " +
                             std::string(at < end ? "expires at " : "expired at ") +
@@ -31,12 +31,12 @@ TEST_CASE(
   }
   CHECK(warned == std::vector<long>{336, 168, 72, 24, 0});
   // The renewed certificate gets its own warnings.
-  ends.set("clients", tls::CertificateFacts{{"a.example"}, "", now, end + days(90), "a.pem"});
-  CHECK(ends.reminders(end).empty());
-  CHECK(ends.reminders(end + days(80)).size() == 1);
-  ends.set("clients", std::nullopt);
-  CHECK(ends.first_s() == seconds(end + days(900)));
-  CHECK(ends.reminders(end + days(89)).empty());
+  expiry.set("clients", tls::CertificateFacts{{"a.example"}, "", now, end + days(90), "a.pem"});
+  CHECK(expiry.reminders(end).empty());
+  CHECK(expiry.reminders(end + days(80)).size() == 1);
+  expiry.set("clients", std::nullopt);
+  CHECK(expiry.earliest_s() == seconds(end + days(900)));
+  CHECK(expiry.reminders(end + days(89)).empty());
 }
 
 }  // namespace ticketd::server
