@@ -56,11 +56,10 @@ net::Reply Backups::make() {
                            {}};
   }
   making_ = true;
-  disk_.make_snapshot([this, alive = alive_](const Result<bool>& made) {
-    if (!*alive) return;
+  disk_.make_snapshot(lifetime_.guard([this](const Result<bool>& made) {
     making_ = false;
     if (!made) failure_ = made.error().message;
-  });
+  }));
   return net::BackupReply{};
 }
 
@@ -74,9 +73,9 @@ void Backups::read(const net::BackupCall& call, net::Responder respond) {
   request.file_id = call.file_id;
   request.offset = call.offset;
   request.max_bytes = net::kBackupPieceBytesMax;
-  disk_.fetch(request, [this, alive = alive_, named = call.snapshot_id.has_value(),
-                        respond = std::move(respond)](std::optional<raft::SnapshotChunk> piece) {
-    if (!*alive) return;
+  disk_.fetch(request, lifetime_.guard([this, named = call.snapshot_id.has_value(),
+                                        respond = std::move(respond)](
+                                           std::optional<raft::SnapshotChunk> piece) {
     --reads_;
     if (!piece) {
       return respond(net::ErrorReply{
@@ -87,7 +86,7 @@ void Backups::read(const net::BackupCall& call, net::Responder respond) {
     const bool last = named && piece->offset + piece->data.size() == piece->total_bytes;
     last ? end_use(piece->file_id) : note_use(piece->file_id);
     respond(net::BackupReply{*std::move(piece), replica_.report().own_status().peak_rate.most()});
-  });
+  }));
 }
 
 void Backups::note_use(std::uint64_t file_id) {

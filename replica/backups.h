@@ -8,10 +8,10 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <vector>
 
+#include "base/lifetime.h"
 #include "net/transport.h"
 #include "net/wire/call.h"
 #include "raft/types.h"
@@ -33,9 +33,6 @@ class Backups {
 
   /// `replica` and `disk` must outlive this object.
   Backups(Replica& replica, store::Disk& disk) : replica_(replica), disk_(disk) {}
-  ~Backups() { *alive_ = false; }
-  Backups(const Backups&) = delete;
-  Backups& operator=(const Backups&) = delete;
 
   /// While the snapshot is still being written, the reply has total_bytes == 0, and the caller must
   /// retry.
@@ -61,7 +58,7 @@ class Backups {
   /// Error message of the last attempt to make a snapshot. Cleared once it has been returned to a
   /// caller.
   std::string failure_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace ticketd::replica

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -11,6 +10,7 @@
 #include <vector>
 
 #include "base/durability.h"
+#include "base/lifetime.h"
 #include "net/transport.h"
 #include "raft/node.h"
 #include "replica/loop.h"
@@ -104,8 +104,8 @@ struct Context {
   std::function<void(End, const std::string&)> end;
   /// Time at which the replica was created.
   const raft::Time began;
-  /// Becomes false when the replica is closed.
-  const std::shared_ptr<bool> open = std::make_shared<bool>(true);
+  /// Ends when the replica is closed. Guards callbacks for the disk and the transport.
+  const Lifetime& lifetime;
 
   raft::MemberId self() const { return options.raft.self; }
   raft::Time now() const { return loop.now(); }
@@ -116,14 +116,6 @@ struct Context {
   }
   /// Returns true once the replica has ended, even if it is not closed yet.
   bool has_ended() const { return host.life() == services::Life::kEnded; }
-  /// Wraps a callback for the disk or the transport. The callback is skipped if the replica has
-  /// been closed.
-  template <class Done>
-  auto when_open(Done done) const {
-    return [open = open, done = std::move(done)](auto&&... result) mutable {
-      if (*open) done(std::forward<decltype(result)>(result)...);
-    };
-  }
 };
 
 }  // namespace ticketd::replica

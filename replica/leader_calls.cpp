@@ -198,20 +198,20 @@ void LeaderCalls::attempt(const std::shared_ptr<PendingCall>& pending) {
 
 /// Returns the callback for the leader's answer. The callback is safe to call after close().
 net::Responder LeaderCalls::when_answered(const std::shared_ptr<PendingCall>& pending) {
-  return [this, open = context_.open, pending](net::Reply reply) {
-    *open ? attempted(pending, std::move(reply)) : finish(*pending, std::move(reply));
+  return [this, alive = context_.lifetime.token(), pending](net::Reply reply) {
+    alive ? attempted(pending, std::move(reply)) : finish(*pending, std::move(reply));
   };
 }
 
 void LeaderCalls::send(const std::shared_ptr<PendingCall>& pending, raft::MemberId leader,
                        raft::Micros left) {
-  const auto ended = [this, open = context_.open, pending, left,
+  const auto ended = [this, alive = context_.lifetime.token(), pending, left,
                       answered = when_answered(pending)](const net::CallResult& result) {
     if (const auto* reply = std::get_if<net::Reply>(&result)) return answered(*reply);
     if (std::get<net::CallFailure>(result) == net::CallFailure::kNotSent) {
       return answered(no_leader("the leader is not connected"));
     }
-    if (!*open) return finish(*pending, unknown("this node shut down"));
+    if (!alive) return finish(*pending, unknown("this node shut down"));
     if (context_.now() < pending->deadline) return attempted(pending, unknown(kAnswerLost), true);
     attempted(pending,
               unknown("no reply from the leader within " + std::to_string(left / 1'000) + " ms"));

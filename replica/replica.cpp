@@ -44,7 +44,8 @@ Replica::Replica(ReplicaOptions options, Services& services, const store::Opened
                disk,
                transport,
                [this](End why, const std::string& message) { end(why, message); },
-               node_.leader_heard_at()},
+               node_.leader_heard_at(),
+               lifetime_},
       applier_(machines_, disk, loop, opened.applied, *this),
       peers_(context_),
       reads_(node_),
@@ -59,21 +60,19 @@ Replica::Replica(ReplicaOptions options, Services& services, const store::Opened
   for (services::Service* service : services_.all) service->start(*this);
 }
 
-Replica::~Replica() { *context_.open = false; }
-
 /// Returns a completion callback for the disk. The callback builds an Event from the arguments in
 /// `known` and the disk's result, and passes it to on_disk().
 template <class Event, class... Known>
 auto Replica::report_as(Known... known) {
-  return context_.when_open([this, known...](auto&&... result) {
+  return lifetime_.guard([this, known...](auto&&... result) {
     on_disk(Event{known..., std::forward<decltype(result)>(result)...});
   });
 }
 
 void Replica::start() {
   context_.disk.on_compacted(report_as<LogCompacted>());
-  context_.loop.on_alarm(context_.when_open([this] { on_alarm(); }));
-  context_.loop.on_turn(context_.when_open([this] { turn(); }));
+  context_.loop.on_alarm(lifetime_.guard([this] { on_alarm(); }));
+  context_.loop.on_turn(lifetime_.guard([this] { turn(); }));
   peers_.introduce();
   if (peers_.looks_for_old_members()) {
     spdlog::info("delaying requests for 4 s while this node looks for members of the old cluster");
@@ -84,7 +83,7 @@ void Replica::start() {
 // --- One turn ------------------------------------------------------------------------------------
 
 void Replica::wake() {
-  if (*context_.open && !std::exchange(turn_scheduled_, true)) context_.loop.defer_turn();
+  if (!lifetime_.has_ended() && !std::exchange(turn_scheduled_, true)) context_.loop.defer_turn();
 }
 
 void Replica::turn() {
@@ -319,7 +318,7 @@ void Replica::watch_disk(raft::Time now) {
 }
 
 void Replica::arm() {
-  if (!*context_.open) return;
+  if (lifetime_.has_ended()) return;
   raft::Time when = std::min({node_.next_deadline(), next_report_, report_.next_deadline()});
   for (const services::Service* service : services_.all) {
     const auto deadline = service->next_deadline();
@@ -370,7 +369,8 @@ void Replica::shut_down(std::function<void()> done) {
 }
 
 void Replica::close() {
-  if (!std::exchange(*context_.open, false)) return;
+  if (lifetime_.has_ended()) return;
+  lifetime_.end();
   life_ = services::Life::kEnded;  // new requests from callbacks are refused
   applier_.stop();
   callbacks_.send_batched();

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/lifetime.h"
 #include "net/transport.h"
 #include "raft/node.h"
 #include "replica/applier.h"
@@ -60,7 +61,6 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   /// `services` must not be shared with another replica.
   Replica(ReplicaOptions options, Services& services, const store::Opened& opened, Loop& loop,
           store::Disk& disk, net::Transport& transport, ReplicaCallbacks callbacks);
-  ~Replica() override;
 
   void start();
 
@@ -186,6 +186,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   Services& services_;
   const services::StateMachines machines_;
   raft::Node node_;
+  Lifetime lifetime_;
   const Context context_;
   Applier applier_;
   Peers peers_;

@@ -105,12 +105,12 @@ Status Replica::confirm_read(std::function<void(bool confirmed)> done) {
 
 void Replica::cache(std::vector<std::string> keys, std::function<void()> done) {
   context_.disk.prefetch(std::move(keys),
-                         context_.when_open(timed(context_, fetches_, std::move(done))));
+                         lifetime_.guard(timed(context_, fetches_, std::move(done))));
 }
 
 void Replica::cache(services::Range range, std::function<void()> done) {
   context_.disk.prefetch(std::move(range),
-                         context_.when_open(timed(context_, fetches_, std::move(done))));
+                         lifetime_.guard(timed(context_, fetches_, std::move(done))));
 }
 
 /// Returns an error message if this node or another voter is low on space. Otherwise returns an
@@ -268,7 +268,7 @@ void Replica::make_snapshot(net::Responder respond) {
   if (waits_.refuse(respond)) return;
   const auto done = waits_.answer_in_time(std::move(respond), options_.request_timeout,
                                           "the snapshot is not finished yet");
-  context_.disk.make_snapshot(context_.when_open([done](const Result<bool>& made) {
+  context_.disk.make_snapshot(lifetime_.guard([done](const Result<bool>& made) {
     if (!made) {
       done(error(Code::kRefused, "cannot make a snapshot: " + made.error().message));
     } else if (!*made) {

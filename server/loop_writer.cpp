@@ -47,10 +47,8 @@ void LoopWriter::post(Job job) {
 
 void LoopWriter::post_turn() {
   // Post twice, so that the job is queued after anything else that the current handler posts.
-  asio::post(loop_, [this, &loop = loop_, alive = alive_] {
-    asio::post(loop, [this, alive] {
-      if (*alive) take_turn();
-    });
+  asio::post(loop_, [&loop = loop_, turn = lifetime_.guard([this] { take_turn(); })]() mutable {
+    asio::post(loop, std::move(turn));
   });
 }
 
@@ -142,7 +140,7 @@ void LoopWriter::stop() {
     ENSURE(!busy_);
     rest = std::move(jobs_);
   }
-  *alive_ = false;
+  lifetime_.end();
   for (const Job& job : rest) store::do_or_end(job);
   worker_.stop();
   set_timer(std::chrono::nanoseconds(1));

@@ -6,11 +6,11 @@
 #include <condition_variable>
 #include <cstddef>
 #include <deque>
-#include <memory>
 #include <mutex>
 #include <thread>
 #include <utility>
 
+#include "base/lifetime.h"
 #include "store/executor.h"
 #include "store/worker.h"
 
@@ -69,9 +69,9 @@ class LoopWriter final : public store::Executor {
 
   asio::io_context& loop_;
   const Limits limits_;
-  /// Set to false by stop(), so that this object's handlers do nothing if they are still queued on
+  /// Ended by stop(), so that this object's handlers do nothing if they are still queued on
   /// the event loop. Use only on the event loop's thread.
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
   int timer_ = -1;
 
   std::mutex mutex_;

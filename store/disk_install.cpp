@@ -96,11 +96,11 @@ void JournaledDisk::clear_failed(const Error& why) {
 }
 
 bool JournaledDisk::end_loading(const Error& why) {
-  const auto open = open_;
+  const auto open = lifetime_.token();
   if (const std::shared_ptr<Loading> failed = std::exchange(loading_, nullptr)) {
     failed->done(why);
   }
-  return *open;
+  return static_cast<bool>(open);
 }
 
 void JournaledDisk::load_step() {

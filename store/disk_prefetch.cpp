@@ -18,7 +18,7 @@ void JournaledDisk::prefetch(services::Range range, Done done) {
 }
 
 void JournaledDisk::start_prefetch(Prefetch prefetch) {
-  ENSURE(*open_);
+  ENSURE(!lifetime_.has_ended());
   waiting_prefetches_.push_back(std::move(prefetch));
   post_prefetch();
 }
@@ -41,7 +41,7 @@ void JournaledDisk::post_prefetch() {
 }
 
 void JournaledDisk::prefetched(const std::vector<Prefetch>& all) {
-  const auto open = open_;
+  const auto open = lifetime_.token();
   prefetching_ = false;
   for (const Prefetch& prefetch : all) {
     overlay_->hold();
@@ -49,7 +49,7 @@ void JournaledDisk::prefetched(const std::vector<Prefetch>& all) {
       overlay_->prefetch(key);
     }
     prefetch.done();
-    if (!*open) {
+    if (!open) {
       return;
     }
     overlay_->let_go();

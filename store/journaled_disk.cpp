@@ -57,7 +57,7 @@ void JournaledDisk::stored_elsewhere(raft::Index last_index, std::uint64_t check
 }
 
 void JournaledDisk::save(raft::Save save, Done done) {
-  ENSURE(*open_);
+  ENSURE(!lifetime_.has_ended());
   ENSURE(!save_outstanding_);
   save_outstanding_ = true;
   waiting_save_ = WaitingSave{std::move(save), std::move(done)};
@@ -270,7 +270,7 @@ void JournaledDisk::run_checkpoint(const std::shared_ptr<InFlight>& in_flight, b
 }
 
 void JournaledDisk::committed(const CommitResult& committed, std::chrono::nanoseconds took) {
-  const auto open = open_;
+  const auto open = lifetime_.token();
   const std::shared_ptr<InFlight> in_flight = std::exchange(in_flight_, nullptr);
   ENSURE(in_flight != nullptr);
   journal_.give_back();
@@ -296,11 +296,11 @@ void JournaledDisk::committed(const CommitResult& committed, std::chrono::nanose
       save_outstanding_ = false;
       in_flight->done();
     }
-    if (*open) {
+    if (open) {
       note_compacted(committed);
     }
   }
-  if (*open) {
+  if (open) {
     order_snapshots();
     maintain();
     start_waiting_save();
@@ -377,10 +377,10 @@ void JournaledDisk::watch_space() {
 }
 
 void JournaledDisk::close() {
-  if (!*open_) {
+  if (lifetime_.has_ended()) {
     return;
   }
-  *open_ = false;
+  lifetime_.end();
   writer_.stop();
   reader_.stop();
   prefetcher_.stop();

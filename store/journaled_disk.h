@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/lifetime.h"
 #include "store/disk.h"
 #include "store/engine.h"
 #include "store/executor.h"
@@ -125,11 +126,7 @@ class JournaledDisk final : public Disk {
   /// the meantime.
   template <class Function>
   void post_to_loop(Function function) {
-    post_([open = open_, function = std::move(function)]() mutable {
-      if (*open) {
-        function();
-      }
-    });
+    post_(lifetime_.guard(std::move(function)));
   }
 
   // --- Saving and checkpoints (journaled_disk.cpp) -----------------------------------------------
@@ -204,8 +201,8 @@ class JournaledDisk final : public Disk {
   Executor& checkpointer_;
   Executor& reader_;
   Executor& prefetcher_;
-  /// Becomes false when the disk is closed. Use only on the event loop's thread.
-  const std::shared_ptr<bool> open_ = std::make_shared<bool>(true);
+  /// Ends when the disk is closed. Use only on the event loop's thread.
+  Lifetime lifetime_;
   std::optional<Overlay> overlay_;
 
   /// The last saved hard state.

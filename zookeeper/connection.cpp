@@ -146,11 +146,11 @@ bool Connection::take_word() {
   const bool may = is_probe(partial_) || !principal_.authorize(access::Permission::kObserve);
   const std::string word = std::exchange(partial_, {});
   stage_ = Stage::kFourLetterWord;
-  const auto answer = [this, alive = std::weak_ptr(alive_)](std::string text) {
-    if (alive.expired() || stage_ != Stage::kFourLetterWord) return;
+  auto answer = lifetime_.guard([this](std::string text) {
+    if (stage_ != Stage::kFourLetterWord) return;
     ready_ = std::move(text);
     end();
-  };
+  });
   may ? owner_.answer_word(word, answer) : answer(decline_word(word));
   return true;
 }

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/lifetime.h"
 #include "base/metrics/requests.h"
 #include "net/access/principal.h"
 #include "net/serve/connection.h"
@@ -209,8 +210,7 @@ class Connection final : public serve::Protocol, private tree::Client {
   std::uint64_t events_ = 0;
   /// Set when a write is applied. Cleared once all results and events of its log entry are sent.
   bool unsettled_ = false;
-  /// Becomes false when this object is destroyed, so that late answers are ignored.
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace ticketd::zookeeper

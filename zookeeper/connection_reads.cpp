@@ -186,12 +186,11 @@ void Connection::get_ephemerals(const std::string& prefix) {
 
 void Connection::sync(const std::string& path) {
   // The connection may end before the leader answers.
-  const std::weak_ptr<bool> alive = alive_;
-  owner_.tree().sync([this, alive, path](bool done) {
-    if (alive.expired() || stage_ != Stage::kServing) return;
+  owner_.tree().sync(lifetime_.guard([this, path](bool done) {
+    if (stage_ != Stage::kServing) return;
     if (!done) return end("no leader answered a sync");
     answer_with([&](jute::Writer& out) { out.text(path); });
-  });
+  }));
 }
 
 // --- Several reads in one request ----------------------------------------------------------------

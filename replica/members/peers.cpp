@@ -176,7 +176,7 @@ void Peers::ask_for_members() {
   if (all().empty() && book_.told_of(raft::Index(0), context_.options.contacts)) connect();
   for (const net::Peer& peer : all()) {
     context_.transport.call(peer.id, net::StatusCall{}, context_.options.raft.election_timeout_max,
-                            context_.when_open([this](const net::CallResult& result) {
+                            context_.lifetime.guard([this](const net::CallResult& result) {
                               const auto* status = reply_in<net::StatusReply>(result);
                               if (status == nullptr || context_.has_ended()) return;
                               learn_about_self(*status);
@@ -330,7 +330,7 @@ void Peers::take_over_from_unaware_leader() {
     if (status == nullptr || !status->closed.empty() || context_.has_ended()) return;
     call_leader(net::TransferCall{context_.self().node}, timeout, [](const net::CallResult&) {});
   };
-  call_leader(net::StatusCall{}, timeout, context_.when_open(answered));
+  call_leader(net::StatusCall{}, timeout, context_.lifetime.guard(answered));
 }
 
 }  // namespace ticketd::replica

@@ -101,8 +101,8 @@ void Forwarder::send() {
   const auto batch = std::make_shared<const Batch>(std::exchange(batch_, {}));
   const raft::Time now = std::min(replica_.now(), batch->deadline);
   replica_.ask_leader(net::ForwardCall{batch->requests}, batch->deadline - now,
-                      [this, alive = std::weak_ptr(alive_), batch](const net::Reply& reply) {
-                        answer(alive.expired() ? nullptr : &replica_, *batch, reply);
+                      [this, alive = lifetime_.token(), batch](const net::Reply& reply) {
+                        answer(alive ? &replica_ : nullptr, *batch, reply);
                       });
 }
 

@@ -3,9 +3,9 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <vector>
 
+#include "base/lifetime.h"
 #include "net/wire/call.h"
 #include "replica/replica.h"
 #include "services/ticket/batching.h"
@@ -60,7 +60,7 @@ class Forwarder {
 
   Replica& replica_;
   Batch batch_;
-  const std::shared_ptr<void> alive_ = std::make_shared<bool>();
+  Lifetime lifetime_;
 };
 
 }  // namespace ticketd::replica

@@ -87,13 +87,14 @@ void Tickets::find_leader(ticket::IfFollower if_follower, std::function<void(Ans
   const raft::Time latest = replica_.now() + replica_.timeout();
   if (is_known) return go_on(with_leader_address(if_follower, latest, std::move(done)));
   ++finding_leader_;
-  replica_.find_leader([this, alive = alive_, if_follower, latest, done = std::move(done),
+  replica_.find_leader([this, alive = lifetime_.token(), if_follower, latest,
+                        done = std::move(done),
                         go_on = std::move(go_on)](const services::Leader& leader) mutable {
-    if (*alive) --finding_leader_;
+    if (alive) --finding_leader_;
     const bool is_here = std::holds_alternative<services::LeaderHere>(leader);
     const bool is_forwarded = std::holds_alternative<services::LeaderThere>(leader) &&
                               if_follower == ticket::IfFollower::kForward;
-    if (!*alive || (!is_here && !is_forwarded)) return done(no_leader(leader));
+    if (!alive || (!is_here && !is_forwarded)) return done(no_leader(leader));
     go_on(with_leader_address(if_follower, latest, std::move(done)));
   });
 }
@@ -106,8 +107,8 @@ std::function<void(Answer)> Tickets::with_leader_address(ticket::IfFollower if_f
                                                          raft::Time latest,
                                                          std::function<void(Answer)> done) {
   if (if_follower == ticket::IfFollower::kForward) return done;
-  return [this, alive = alive_, latest, done = std::move(done)](Answer answer) {
-    if (!lacks_leader(answer) || !*alive || replica_.now() > latest) {
+  return [this, alive = lifetime_.token(), latest, done = std::move(done)](Answer answer) {
+    if (!lacks_leader(answer) || !alive || replica_.now() > latest) {
       return done(std::move(answer));
     }
     replica_.find_leader([done](const services::Leader& leader) { done(no_leader(leader)); });
@@ -123,9 +124,9 @@ void Tickets::change(Change asked, ticket::IfFollower if_follower,
   if (if_follower == ticket::IfFollower::kRefuse) {
     return issuer_.change(began, std::move(asked), timeout, std::move(done));
   }
-  auto answered = [this, alive = alive_, deadline = began + timeout, asked,
+  auto answered = [this, alive = lifetime_.token(), deadline = began + timeout, asked,
                    done = std::move(done)](Answer&& answer) {
-    const raft::Time now = lacks_leader(answer) && *alive ? replica_.now() : deadline;
+    const raft::Time now = lacks_leader(answer) && alive ? replica_.now() : deadline;
     if (now >= deadline) return done(std::move(answer));
     forwarder_.add(asked, deadline - now, done);
   };
@@ -176,9 +177,9 @@ void Tickets::await(ticket::Read read, ticket::QueryDone done) {
   const raft::Time deadline = replica_.now() + replica_.request_timeout();
   const ticket::Read first{read.query, read.stale};
   ask(first, ticket::IfFollower::kForward,
-      [this, alive = alive_, deadline, read = std::move(read),
+      [this, alive = lifetime_.token(), deadline, read = std::move(read),
        done = std::move(done)](const ticket::QueryAnswer& answer) {
-        if (!*alive) return done(answer);
+        if (!alive) return done(answer);
         const auto* result = std::get_if<ticket::QueryResult>(&answer);
         if (result == nullptr || result->found[0].last >= read.at_least) return done(answer);
         issuer_.queries().await(read, raft::Index(result->applied_index), deadline, done);

@@ -6,6 +6,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/lifetime.h"
 #include "net/transport.h"
 #include "net/wire/call.h"
 #include "replica/replica.h"
@@ -22,9 +23,6 @@ class Tickets final : public ticket::Api {
  public:
   /// `issuer` is one of the replica's services. `replica` and `issuer` must outlive this object.
   Tickets(Replica& replica, ticket::Issuer& issuer) : replica_(replica), issuer_(issuer) {}
-  ~Tickets() override { *alive_ = false; }
-  Tickets(const Tickets&) = delete;
-  Tickets& operator=(const Tickets&) = delete;
 
   /// Answers a ChangeCall, ForwardCall or QueryCall of another member or of the command line.
   void answer(const net::Call& call, net::Responder respond);
@@ -66,8 +64,7 @@ class Tickets final : public ticket::Api {
   std::size_t finding_leader_ = 0;
   /// Shared with pending changes, whose answers may arrive after this object is destroyed.
   std::shared_ptr<DuplicateFilter> duplicate_filter_ = std::make_shared<DuplicateFilter>();
-  /// Becomes false when this object is destroyed.
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace ticketd::replica

@@ -74,8 +74,8 @@ void Locks::send(Request request, bool may_be_done, raft::Time deadline, Done do
     return done(Refusal{Refusal::Why::kBusy, std::move(old)});
   }
   std::string bytes = encode(request);
-  auto answered = [this, is_open = is_open_, request = std::move(request), may_be_done, deadline,
-                   done = std::move(done)](const services::LeaderReply& reply) {
+  auto answered = [this, alive = lifetime_.token(), request = std::move(request), may_be_done,
+                   deadline, done = std::move(done)](const services::LeaderReply& reply) {
     Answer answer = answer_to<Proposer>(request, reply);
     if (may_be_done && is_inconclusive(request, answer)) {
       return done(Unknown{"the leader did not answer the first attempt"});
@@ -84,7 +84,7 @@ void Locks::send(Request request, bool may_be_done, raft::Time deadline, Done do
     if (unknown == nullptr) return done(std::move(answer));
     const bool changes = is_change(request);
     const bool may_repeat = !changes || !std::holds_alternative<Commit>(request);
-    if (may_repeat && *is_open && host_->now() < deadline) {
+    if (may_repeat && alive && host_->now() < deadline) {
       return send(request, changes, deadline, done);
     }
     done(changes ? answer : Refusal{Refusal::Why::kNoLeader, unknown->message});
@@ -109,17 +109,17 @@ void Locks::attempt(std::function<bool(Draft&)> run, const Outcome& refused, raf
   // the leader can detect.
   Commit commit = draft.commit(!run(draft));
   if (commit.steps.empty()) return done(Outcome{});
-  auto answered = [this, is_open = is_open_, run = std::move(run), deadline,
+  auto answered = [this, alive = lifetime_.token(), run = std::move(run), deadline,
                    draft = std::move(draft), done = std::move(done)](Answer answer) {
     const auto* outcome = std::get_if<Outcome>(&answer);
     if (outcome == nullptr) return done(std::move(answer));
     if (outcome->verdict == Verdict::kDone && !draft.has_guessed()) {
-      if (!draft.has_read_old_number(*outcome) || (*is_open && replay(run, draft, *outcome))) {
+      if (!draft.has_read_old_number(*outcome) || (alive && replay(run, draft, *outcome))) {
         return done(std::move(answer));
       }
       return done(Unknown{"the lock has a new number, because the cluster was recovered"});
     }
-    if (*is_open && host_->now() < deadline) return attempt(run, *outcome, deadline, done);
+    if (alive && host_->now() < deadline) return attempt(run, *outcome, deadline, done);
     done(Refusal{Refusal::Why::kBusy, "other clients kept changing these locks; try again"});
   };
   send(std::move(commit), false, deadline, std::move(answered));
@@ -151,15 +151,15 @@ void Locks::begin_wait(const Request& request, Wait wait,
     return wait.done(Refusal{Refusal::Why::kBusy, "too many requests are waiting for locks"});
   }
   ++polls_;
-  wait.done = [this, is_open = is_open_, done = std::move(wait.done)](Answer answer) {
-    if (*is_open) --polls_;
+  wait.done = [this, alive = lifetime_.token(), done = std::move(wait.done)](Answer answer) {
+    if (alive) --polls_;
     done(std::move(answer));
   };
   ask(request,
-      [this, is_open = is_open_, wait = std::move(wait), must_wait](Answer answer) mutable {
+      [this, alive = lifetime_.token(), wait = std::move(wait), must_wait](Answer answer) mutable {
         const auto* outcome = std::get_if<Outcome>(&answer);
         if (outcome == nullptr || !must_wait(wait, *outcome)) return wait.done(std::move(answer));
-        if (!*is_open || host_->life() != services::Life::kServing) {
+        if (!alive || host_->life() != services::Life::kServing) {
           return wait.done(interrupted(wait, kShuttingDown));
         }
         wait.index = outcome->index;
@@ -221,8 +221,8 @@ void Locks::end_wait(Wait wait) {
 void Locks::abandon(Wait wait) {
   wait.has_left = [] { return true; };
   const Abandon request{wait.name, wait.owner, wait.index};
-  ask(request, [this, is_open = is_open_, wait = std::move(wait)](const Answer& answer) {
-    if (std::holds_alternative<Outcome>(answer) || !*is_open || host_->now() >= wait.until) return;
+  ask(request, [this, alive = lifetime_.token(), wait = std::move(wait)](const Answer& answer) {
+    if (std::holds_alternative<Outcome>(answer) || !alive || host_->now() >= wait.until) return;
     waits_.add(host_->now(), wait);
     host_->wake();
   });
@@ -325,7 +325,7 @@ void Locks::stop() {
 }
 
 void Locks::close() {
-  *is_open_ = false;
+  lifetime_.end();
   stop();
   finish_reads(first_read_ + reads_.size(), kShuttingDown);
   proposer_.close();

@@ -5,13 +5,13 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "base/lifetime.h"
 #include "services/lock/draft.h"
 #include "services/lock/request.h"
 #include "services/lock/state_machine.h"
@@ -46,9 +46,6 @@ struct Options {
 class Locks final : public services::Service {
  public:
   explicit Locks(Options options) : options_(std::move(options)) {}
-  ~Locks() override { *is_open_ = false; }
-  Locks(const Locks&) = delete;
-  Locks& operator=(const Locks&) = delete;
 
   // --- For clients -------------------------------------------------------------------------------
   /// Takes the lock, and waits in its queue for up to Take::wait_ms. The verdict is kRefused if the
@@ -139,8 +136,8 @@ class Locks final : public services::Service {
   const Options options_;
   const StateMachine machine_{};
   services::Host* host_ = nullptr;
-  /// Set to false by close(). Callbacks check it, because the leader's replies may arrive later.
-  const std::shared_ptr<bool> is_open_ = std::make_shared<bool>(true);
+  /// Ended by close(), because the leader's replies may arrive later.
+  Lifetime lifetime_;
 
   Table table_;
   /// False while table_ is being loaded from the records.

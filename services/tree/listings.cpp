@@ -27,8 +27,7 @@ void Listings::list(const std::string& path, Done done) {
 void Listings::read_on(const std::string& path) {
   const std::string prefix = children_prefix(path);
   const services::Range range{prefix, all_.at(path).cursor, records_at_once_};
-  host_.cache(range, [this, alive = alive_, path, range] {
-    if (!*alive) return;
+  host_.cache(range, lifetime_.guard([this, path, range] {
     const auto found = all_.find(path);
     // The listing may have been evicted during the read, and may even have been started again.
     // Ignore the result in both cases.
@@ -44,7 +43,7 @@ void Listings::read_on(const std::string& path) {
     }
     listing.complete = true;
     notify(listing, std::exchange(listing.waiting, {}));
-  });
+  }));
 }
 
 /// Passes the names to the waiting callbacks. Eviction is paused meanwhile, because a callback may

@@ -5,13 +5,13 @@
 #include <cstdint>
 #include <functional>
 #include <list>
-#include <memory>
 #include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
 
+#include "base/lifetime.h"
 #include "services/service.h"
 #include "services/tree/outcome.h"
 
@@ -43,9 +43,6 @@ class Listings {
   /// `host` must outlive this object.
   Listings(services::Host& host, std::size_t records_at_once)
       : host_(host), records_at_once_(records_at_once) {}
-  ~Listings() { *alive_ = false; }
-  Listings(const Listings&) = delete;
-  Listings& operator=(const Listings&) = delete;
 
   /// Calls `done` immediately if the list is cached.
   void list(const std::string& path, Done done);
@@ -84,7 +81,7 @@ class Listings {
   std::list<std::string> used_;
   std::size_t bytes_ = 0;
   int notifying_ = 0;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace ticketd::tree

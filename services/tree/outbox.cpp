@@ -42,11 +42,11 @@ void Outbox::send_again() {
 void Outbox::send() {
   if (sending_ || waiting_.upper_bound(sent_) == waiting_.end()) return;
   sending_ = true;
-  host_.find_leader([this, alive = alive_, call = ++call_](const services::Leader& leader) {
-    if (!*alive || call != call_) return;
+  host_.find_leader(lifetime_.guard([this, call = ++call_](const services::Leader& leader) {
+    if (call != call_) return;
     sending_ = false;
     if (!std::holds_alternative<services::NoLeader>(leader)) send_to(leader);
-  });
+  }));
 }
 
 void Outbox::send_to(const services::Leader& leader) {
@@ -62,19 +62,19 @@ void Outbox::send_to(const services::Leader& leader) {
     return;
   }
   sending_ = true;
-  const auto answered = [this, alive = alive_, call = ++call_,
-                         before](const services::LeaderReply& reply) {
-    if (!*alive || call != call_) return;
-    sending_ = false;
-    const auto* answer = std::get_if<std::string>(&reply);
-    if (answer == nullptr || answer->empty()) {
-      sent_ = before;
-      return;
-    }
-    taken();
-    send();
-  };
-  host_.ask_leader(machine_, kCall + pack(operations), host_.timeout(), true, answered);
+  auto answered =
+      lifetime_.guard([this, call = ++call_, before](const services::LeaderReply& reply) {
+        if (call != call_) return;
+        sending_ = false;
+        const auto* answer = std::get_if<std::string>(&reply);
+        if (answer == nullptr || answer->empty()) {
+          sent_ = before;
+          return;
+        }
+        taken();
+        send();
+      });
+  host_.ask_leader(machine_, kCall + pack(operations), host_.timeout(), true, std::move(answered));
 }
 
 std::vector<std::string> Outbox::next() {

@@ -5,13 +5,13 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "base/lifetime.h"
 #include "services/limits.h"
 #include "services/service.h"
 
@@ -41,9 +41,6 @@ class Outbox {
   /// `host` and `machine` must outlive this object.
   Outbox(services::Host& host, const services::StateMachine& machine, Take take)
       : host_(host), machine_(machine), take_(std::move(take)) {}
-  ~Outbox() { *alive_ = false; }
-  Outbox(const Outbox&) = delete;
-  Outbox& operator=(const Outbox&) = delete;
 
   /// Queues the operation and returns its number.
   std::uint64_t add(std::string operation);
@@ -90,7 +87,7 @@ class Outbox {
   bool sending_ = false;
   /// Number of the last call. Replies to earlier ones are ignored.
   std::uint64_t call_ = 0;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 /// Encodes operations for a call.

@@ -25,15 +25,11 @@ void Reader::with_records(std::vector<std::string> keys, std::function<void()> t
   const auto is_cached = [this](const std::string& key) { return host_.state().is_cached(key); };
   // Check all records again, because some may have been evicted while others were being read.
   if (std::all_of(keys.begin(), keys.end(), is_cached)) return then();
-  host_.cache(std::move(keys), [alive = alive_, then = std::move(then)] {
-    if (*alive) then();
-  });
+  host_.cache(std::move(keys), lifetime_.guard(std::move(then)));
 }
 
 void Reader::with_range(services::Range range, std::function<void()> then) {
-  host_.cache(std::move(range), [alive = alive_, then = std::move(then)] {
-    if (*alive) then();
-  });
+  host_.cache(std::move(range), lifetime_.guard(std::move(then)));
 }
 
 std::optional<Node> Reader::cached_node(const std::string& path) const {
@@ -107,8 +103,7 @@ void Reader::children(const std::string& path, std::function<void(const Found&)>
       return done({parent, {}, nullptr});
     }
     listings_.list(path,
-                   [this, alive = alive_, path, parent, done](const Listings::Listed& listed) {
-                     if (!*alive) return;
+                   lifetime_.guard([this, path, parent, done](const Listings::Listed& listed) {
                      // The parent's record may have been evicted while its children were read. If
                      // so, start over.
                      if (listed.too_many) return done({parent, {}, nullptr});
@@ -116,7 +111,7 @@ void Reader::children(const std::string& path, std::function<void(const Found&)>
                        return children(path, done);
                      }
                      done({cached_node(path), {}, listed.names});
-                   });
+                   }));
   });
 }
 

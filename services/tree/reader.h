@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "base/lifetime.h"
 #include "services/service.h"
 #include "services/tree/listings.h"
 #include "services/tree/outcome.h"
@@ -34,9 +35,6 @@ class Reader {
  public:
   /// `host` and `listings` must outlive this object.
   Reader(services::Host& host, Listings& listings) : host_(host), listings_(listings) {}
-  ~Reader() { *alive_ = false; }
-  Reader(const Reader&) = delete;
-  Reader& operator=(const Reader&) = delete;
 
   /// Returns the node with its data, but without the names of its children. The data of
   /// /zookeeper/quota/PATH/zookeeper_stats is the current usage of PATH, in ZooKeeper's format.
@@ -78,7 +76,7 @@ class Reader {
 
   services::Host& host_;
   Listings& listings_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace ticketd::tree

@@ -28,8 +28,6 @@ std::string token_of(std::uint64_t nonce) { return std::to_string(nonce); }
 
 Tree::Tree(Options options) : options_(std::move(options)) {}
 
-Tree::~Tree() { *alive_ = false; }
-
 void Tree::start(services::Host& host) {
   host_ = &host;
   listings_.emplace(host, options_.records_at_once);

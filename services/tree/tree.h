@@ -10,7 +10,6 @@
 #include <deque>
 #include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/lifetime.h"
 #include "services/batch_delay.h"
 #include "services/service.h"
 #include "services/tree/client.h"
@@ -55,7 +55,6 @@ struct Options {
 class Tree final : public services::Service {
  public:
   explicit Tree(Options options);
-  ~Tree() override;
 
   // --- For clients. Call leave() before a client is destroyed ------------------------------------
   /// Begins a session.
@@ -251,7 +250,7 @@ class Tree final : public services::Service {
   std::uint32_t unchecked_turns_ = 0, check_interval_ = 1;
   raft::Time next_sweep_;
 
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace ticketd::tree

@@ -191,9 +191,9 @@ void Tree::await_index(const services::LeaderReply& reply, std::function<void(bo
 void Tree::sync(std::function<void(bool)> done) {
   host_->ask_leader(
       machine_, std::string(1, kSync), host_->timeout(), true,
-      [this, alive = alive_, done = std::move(done)](const services::LeaderReply& reply) {
-        if (*alive) await_index(reply, done);
-      });
+      lifetime_.guard([this, done = std::move(done)](const services::LeaderReply& reply) {
+        await_index(reply, done);
+      }));
 }
 
 // --- Keeping sessions alive ----------------------------------------------------------------------
@@ -212,17 +212,17 @@ void Tree::report(raft::Time now) {
   };
   for (const auto& [id, heard_at] : heard_before_leaving_) add(id, heard_at);
   for (const auto& [id, session] : sessions_) add(id, session.heard_at);
-  const auto answered = [this, alive = alive_, now](bool confirmed) {
-    if (*alive && confirmed) note_contact(now);
-  };
+  const auto answered = lifetime_.guard([this, now](bool confirmed) {
+    if (confirmed) note_contact(now);
+  });
   if (host_->leads()) {
     on_activity_report(signs.view());
     return confirm(answered);
   }
   host_->ask_leader(machine_, kReport + signs.take(), kReportTimeout, true,
-                    [this, alive = alive_, answered](const services::LeaderReply& reply) {
-                      if (*alive) await_index(reply, answered);
-                    });
+                    lifetime_.guard([this, answered](const services::LeaderReply& reply) {
+                      await_index(reply, answered);
+                    }));
 }
 
 void Tree::note_contact(raft::Time at) {

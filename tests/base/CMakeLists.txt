@@ -12,4 +12,4 @@ ticketd_test(base
     result_test.cpp
   LINKS base rapidcheck::rapidcheck)
 
-ticketd_test(base_log SOURCES log_writer_test.cpp LINKS base LABELS base threads)
+ticketd_test(base_log SOURCES lifetime_test.cpp log_writer_test.cpp LINKS base LABELS base threads)

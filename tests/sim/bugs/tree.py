@@ -9,8 +9,8 @@ BUGS = (
              "    case kReport:\n"),)),
     Bug("contact-before-signs",
         "a node relies on its contact with the leader before the leader knows its clients", (
-        Edit("services/tree/tree_leader.cpp", "    if (*alive && confirmed) note_contact(now);\n",
-             "    if (*alive && (confirmed || true)) note_contact(now);\n"),)),
+        Edit("services/tree/tree_leader.cpp", "if (confirmed) note_contact(now);",
+             "if (confirmed || true) note_contact(now);"),)),
     Bug("earlier-attachment-writes", "a connection that has lost its session can still write", (
         Edit("services/tree/execution.cpp",
              "  if (found->epoch != epoch) return Outcome::Fate::kFenced;\n",
