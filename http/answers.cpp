@@ -90,6 +90,24 @@ Response nothing_done(std::string_view why) {
           .retry = true};
 }
 
+Response refused(const services::Refusal& refusal) {
+  using services::Reason;
+  const auto with = [&refusal](Status status) -> Response {
+    return {.status = status, .body = line(refusal.message), .replayed = refusal.replayed};
+  };
+  if (refusal.why == Reason::kNoSpace) return with(Status::kInsufficientStorage);
+  if (refusal.why == Reason::kKeyReused) return with(Status::kUnprocessableContent);
+  if (refusal.why == Reason::kForbidden) return with(Status::kForbidden);
+  const bool conflicts = refusal.why == Reason::kOverflow || refusal.why == Reason::kBehind;
+  return conflicts ? with(Status::kConflict) : nothing_done(refusal.message);
+}
+
+Response outcome_unknown(const services::Unknown& unknown, std::string_view advice) {
+  return {.status = Status::kGatewayTimeout,
+          .body = line("outcome unknown: " + unknown.message +
+                       ". The request may still take effect. " + std::string(advice))};
+}
+
 Response leader_without_address() {
   return nothing_done(
       "cannot redirect, because the leader's HTTP address is unknown. Try another node.");

@@ -10,6 +10,7 @@
 #include "http/request.h"
 #include "http/response.h"
 #include "net/access/principal.h"
+#include "services/answer.h"
 
 namespace ticketd::http {
 
@@ -39,6 +40,10 @@ Response leader_unavailable();
 Response leader_without_address();
 /// Returns a 503 response for a request that had no effect and may be retried.
 Response nothing_done(std::string_view why);
+/// Returns the response to a request that a service has refused.
+Response refused(const services::Refusal& refusal);
+/// Returns a 504 response. `advice` is a sentence that says how to repeat the request safely.
+Response outcome_unknown(const services::Unknown& unknown, std::string_view advice);
 
 // --- Errors after which the connection is closed -------------------------------------------------
 

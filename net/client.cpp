@@ -22,8 +22,8 @@ constexpr int kHandshakePart = 4;
 constexpr int kAnswerPart = 2;
 
 bool certainly_not_done_yet(const ErrorReply& error) {
-  return error.code == ErrorReply::Code::kNotLeader || error.code == ErrorReply::Code::kNoLeader ||
-         error.code == ErrorReply::Code::kBusy;
+  return error.code == services::Reason::kNotLeader || error.code == services::Reason::kNoLeader ||
+         error.code == services::Reason::kBusy;
 }
 
 /// Chooses the next member to ask, and collects the results so far.
@@ -85,7 +85,7 @@ class Search {
       return std::nullopt;
     }
     const auto* error = std::get_if<ErrorReply>(&*outcome.reply);
-    const bool unknown = error != nullptr && error->code == ErrorReply::Code::kUnknown;
+    const bool unknown = error != nullptr && error->code == services::Reason::kUnknown;
     const bool again =
         error != nullptr && (certainly_not_done_yet(*error) || (unknown && is_idempotent(call)));
     may_be_done_ = may_be_done_ || unknown;
@@ -94,14 +94,14 @@ class Search {
     }
     last_ = error->message;
     (error->leaderless ? leaderless_ : hopeful_) = true;
-    if (error->code == ErrorReply::Code::kNotLeader && !error->leader_peer_address.empty()) {
+    if (error->code == services::Reason::kNotLeader && !error->leader_peer_address.empty()) {
       hint_ = error->leader_peer_address;
     }
     return std::nullopt;
   }
 
   static Reply unknown_outcome(const std::string& message) {
-    return ErrorReply{ErrorReply::Code::kUnknown, message, "", false};
+    return ErrorReply{services::Reason::kUnknown, message, "", false};
   }
 
   /// Turns an inconclusive error (see is_verdict()) for a ChangeCall into "outcome unknown".

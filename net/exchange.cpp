@@ -147,7 +147,7 @@ class Exchange {
   Result<Reply> request(const Call& call, Clock::time_point deadline) {
     if (!check(call, version_)) {
       return Reply(ErrorReply{
-          ErrorReply::Code::kRefused,
+          services::Reason::kRefused,
           "the node at " + name_ +
               " runs an older ticketd that does not support this request: upgrade it first",
           "", false});

@@ -237,10 +237,10 @@ void Session::take(Request request) {
   // only for the members.
   if (is_client_ && std::holds_alternative<ForwardCall>(request.call)) {
     return respond(request.id,
-                   ErrorReply{ErrorReply::Code::kForbidden, "only members forward requests", ""});
+                   ErrorReply{services::Reason::kForbidden, "only members forward requests", ""});
   }
   if (requests_ >= kRequestsMax) {
-    return respond(request.id, ErrorReply{ErrorReply::Code::kBusy,
+    return respond(request.id, ErrorReply{services::Reason::kBusy,
                                           "too many pending requests on this connection", ""});
   }
   ++requests_;
@@ -269,7 +269,7 @@ void Session::respond(std::uint64_t id, Reply reply) {
   }
   if (long_one) {
     // kBusy promises that nothing was done, so use kUnknown if the call may have made a change.
-    const auto code = may_have_changed ? ErrorReply::Code::kUnknown : ErrorReply::Code::kBusy;
+    const auto code = may_have_changed ? services::Reason::kUnknown : services::Reason::kBusy;
     return respond(id, ErrorReply{code, "too many unread responses", ""});
   }
   end("the peer does not read its responses");

@@ -125,7 +125,7 @@ class Connection final : public serve::Protocol, private Clients {
   /// Answers a read. If the read succeeded, calls `write` with the result and a ReplyWriter.
   template <class Write>
   void on_found(std::uint64_t place, const ticket::QueryAnswer& outcome, Write write);
-  void on_not_done(std::uint64_t place, const ticket::NotDone& not_done);
+  void on_not_done(std::uint64_t place, const services::Refusal& not_done);
   void reply_leader(std::uint64_t place, const services::Leader& leader);
   void make_snapshot();
   Operations::Done on_changed(std::uint64_t place);
@@ -202,7 +202,7 @@ void Connection::on_found(std::uint64_t place, const ticket::QueryAnswer& outcom
     if (const auto* result = std::get_if<ticket::QueryResult>(&outcome)) {
       answer(place, [&](ReplyWriter& writer) { write(*result, writer); });
     } else {
-      on_not_done(place, std::get<ticket::NotDone>(outcome));
+      on_not_done(place, std::get<services::Refusal>(outcome));
     }
     ask_next();
   }

@@ -161,17 +161,17 @@ void Connection::on_done(std::uint64_t place, const ticket::Answer& outcome) {
     pipeline_.end_as(place, counted);
     if (const auto* done = std::get_if<ticket::Done>(&outcome)) {
       pipeline_.answer_numbers(place, *done);
-    } else if (const auto* unknown = std::get_if<ticket::Unknown>(&outcome)) {
+    } else if (const auto* unknown = std::get_if<services::Unknown>(&outcome)) {
       answer(place, [&](ReplyWriter& writer) { reply_unknown(*unknown, writer); });
     } else {
-      on_not_done(place, std::get<ticket::NotDone>(outcome));
+      on_not_done(place, std::get<services::Refusal>(outcome));
     }
     ask_next();
   }
   call_ended();
 }
 
-void Connection::on_not_done(std::uint64_t place, const ticket::NotDone& not_done) {
+void Connection::on_not_done(std::uint64_t place, const services::Refusal& not_done) {
   if (not_done.leader) return reply_leader(place, services::LeaderThere{*not_done.leader});
   pipeline_.end_as(place, ticket::outcome_of(not_done));
   answer(place, [&](ReplyWriter& writer) { reply_not_done(not_done, writer); });

@@ -50,16 +50,7 @@ std::string lock_failure(const lock::Answer& answer) {
     return "UNKNOWN outcome unknown: " + unknown->message +
            ". The request may still take effect. Use GET to see who holds the lock.";
   }
-  const auto& refused = std::get<services::Refusal>(answer);
-  switch (refused.why) {
-    case services::Refusal::Why::kNoLeader:
-      return std::string(kNoLeader);
-    case services::Refusal::Why::kBusy:
-      return "TRYAGAIN " + refused.message;
-    case services::Refusal::Why::kNoSpace:
-      return "NOSPACE " + refused.message;
-  }
-  UNREACHABLE("unknown reason");
+  return error_text(std::get<services::Refusal>(answer));
 }
 
 metrics::Outcome counted_as(const lock::Answer& answer, const LockCall& call) {

@@ -132,11 +132,11 @@ void Connection::on_executed(std::uint64_t place, const Transaction& transaction
     tell_if_slow(place);
     if (const auto* answers = std::get_if<std::vector<ticket::Answer>>(&outcome)) {
       answer(place, [&](ReplyWriter& writer) { transaction.reply(*answers, writer); });
-    } else if (const auto* unknown = std::get_if<ticket::Unknown>(&outcome)) {
+    } else if (const auto* unknown = std::get_if<services::Unknown>(&outcome)) {
       pipeline_.end_as(place, metrics::Outcome::kUnknown);
       answer(place, [&](ReplyWriter& writer) { reply_unknown(*unknown, writer); });
     } else {
-      on_not_done(place, std::get<ticket::NotDone>(outcome));
+      on_not_done(place, std::get<services::Refusal>(outcome));
     }
     ask_next();
   }

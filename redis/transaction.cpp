@@ -147,7 +147,7 @@ void Transaction::reply(const std::vector<ticket::Answer>& answers, ReplyWriter&
       reply_run(part.shape, *done, part.size, writer);
     } else {
       for (std::uint32_t i = 0; i < part.size; ++i) {
-        reply_not_done(std::get<ticket::NotDone>(*answer), writer);
+        reply_not_done(std::get<services::Refusal>(*answer), writer);
       }
     }
     ++answer;

@@ -9,7 +9,7 @@
 
 namespace ticketd::replica {
 
-using Code = net::ErrorReply::Code;
+using services::Reason;
 
 namespace {
 
@@ -26,7 +26,7 @@ void Backups::answer(const net::BackupCall& call, net::Responder respond) {
     return respond(net::DoneReply{"a backup was made"});
   }
   if (!call.snapshot_id && replica_.position().index < call.at_least) {
-    return respond(net::ErrorReply{Code::kBusy, "this member has not caught up yet", {}});
+    return respond(net::ErrorReply{Reason::kBusy, "this member has not caught up yet", {}});
   }
   if (!call.snapshot_id && disk_.newest_snapshot().index < call.at_least) return respond(make());
   read(call, std::move(respond));
@@ -37,11 +37,11 @@ void Backups::answer(const net::BackupCall& call, net::Responder respond) {
 net::Reply Backups::make() {
   if (!failure_.empty()) {
     return net::ErrorReply{
-        Code::kRefused, "cannot make a snapshot: " + std::exchange(failure_, {}), {}};
+        Reason::kRefused, "cannot make a snapshot: " + std::exchange(failure_, {}), {}};
   }
   // Check for space even if a snapshot is in progress, because a full disk may have stalled it.
   if (disk_.space().full) {
-    return net::ErrorReply{Code::kRefused,
+    return net::ErrorReply{Reason::kRefused,
                            "this member's disk or database is full: make room there, or choose "
                            "another member with --peer",
                            {}};
@@ -49,7 +49,7 @@ net::Reply Backups::make() {
   if (making_) return net::BackupReply{};
   forget_unused();
   if (in_use_.size() >= kFilesMax) {
-    return net::ErrorReply{Code::kRefused,
+    return net::ErrorReply{Reason::kRefused,
                            std::to_string(kFilesMax) +
                                " backups are already being read from this member; wait for one to "
                                "finish, or choose another member with --peer",
@@ -65,7 +65,8 @@ net::Reply Backups::make() {
 
 void Backups::read(const net::BackupCall& call, net::Responder respond) {
   if (reads_ >= kReadsMax) {
-    return respond(net::ErrorReply{Code::kBusy, "too many backups are being read; try again", {}});
+    return respond(
+        net::ErrorReply{Reason::kBusy, "too many backups are being read; try again", {}});
   }
   ++reads_;
   raft::FetchChunk request;
@@ -79,7 +80,7 @@ void Backups::read(const net::BackupCall& call, net::Responder respond) {
     --reads_;
     if (!piece) {
       return respond(net::ErrorReply{
-          Code::kRefused, "this member no longer has that snapshot; start over", {}});
+          Reason::kRefused, "this member no longer has that snapshot; start over", {}});
     }
     // The reply to the first request never ends a backup, even if it contains the whole file. The
     // client uses that reply only to learn the file's id, and then requests the data again.

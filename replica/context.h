@@ -80,7 +80,7 @@ struct ReplicaCallbacks {
   std::function<void()> learning{};
 };
 
-inline net::ErrorReply error(net::ErrorReply::Code code, std::string message) {
+inline net::ErrorReply error(services::Reason code, std::string message) {
   return {code, std::move(message), {}};
 }
 

@@ -11,12 +11,12 @@
 
 namespace ticketd::replica {
 
-using Code = net::ErrorReply::Code;
+using services::Reason;
 
 namespace {
 
-net::Reply no_leader(std::string why) { return error(Code::kNoLeader, std::move(why)); }
-net::Reply unknown(std::string why) { return error(Code::kUnknown, std::move(why)); }
+net::Reply no_leader(std::string why) { return error(Reason::kNoLeader, std::move(why)); }
+net::Reply unknown(std::string why) { return error(Reason::kUnknown, std::move(why)); }
 
 void set_timeout(net::Call& call, raft::Micros timeout) {
   std::visit(
@@ -110,11 +110,11 @@ void LeaderCalls::answer_searches() {
 std::optional<net::ErrorReply> LeaderCalls::not_leading() const {
   if (context_.node.role() == raft::Role::kLeader) return std::nullopt;
   if (const auto leader = peers_.other_leader()) {
-    return net::ErrorReply{Code::kNotLeader,
+    return net::ErrorReply{Reason::kNotLeader,
                            "member " + std::to_string(leader->id.node.value) + " leads",
                            leader->addresses.peer};
   }
-  net::ErrorReply none = error(Code::kNoLeader, "no leader is known");
+  net::ErrorReply none = error(Reason::kNoLeader, "no leader is known");
   none.leaderless = is_leaderless();
   return none;
 }
@@ -122,39 +122,40 @@ std::optional<net::ErrorReply> LeaderCalls::not_leading() const {
 net::ErrorReply LeaderCalls::refusal(raft::Refusal why, raft::NodeId node) const {
   switch (why) {
     case raft::Refusal::kNotLeader:
-      return not_leading().value_or(error(Code::kNoLeader, "no leader is known"));
+      return not_leading().value_or(error(Reason::kNoLeader, "no leader is known"));
     case raft::Refusal::kTransferring:
-      return error(Code::kBusy, "leadership is being transferred; try again");
+      return error(Reason::kBusy, "leadership is being transferred; try again");
     case raft::Refusal::kBusy:
-      return error(Code::kBusy, "too many uncommitted entries; try again");
+      return error(Reason::kBusy, "too many uncommitted entries; try again");
     case raft::Refusal::kNotReady:
-      return error(Code::kBusy, "the leader is not ready yet; try again");
+      return error(Reason::kBusy, "the leader is not ready yet; try again");
     case raft::Refusal::kChangePending:
-      return error(Code::kBusy, "another membership change is in progress; try again");
+      return error(Reason::kBusy, "another membership change is in progress; try again");
     case raft::Refusal::kNoSuchMember:
       return error(
-          Code::kRefused,
+          Reason::kRefused,
           "node " + std::to_string(node.value) +
               " is not a member, or is not eligible for this operation; `ticketd status` lists "
               "the members");
     case raft::Refusal::kIdInUse:
-      return error(Code::kRefused, "id " + std::to_string(node.value) +
-                                       " belongs to an existing member; choose another --id or, if "
-                                       "that member's data is lost for good, join with --replace");
+      return error(Reason::kRefused,
+                   "id " + std::to_string(node.value) +
+                       " belongs to an existing member; choose another --id or, if "
+                       "that member's data is lost for good, join with --replace");
     case raft::Refusal::kVotes:
-      return error(Code::kRefused, "node " + std::to_string(node.value) +
-                                       " is a voter, or about to become one, and cannot become a "
-                                       "learner: remove it from the cluster first");
+      return error(Reason::kRefused, "node " + std::to_string(node.value) +
+                                         " is a voter, or about to become one, and cannot become a "
+                                         "learner: remove it from the cluster first");
     case raft::Refusal::kNoLiveQuorum:
-      return error(Code::kRefused,
+      return error(Reason::kRefused,
                    "the leader cannot reach a majority of the new membership; bring the missing "
                    "members back first (`ticketd status` shows them)");
     case raft::Refusal::kLastVoter:
-      return error(Code::kRefused,
+      return error(Reason::kRefused,
                    "the last voter cannot leave; to delete the cluster, stop the node and run "
                    "`ticketd drop`");
     case raft::Refusal::kTooManyMembers:
-      return error(Code::kRefused, "the cluster is full; remove a member first");
+      return error(Reason::kRefused, "the cluster is full; remove a member first");
   }
   UNREACHABLE("unknown refusal");
 }
@@ -182,7 +183,7 @@ void LeaderCalls::attempt(const std::shared_ptr<PendingCall>& pending) {
     }
     if (leader && context_.transport.speaks(leader->id, net::kOldestProtocolVersion) &&
         !context_.transport.speaks(leader->id, net::kOldestVersionOfForwardCalls)) {
-      return finish(*pending, error(Code::kRefused, kOldLeader));
+      return finish(*pending, error(Reason::kRefused, kOldLeader));
     }
   }
   const raft::Micros left = pending->deadline - now;
@@ -224,9 +225,9 @@ void LeaderCalls::send(const std::shared_ptr<PendingCall>& pending, raft::Member
 void LeaderCalls::attempted(const std::shared_ptr<PendingCall>& pending, net::Reply reply,
                             bool is_lost) {
   const auto* error = std::get_if<net::ErrorReply>(&reply);
-  const bool is_unknown = error && error->code == Code::kUnknown;
+  const bool is_unknown = error && error->code == Reason::kUnknown;
   const bool lacks_leader =
-      error && (error->code == Code::kNotLeader || error->code == Code::kNoLeader);
+      error && (error->code == Reason::kNotLeader || error->code == Reason::kNoLeader);
   const bool may_be_repeated =
       pending->idempotent || (is_lost && std::holds_alternative<net::ForwardCall>(pending->call));
   const bool repeats = lacks_leader || (is_unknown && may_be_repeated);

@@ -14,7 +14,7 @@
 
 namespace ticketd::replica {
 
-using Code = net::ErrorReply::Code;
+using services::Reason;
 
 namespace {
 
@@ -142,7 +142,7 @@ void Replica::ask_leader(const services::StateMachine& machine, std::string requ
   const auto answered = [done = std::move(done)](const net::Reply& reply) {
     if (const auto* answer = std::get_if<net::ServiceReply>(&reply)) return done(answer->reply);
     const auto* error = std::get_if<net::ErrorReply>(&reply);
-    const bool not_done = error != nullptr && error->code != Code::kUnknown;
+    const bool not_done = error != nullptr && error->code != Reason::kUnknown;
     done(not_done ? services::NoReply::kNotDone : services::NoReply::kUnknown);
   };
   leader_calls_.ask(net::ServiceCall{machine.number(), std::move(request), 0}, timeout, idempotent,
@@ -210,7 +210,7 @@ void Replica::on_disconnected(raft::MemberId peer) {
 // --- Requests ------------------------------------------------------------------------------------
 
 void Replica::on_request(net::Call call, net::Responder respond) {
-  if (context_.has_ended()) return respond(error(Code::kNoLeader, "this node is shutting down"));
+  if (context_.has_ended()) return respond(error(Reason::kNoLeader, "this node is shutting down"));
   serve(call, std::move(respond));
   wake();
 }
@@ -237,9 +237,10 @@ void Replica::answer(const net::ServiceCall& call, const net::Responder& respond
   if (auto refusal = not_leading()) return respond(*refusal);
   const auto reply = [respond](services::LeaderReply answer) {
     if (const auto* none = std::get_if<services::NoReply>(&answer)) {
-      return respond(*none == services::NoReply::kNotDone
-                         ? error(Code::kNoLeader, "leadership was lost; nothing was done")
-                         : error(Code::kUnknown, "leadership was lost before the call completed"));
+      return respond(
+          *none == services::NoReply::kNotDone
+              ? error(Reason::kNoLeader, "leadership was lost; nothing was done")
+              : error(Reason::kUnknown, "leadership was lost before the call completed"));
     }
     auto& bytes = std::get<std::string>(answer);
     ENSURE_LE(bytes.size(), services::kMaxCallBytes);
@@ -250,8 +251,8 @@ void Replica::answer(const net::ServiceCall& call, const net::Responder& respond
     if (service->machine().number() != call.service) continue;
     if (service->serve(call.request, timeout, reply)) return;
   }
-  respond(error(Code::kRefused, "this ticketd has no service " + std::to_string(call.service) +
-                                    " that accepts calls"));
+  respond(error(Reason::kRefused, "this ticketd has no service " + std::to_string(call.service) +
+                                      " that accepts calls"));
 }
 
 void Replica::answer(const net::StatusCall&, const net::Responder& respond) {
@@ -264,15 +265,15 @@ void Replica::answer(const net::OverviewCall&, const net::Responder& respond) {
 }
 
 void Replica::make_snapshot(net::Responder respond) {
-  if (context_.has_ended()) return respond(error(Code::kNoLeader, "this node is shutting down"));
+  if (context_.has_ended()) return respond(error(Reason::kNoLeader, "this node is shutting down"));
   if (waits_.refuse(respond)) return;
   const auto done = waits_.answer_in_time(std::move(respond), options_.request_timeout,
                                           "the snapshot is not finished yet");
   context_.disk.make_snapshot(lifetime_.guard([done](const Result<bool>& made) {
     if (!made) {
-      done(error(Code::kRefused, "cannot make a snapshot: " + made.error().message));
+      done(error(Reason::kRefused, "cannot make a snapshot: " + made.error().message));
     } else if (!*made) {
-      done(error(Code::kRefused, "nothing new to snapshot"));
+      done(error(Reason::kRefused, "nothing new to snapshot"));
     } else {
       done(net::DoneReply{"a snapshot was made"});
     }

@@ -8,11 +8,11 @@
 
 namespace ticketd::replica {
 
-using Code = net::ErrorReply::Code;
+using services::Reason;
 
 bool Waits::refuse(const net::Responder& respond) const {
   if (waits_.size() < kMax) return false;
-  respond(net::ErrorReply{Code::kBusy, "too many pending changes; try again", {}});
+  respond(net::ErrorReply{Reason::kBusy, "too many pending changes; try again", {}});
   return true;
 }
 
@@ -30,7 +30,7 @@ net::Responder Waits::answer_in_time(net::Responder respond, raft::Micros timeou
   };
   add([answered] { return *answered; }, timeout,
       [once, late = std::move(late)] {
-        once(net::ErrorReply{Code::kBusy, late, {}});
+        once(net::ErrorReply{Reason::kBusy, late, {}});
       });
   return once;
 }

@@ -10,7 +10,7 @@
 
 namespace ticketd::server {
 
-using Code = net::ErrorReply::Code;
+using services::Reason;
 
 namespace {
 
@@ -122,12 +122,12 @@ redis::Outcome told(const net::Reply& reply) {
   const auto* error = std::get_if<net::ErrorReply>(&reply);
   if (error == nullptr) return {redis::Outcome::Kind::kUnknown, "unexpected reply"};
   switch (error->code) {
-    case Code::kNotLeader:
-    case Code::kNoLeader:
+    case Reason::kNotLeader:
+    case Reason::kNoLeader:
       return {redis::Outcome::Kind::kNoLeader, error->message};
-    case Code::kBusy:
+    case Reason::kBusy:
       return {redis::Outcome::Kind::kBusy, error->message};
-    case Code::kUnknown:
+    case Reason::kUnknown:
       return {redis::Outcome::Kind::kUnknown, error->message};
     default:
       return {redis::Outcome::Kind::kRefused, error->message};

@@ -1,31 +1,65 @@
 // The possible results of a request to a service.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 
+#include "raft/configuration.h"
+
 namespace ticketd::services {
 
-/// The request was definitely not carried out.
-struct Refusal {
-  enum class Why {
-    /// This member does not lead, or lost its leadership before anything was done.
-    kNoLeader,
-    /// Too many requests are waiting, or the cluster does not accept changes yet.
-    kBusy,
-    /// Free space is below the reserve.
-    kNoSpace,
-  };
-  Why why = Why::kNoLeader;
-  std::string message;
+/// Why a request has failed, in any service or on the peer port. Nothing was done, except with
+/// kUnknown. The numbers are part of the peer protocol.
+enum class Reason : std::uint8_t {
+  /// Peer port only: ask the leader at net::ErrorReply::leader_peer_address.
+  kNotLeader = 1,
+  /// This member does not lead, or there is no leader.
+  kNoLeader = 2,
+  /// Peer port only: refused for the reason in the message, and a retry will not help.
+  kRefused = 3,
+  /// Too many requests are waiting, or the cluster does not accept changes yet. Retry later.
+  kBusy = 4,
+  /// A member's free space is below its reserve.
+  kNoSpace = 5,
+  /// The sequence would pass 2^64 - 1.
+  kOverflow = 6,
+  /// Peer port only: the request may have been carried out. Services answer with Unknown instead.
+  kUnknown = 7,
+  /// The sequence would move backward.
+  kBehind = 8,
+  /// The idempotency key was used for a different request.
+  kKeyReused = 9,
+  /// The maximum number of idempotency keys is reached. Retry later.
+  kKeysFull = 10,
+  /// The caller's permissions or the node's options do not allow the request.
+  kForbidden = 11,
 };
 
-/// The request was written to the log, but it is not known whether it will be carried out.
+/// Returns true if only a state machine gives this reason, when it applies the request's entry.
+constexpr bool arises_when_applied(Reason why) {
+  return why == Reason::kOverflow || why == Reason::kBehind || why == Reason::kKeyReused ||
+         why == Reason::kKeysFull;
+}
+
+/// The request was not carried out: it never reached the log, or it was refused when it was
+/// applied, or a different entry was committed in its place.
+struct Refusal {
+  Reason why = Reason::kNoLeader;
+  /// A one-line message that tells the user what to do next.
+  std::string message;
+  /// True if this is the answer to an earlier request with the same idempotency key.
+  bool replayed = false;
+  /// The addresses of the leader to ask instead. Set only if the reason is kNoLeader.
+  std::optional<raft::Addresses> leader{};
+};
+
+/// The request was appended or sent to the leader, and may or may not be carried out.
 struct Unknown {
   std::string message;
 };
 
-/// The answer type for services that have no additional reasons to refuse a request.
 template <class Outcome>
 using Answer = std::variant<Outcome, Refusal, Unknown>;
 

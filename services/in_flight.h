@@ -108,14 +108,14 @@ class InFlight {
   enum class Fate { kApplied, kLost, kUnknown };
 
   static Answer unknown() {
-    return Traits::unknown("the request was written to the log, but not confirmed in time");
+    return Unknown{"the request was written to the log, but not confirmed in time"};
   }
   static Answer answer(Fate fate, std::span<const Outcome> outcomes) {
     switch (fate) {
       case Fate::kApplied:
         return Traits::done(outcomes);
       case Fate::kLost:
-        return Traits::refused({Refusal::Why::kNoLeader, "leadership was lost; nothing was done"});
+        return Refusal{Reason::kNoLeader, "leadership was lost; nothing was done"};
       case Fate::kUnknown:
         return unknown();
     }

@@ -33,8 +33,6 @@ namespace ticketd::services {
 ///     using Outcome = ...;  // of one request in an entry that was applied
 ///     using Answer = ...;   // an outcome, or how the request ended without one
 ///     static Answer done(std::span<const Outcome> run);  // see Waiter::times
-///     static Answer refused(Refusal why);
-///     static Answer unknown(std::string message);
 ///     // For forward() and serve(): between members.
 ///     static std::string encode(const Request& request);
 ///     static std::optional<Request> decode_request(std::string_view bytes);
@@ -67,24 +65,22 @@ class Proposer {
   // --- At the leader -----------------------------------------------------------------------------
   /// Returns the reason if this member cannot write entries now, or nullopt if it can.
   std::optional<Refusal> closed() const {
-    using Why = Refusal::Why;
     if (host_->life() >= Life::kStopping)
-      return Refusal{Why::kNoLeader, "this node is shutting down"};
-    if (!host_->leads()) return Refusal{Why::kNoLeader, "this node is not the leader"};
+      return Refusal{Reason::kNoLeader, "this node is shutting down"};
+    if (!host_->leads()) return Refusal{Reason::kNoLeader, "this node is not the leader"};
     if (std::string closed = host_->why_closed(); !closed.empty()) {
-      return Refusal{Why::kBusy, std::move(closed)};
+      return Refusal{Reason::kBusy, std::move(closed)};
     }
     return std::nullopt;
   }
   /// Returns a refusal if there is no room for this many requests, and nullopt otherwise. Set
   /// `grows` to false for requests that need no new space: they are accepted even if space is low.
   std::optional<Refusal> full(std::size_t requests, bool grows = true) const {
-    using Why = Refusal::Why;
     if (requests > queue_.room()) {
-      return Refusal{Why::kBusy, "too many pending requests; try again"};
+      return Refusal{Reason::kBusy, "too many pending requests; try again"};
     }
     if (std::string lack = grows ? host_->lack_of_space() : ""; !lack.empty()) {
-      return Refusal{Why::kNoSpace, std::move(lack)};
+      return Refusal{Reason::kNoSpace, std::move(lack)};
     }
     return std::nullopt;
   }
@@ -121,23 +117,23 @@ class Proposer {
     const auto* refusal = std::get_if<Refusal>(&answer);
     if (refusal == nullptr) return NoReply::kUnknown;
     // The member that sent the request will retry it with the next leader.
-    if (refusal->why == Refusal::Why::kNoLeader) return NoReply::kNotDone;
-    return (refusal->why == Refusal::Why::kBusy ? kBusy : kNoSpace) + refusal->message;
+    if (refusal->why == Reason::kNoLeader) return NoReply::kNotDone;
+    return (refusal->why == Reason::kBusy ? kBusy : kNoSpace) + refusal->message;
   }
   /// Reverses to_reply().
   static Answer to_answer(const LeaderReply& reply) {
     if (const auto* none = std::get_if<NoReply>(&reply)) {
-      if (*none == NoReply::kUnknown) return Traits::unknown("the leader did not answer in time");
-      return Traits::refused({Refusal::Why::kNoLeader, "no leader accepted the request in time"});
+      if (*none == NoReply::kUnknown) return Unknown{"the leader did not answer in time"};
+      return Refusal{Reason::kNoLeader, "no leader accepted the request in time"};
     }
     const std::string_view bytes = std::get<std::string>(reply);
     const char first = bytes.empty() ? kOutcome : bytes.front();
     const std::string_view rest = bytes.substr(bytes.empty() ? 0 : 1);
-    if (first == kBusy) return Traits::refused({Refusal::Why::kBusy, std::string(rest)});
-    if (first == kNoSpace) return Traits::refused({Refusal::Why::kNoSpace, std::string(rest)});
+    if (first == kBusy) return Refusal{Reason::kBusy, std::string(rest)};
+    if (first == kNoSpace) return Refusal{Reason::kNoSpace, std::string(rest)};
     const auto outcome = Traits::decode_outcome(rest);
     return outcome ? Traits::done({&*outcome, 1})
-                   : Traits::unknown("cannot decode the leader's reply");
+                   : Answer(Unknown{"cannot decode the leader's reply"});
   }
 
   // --- From services::Service --------------------------------------------------------------------
@@ -165,7 +161,7 @@ class Proposer {
         continue;
       }
       for (const Waiter& waiter : entry.waiters) {
-        waiter.done(Traits::refused({Refusal::Why::kBusy, log_position.error().message}));
+        waiter.done(Refusal{Reason::kBusy, log_position.error().message});
       }
     }
   }
@@ -189,8 +185,8 @@ class Proposer {
   }
   void tick(raft::Time now) {
     for (const Waiter& waiter : queue_.expire(now)) {
-      waiter.done(Traits::refused(
-          {Refusal::Why::kNoLeader, "the request timed out before it was written to the log"}));
+      waiter.done(
+          Refusal{Reason::kNoLeader, "the request timed out before it was written to the log"});
     }
     in_flight_.expire(now);
   }
@@ -214,13 +210,13 @@ class Proposer {
   void ask(Request request, raft::Micros timeout, Done done) {
     auto refusal = closed();
     if (!refusal) refusal = full(1);
-    if (refusal) return done(Traits::refused(*std::move(refusal)));
+    if (refusal) return done(*std::move(refusal));
     const raft::Time now = host_->now();
     add(now, std::move(request), {std::move(done), now + timeout});
   }
   void refuse_waiting(std::string_view message) {
     for (const Waiter& waiter : queue_.take_all()) {
-      waiter.done(Traits::refused({Refusal::Why::kNoLeader, std::string(message)}));
+      waiter.done(Refusal{Reason::kNoLeader, std::string(message)});
     }
   }
   /// Prefetches the records that an entry needs during its replication, so that the entry can be

@@ -19,7 +19,7 @@ std::uint64_t timeout_us(const Target& target) {
 
 bool is_unknown(const Result<net::Reply>& reply) {
   const auto* error = reply ? std::get_if<net::ErrorReply>(&*reply) : nullptr;
-  return error != nullptr && error->code == net::ErrorReply::Code::kUnknown;
+  return error != nullptr && error->code == services::Reason::kUnknown;
 }
 
 /// Reads all pages, and passes each to `take`. Stops at the first error.

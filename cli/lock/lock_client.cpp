@@ -25,8 +25,6 @@ struct LockReplies {
   using Outcome = lock::Outcome;
   using Answer = lock::Answer;
   static Answer done(std::span<const Outcome> run) { return run.front(); }
-  static Answer refused(services::Refusal refusal) { return refusal; }
-  static Answer unknown(std::string message) { return services::Unknown{std::move(message)}; }
   static std::optional<Outcome> decode_outcome(std::string_view bytes) {
     return lock::decode_outcome(bytes);
   }
@@ -40,7 +38,7 @@ bool is_unknown_outcome(const Result<net::Reply>& reply) {
         services::Proposer<LockReplies>::to_answer(served->reply));
   }
   const auto* error = std::get_if<net::ErrorReply>(&*reply);
-  return error != nullptr && error->code == net::ErrorReply::Code::kUnknown;
+  return error != nullptr && error->code == services::Reason::kUnknown;
 }
 
 Result<lock::Outcome> lock_outcome(const Result<net::Reply>& reply) {
@@ -88,8 +86,8 @@ Result<LockClient::Answer> LockClient::ask(const lock::Request& request,
     was_unanswered_ = was_unanswered_ || is_unknown;
     may_have_acted_ = may_have_acted_ || outcome || is_unknown;
     is_rejected_ = std::max(barred_calls_, foreign_calls_) >= members_.size() ||
-                   (error && (error->code == net::ErrorReply::Code::kForbidden ||
-                              error->code == net::ErrorReply::Code::kRefused));
+                   (error && (error->code == services::Reason::kForbidden ||
+                              error->code == services::Reason::kRefused));
     if (outcome) {
       patience_ = std::max(patience_min_, 2 * taken);
       return Answer{outcome->verdict, std::move(outcome->locks.front()), sent};

@@ -27,7 +27,7 @@ std::uint64_t longest_uptime_s(const net::StatusReply& status) {
 
 bool is_busy(const Result<net::Reply>& reply) {
   const auto* error = reply ? std::get_if<net::ErrorReply>(&*reply) : nullptr;
-  return !reply || (error != nullptr && error->code == net::ErrorReply::Code::kBusy);
+  return !reply || (error != nullptr && error->code == services::Reason::kBusy);
 }
 
 }  // namespace

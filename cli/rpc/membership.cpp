@@ -4,7 +4,7 @@
 
 namespace ticketd::cli {
 
-using Code = net::ErrorReply::Code;
+using services::Reason;
 
 std::vector<std::uint64_t> ids_besides(const raft::Configuration& configuration,
                                        raft::NodeId node) {
@@ -47,7 +47,7 @@ namespace {
 bool refused_for_good(const Result<net::Reply>& reply) {
   if (!reply) return false;
   const auto* error = std::get_if<net::ErrorReply>(&*reply);
-  return error != nullptr && error->code != Code::kUnknown;
+  return error != nullptr && error->code != Reason::kUnknown;
 }
 
 }  // namespace

@@ -46,30 +46,30 @@ void PeerRpcClient::pause(std::chrono::milliseconds time) { std::this_thread::sl
 
 bool is_forbidden(const Result<net::Reply>& reply) {
   const auto* error = reply ? std::get_if<net::ErrorReply>(&*reply) : nullptr;
-  return error != nullptr && error->code == net::ErrorReply::Code::kForbidden;
+  return error != nullptr && error->code == services::Reason::kForbidden;
 }
 
 std::string error_text(const net::ErrorReply& error) {
-  using Code = net::ErrorReply::Code;
+  using services::Reason;
   std::string said = error.message.empty() ? "the member gave no reason" : error.message;
   switch (error.code) {
-    case Code::kNotLeader:
-    case Code::kNoLeader:
+    case Reason::kNotLeader:
+    case Reason::kNoLeader:
       return said +
              "; nothing was done. Check with `ticketd status` that a majority of the members is "
              "running";
-    case Code::kBusy:
+    case Reason::kBusy:
       return said + "; nothing was done, try again";
-    case Code::kUnknown:
+    case Reason::kUnknown:
       return "outcome unknown: " + said;
-    case Code::kKeysFull:
+    case Reason::kKeysFull:
       return said + "; nothing was done. Try again when older idempotency keys have expired";
-    case Code::kRefused:
-    case Code::kNoSpace:
-    case Code::kOverflow:
-    case Code::kBehind:
-    case Code::kKeyReused:
-    case Code::kForbidden:
+    case Reason::kRefused:
+    case Reason::kNoSpace:
+    case Reason::kOverflow:
+    case Reason::kBehind:
+    case Reason::kKeyReused:
+    case Reason::kForbidden:
       break;
   }
   return said;

@@ -149,13 +149,13 @@ Response described(Status status, const Outcome& outcome, bool as_json, std::str
 
 /// Returns the response to a Take or Renew request. A successful plain-text response contains only
 /// the fencing number.
-Response held(const Outcome& outcome, bool as_json, std::string refused) {
+Response held(const Outcome& outcome, bool as_json, std::string if_refused) {
   if (outcome.verdict == Verdict::kQueueFull) {
     return nothing_done(
         "the queue of this lock is full (limit: " + std::to_string(lock::kQueueMax) + ")");
   }
   if (outcome.verdict != Verdict::kDone) {
-    return described(Status::kConflict, outcome, as_json, std::move(refused));
+    return described(Status::kConflict, outcome, as_json, std::move(if_refused));
   }
   if (as_json) return described(Status::kOk, outcome, true);
   return {.body = std::to_string(outcome.locks.at(0).number)};
@@ -207,11 +207,6 @@ Response listed(const Outcome& page, bool as_json) {
   return response;
 }
 
-Response refusal_response(const services::Refusal& refusal) {
-  if (refusal.why != services::Refusal::Why::kNoSpace) return nothing_done(refusal.message);
-  return {.status = Status::kInsufficientStorage, .body = line(refusal.message)};
-}
-
 metrics::Outcome counted_as(Status status) {
   switch (status) {
     case Status::kConflict:
@@ -245,12 +240,8 @@ struct Responder {
   }
   Response response_to(const lock::Answer& answer) const {
     if (const auto* outcome = std::get_if<Outcome>(&answer)) return format(*outcome, as_json);
-    if (const auto* refusal = std::get_if<services::Refusal>(&answer)) {
-      return refusal_response(*refusal);
-    }
-    return {.status = Status::kGatewayTimeout,
-            .body = line("outcome unknown: " + std::get<services::Unknown>(answer).message +
-                         ". The request may still take effect. Repeat it with the same owner.")};
+    if (const auto* refusal = std::get_if<services::Refusal>(&answer)) return refused(*refusal);
+    return outcome_unknown(std::get<services::Unknown>(answer), "Repeat it with the same owner.");
   }
   lock::HasLeft has_left() const {
     return [of = reply] { return of.client_has_left(); };

@@ -55,10 +55,6 @@ std::string page_json(const ticket::QueryResult& result) {
       nlohmann::ordered_json{{"sequences", std::move(sequences)}, {"next", std::move(next)}});
 }
 
-Response with_reason(Status status, const ticket::NotDone& answer) {
-  return {.status = status, .body = line(answer.message), .replayed = answer.replayed};
-}
-
 }  // namespace
 
 Response done(Shape shape, const ticket::Done& answer) {
@@ -107,32 +103,14 @@ Response not_a_form() {
                        "application/x-www-form-urlencoded.")};
 }
 
-Response not_done(const ticket::NotDone& answer) {
-  using Why = ticket::NotDone::Why;
-  switch (answer.why) {
-    case Why::kNoLeader:
-      return leader_unavailable();
-    case Why::kBusy:
-    case Why::kKeysFull:
-      return nothing_done(answer.message);
-    case Why::kNoSpace:
-      return with_reason(Status::kInsufficientStorage, answer);
-    case Why::kOverflow:
-    case Why::kBehind:
-      return with_reason(Status::kConflict, answer);
-    case Why::kKeyReused:
-      return with_reason(Status::kUnprocessableContent, answer);
-    case Why::kForbidden:
-      return with_reason(Status::kForbidden, answer);
-  }
-  UNREACHABLE("unknown reason");
+Response not_done(const services::Refusal& answer) {
+  return answer.why == services::Reason::kNoLeader ? leader_unavailable() : refused(answer);
 }
 
-Response outcome_unknown(const ticket::Unknown& answer) {
-  return {.status = Status::kGatewayTimeout,
-          .body = line("outcome unknown: " + answer.message +
-                       ". The request may still take effect. Retry with the same Idempotency-Key; "
-                       "without one, a retry takes new numbers.")};
+Response outcome_unknown(const services::Unknown& answer) {
+  return outcome_unknown(answer,
+                         "Retry with the same Idempotency-Key; without one, a retry takes new "
+                         "numbers.");
 }
 
 }  // namespace ticketd::http

@@ -22,8 +22,8 @@ Response delete_forbidden();
 /// 415, because the keys must be sent as a form.
 Response not_a_form();
 /// Returns 403, 409, 422, 503 or 507 for a request that changed nothing.
-Response not_done(const ticket::NotDone& answer);
+Response not_done(const services::Refusal& answer);
 /// Returns 504 for a request that may or may not have taken a ticket.
-Response outcome_unknown(const ticket::Unknown& answer);
+Response outcome_unknown(const services::Unknown& answer);
 
 }  // namespace ticketd::http

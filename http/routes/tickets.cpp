@@ -42,17 +42,17 @@ struct Answerer {
       return reply.send_number(done->first);
     }
     if (done != nullptr) return reply.send(http::done(shape, *done), ticket::outcome_of(answer));
-    if (const auto* unknown = std::get_if<ticket::Unknown>(&answer)) {
+    if (const auto* unknown = std::get_if<services::Unknown>(&answer)) {
       return reply.send(outcome_unknown(*unknown), metrics::Outcome::kUnknown);
     }
-    refuse(std::get<ticket::NotDone>(answer));
+    refuse(std::get<services::Refusal>(answer));
   }
   void operator()(const ticket::QueryAnswer& answer) const {
     const auto* result = std::get_if<ticket::QueryResult>(&answer);
     if (result != nullptr) return reply.send(found(shape, *result));
-    refuse(std::get<ticket::NotDone>(answer));
+    refuse(std::get<services::Refusal>(answer));
   }
-  void refuse(const ticket::NotDone& answer) const {
+  void refuse(const services::Refusal& answer) const {
     if (answer.leader) return reply.redirect(moved, answer.leader->of("http"));
     reply.send(not_done(answer), ticket::outcome_of(answer));
   }

@@ -11,6 +11,7 @@
 #include "raft/configuration.h"
 #include "raft/snapshot.h"
 #include "raft/types.h"
+#include "services/answer.h"
 #include "services/ticket/change.h"
 #include "services/ticket/query.h"
 #include "services/ticket/request.h"
@@ -203,29 +204,7 @@ struct DoneReply {
 };
 
 struct ErrorReply {
-  enum class Code : std::uint8_t {
-    /// Ask the leader at `leader_peer_address`. Nothing was done.
-    kNotLeader = 1,
-    /// No leader is known; nothing was done.
-    kNoLeader = 2,
-    /// Refused for the reason in `message`. Nothing was done, and a retry will not help.
-    kRefused = 3,
-    /// Refused for now. Nothing was done; retry later.
-    kBusy = 4,
-    kNoSpace = 5,   // a member's free space is below its reserve; nothing was done
-    kOverflow = 6,  // the sequence would pass 2^64 - 1; nothing was done
-    /// The request may or may not have been carried out.
-    kUnknown = 7,
-    /// The sequence would move backward; nothing was done.
-    kBehind = 8,
-    /// The idempotency key was used for a different request; nothing was done.
-    kKeyReused = 9,
-    /// The cluster cannot remember another idempotency key for now; nothing was done.
-    kKeysFull = 10,
-    /// Forbidden by the caller's permissions or by this member's options. Nothing was done.
-    kForbidden = 11,
-  };
-  Code code = Code::kRefused;
+  services::Reason code = services::Reason::kRefused;
   std::string message;
   std::string leader_peer_address;
   /// True if this error was replayed from an earlier request with the same idempotency key. Only

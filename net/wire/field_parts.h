@@ -42,8 +42,8 @@ struct EnumRange<Probed::State> {
   static constexpr auto kFirst = Probed::State::kEmpty, kLast = Probed::State::kOpen;
 };
 template <>
-struct EnumRange<ErrorReply::Code> {
-  static constexpr auto kFirst = ErrorReply::Code::kNotLeader, kLast = ErrorReply::Code::kForbidden;
+struct EnumRange<services::Reason> {
+  static constexpr auto kFirst = services::Reason::kNotLeader, kLast = services::Reason::kForbidden;
 };
 template <>
 struct EnumRange<ticket::Kind> {

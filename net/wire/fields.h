@@ -460,10 +460,8 @@ void fields(A& wire, M& m) {
 template <class A, Like<ForwardReply::Answer> M>
 void fields(A& wire, M& m) {
   wire.alternative("answer", m);
-  using Code = ErrorReply::Code;
   const auto* error = std::get_if<ErrorReply>(&m);
-  wire.require(error == nullptr || error->code == Code::kOverflow || error->code == Code::kBehind ||
-                   error->code == Code::kKeyReused || error->code == Code::kKeysFull,
+  wire.require(error == nullptr || services::arises_when_applied(error->code),
                "this error code is not allowed in a ForwardReply");
 }
 

@@ -15,8 +15,8 @@ bool is_idempotent(const Call& call) {
 
 bool is_verdict(const Reply& reply) {
   const auto* error = std::get_if<ErrorReply>(&reply);
-  return error == nullptr || error->code == ErrorReply::Code::kOverflow ||
-         error->code == ErrorReply::Code::kBehind || error->code == ErrorReply::Code::kKeyReused;
+  return error == nullptr || error->code == services::Reason::kOverflow ||
+         error->code == services::Reason::kBehind || error->code == services::Reason::kKeyReused;
 }
 
 }  // namespace ticketd::net

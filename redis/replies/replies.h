@@ -89,8 +89,9 @@ void reply_done(Shape shape, const ticket::Done& done, ReplyWriter& reply);
 /// Writes one reply for each of `times` identical requests. The first `done.times` requests
 /// succeeded, and the rest get an error.
 void reply_run(Shape shape, ticket::Done done, std::uint32_t times, ReplyWriter& reply);
-void reply_not_done(const ticket::NotDone& answer, ReplyWriter& reply);
-void reply_unknown(const ticket::Unknown& answer, ReplyWriter& reply);
+std::string error_text(const services::Refusal& refusal);
+void reply_not_done(const services::Refusal& answer, ReplyWriter& reply);
+void reply_unknown(const services::Unknown& answer, ReplyWriter& reply);
 void reply_found(Shape shape, std::span<const ticket::Found> found, ReplyWriter& reply);
 /// Returns the slot of the request's key, for redirects. 0 if there is no key.
 std::uint16_t slot_of(const ParsedCommand& asked);

@@ -56,30 +56,29 @@ void reply_run(Shape shape, ticket::Done done, std::uint32_t times, ReplyWriter&
     done.first += done.count;
   }
   for (std::uint32_t i = done.times; i < times; ++i) {
-    reply_not_done({ticket::NotDone::Why::kOverflow, std::string(ticket::kUsedUp)}, reply);
+    reply_not_done({services::Reason::kOverflow, std::string(ticket::kUsedUp)}, reply);
   }
 }
 
-void reply_not_done(const ticket::NotDone& answer, ReplyWriter& reply) {
-  using Why = ticket::NotDone::Why;
-  switch (answer.why) {
-    case Why::kNoLeader:
-      return reply.error(kNoLeader);
-    case Why::kBusy:
-    case Why::kKeysFull:
-      return reply.error("TRYAGAIN " + answer.message);
-    case Why::kNoSpace:
-      return reply.error("NOSPACE " + answer.message);
-    case Why::kOverflow:
-    case Why::kBehind:
-    case Why::kKeyReused:
-    case Why::kForbidden:
-      return reply.error("ERR " + answer.message);
+std::string error_text(const services::Refusal& refusal) {
+  switch (refusal.why) {
+    case services::Reason::kNoLeader:
+      return std::string(kNoLeader);
+    case services::Reason::kBusy:
+    case services::Reason::kKeysFull:
+      return "TRYAGAIN " + refusal.message;
+    case services::Reason::kNoSpace:
+      return "NOSPACE " + refusal.message;
+    default:
+      return "ERR " + refusal.message;
   }
-  UNREACHABLE("unknown reason");
 }
 
-void reply_unknown(const ticket::Unknown& answer, ReplyWriter& reply) {
+void reply_not_done(const services::Refusal& answer, ReplyWriter& reply) {
+  reply.error(error_text(answer));
+}
+
+void reply_unknown(const services::Unknown& answer, ReplyWriter& reply) {
   reply.error("UNKNOWN outcome unknown: " + answer.message +
               ". The request may still take effect. Retry with the same IDEMPOTENT token; without "
               "one, a retry takes new numbers.");

@@ -144,18 +144,18 @@ std::optional<net::Refused> refuse_hello(const net::Hello& hello, std::uint64_t 
                                          raft::MemberId self,
                                          const raft::ConfigurationAt& configuration,
                                          const raft::ConfigurationAt& committed) {
-  using Reason = net::Refused::Reason;
-  const auto refuse = [&](Reason reason, std::string message) {
+  using Why = net::Refused::Reason;
+  const auto refuse = [&](Why reason, std::string message) {
     return net::Refused{reason, cluster_id, committed.index, std::move(message)};
   };
   if (hello.cluster_id != cluster_id) {
-    return refuse(Reason::kWrongCluster, "this node belongs to another cluster");
+    return refuse(Why::kWrongCluster, "this node belongs to another cluster");
   }
   if (hello.to != self) {
-    return refuse(Reason::kWrongMember, "another member listens at this address");
+    return refuse(Why::kWrongMember, "another member listens at this address");
   }
   if (!are_addresses(hello.addresses)) {
-    return refuse(Reason::kUnknownMember, "the member's addresses are invalid");
+    return refuse(Why::kUnknownMember, "the member's addresses are invalid");
   }
   if (configuration.configuration.find(hello.from) != nullptr ||
       committed.configuration.find(hello.from) != nullptr) {
@@ -164,7 +164,7 @@ std::optional<net::Refused> refuse_hello(const net::Hello& hello, std::uint64_t 
   // A member's incarnation is the log index at which it was admitted. If our committed
   // configuration is at least that new and does not list the sender, the sender has been removed.
   if (!committed.configuration.empty() && committed.index.value >= hello.from.incarnation.value) {
-    return refuse(Reason::kRemoved, "the cluster has removed that member");
+    return refuse(Why::kRemoved, "the cluster has removed that member");
   }
   // The sender was added by a configuration that has not reached this node yet.
   return std::nullopt;

@@ -11,7 +11,7 @@
 
 namespace ticketd::replica {
 
-using Code = net::ErrorReply::Code;
+using services::Reason;
 
 namespace {
 
@@ -65,21 +65,21 @@ void Membership::await_change(raft::Index index, std::function<bool()> is_so, st
   waits_.add(
       [this, index, is_so = std::move(is_so), done = std::move(done), lost, respond] {
         if (context_.host.state().position().index < index) return false;
-        is_so() ? respond(net::DoneReply{done}) : respond(error(Code::kNoLeader, lost));
+        is_so() ? respond(net::DoneReply{done}) : respond(error(Reason::kNoLeader, lost));
         return true;
       },
-      context_.options.request_timeout, [respond, lost] { respond(error(Code::kUnknown, lost)); },
+      context_.options.request_timeout, [respond, lost] { respond(error(Reason::kUnknown, lost)); },
       Waits::For::kEntry);
 }
 
 void Membership::answer(const net::MembersCall&, net::Responder respond) {
   if (auto refusal = leader_.not_leading()) return respond(*refusal);
   if (waits_.refuse(respond)) return;
-  if (!reads_.has_room()) return respond(error(Code::kBusy, "too many pending reads; try again"));
+  if (!reads_.has_room()) return respond(error(Reason::kBusy, "too many pending reads; try again"));
   const auto done = waits_.answer_in_time(std::move(respond), context_.options.request_timeout,
                                           "the read was not confirmed in time; try again");
   const auto read = reads_.begin(context_.now(), [this, done](bool confirmed) {
-    if (!confirmed) return done(error(Code::kNoLeader, "leadership was lost; try again"));
+    if (!confirmed) return done(error(Reason::kNoLeader, "leadership was lost; try again"));
     done(net::MembersReply{context_.node.committed_configuration()});
   });
   if (!read) done(leader_.refusal(read.refusal(), context_.self().node));
@@ -89,9 +89,9 @@ void Membership::answer(const net::JoinCall& call, const net::Responder& respond
   if (auto refusal = leader_.not_leading()) return respond(*refusal);
   if (waits_.refuse(respond)) return;
   const std::string fault = fault_of(call, context_.members());
-  if (!fault.empty()) return respond(error(Code::kRefused, fault));
+  if (!fault.empty()) return respond(error(Reason::kRefused, fault));
   const std::string obstacle = obstacle_to_joining(context_.node, context_.now(), call);
-  if (!obstacle.empty()) return respond(error(Code::kRefused, obstacle));
+  if (!obstacle.empty()) return respond(error(Reason::kRefused, obstacle));
   raft::Member joiner;
   joiner.id.node = call.node;
   joiner.promote = !call.learner;
@@ -115,7 +115,7 @@ void Membership::answer(const net::JoinCall& call, const net::Responder& respond
       },
       context_.options.request_timeout,
       [respond] {
-        respond(error(Code::kUnknown, "joining was not confirmed in time; try again"));
+        respond(error(Reason::kUnknown, "joining was not confirmed in time; try again"));
       });
 }
 
@@ -136,8 +136,9 @@ void Membership::begin_removal(const raft::Member& member, raft::Index expected,
   const raft::Configuration& configuration = context_.members();
   if (!configuration.is_open()) {
     // Every initial member must stay a voter until the cluster opens for requests (docs/raft.md).
-    return respond(error(Code::kRefused, "cannot remove a member before the cluster is complete: " +
-                                             context_.host.why_closed()));
+    return respond(error(
+        Reason::kRefused,
+        "cannot remove a member before the cluster is complete: " + context_.host.why_closed()));
   }
   if (member.id == context_.self() && configuration.voter_count() > 1) {
     // The caller will retry, and be redirected to the new leader.
@@ -214,7 +215,7 @@ void Membership::hand_over(std::optional<raft::MemberId> target, const net::Resp
     return respond(leader_.refusal(chosen.refusal(), target ? target->node : context_.self().node));
   }
   if (then_ask_again) {
-    return respond(error(Code::kBusy,
+    return respond(error(Reason::kBusy,
                          "this node is the leader, and must transfer leadership first; try again"));
   }
   waits_.add(
@@ -227,9 +228,9 @@ void Membership::hand_over(std::optional<raft::MemberId> target, const net::Resp
       },
       2 * context_.options.raft.election_timeout_max,
       [respond, node = chosen->node] {
-        respond(error(Code::kBusy, "node " + std::to_string(node.value) +
-                                       " did not take over in time; check with `ticketd status` "
-                                       "that it is alive and up to date"));
+        respond(error(Reason::kBusy, "node " + std::to_string(node.value) +
+                                         " did not take over in time; check with `ticketd status` "
+                                         "that it is alive and up to date"));
       });
 }
 
@@ -244,15 +245,15 @@ void Membership::answer(const net::LeaveCall&, const net::Responder& respond) {
 
 void Membership::await_voter(raft::NodeId node, const std::string& address,
                              net::Responder respond) {
-  if (context_.has_ended()) return respond(error(Code::kNoLeader, "this node is shutting down"));
+  if (context_.has_ended()) return respond(error(Reason::kNoLeader, "this node is shutting down"));
   if (auto refusal = leader_.not_leading()) return respond(*refusal);
   if (waits_.refuse(respond)) return;
   const raft::Member* waiting = context_.members().find_node(node);
   if (waiting == nullptr || peers_.book().addresses(*waiting).peer != address) {
-    return respond(error(Code::kRefused, "no node is waiting to join at " + address +
-                                             "; start it with: ticketd join " +
-                                             context_.options.addresses.peer + " --id " +
-                                             std::to_string(node.value)));
+    return respond(error(Reason::kRefused, "no node is waiting to join at " + address +
+                                               "; start it with: ticketd join " +
+                                               context_.options.addresses.peer + " --id " +
+                                               std::to_string(node.value)));
   }
   const raft::MemberId id = waiting->id;
   if (waiting->stays_learner()) {
@@ -276,21 +277,21 @@ void Membership::await_voter(raft::NodeId node, const std::string& address,
 std::optional<net::ErrorReply> Membership::outdated(raft::Index expected) const {
   const raft::Index newest = context_.node.configuration().index;
   if (expected == raft::Index(0) || expected == newest) return std::nullopt;
-  return error(Code::kRefused, "configuration changed since " + std::to_string(expected.value) +
-                                   " (latest is " + std::to_string(newest.value) + ")");
+  return error(Reason::kRefused, "configuration changed since " + std::to_string(expected.value) +
+                                     " (latest is " + std::to_string(newest.value) + ")");
 }
 
 void Membership::remove_server(raft::NodeId node, const std::string& address, raft::Index expected,
                                const net::Responder& respond) {
-  if (context_.has_ended()) return respond(error(Code::kNoLeader, "this node is shutting down"));
+  if (context_.has_ended()) return respond(error(Reason::kNoLeader, "this node is shutting down"));
   if (auto refusal = leader_.not_leading()) return respond(*refusal);
   if (auto refusal = outdated(expected)) return respond(*refusal);
   const raft::Member* member = context_.members().find_node(node);
   if (member == nullptr) return respond(leader_.refusal(raft::Refusal::kNoSuchMember, node));
   const std::string& shown = peers_.book().addresses(*member).peer;
   if (!address.empty() && shown != address) {
-    return respond(error(Code::kRefused, "member " + std::to_string(node.value) + " is at " +
-                                             shown + ", not at " + address));
+    return respond(error(Reason::kRefused, "member " + std::to_string(node.value) + " is at " +
+                                               shown + ", not at " + address));
   }
   begin_removal(*member, expected, respond);
   context_.host.wake();
@@ -430,7 +431,7 @@ void Membership::answer(const net::UpgradeCall&, const net::Responder& respond) 
     return respond(net::DoneReply{name + " is already active"});
   }
   if (std::string obstacle = obstacle_to(format); !obstacle.empty()) {
-    return respond(error(Code::kRefused, std::move(obstacle)));
+    return respond(error(Reason::kRefused, std::move(obstacle)));
   }
   if (waits_.refuse(respond)) return;
   const auto proposed = context_.node.raise_log_format(context_.now(), format);

@@ -27,7 +27,7 @@ bool DuplicateFilter::begin(const net::ForwardCall& call, const net::Responder& 
   Asker& asker = known != nullptr ? *known : admit(id.asker);
   asker.last_call = ++calls_;
   if (id.number <= asker.forgotten) {
-    respond(net::ErrorReply{net::ErrorReply::Code::kUnknown,
+    respond(net::ErrorReply{services::Reason::kUnknown,
                             "the leader no longer remembers the request", ""});
     return false;
   }

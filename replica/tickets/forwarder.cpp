@@ -10,7 +10,7 @@
 
 namespace ticketd::replica {
 
-using Code = net::ErrorReply::Code;
+using services::Reason;
 
 namespace {
 
@@ -26,7 +26,7 @@ ticket::Answer part_of(const ticket::Answer& run, std::uint32_t offset, std::uin
   const auto* done = std::get_if<ticket::Done>(&run);
   if (done == nullptr) return run;
   if (offset >= done->times) {
-    return ticket::NotDone{ticket::NotDone::Why::kOverflow, std::string(ticket::kUsedUp)};
+    return services::Refusal{Reason::kOverflow, std::string(ticket::kUsedUp)};
   }
   return ticket::Done{done->first + offset * done->count, done->count, done->replayed,
                       std::min(times, done->times - offset)};
@@ -36,13 +36,13 @@ ticket::Answer part_of(const ticket::Answer& run, std::uint32_t offset, std::uin
 /// previous attempt.
 void send_alone(Replica& replica, const ticket::Request& request, raft::Micros timeout,
                 const net::ErrorReply& earlier, ticket::AnswerDone done) {
-  const bool may_be_done = earlier.code == Code::kUnknown;
+  const bool may_be_done = earlier.code == Reason::kUnknown;
   replica.ask_leader(net::ChangeCall{request.kind, request.sequence, request.value, request.key, 0},
                      timeout, [may_be_done, done = std::move(done)](const net::Reply& reply) {
                        if (!may_be_done || net::is_verdict(reply)) {
                          return done(part_of(to_answer(reply), 0, 1));
                        }
-                       done(ticket::Unknown{std::get<net::ErrorReply>(reply).message});
+                       done(services::Unknown{std::get<net::ErrorReply>(reply).message});
                      });
 }
 
@@ -126,7 +126,7 @@ void Forwarder::answer(Replica* replica, const Batch& batch, const net::Reply& r
 void Forwarder::on_error(Replica* replica, const ticket::Request& request, const Caller& caller,
                          const net::ErrorReply& error) {
   const bool repeats =
-      error.code == Code::kRefused || (error.code == Code::kUnknown && !request.key.empty());
+      error.code == Reason::kRefused || (error.code == Reason::kUnknown && !request.key.empty());
   const raft::Time deadline = caller.waiter.deadline;
   const raft::Time now = repeats && caller.is_single && replica ? replica->now() : deadline;
   if (now >= deadline) return caller.waiter.done(to_answer(error));

@@ -3,74 +3,31 @@
 #include <optional>
 #include <utility>
 
-#include "base/check.h"
-
 namespace ticketd::replica {
 
-using ticket::NotDone;
-using Code = net::ErrorReply::Code;
+using services::Reason;
+using services::Refusal;
 
 namespace {
 
 constexpr const char* kUnexpected = "unexpected reply from the leader";
 
-Code to_code(NotDone::Why why) {
-  switch (why) {
-    case NotDone::Why::kNoLeader:
-      return Code::kNoLeader;
-    case NotDone::Why::kBusy:
-      return Code::kBusy;
-    case NotDone::Why::kNoSpace:
-      return Code::kNoSpace;
-    case NotDone::Why::kOverflow:
-      return Code::kOverflow;
-    case NotDone::Why::kBehind:
-      return Code::kBehind;
-    case NotDone::Why::kKeyReused:
-      return Code::kKeyReused;
-    case NotDone::Why::kKeysFull:
-      return Code::kKeysFull;
-    case NotDone::Why::kForbidden:
-      return Code::kForbidden;
-  }
-  UNREACHABLE("unknown reason");
-}
-
-/// Returns nullopt if the request may have been carried out.
-std::optional<NotDone::Why> to_why(Code code) {
-  switch (code) {
-    case Code::kNotLeader:
-    case Code::kNoLeader:
-      return NotDone::Why::kNoLeader;
-    case Code::kRefused:
-    case Code::kBusy:
-      return NotDone::Why::kBusy;
-    case Code::kNoSpace:
-      return NotDone::Why::kNoSpace;
-    case Code::kOverflow:
-      return NotDone::Why::kOverflow;
-    case Code::kBehind:
-      return NotDone::Why::kBehind;
-    case Code::kKeyReused:
-      return NotDone::Why::kKeyReused;
-    case Code::kKeysFull:
-      return NotDone::Why::kKeysFull;
-    case Code::kForbidden:
-      return NotDone::Why::kForbidden;
-    case Code::kUnknown:
-      return std::nullopt;
-  }
-  UNREACHABLE("the codec rejects all other codes");
+/// Replaces the reasons that exist only on the peer port.
+Refusal to_refusal(const net::ErrorReply& error) {
+  Reason why = error.code;
+  if (why == Reason::kNotLeader) why = Reason::kNoLeader;
+  if (why == Reason::kRefused || why == Reason::kUnknown) why = Reason::kBusy;
+  return {why, error.message, error.replayed};
 }
 
 net::ChangeReply to_wire(const ticket::Done& done) {
   return net::ChangeReply{done.first, done.count, done.replayed, done.times};
 }
-net::ErrorReply to_wire(const NotDone& not_done) {
-  return {to_code(not_done.why), not_done.message, "", not_done.replayed};
+net::ErrorReply to_wire(const Refusal& not_done) {
+  return {not_done.why, not_done.message, "", not_done.replayed};
 }
-net::ErrorReply to_wire(const ticket::Unknown& unknown) {
-  return {Code::kUnknown, unknown.message, ""};
+net::ErrorReply to_wire(const services::Unknown& unknown) {
+  return {Reason::kUnknown, unknown.message, ""};
 }
 net::ForwardReply to_wire(const std::vector<ticket::Answer>& answers) {
   net::ForwardReply reply;
@@ -87,9 +44,9 @@ ticket::Answer from_wire(const Reply& reply) {
     return ticket::Done{done->first, done->count, done->replayed, done->times};
   }
   const auto* error = std::get_if<net::ErrorReply>(&reply);
-  if (error == nullptr) return ticket::Unknown{kUnexpected};
-  if (const auto why = to_why(error->code)) return NotDone{*why, error->message, error->replayed};
-  return ticket::Unknown{error->message};
+  if (error == nullptr) return services::Unknown{kUnexpected};
+  if (error->code == Reason::kUnknown) return services::Unknown{error->message};
+  return to_refusal(*error);
 }
 
 }  // namespace
@@ -106,7 +63,7 @@ net::Reply to_reply(const ticket::QueryAnswer& answer) {
   if (const auto* result = std::get_if<ticket::QueryResult>(&answer)) {
     return net::QueryReply{raft::Index(result->applied_index), result->found, result->more};
   }
-  return to_wire(std::get<NotDone>(answer));
+  return to_wire(std::get<Refusal>(answer));
 }
 
 ticket::Answer to_answer(const net::Reply& reply) { return from_wire(reply); }
@@ -115,7 +72,7 @@ std::vector<ticket::Answer> to_answers(const net::Reply& reply, std::size_t coun
   std::vector<ticket::Answer> answers;
   const auto* all = std::get_if<net::ForwardReply>(&reply);
   if (all == nullptr || all->answers.size() != count) {
-    answers.assign(count, ticket::Unknown{kUnexpected});
+    answers.assign(count, services::Unknown{kUnexpected});
     return answers;
   }
   answers.reserve(count);
@@ -129,8 +86,8 @@ ticket::QueryAnswer to_query_answer(const net::Reply& reply, std::optional<std::
     return ticket::QueryResult{result->found, result->more, result->applied_index.value};
   }
   const auto* error = std::get_if<net::ErrorReply>(&reply);
-  if (error == nullptr) return NotDone{NotDone::Why::kBusy, kUnexpected};
-  return NotDone{to_why(error->code).value_or(NotDone::Why::kBusy), error->message};
+  if (error == nullptr) return Refusal{Reason::kBusy, kUnexpected};
+  return to_refusal(*error);
 }
 
 }  // namespace ticketd::replica

@@ -31,7 +31,7 @@ void Tickets::answer(const net::ForwardCall& call, net::Responder respond) {
   if (auto refusal = replica_.not_leading()) return respond(*refusal);
   if (call.id.term != replica_.node().current_term()) {
     const std::string why = "the request was addressed to the leader of a different term";
-    return respond(net::ErrorReply{net::ErrorReply::Code::kNoLeader, why, {}});
+    return respond(net::ErrorReply{services::Reason::kNoLeader, why, {}});
   }
   if (!duplicate_filter_->begin(call, respond)) return;
   auto answered = [forwarded = duplicate_filter_, id = call.id,
@@ -59,8 +59,8 @@ void Tickets::answer(const net::QueryCall& call, net::Responder respond) {
 
 namespace {
 
-ticket::NotDone no_leader(const services::Leader& leader) {
-  ticket::NotDone refusal{ticket::NotDone::Why::kNoLeader, "this node is not the leader"};
+services::Refusal no_leader(const services::Leader& leader) {
+  services::Refusal refusal{services::Reason::kNoLeader, "this node is not the leader"};
   if (const auto* there = std::get_if<services::LeaderThere>(&leader)) {
     refusal.leader = there->addresses;
   }
@@ -69,8 +69,8 @@ ticket::NotDone no_leader(const services::Leader& leader) {
 
 template <class Answer>
 bool lacks_leader(const Answer& answer) {
-  const auto* refused = std::get_if<ticket::NotDone>(&answer);
-  return refused != nullptr && refused->why == ticket::NotDone::Why::kNoLeader;
+  const auto* refused = std::get_if<services::Refusal>(&answer);
+  return refused != nullptr && refused->why == services::Reason::kNoLeader;
 }
 
 }  // namespace

@@ -110,7 +110,7 @@ std::variant<net::JoinReply, Admission> wait_for_decision(const std::vector<std:
     } else if (auto* joined = std::get_if<net::JoinReply>(&*reply)) {
       return std::move(*joined);
     } else if (const auto* error = std::get_if<net::ErrorReply>(&*reply)) {
-      if (error->code == net::ErrorReply::Code::kRefused)
+      if (error->code == services::Reason::kRefused)
         return Admission{error->message, false, {}};
       spdlog::warn("waiting to be admitted: {}", error->message);
     }

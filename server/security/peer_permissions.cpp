@@ -65,7 +65,7 @@ class PrincipalRights final : public net::CallerRights {
   std::optional<net::ErrorReply> refuse(const net::Call& call) override {
     const Refused refusal = std::visit([this](const auto& each) { return authorize(each); }, call);
     if (!refusal) return std::nullopt;
-    return net::ErrorReply{net::ErrorReply::Code::kForbidden, in_words(*refusal), ""};
+    return net::ErrorReply{services::Reason::kForbidden, in_words(*refusal), ""};
   }
 
  private:

@@ -10,6 +10,7 @@
 
 namespace ticketd::lock {
 
+using services::Reason;
 using services::Refusal;
 using services::Unknown;
 
@@ -20,7 +21,7 @@ constexpr const char* kShuttingDown = "this node is shutting down; try another o
 /// Returns the answer to a long poll that this member must end early. A client in the lock's queue
 /// gets Unknown, because it stays in the queue and may still get the lock.
 Answer interrupted(const Wait& wait, std::string why) {
-  if (wait.owner.empty()) return Refusal{Refusal::Why::kBusy, std::move(why)};
+  if (wait.owner.empty()) return Refusal{Reason::kBusy, std::move(why)};
   return Unknown{std::move(why)};
 }
 
@@ -71,7 +72,7 @@ void Locks::send(Request request, bool may_be_done, raft::Time deadline, Done do
   // catching up may see an old format by then, and its refusal would deny the first attempt.
   const bool checks_format = !may_be_done && host_->state().position().index != raft::Index(0);
   if (std::string old = machine_.obstacle(host_->log_format()); checks_format && !old.empty()) {
-    return done(Refusal{Refusal::Why::kBusy, std::move(old)});
+    return done(Refusal{Reason::kBusy, std::move(old)});
   }
   std::string bytes = encode(request);
   auto answered = [this, alive = lifetime_.token(), request = std::move(request), may_be_done,
@@ -87,7 +88,7 @@ void Locks::send(Request request, bool may_be_done, raft::Time deadline, Done do
     if (may_repeat && alive && host_->now() < deadline) {
       return send(request, changes, deadline, done);
     }
-    done(changes ? answer : Refusal{Refusal::Why::kNoLeader, unknown->message});
+    done(changes ? answer : Refusal{Reason::kNoLeader, unknown->message});
   };
   const raft::Time now = host_->now();
   host_->ask_leader(machine_, std::move(bytes), deadline > now ? deadline - now : 0, false,
@@ -120,7 +121,7 @@ void Locks::attempt(std::function<bool(Draft&)> run, const Outcome& refused, raf
       return done(Unknown{"the lock has a new number, because the cluster was recovered"});
     }
     if (alive && host_->now() < deadline) return attempt(run, *outcome, deadline, done);
-    done(Refusal{Refusal::Why::kBusy, "other clients kept changing these locks; try again"});
+    done(Refusal{Reason::kBusy, "other clients kept changing these locks; try again"});
   };
   send(std::move(commit), false, deadline, std::move(answered));
 }
@@ -148,7 +149,7 @@ void Locks::watch(std::string name, std::uint64_t number, std::uint64_t wait_ms,
 void Locks::begin_wait(const Request& request, Wait wait,
                        bool (*must_wait)(const Wait&, const Outcome&)) {
   if (polls_ >= options_.waits_max) {
-    return wait.done(Refusal{Refusal::Why::kBusy, "too many requests are waiting for locks"});
+    return wait.done(Refusal{Reason::kBusy, "too many requests are waiting for locks"});
   }
   ++polls_;
   wait.done = [this, alive = lifetime_.token(), done = std::move(wait.done)](Answer answer) {

@@ -95,8 +95,6 @@ class Locks final : public services::Service {
     using Outcome = lock::Outcome;
     using Answer = lock::Answer;
     static Answer done(std::span<const Outcome> run) { return run.front(); }
-    static Answer refused(services::Refusal refusal) { return refusal; }
-    static Answer unknown(std::string message) { return services::Unknown{std::move(message)}; }
     static std::string encode(const Outcome& outcome) { return lock::encode(outcome); }
     static std::optional<Outcome> decode_outcome(std::string_view bytes) {
       return lock::decode_outcome(bytes);

@@ -8,6 +8,7 @@
 
 namespace ticketd::lock {
 
+using services::Reason;
 using services::Refusal;
 
 namespace {
@@ -70,7 +71,7 @@ bool Locks::serve(std::string_view request, raft::Micros timeout,
 
 /// Renewals and releases are accepted even if space is low, or if too many locks are held.
 std::optional<Refusal> Locks::refuse(const Request& request, std::size_t bytes) const {
-  const auto busy = [](std::string why) { return Refusal{Refusal::Why::kBusy, std::move(why)}; };
+  const auto busy = [](std::string why) { return Refusal{Reason::kBusy, std::move(why)}; };
   if (auto closed = proposer_.closed()) return closed;
   if (!is_change(request)) {
     const bool is_list = std::holds_alternative<List>(request);
@@ -165,7 +166,7 @@ void Locks::finish_reads(std::uint64_t end, const char* refusal) {
     reads_.pop_front();
     ++first_read_;
     next.done(refusal == nullptr ? Answer(read(next.request))
-                                 : Refusal{Refusal::Why::kNoLeader, refusal});
+                                 : Refusal{Reason::kNoLeader, refusal});
   }
 }
 

@@ -10,26 +10,25 @@ namespace ticketd::ticket {
 
 Answer to_answer(const Outcome& outcome) {
   using Result = Outcome::Result;
-  const auto refused = [&](NotDone::Why why, std::string message) {
-    return NotDone{why, std::move(message), outcome.replayed};
+  const auto refused = [&](Reason why, std::string message) {
+    return Refusal{why, std::move(message), outcome.replayed};
   };
   switch (outcome.result) {
     case Result::kDone:
       return Done{outcome.first, outcome.count, outcome.replayed};
     case Result::kOverflow:
-      return refused(NotDone::Why::kOverflow, std::string(kUsedUp));
+      return refused(Reason::kOverflow, std::string(kUsedUp));
     case Result::kBehind:
       // If the sequence was lost in a recovery, its last number is unknown. In that case `first` is
       // the highest number that the sequence may have issued.
-      return refused(
-          NotDone::Why::kBehind,
-          "the sequence is already at " + std::to_string(outcome.first) + ", and cannot go back");
+      return refused(Reason::kBehind, "the sequence is already at " +
+                                          std::to_string(outcome.first) + ", and cannot go back");
     case Result::kKeyReused:
       return refused(
-          NotDone::Why::kKeyReused,
+          Reason::kKeyReused,
           "this idempotency key was already used for a different request; nothing was done");
     case Result::kKeysFull:
-      return refused(NotDone::Why::kKeysFull,
+      return refused(Reason::kKeysFull,
                      "the table of idempotency keys is full; nothing was done. Try again later, "
                      "or raise --idempotency-keys");
   }
@@ -50,39 +49,29 @@ Answer to_answer(std::span<const Outcome> run) {
 
 Answer answer_at(const GroupAnswer& group, std::size_t index) {
   if (const auto* each = std::get_if<std::vector<Answer>>(&group)) return each->at(index);
-  if (const auto* not_done = std::get_if<NotDone>(&group)) return *not_done;
+  if (const auto* not_done = std::get_if<Refusal>(&group)) return *not_done;
   return std::get<Unknown>(group);
 }
 
 // --- For metrics ---------------------------------------------------------------------------------
 
-metrics::Outcome outcome_of(const NotDone& answer) {
+metrics::Outcome outcome_of(const Refusal& answer) {
   if (answer.leader) return metrics::Outcome::kRedirected;
-  switch (answer.why) {
-    case NotDone::Why::kNoLeader:
-    case NotDone::Why::kBusy:
-    case NotDone::Why::kNoSpace:
-    case NotDone::Why::kKeysFull:
-      return metrics::Outcome::kNotDone;
-    case NotDone::Why::kOverflow:
-    case NotDone::Why::kBehind:
-    case NotDone::Why::kKeyReused:
-    case NotDone::Why::kForbidden:
-      return metrics::Outcome::kRefused;
-  }
-  UNREACHABLE("unknown reason");
+  const bool is_temporary = answer.why == Reason::kNoLeader || answer.why == Reason::kBusy ||
+                            answer.why == Reason::kNoSpace || answer.why == Reason::kKeysFull;
+  return is_temporary ? metrics::Outcome::kNotDone : metrics::Outcome::kRefused;
 }
 
 metrics::Outcome outcome_of(const Answer& answer) {
   if (const auto* done = std::get_if<Done>(&answer)) {
     return done->replayed ? metrics::Outcome::kReplayed : metrics::Outcome::kDone;
   }
-  const auto* not_done = std::get_if<NotDone>(&answer);
+  const auto* not_done = std::get_if<Refusal>(&answer);
   return not_done == nullptr ? metrics::Outcome::kUnknown : outcome_of(*not_done);
 }
 
 metrics::Outcome outcome_of(const QueryAnswer& answer) {
-  const auto* not_done = std::get_if<NotDone>(&answer);
+  const auto* not_done = std::get_if<Refusal>(&answer);
   return not_done == nullptr ? metrics::Outcome::kDone : outcome_of(*not_done);
 }
 

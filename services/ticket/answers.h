@@ -17,7 +17,7 @@ Answer to_answer(std::span<const Outcome> run);
 Answer answer_at(const GroupAnswer& group, std::size_t index);
 
 /// Returns the metrics category of an answer, which is the same for all protocols.
-metrics::Outcome outcome_of(const NotDone& answer);
+metrics::Outcome outcome_of(const Refusal& answer);
 metrics::Outcome outcome_of(const Answer& answer);
 metrics::Outcome outcome_of(const QueryAnswer& answer);
 

@@ -13,7 +13,7 @@ enum class IfFollower {
   /// Forward the request to the leader. If the leader steps down before it carries out the request,
   /// forward the request again to its successor.
   kForward,
-  /// Refuse the request, and return the leader's addresses in NotDone::leader.
+  /// Refuse the request, and return the leader's addresses in Refusal::leader.
   kRefuse,
 };
 

@@ -67,40 +67,15 @@ struct PendingGroup {
   GroupDone done;
 };
 
-/// Returns true if this kind of refusal applies to the whole group of requests. Such refusals
-/// happen before anything is written to the log.
-bool is_of_all(NotDone::Why why) {
-  switch (why) {
-    case NotDone::Why::kNoLeader:
-    case NotDone::Why::kBusy:
-    case NotDone::Why::kNoSpace:
-    case NotDone::Why::kForbidden:
-      return true;
-    case NotDone::Why::kOverflow:
-    case NotDone::Why::kBehind:
-    case NotDone::Why::kKeyReused:
-    case NotDone::Why::kKeysFull:
-      return false;
-  }
-  UNREACHABLE("unknown reason");
-}
-
+/// A refusal before the log applies to the whole group.
 GroupAnswer as_one(std::vector<Answer> answers) {
   if (auto* unknown = std::get_if<Unknown>(&answers.front())) return std::move(*unknown);
-  auto* not_done = std::get_if<NotDone>(&answers.front());
-  if (not_done != nullptr && is_of_all(not_done->why)) return std::move(*not_done);
+  auto* not_done = std::get_if<Refusal>(&answers.front());
+  if (not_done != nullptr && !arises_when_applied(not_done->why)) return std::move(*not_done);
   return answers;
 }
 
 }  // namespace
-
-Answer Traits::refused(services::Refusal refusal) {
-  using Why = services::Refusal::Why;
-  const NotDone::Why why = refusal.why == Why::kNoLeader ? NotDone::Why::kNoLeader
-                           : refusal.why == Why::kBusy   ? NotDone::Why::kBusy
-                                                         : NotDone::Why::kNoSpace;
-  return NotDone{why, std::move(refusal.message)};
-}
 
 Batched to_batch(Proposer::Group group, std::uint64_t stamp_us, KeyLimits limits) {
   BatchBuilder builder;

@@ -22,8 +22,6 @@ struct Traits {
   using Outcome = ticket::Outcome;
   using Answer = ticket::Answer;
   static Answer done(std::span<const Outcome> run) { return to_answer(run); }
-  static Answer refused(services::Refusal refusal);
-  static Answer unknown(std::string message) { return Unknown{std::move(message)}; }
 };
 
 using Proposer = services::Proposer<Traits>;

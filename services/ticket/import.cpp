@@ -16,8 +16,8 @@ constexpr std::uint8_t kCreateVersion = 2;
 constexpr std::size_t kFaultBytesMax = 1 << 10;
 
 bool is_behind(const Answer& answer) {
-  const auto* not_done = std::get_if<NotDone>(&answer);
-  return not_done != nullptr && not_done->why == NotDone::Why::kBehind;
+  const auto* not_done = std::get_if<Refusal>(&answer);
+  return not_done != nullptr && not_done->why == Reason::kBehind;
 }
 
 }  // namespace
@@ -60,7 +60,7 @@ Result<std::vector<Request>> decode_import(std::string_view bytes) {
 
 Imported imported(const GroupAnswer& answers) {
   Imported result;
-  if (const auto* not_done = std::get_if<NotDone>(&answers)) {
+  if (const auto* not_done = std::get_if<Refusal>(&answers)) {
     result.fault = not_done->message;
   } else if (const auto* unknown = std::get_if<Unknown>(&answers)) {
     result.fault = unknown->message;

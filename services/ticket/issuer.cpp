@@ -19,8 +19,8 @@ void explain_beginning(const Request& request, std::uint64_t beginning, Waiter& 
     return;
   }
   waiter.done = [beginning, done = std::move(waiter.done)](Answer answer) {
-    auto* refusal = std::get_if<NotDone>(&answer);
-    if (refusal != nullptr && refusal->why == NotDone::Why::kBehind) {
+    auto* refusal = std::get_if<Refusal>(&answer);
+    if (refusal != nullptr && refusal->why == Reason::kBehind) {
       refusal->message += ". Since a recovery or a restore, new sequences start at " +
                           std::to_string(beginning) +
                           ". If this name was never used, run `ticketd import --never-used`";
@@ -58,27 +58,22 @@ void Issuer::change(raft::Time now, std::vector<Request>&& requests, raft::Micro
 }
 
 /// Returns the reason if these requests cannot be queued, or nullopt if they can.
-std::optional<NotDone> Issuer::refusal_of(std::span<const Request> requests) {
-  if (auto closed = proposer_.closed()) {
-    return std::get<NotDone>(Traits::refused(*std::move(closed)));
-  }
+std::optional<Refusal> Issuer::refusal_of(std::span<const Request> requests) {
+  if (auto closed = proposer_.closed()) return closed;
   for (const Request& request : requests) {
     if (request.kind == Kind::kRemove && !options_.allow_delete) {
-      return NotDone{NotDone::Why::kForbidden,
+      return Refusal{Reason::kForbidden,
                      "deleting is disabled, because a deleted sequence starts over and repeats its "
                      "numbers; to allow it, start the nodes with --allow-delete"};
     }
     if (request.kind == Kind::kCreate && host_->log_format() < kCreateSince) {
-      return NotDone{NotDone::Why::kForbidden, std::string(services::kNeedsNewerFormat)};
+      return Refusal{Reason::kForbidden, std::string(services::kNeedsNewerFormat)};
     }
     const std::uint32_t times = request.times;
     ENSURE(times == 1 || (times > 1 && request.kind == Kind::kTake && request.key.empty()));
     ENSURE_LE(times, kMaxTimes);
   }
-  if (auto full = proposer_.full(count(requests))) {
-    return std::get<NotDone>(Traits::refused(*std::move(full)));
-  }
-  return std::nullopt;
+  return proposer_.full(count(requests));
 }
 
 void Issuer::propose() {

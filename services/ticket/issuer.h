@@ -81,7 +81,7 @@ class Issuer final : public services::Service {
   void check_invariants() const override;
 
  private:
-  std::optional<NotDone> refusal_of(std::span<const Request> requests);
+  std::optional<Refusal> refusal_of(std::span<const Request> requests);
   void note_applied(const BatchCommand& batch);
 
   IssuerOptions options_;

@@ -22,16 +22,16 @@ std::size_t bytes_of(const Query& query) {
   return bytes;
 }
 
-NotDone too_many() { return {NotDone::Why::kBusy, "too many pending reads; try again"}; }
+Refusal too_many() { return {Reason::kBusy, "too many pending reads; try again"}; }
 
 }  // namespace
 
 void Queries::read(Query query, raft::Micros timeout, QueryDone done) {
   if (host_.life() >= services::Life::kStopping) {
-    return done(NotDone{NotDone::Why::kNoLeader, "this node is shutting down"});
+    return done(Refusal{Reason::kNoLeader, "this node is shutting down"});
   }
   if (!host_.leads()) {
-    return done(NotDone{NotDone::Why::kNoLeader, "this node is not the leader"});
+    return done(Refusal{Reason::kNoLeader, "this node is not the leader"});
   }
   if (!has_room_for(query)) return done(too_many());
   put_into(*unconfirmed_, add(std::move(query), timeout, std::move(done)));
@@ -40,7 +40,7 @@ void Queries::read(Query query, raft::Micros timeout, QueryDone done) {
 
 void Queries::read_stale(Query query, QueryDone done) {
   if (host_.life() >= services::Life::kEnded) {
-    return done(NotDone{NotDone::Why::kNoLeader, "this node is shutting down"});
+    return done(Refusal{Reason::kNoLeader, "this node is shutting down"});
   }
   if (!has_room_for(query)) return done(too_many());
   look_up(add(std::move(query), host_.timeout(), std::move(done)));
@@ -49,7 +49,7 @@ void Queries::read_stale(Query query, QueryDone done) {
 
 void Queries::await(const Read& read, raft::Index not_before, raft::Time deadline, QueryDone done) {
   if (host_.life() >= services::Life::kStopping) {
-    return done(NotDone{NotDone::Why::kNoLeader, "this node is shutting down; try another one"});
+    return done(Refusal{Reason::kNoLeader, "this node is shutting down; try another one"});
   }
   Query query = read.query;
   if (awaited_ >= kMaxAwaiting || !has_room_for(query)) return done(too_many());
@@ -116,13 +116,13 @@ void Queries::begin_reads() {
         take_out(*pending);
         look_up(pending);
       } else {
-        settle(*pending, NotDone{NotDone::Why::kNoLeader, "leadership was lost; try again"});
+        settle(*pending, Refusal{Reason::kNoLeader, "leadership was lost; try again"});
       }
     }
   });
   while (!begun && !batch->empty()) {
     const Shared pending = batch->front();
-    settle(*pending, NotDone{NotDone::Why::kBusy, begun.error().message});
+    settle(*pending, Refusal{Reason::kBusy, begun.error().message});
   }
 }
 
@@ -265,15 +265,14 @@ void Queries::refuse_unconfirmed(std::string_view message) {
   const auto refused = std::exchange(unconfirmed_, std::make_shared<List>());
   while (!refused->empty()) {
     const Shared pending = refused->front();
-    settle(*pending, NotDone{NotDone::Why::kNoLeader, std::string(message)});
+    settle(*pending, Refusal{Reason::kNoLeader, std::string(message)});
   }
 }
 
 void Queries::refuse_awaiting() {
   while (!awaiting_.empty()) {
     const Shared pending = awaiting_.begin()->second;
-    settle(*pending,
-           NotDone{NotDone::Why::kNoLeader, "this node is shutting down; try another one"});
+    settle(*pending, Refusal{Reason::kNoLeader, "this node is shutting down; try another one"});
   }
 }
 
@@ -285,17 +284,17 @@ void Queries::expire(raft::Time now) {
   while (!all_.empty() && all_.begin()->first <= now) {
     const Shared pending = all_.begin()->second;
     settle(*pending,
-           NotDone{NotDone::Why::kBusy,
-                   pending->at_least ? "the sequence has not reached " +
-                                           std::to_string(*pending->at_least) + " yet; try again"
-                                     : "the read was not confirmed in time; try again"});
+           Refusal{Reason::kBusy, pending->at_least
+                                      ? "the sequence has not reached " +
+                                            std::to_string(*pending->at_least) + " yet; try again"
+                                      : "the read was not confirmed in time; try again"});
   }
 }
 
 void Queries::close() {
   while (!all_.empty()) {
     const Shared pending = all_.begin()->second;
-    settle(*pending, NotDone{NotDone::Why::kNoLeader, "this node is shutting down"});
+    settle(*pending, Refusal{Reason::kNoLeader, "this node is shutting down"});
   }
 }
 

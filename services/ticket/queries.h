@@ -47,7 +47,7 @@ class Queries {
   /// Answers from the current records of this member.
   void read_stale(Query query, QueryDone done);
   /// Answers once this member has applied index `not_before` and the sequence has reached
-  /// `read.at_least`. If that has not happened by `deadline`, answers NotDone.
+  /// `read.at_least`. If that has not happened by `deadline`, answers Refusal.
   void await(const Read& read, raft::Index not_before, raft::Time deadline, QueryDone done);
 
   /// Asks the cluster to confirm that this member still leads. One confirmation covers all queries

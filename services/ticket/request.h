@@ -2,17 +2,20 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
 
-#include "raft/configuration.h"
+#include "services/answer.h"
 #include "services/ticket/change.h"
 #include "services/ticket/query.h"
 
 namespace ticketd::ticket {
+
+using services::Reason;
+using services::Refusal;
+using services::Unknown;
 
 /// Upper limit for Request::times.
 inline constexpr std::uint32_t kMaxTimes = 1'024;
@@ -51,52 +54,17 @@ struct Done {
   std::uint32_t times = 1;
 };
 
-/// The request was not carried out: it never reached the log, or it was refused when it was
-/// applied, or a different entry was committed in its place.
-struct NotDone {
-  enum class Why {
-    /// This member does not lead, or there is no leader.
-    kNoLeader,
-    /// Too many requests are waiting, or the node is shutting down.
-    kBusy,
-    /// Free space is below the reserve.
-    kNoSpace,
-    /// The sequence would pass 2^64 - 1.
-    kOverflow,
-    /// The sequence would move backward.
-    kBehind,
-    /// The idempotency key was used for a different request.
-    kKeyReused,
-    /// The maximum number of idempotency keys is reached. The client can try again later.
-    kKeysFull,
-    /// The node's options do not allow the request.
-    kForbidden,
-  };
-  Why why = Why::kNoLeader;
-  /// A one-line message that tells the user what to do next.
-  std::string message;
-  /// True if this is the answer to an earlier request with the same idempotency key.
-  bool replayed = false;
-  /// The addresses of the leader to ask instead. Set only if the reason is kNoLeader.
-  std::optional<raft::Addresses> leader{};
-};
-
-/// The error message for NotDone::Why::kOverflow.
+/// The error message for Reason::kOverflow.
 inline constexpr std::string_view kUsedUp =
     "the sequence would exceed 18446744073709551615; no numbers were taken";
 
-/// The request was appended or sent to the leader, and may or may not be carried out.
-struct Unknown {
-  std::string message;
-};
-
-using Answer = std::variant<Done, NotDone, Unknown>;
+using Answer = services::Answer<Done>;
 /// The answer to an atomic batch:
-///   vector   the batch was applied; holds Done or NotDone for each request, in order
-///   NotDone  no request was carried out
+///   vector   the batch was applied; holds Done or Refusal for each request, in order
+///   Refusal  no request was carried out
 ///   Unknown  either the whole batch is applied or none of it
-using GroupAnswer = std::variant<std::vector<Answer>, NotDone, Unknown>;
-/// The answer to a read. If it is NotDone, the client may retry.
-using QueryAnswer = std::variant<QueryResult, NotDone>;
+using GroupAnswer = services::Answer<std::vector<Answer>>;
+/// The answer to a read. If it is Refusal, the client may retry.
+using QueryAnswer = std::variant<QueryResult, Refusal>;
 
 }  // namespace ticketd::ticket

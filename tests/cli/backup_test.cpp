@@ -14,7 +14,7 @@
 namespace ticketd::cli {
 namespace {
 
-using Code = net::ErrorReply::Code;
+using services::Reason;
 
 /// A fake member whose snapshot contains the given sequences.
 class Member : public RpcClient {
@@ -107,7 +107,7 @@ Answer verified(const std::string& file) {
 TEST_CASE("the backup command waits for a member's snapshot, saves it, and notifies the member") {
   const TemporaryDirectory directory;
   Member member(many_sequences());
-  member.first = {net::ErrorReply{Code::kBusy, "this member has not caught up yet", {}},
+  member.first = {net::ErrorReply{Reason::kBusy, "this member has not caught up yet", {}},
                   net::BackupReply{}, net::BackupReply{}};
   const std::string file = directory / "b";
   const Answer answer = run_backup(member, file);
@@ -129,9 +129,9 @@ TEST_CASE("a failed backup keeps the previous backup file and leaves no partial 
   Member damaged(many_sequences());
   damaged.snapshot[100'000] ^= 1;
   Member refusing({});
-  refusing.first = {net::ErrorReply{Code::kRefused, "cannot make a snapshot: full", {}}};
+  refusing.first = {net::ErrorReply{Reason::kRefused, "cannot make a snapshot: full", {}}};
   Member silent({});
-  silent.first.assign(100, net::ErrorReply{Code::kBusy, "this member has not caught up yet", {}});
+  silent.first.assign(100, net::ErrorReply{Reason::kBusy, "this member has not caught up yet", {}});
   for (Member* member : {&damaged, &refusing, &silent}) {
     const Answer answer = run_backup(*member, file);
     CAPTURE(answer.err);

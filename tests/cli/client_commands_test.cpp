@@ -8,7 +8,7 @@ namespace ticketd::cli {
 namespace {
 
 using Calls = std::vector<std::string>;
-using Code = net::ErrorReply::Code;
+using services::Reason;
 
 Target target() {
   Target target;
@@ -91,7 +91,8 @@ TEST_CASE("commands refuse the id of an unknown node, and list the members") {
 TEST_CASE("the remove command immediately reports why a removal was refused") {
   ScriptedCluster cluster(kTwo);
   cluster.removes = false;
-  cluster.removal_answer = net::Reply(net::ErrorReply{Code::kRefused, "the last voter", {}, false});
+  cluster.removal_answer =
+      net::Reply(net::ErrorReply{Reason::kRefused, "the last voter", {}, false});
   const Answer answer = run_remove(cluster, 2);
   CHECK(answer.code == 1);
   CHECK(contains(answer.err, "the last voter"));
@@ -110,7 +111,8 @@ TEST_CASE("the remove command fails if the removal is not confirmed before the t
 
 TEST_CASE("the remove command succeeds if the member was already removed") {
   ScriptedCluster cluster(kTwo);
-  cluster.removal_answer = net::Reply(net::ErrorReply{Code::kRefused, "no such member", {}, false});
+  cluster.removal_answer =
+      net::Reply(net::ErrorReply{Reason::kRefused, "no such member", {}, false});
   CHECK(run_remove(cluster, 2).code == 0);
 }
 
@@ -124,7 +126,7 @@ TEST_CASE("the transfer command waits until the given member reports that it is 
 
 TEST_CASE("the transfer command fails if it is refused, or if another member becomes the leader") {
   ScriptedCluster cluster(kTwo);
-  cluster.transfer_answer = net::ErrorReply{Code::kBusy, "it is not caught up", {}, false};
+  cluster.transfer_answer = net::ErrorReply{Reason::kBusy, "it is not caught up", {}, false};
   const Answer refused = run_transfer(cluster, 2);
   CHECK(refused.code == 1);
   CHECK(contains(refused.err, "not caught up"));
@@ -151,7 +153,7 @@ TEST_CASE("the upgrade command prints the leader's reply, and fails if the upgra
   const Answer done = run();
   CHECK(done.code == 0);
   CHECK(done.out == "log format 4 is now active\n");
-  cluster.upgrade_answer = net::ErrorReply{Code::kRefused, "node 2 does not respond", {}, false};
+  cluster.upgrade_answer = net::ErrorReply{Reason::kRefused, "node 2 does not respond", {}, false};
   const Answer refused = run();
   CHECK(refused.code == 1);
   CHECK(contains(refused.err, "node 2 does not respond"));

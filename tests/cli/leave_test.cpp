@@ -192,7 +192,7 @@ TEST_CASE("the leave command keeps the data if the removal is refused") {
   ScriptedCluster cluster(kThree);
   cluster.removes = false;
   cluster.removal_answer =
-      net::Reply(refusal(net::ErrorReply::Code::kRefused, "no live majority"));
+      net::Reply(refusal(services::Reason::kRefused, "no live majority"));
   const Answer answer = data.leave(cluster);
   CHECK(answer.code == 1);
   CHECK(contains(answer.err, "no live majority. No data was destroyed"));

@@ -142,7 +142,7 @@ class ScriptedCluster : public RpcClient {
 
 inline const std::vector<raft::Member> kTwo = {voter(1, 1), voter(2, 3)};
 
-inline net::ErrorReply refusal(net::ErrorReply::Code code, const std::string& message) {
+inline net::ErrorReply refusal(services::Reason code, const std::string& message) {
   return {code, message, {}, false};
 }
 

@@ -12,7 +12,7 @@ namespace ticketd::cli {
 namespace {
 
 using Calls = std::vector<std::string>;
-using Code = net::ErrorReply::Code;
+using services::Reason;
 
 Target impatient() {
   Target target;
@@ -49,7 +49,7 @@ TEST_CASE("the next command sends the sequence name and the idempotency key") {
 
 TEST_CASE("the next command reports an unknown outcome, and prints no number") {
   ScriptedCluster cluster(kTwo);
-  cluster.change_answer = refusal(Code::kUnknown, "leadership was lost");
+  cluster.change_answer = refusal(Reason::kUnknown, "leadership was lost");
   const Answer answer = run_next(cluster, {});
   CHECK(answer.code == 1);
   CHECK(answer.out.empty());
@@ -61,7 +61,8 @@ TEST_CASE("the next command reports an unknown outcome, and prints no number") {
 
 TEST_CASE("the next command reports why a request was refused") {
   ScriptedCluster cluster(kTwo);
-  for (const Code code : {Code::kOverflow, Code::kKeyReused, Code::kKeysFull, Code::kNoSpace}) {
+  for (const Reason code :
+       {Reason::kOverflow, Reason::kKeyReused, Reason::kKeysFull, Reason::kNoSpace}) {
     cluster.change_answer = refusal(code, "for this reason");
     const Answer answer = run_next(cluster, {{}, 1, "", "k"});
     CHECK(answer.code == 1);
@@ -117,7 +118,9 @@ TEST_CASE("'get --stale' asks one member after another until one of them answers
 
 TEST_CASE("the get command reports errors and invalid replies") {
   ScriptedCluster cluster(kTwo);
-  cluster.query_answer = [](const ticket::Query&) { return refusal(Code::kBusy, "a full queue"); };
+  cluster.query_answer = [](const ticket::Query&) {
+    return refusal(Reason::kBusy, "a full queue");
+  };
   const auto run = [&](bool stale) {
     return captured([&] { return get({impatient(), "orders", stale}, cluster); });
   };
@@ -234,7 +237,7 @@ TEST_CASE("the list command fails if it cannot fetch a page") {
   ScriptedCluster cluster(kTwo);
   const Sequences sequences(cluster, 2500);
   cluster.query_answer = [&](const ticket::Query& query) -> net::Reply {
-    if (cluster.queries.size() == 2) return refusal(Code::kNoLeader, "an election");
+    if (cluster.queries.size() == 2) return refusal(Reason::kNoLeader, "an election");
     return sequences.page(query);
   };
   const Answer answer = run_list(cluster, {});

@@ -51,8 +51,6 @@ struct Traits {
   using Outcome = std::uint64_t;
   using Answer = services::Answer<Outcome>;
   static Answer done(std::span<const Outcome> run) { return run.front(); }
-  static Answer refused(services::Refusal refusal) { return refusal; }
-  static Answer unknown(std::string message) { return services::Unknown{std::move(message)}; }
   static std::string encode(std::uint64_t number);
   static std::optional<std::uint64_t> decode_request(std::string_view bytes);
   static std::optional<std::uint64_t> decode_outcome(std::string_view bytes) {

@@ -50,7 +50,7 @@ TEST_CASE("a refusal by the leader reaches the member that forwarded the request
   cluster.counters.at(follower)->add(5, [&](Traits::Answer given) { answer = std::move(given); });
   cluster.world.run_for(100'000);
   REQUIRE(answer);
-  CHECK(std::get<services::Refusal>(*answer).why == services::Refusal::Why::kBusy);
+  CHECK(std::get<services::Refusal>(*answer).why == services::Reason::kBusy);
 }
 
 TEST_CASE(

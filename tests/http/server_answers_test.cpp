@@ -9,7 +9,8 @@
 namespace ticketd::http {
 namespace {
 
-using ticket::NotDone;
+using services::Reason;
+using services::Refusal;
 
 TEST_CASE_FIXTURE(ServerFixture, "the leader answers with a ticket") {
   start();
@@ -105,12 +106,12 @@ TEST_CASE_FIXTURE(ServerFixture, "the status of a failed request depends on the 
     std::string line, body;
   };
   for (const Case& c : std::vector<Case>{
-           {NotDone{NotDone::Why::kNoLeader, "x"}, "503 Leader unavailable", ""},
-           {NotDone{NotDone::Why::kBusy, "shutting down"}, "503 Service Unavailable",
+           {Refusal{Reason::kNoLeader, "x"}, "503 Leader unavailable", ""},
+           {Refusal{Reason::kBusy, "shutting down"}, "503 Service Unavailable",
             "Nothing was done: shutting down\n"},
-           {NotDone{NotDone::Why::kNoSpace, "disk is full"}, "507 Insufficient Storage",
+           {Refusal{Reason::kNoSpace, "disk is full"}, "507 Insufficient Storage",
             "disk is full\n"},
-           {NotDone{NotDone::Why::kOverflow, "used up"}, "409 Conflict", "used up\n"}}) {
+           {Refusal{Reason::kOverflow, "used up"}, "409 Conflict", "used up\n"}}) {
     service.answer = c.answer;
     start();
     const std::string answer = exchange(kPostAndClose);
@@ -120,7 +121,7 @@ TEST_CASE_FIXTURE(ServerFixture, "the status of a failed request depends on the 
 }
 
 TEST_CASE_FIXTURE(ServerFixture, "a request with an unknown outcome gets 504") {
-  service.answer = ticket::Unknown{"the leader changed."};
+  service.answer = services::Unknown{"the leader changed."};
   start();
   const std::string answer = exchange(kPostAndClose);
   CHECK(answer.starts_with("HTTP/1.1 504 Gateway Timeout\r\n"));

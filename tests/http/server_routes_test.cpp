@@ -10,7 +10,8 @@
 namespace ticketd::http {
 namespace {
 
-using ticket::NotDone;
+using services::Reason;
+using services::Refusal;
 
 const services::LeaderThere kThere{{"", {{"http", "10.0.0.1:8080"}}}};
 
@@ -113,7 +114,7 @@ TEST_CASE_FIXTURE(Routes, "PUT moves a sequence forward to the number in the bod
   CHECK(brief(ask("POST /seq/a")) == "200 OK: 42");
   CHECK(brief(ask("PUT /", "", "99")) == "200 OK: 99");
   CHECK(service.last == 99);
-  service.answer = NotDone{NotDone::Why::kBehind, "it is at 99"};
+  service.answer = Refusal{Reason::kBehind, "it is at 99"};
   CHECK(brief(ask("PUT /", "", "5")) == "409 Conflict: it is at 99\n");
 }
 
@@ -129,7 +130,7 @@ TEST_CASE_FIXTURE(Routes, "a follower serves a waiting read (at_least) itself") 
   CHECK(brief(ask("GET /seq/a?at_least=18446744073709551615&consistency=stale")) == "200 OK: 7");
   CHECK(service.asked->at_least == 18446744073709551615u);
   CHECK(service.asked->stale);
-  service.query_answer = NotDone{NotDone::Why::kBusy, "not yet"};
+  service.query_answer = Refusal{Reason::kBusy, "not yet"};
   CHECK(brief(ask("GET /seq/a?at_least=8")) ==
         "503 Service Unavailable: Nothing was done: not yet\n");
   CHECK(service.leader_questions == 0);
@@ -149,7 +150,7 @@ TEST_CASE_FIXTURE(Routes, "a sequence can be deleted only if the node allows it"
   start({.allow_delete = true});
   CHECK(brief(ask("DELETE /seq/a")) == "200 OK: 7");
   CHECK(status_of(ask("DELETE /seq/a")) == "404 Not Found");
-  service.answer = NotDone{NotDone::Why::kForbidden, "not at the leader"};
+  service.answer = Refusal{Reason::kForbidden, "not at the leader"};
   CHECK(brief(ask("DELETE /seq/a")) == "403 Forbidden: not at the leader\n");
 }
 
@@ -166,17 +167,17 @@ TEST_CASE_FIXTURE(Routes,
     CHECK(brief(again) == "200 OK: 1");
     CHECK(header(again, "Idempotency-Replayed") == "true");
   }
-  service.answer = NotDone{NotDone::Why::kOverflow, "used up", true};
+  service.answer = Refusal{Reason::kOverflow, "used up", true};
   CHECK(header(ask("POST /", headers), "Idempotency-Replayed") == "true");
   CHECK(status_of(ask("POST /", headers + headers)) == "400 Bad Request");
 }
 
 TEST_CASE_FIXTURE(Routes, "the response to a refused idempotency key contains the reason") {
   start();
-  service.answer = NotDone{NotDone::Why::kKeyReused, "another request"};
+  service.answer = Refusal{Reason::kKeyReused, "another request"};
   CHECK(brief(ask("POST /", "Idempotency-Key: k\r\n")) ==
         "422 Unprocessable Content: another request\n");
-  service.answer = NotDone{NotDone::Why::kKeysFull, "too many keys"};
+  service.answer = Refusal{Reason::kKeysFull, "too many keys"};
   const std::string full = ask("POST /", "Idempotency-Key: k\r\n");
   CHECK(brief(full) == "503 Service Unavailable: Nothing was done: too many keys\n");
   CHECK(header(full, "Retry-After") == "1");
@@ -274,13 +275,13 @@ TEST_CASE_FIXTURE(Routes, "if there is no leader, every request gets 503 and has
 TEST_CASE_FIXTURE(Routes, "a follower in proxy mode passes on the leader's errors") {
   service.leader = kThere;
   start();
-  service.answer = ticket::Unknown{"the leader changed."};
+  service.answer = services::Unknown{"the leader changed."};
   const std::string unknown = ask("POST /seq/a");
   CHECK(status_of(unknown) == "504 Gateway Timeout");
   CHECK(body_of(unknown).find("same Idempotency-Key") != std::string::npos);
-  service.answer = NotDone{NotDone::Why::kOverflow, "used up"};
+  service.answer = Refusal{Reason::kOverflow, "used up"};
   CHECK(brief(ask("POST /seq/a?count=5")) == "409 Conflict: used up\n");
-  service.query_answer = NotDone{NotDone::Why::kBusy, "too many queries wait"};
+  service.query_answer = Refusal{Reason::kBusy, "too many queries wait"};
   CHECK(brief(ask("GET /seq/a")) ==
         "503 Service Unavailable: Nothing was done: too many queries wait\n");
 }

@@ -9,8 +9,8 @@
 namespace ticketd::http {
 namespace {
 
-using ticket::NotDone;
-using Why = NotDone::Why;
+using services::Reason;
+using services::Refusal;
 
 constexpr std::uint64_t kMost = 18446744073709551615u;
 
@@ -40,9 +40,9 @@ TEST_CASE("a ticket is written correctly in every format") {
 TEST_CASE("a replayed response is marked as such, whether it is a success or a refusal") {
   CHECK(done(Shape::kNumber, {7, 1, true}).replayed);
   CHECK_FALSE(done(Shape::kNumber, {7, 1, false}).replayed);
-  CHECK(not_done({Why::kOverflow, "x", true}).replayed);
-  CHECK(not_done({Why::kBehind, "x", true}).replayed);
-  CHECK_FALSE(not_done({Why::kBehind, "x"}).replayed);
+  CHECK(not_done({Reason::kOverflow, "x", true}).replayed);
+  CHECK(not_done({Reason::kBehind, "x", true}).replayed);
+  CHECK_FALSE(not_done({Reason::kBehind, "x"}).replayed);
 }
 
 TEST_CASE("the result of a query is written correctly in every format, with its log index") {
@@ -59,27 +59,27 @@ TEST_CASE("the result of a query is written correctly in every format, with its 
 
 TEST_CASE("each kind of failure gets the right status, message and Retry-After header") {
   struct Case {
-    Why why;
+    Reason why;
     Status status;
     std::string body;
     bool retry;
   };
   for (const Case& c : std::vector<Case>{
-           {Why::kNoLeader, Status::kServiceUnavailable, "", true},
-           {Why::kBusy, Status::kServiceUnavailable, "Nothing was done: why\n", true},
-           {Why::kKeysFull, Status::kServiceUnavailable, "Nothing was done: why\n", true},
-           {Why::kNoSpace, Status::kInsufficientStorage, "why\n", false},
-           {Why::kOverflow, Status::kConflict, "why\n", false},
-           {Why::kBehind, Status::kConflict, "why\n", false},
-           {Why::kKeyReused, Status::kUnprocessableContent, "why\n", false},
-           {Why::kForbidden, Status::kForbidden, "why\n", false}}) {
+           {Reason::kNoLeader, Status::kServiceUnavailable, "", true},
+           {Reason::kBusy, Status::kServiceUnavailable, "Nothing was done: why\n", true},
+           {Reason::kKeysFull, Status::kServiceUnavailable, "Nothing was done: why\n", true},
+           {Reason::kNoSpace, Status::kInsufficientStorage, "why\n", false},
+           {Reason::kOverflow, Status::kConflict, "why\n", false},
+           {Reason::kBehind, Status::kConflict, "why\n", false},
+           {Reason::kKeyReused, Status::kUnprocessableContent, "why\n", false},
+           {Reason::kForbidden, Status::kForbidden, "why\n", false}}) {
     const Response response = not_done({c.why, "why"});
     CAPTURE(static_cast<int>(c.why));
     CHECK(response.status == c.status);
     CHECK(response.body == c.body);
     CHECK(response.retry == c.retry);
   }
-  CHECK(not_done({Why::kNoLeader, "x"}).reason == "Leader unavailable");
+  CHECK(not_done({Reason::kNoLeader, "x"}).reason == "Leader unavailable");
 }
 
 TEST_CASE("the error for an unknown outcome gives the cause and says how to retry") {

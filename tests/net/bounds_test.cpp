@@ -166,7 +166,7 @@ TEST_CASE("a service call ends with kUnknown if its reply does not fit into the 
     }
     return error.has_value();
   }));
-  CHECK(error->code == ErrorReply::Code::kUnknown);
+  CHECK(error->code == services::Reason::kUnknown);
 }
 
 TEST_CASE("a query gets a busy error if its response does not fit into the queue") {
@@ -189,7 +189,7 @@ TEST_CASE("a query gets a busy error if its response does not fit into the queue
     while (const std::optional<Frame> frame = client.next()) {
       const Reply& reply = std::get<Response>(*frame).reply;
       const auto* error = std::get_if<ErrorReply>(&reply);
-      busy += error != nullptr && error->code == ErrorReply::Code::kBusy ? 1U : 0U;
+      busy += error != nullptr && error->code == services::Reason::kBusy ? 1U : 0U;
       complete += std::holds_alternative<QueryReply>(reply) ? 1U : 0U;
     }
     return complete + busy == kRequests;
@@ -212,7 +212,7 @@ TEST_CASE("a client gets a busy error if it has too many pending requests") {
   REQUIRE(run_until(loop, [&] { return (answer = client.next()).has_value(); }));
   const auto& response = std::get<Response>(*answer);
   CHECK(response.id == 10'001);
-  CHECK(std::get<ErrorReply>(response.reply).code == ErrorReply::Code::kBusy);
+  CHECK(std::get<ErrorReply>(response.reply).code == services::Reason::kBusy);
   CHECK(node.requests.size() == 10'000);
   node.requests[0].second(DoneReply{"one"});
   REQUIRE(run_until(loop, [&] { return (answer = client.next()).has_value(); }));

@@ -55,7 +55,7 @@ struct Server {
   std::atomic<int> asked = 0;
 };
 
-ErrorReply error(ErrorReply::Code code, std::string leader = "") {
+ErrorReply error(services::Reason code, std::string leader = "") {
   return {code, "the reason", std::move(leader), false};
 }
 
@@ -182,7 +182,7 @@ TEST_CASE("the client finds the leader through any live member") {
   asio::io_context loop;
   Server leader(loop, 1, take_17);
   Server follower(
-      loop, 2, [&](const Call&) { return error(ErrorReply::Code::kNotLeader, leader.address()); });
+      loop, 2, [&](const Call&) { return error(services::Reason::kNotLeader, leader.address()); });
   const LoopThread thread(loop);
   const Result<Reply> reply =
       Client(kTimeout).call_leader({dead_address(), follower.address(), dead_address()}, take(17));
@@ -200,7 +200,7 @@ TEST_CASE("the client does not follow a redirect to a different cluster") {
   foreign.node.transport().set_self(another);
   std::atomic<int> asked = 0;
   Server follower(loop, 1, [&](const Call&) {
-    return error(ErrorReply::Code::kNotLeader, asked++ == 0 ? foreign.address() : leader.address());
+    return error(services::Reason::kNotLeader, asked++ == 0 ? foreign.address() : leader.address());
   });
   const LoopThread thread(loop);
   const Result<Reply> reply = Client(kTimeout).call_leader({follower.address()}, take(17));
@@ -214,8 +214,8 @@ TEST_CASE("the client retries during an election") {
   std::atomic<int> before = 3;
   Server server(loop, 1, [&](const Call& call) -> Reply {
     const int left = before--;
-    return left > 2   ? Reply(error(ErrorReply::Code::kNoLeader))
-           : left > 0 ? Reply(error(ErrorReply::Code::kBusy))
+    return left > 2   ? Reply(error(services::Reason::kNoLeader))
+           : left > 0 ? Reply(error(services::Reason::kBusy))
                       : take_17(call);
   });
   const LoopThread thread(loop);
@@ -226,12 +226,12 @@ TEST_CASE("the client retries during an election") {
 
 TEST_CASE("a client can give up early if the cluster has lost its leader") {
   asio::io_context loop;
-  ErrorReply leaderless = error(ErrorReply::Code::kNoLeader);
+  ErrorReply leaderless = error(services::Reason::kNoLeader);
   leaderless.leaderless = true;
   std::atomic<bool> first_call = true;
   Server cut_off(loop, 1, [&](const Call&) { return leaderless; });
   Server other(loop, 2, [&](const Call&) {
-    return first_call.exchange(false) ? error(ErrorReply::Code::kNoLeader) : leaderless;
+    return first_call.exchange(false) ? error(services::Reason::kNoLeader) : leaderless;
   });
   const LoopThread thread(loop);
   Client client(kTimeout);
@@ -248,9 +248,9 @@ TEST_CASE("members that redirect to each other do not cause a busy loop") {
   asio::io_context loop;
   std::string first_address;
   Server second(loop, 2,
-                [&](const Call&) { return error(ErrorReply::Code::kNotLeader, first_address); });
+                [&](const Call&) { return error(services::Reason::kNotLeader, first_address); });
   Server first(loop, 1,
-               [&](const Call&) { return error(ErrorReply::Code::kNotLeader, second.address()); });
+               [&](const Call&) { return error(services::Reason::kNotLeader, second.address()); });
   first_address = first.address();
   const LoopThread thread(loop);
   CHECK(fault(Client(kShort).call_leader({first.address()}, StatusCall{})) ==
@@ -260,13 +260,13 @@ TEST_CASE("members that redirect to each other do not cause a busy loop") {
 
 TEST_CASE("after an unknown outcome, the client retries a read but not a ticket request") {
   asio::io_context loop;
-  Server uncertain(loop, 1, [](const Call&) { return error(ErrorReply::Code::kUnknown); });
+  Server uncertain(loop, 1, [](const Call&) { return error(services::Reason::kUnknown); });
   Server certain(loop, 2, [](const Call&) { return DoneReply{"here"}; });
   const LoopThread thread(loop);
   const std::vector<std::string> both = {uncertain.address(), certain.address()};
   const Result<Reply> taken = Client(kTimeout).call_leader(both, take(1));
   REQUIRE(taken.ok());
-  CHECK(*taken == Reply(error(ErrorReply::Code::kUnknown)));
+  CHECK(*taken == Reply(error(services::Reason::kUnknown)));
   CHECK(uncertain.asked == 1);
   CHECK(certain.asked == 0);
   CHECK(*Client(kTimeout).call_leader(both, StatusCall{}) == Reply(DoneReply{"here"}));
@@ -276,14 +276,14 @@ TEST_CASE("after an unknown outcome, the client retries a read but not a ticket 
   const std::string broken = address_of(breaks.listener.port());
   const Result<Reply> lost = Client(kTimeout).call_leader({broken, certain.address()}, take(1));
   REQUIRE(lost.ok());
-  CHECK(std::get<ErrorReply>(*lost).code == ErrorReply::Code::kUnknown);
+  CHECK(std::get<ErrorReply>(*lost).code == services::Reason::kUnknown);
   CHECK(std::get<ErrorReply>(*lost).message.find("may still take effect") != std::string::npos);
   CHECK(certain.asked == 1);
 }
 
 TEST_CASE("a write with an idempotency key is retried until its outcome is known") {
   asio::io_context loop;
-  Server uncertain(loop, 1, [](const Call&) { return error(ErrorReply::Code::kUnknown); });
+  Server uncertain(loop, 1, [](const Call&) { return error(services::Reason::kUnknown); });
   Server certain(loop, 2, [](const Call& call) {
     return ChangeReply{7, 1, std::get<ChangeCall>(call).key == "again"};
   });
@@ -300,26 +300,27 @@ TEST_CASE("a write with an idempotency key is retried until its outcome is known
 
 TEST_CASE("a write is not reported as failed if an earlier attempt may have succeeded") {
   asio::io_context loop;
-  Server uncertain(loop, 1, [](const Call&) { return error(ErrorReply::Code::kUnknown); });
-  std::atomic<ErrorReply::Code> code = ErrorReply::Code::kNoSpace;
+  Server uncertain(loop, 1, [](const Call&) { return error(services::Reason::kUnknown); });
+  std::atomic<services::Reason> code = services::Reason::kNoSpace;
   Server other(loop, 2, [&](const Call&) { return error(code); });
   const LoopThread thread(loop);
   const std::vector<std::string> both = {uncertain.address(), other.address()};
-  using Code = ErrorReply::Code;
-  for (const Code refusal : {Code::kNoSpace, Code::kRefused, Code::kKeysFull, Code::kForbidden}) {
+  using services::Reason;
+  for (const Reason refusal :
+       {Reason::kNoSpace, Reason::kRefused, Reason::kKeysFull, Reason::kForbidden}) {
     code = refusal;
-    CHECK(*Client(kTimeout).call_leader(both, take(1, "k")) == Reply(error(Code::kUnknown)));
+    CHECK(*Client(kTimeout).call_leader(both, take(1, "k")) == Reply(error(Reason::kUnknown)));
   }
   // These errors are final even after an attempt with an unknown outcome, because they come from
   // the state machine, which remembers the idempotency key.
-  for (const Code answer : {Code::kOverflow, Code::kBehind, Code::kKeyReused}) {
+  for (const Reason answer : {Reason::kOverflow, Reason::kBehind, Reason::kKeyReused}) {
     code = answer;
     CHECK(*Client(kTimeout).call_leader(both, take(1, "k")) == Reply(error(answer)));
   }
-  code = Code::kBusy;
+  code = Reason::kBusy;
   const Result<Reply> late = Client(kShort).call_leader(both, take(1, "k"));
   REQUIRE(late.ok());
-  CHECK(std::get<ErrorReply>(*late).code == Code::kUnknown);
+  CHECK(std::get<ErrorReply>(*late).code == Reason::kUnknown);
   CHECK(std::get<ErrorReply>(*late).message.find("within 300 ms") != std::string::npos);
 }
 
@@ -348,11 +349,11 @@ TEST_CASE("if one address of a host does not respond, the client has time to try
 
 TEST_CASE("the client returns a permanent refusal unchanged") {
   asio::io_context loop;
-  Server server(loop, 1, [](const Call&) { return error(ErrorReply::Code::kRefused); });
+  Server server(loop, 1, [](const Call&) { return error(services::Reason::kRefused); });
   const LoopThread thread(loop);
   const Result<Reply> reply = Client(kTimeout).call_leader({server.address()}, StatusCall{});
   REQUIRE(reply.ok());
-  CHECK(*reply == Reply(error(ErrorReply::Code::kRefused)));
+  CHECK(*reply == Reply(error(services::Reason::kRefused)));
   CHECK(server.asked == 1);
 }
 

@@ -27,7 +27,7 @@ class OnlyStatus final : public CallerRights {
  public:
   std::optional<ErrorReply> refuse(const Call& call) override {
     if (std::holds_alternative<StatusCall>(call)) return std::nullopt;
-    return ErrorReply{ErrorReply::Code::kForbidden, "not that", ""};
+    return ErrorReply{services::Reason::kForbidden, "not that", ""};
   }
 };
 

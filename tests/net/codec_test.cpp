@@ -338,14 +338,14 @@ TEST_CASE("a ForwardCall is refused if its requests are invalid or exceed one lo
 }
 
 TEST_CASE("a ForwardReply may contain only errors that come from the state machine") {
-  const auto is_valid = [](ErrorReply::Code code) {
+  const auto is_valid = [](services::Reason code) {
     // The fields are id, kind, the number of answers, and one Error.
     const std::string payload = {5, 11, 1, 2, static_cast<char>(code), 0, 0, 0, 0};
     return fault(decode(FrameType::kResponse, payload)).empty();
   };
-  CHECK(is_valid(ErrorReply::Code::kKeysFull));
-  CHECK_FALSE(is_valid(ErrorReply::Code::kUnknown));
-  CHECK_FALSE(is_valid(ErrorReply::Code::kBusy));
+  CHECK(is_valid(services::Reason::kKeysFull));
+  CHECK_FALSE(is_valid(services::Reason::kUnknown));
+  CHECK_FALSE(is_valid(services::Reason::kBusy));
 }
 
 TEST_CASE("an invalid query is refused by both the sender and the receiver") {

@@ -145,13 +145,13 @@ void add_replies(std::vector<Sample>& all) {
   add("Members", MembersReply{{Index(150), sample_configuration()}});
   add("Join", JoinReply{kSampleCluster, id_of(2, 90), {Index(150), sample_configuration()}});
   add("Done", DoneReply{"removed member 2.40"});
-  add("Error", ErrorReply{ErrorReply::Code::kNotLeader, "not the leader", "a:9000", false, true});
+  add("Error", ErrorReply{services::Reason::kNotLeader, "not the leader", "a:9000", false, true});
   add("Service", ServiceReply{"17"});
   add("Backup",
       BackupReply{{{Index(200), Term(5)}, 0xf1, 1000, 992, raft::Payload("the rest")}, 60});
   add("Overview", OverviewReply{status_reply(), {{5, 0, 100, 0, 900}, {}}});
   add("Forward", ForwardReply{{ChangeReply{1000, 1, false, 3},
-                               ErrorReply{ErrorReply::Code::kKeyReused, "reused", ""}}});
+                               ErrorReply{services::Reason::kKeyReused, "reused", ""}}});
 }
 
 }  // namespace

@@ -43,7 +43,7 @@ TEST_CASE_FIXTURE(ForwardingFixture, "a pipeline is forwarded one group at a tim
         std::vector<ticket::Request>{{.sequence = "b"}, {.sequence = "c", .times = 2}});
   CHECK(service.waiting.empty());
 
-  std::exchange(service.group_waiting, {}).front()(ticket::NotDone{});
+  std::exchange(service.group_waiting, {}).front()(services::Refusal{});
   REQUIRE(client->wait_for_end());
   const std::string refused = "-CLUSTERDOWN No Raft leader\r\n";
   CHECK(client->received == ":5\r\n" + refused + "+PONG\r\n" + repeated(refused, 2));

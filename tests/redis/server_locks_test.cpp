@@ -232,11 +232,11 @@ TEST_CASE_FIXTURE(LockServer, "pipelined scripts run in separate turns of the ev
 }
 
 TEST_CASE_FIXTURE(LockServer, "the error reply says whether a lock command may have taken effect") {
-  using Why = services::Refusal::Why;
+  using services::Reason;
   auto client = begin(repeated("SET a ann\r\n", 4));
-  for (const lock::Answer& answer : {lock::Answer(services::Refusal{Why::kNoLeader, "w"}),
-                                     lock::Answer(services::Refusal{Why::kBusy, "x"}),
-                                     lock::Answer(services::Refusal{Why::kNoSpace, "y"}),
+  for (const lock::Answer& answer : {lock::Answer(services::Refusal{Reason::kNoLeader, "w"}),
+                                     lock::Answer(services::Refusal{Reason::kBusy, "x"}),
+                                     lock::Answer(services::Refusal{Reason::kNoSpace, "y"}),
                                      lock::Answer(services::Unknown{"z"})}) {
     CHECK(attempt());
     end_with(answer);

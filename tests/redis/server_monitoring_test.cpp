@@ -48,7 +48,7 @@ TEST_CASE_FIXTURE(
   exchange(repeated(kTicket, 5));
   CHECK(takes(Outcome::kDone) == 7);
   CHECK(takes(Outcome::kRefused) == 4);
-  service.answer = ticket::Unknown{"lost"};
+  service.answer = services::Unknown{"lost"};
   exchange("MULTI\r\n" + kTicket + "EXEC\r\n" + kTicket);
   CHECK(takes(Outcome::kUnknown) == 1);
   CHECK(takes(Outcome::kDone) == 8);

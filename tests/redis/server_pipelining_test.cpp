@@ -59,7 +59,7 @@ TEST_CASE_FIXTURE(
   CHECK(
       exchange(repeated("TICKET a\r\n", 3)) ==
       ":7\r\n:8\r\n-ERR the sequence would exceed 18446744073709551615; no numbers were taken\r\n");
-  service.answer = ticket::Unknown{"words"};
+  service.answer = services::Unknown{"words"};
   const std::string unknown = exchange("TICKET a\r\n");
   CHECK(unknown.starts_with("-UNKNOWN outcome unknown: words."));
   CHECK(exchange(repeated("TICKET a\r\n", 3)) == unknown + unknown + unknown);
@@ -106,7 +106,7 @@ TEST_CASE_FIXTURE(ServerFixture,
   auto reads = std::exchange(service.queries_waiting, {});
   reads[0](ticket::QueryResult{.found = {{"a", 1}}});
   CHECK(service.waiting.empty());
-  reads[1](ticket::NotDone{ticket::NotDone::Why::kBusy, "words"});
+  reads[1](services::Refusal{services::Reason::kBusy, "words"});
   REQUIRE(service.waiting.size() == 1);
   std::exchange(service.waiting, {})[0](ticket::Done{2, 1});
   REQUIRE(client->wait_for("+PONG\r\n"));

@@ -111,23 +111,23 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(ServerFixture, "the error code of a failed request says whether to retry") {
-  using Why = ticket::NotDone::Why;
+  using services::Reason;
   struct Case {
-    Why why;
+    Reason why;
     std::string reply;
   };
-  for (const Case& c : std::vector<Case>{{Why::kNoLeader, "-CLUSTERDOWN No Raft leader"},
-                                         {Why::kBusy, "-TRYAGAIN words"},
-                                         {Why::kKeysFull, "-TRYAGAIN words"},
-                                         {Why::kNoSpace, "-NOSPACE words"},
-                                         {Why::kOverflow, "-ERR words"},
-                                         {Why::kBehind, "-ERR words"},
-                                         {Why::kKeyReused, "-ERR words"},
-                                         {Why::kForbidden, "-ERR words"}}) {
-    service.answer = ticket::NotDone{c.why, "words"};
+  for (const Case& c : std::vector<Case>{{Reason::kNoLeader, "-CLUSTERDOWN No Raft leader"},
+                                         {Reason::kBusy, "-TRYAGAIN words"},
+                                         {Reason::kKeysFull, "-TRYAGAIN words"},
+                                         {Reason::kNoSpace, "-NOSPACE words"},
+                                         {Reason::kOverflow, "-ERR words"},
+                                         {Reason::kBehind, "-ERR words"},
+                                         {Reason::kKeyReused, "-ERR words"},
+                                         {Reason::kForbidden, "-ERR words"}}) {
+    service.answer = services::Refusal{c.why, "words"};
     CHECK(exchange("TICKET\r\nTICKET a COUNT 2\r\n") == c.reply + "\r\n" + c.reply + "\r\n");
   }
-  service.query_answer = ticket::NotDone{Why::kBusy, "words"};
+  service.query_answer = services::Refusal{Reason::kBusy, "words"};
   CHECK(exchange("TICKET.GET a\r\n") == "-TRYAGAIN words\r\n");
 }
 
@@ -141,7 +141,7 @@ TEST_CASE_FIXTURE(
   client->send("TICKET\r\nTICKET a COUNT 2\r\nRAFT.REMOVESERVER 3\r\n");
   REQUIRE(until([&] { return service.waiting.size() == 2 && operations.waiting.size() == 1; }));
   const services::LeaderThere next{{"", {{"http", "h:1"}, {"redis", "h:7000"}}}};
-  const ticket::NotDone lost{.message = "words", .leader = next.addresses};
+  const services::Refusal lost{.message = "words", .leader = next.addresses};
   for (auto& done : std::exchange(service.waiting, {})) done(lost);
   service.leader = next;
   std::exchange(operations.waiting, {})[0](Outcome{Outcome::Kind::kNoLeader, "words"});
@@ -149,7 +149,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(ServerFixture, "a request with an unknown outcome is never redirected") {
-  service.answer = ticket::Unknown{"words"};
+  service.answer = services::Unknown{"words"};
   CHECK(exchange("TICKET\r\n").starts_with("-UNKNOWN outcome unknown: words."));
   CHECK(exchange("TICKET a\r\n").starts_with("-UNKNOWN outcome unknown: words."));
 }

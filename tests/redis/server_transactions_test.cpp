@@ -140,11 +140,11 @@ TEST_CASE_FIXTURE(ServerFixture, "EXEC is redirected if the node has lost leader
 TEST_CASE_FIXTURE(ServerFixture, "if a whole transaction fails, the reply to EXEC is an error") {
   const std::string request = "MULTI\r\nTICKET a\r\nTICKET b\r\nEXEC\r\n";
   const std::string begin = kOk + kQueued + kQueued;
-  service.answer_group = ticket::NotDone{ticket::NotDone::Why::kBusy, "words"};
+  service.answer_group = services::Refusal{services::Reason::kBusy, "words"};
   CHECK(exchange(request) == begin + "-TRYAGAIN words\r\n");
-  service.answer_group = ticket::NotDone{ticket::NotDone::Why::kNoSpace, "words"};
+  service.answer_group = services::Refusal{services::Reason::kNoSpace, "words"};
   CHECK(exchange(request) == begin + "-NOSPACE words\r\n");
-  service.answer_group = ticket::Unknown{"words"};
+  service.answer_group = services::Unknown{"words"};
   CHECK(exchange(request).starts_with(begin + "-UNKNOWN outcome unknown: words."));
   // The node loses leadership while EXEC is pending.
   service.answer_group.reset();
@@ -153,16 +153,16 @@ TEST_CASE_FIXTURE(ServerFixture, "if a whole transaction fails, the reply to EXE
   client->send(request);
   REQUIRE(until([&] { return service.group_waiting.size() == 1; }));
   std::exchange(service.group_waiting, {})[0](
-      ticket::NotDone{.message = {}, .leader = raft::Addresses{"", {{"redis", "l:1"}}}});
+      services::Refusal{.message = {}, .leader = raft::Addresses{"", {{"redis", "l:1"}}}});
   REQUIRE(client->wait_for("-MOVED 15495 l:1\r\n"));
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
                   "if a command fails during EXEC, its element of the reply array is an error") {
-  using Why = ticket::NotDone::Why;
+  using services::Reason;
   service.answer_group = std::vector<ticket::Answer>{
-      ticket::Done{.first = 7, .count = 1, .times = 2}, ticket::NotDone{Why::kKeyReused, "words"},
-      ticket::Done{.first = 3, .count = 1}};
+      ticket::Done{.first = 7, .count = 1, .times = 2},
+      services::Refusal{Reason::kKeyReused, "words"}, ticket::Done{.first = 3, .count = 1}};
   CHECK(exchange("MULTI\r\n" + repeated("TICKET a\r\n", 3) +
                  "TICKET b IDEMPOTENT x\r\nTICKET b\r\nEXEC\r\n") ==
         kOk + repeated(kQueued, 5) + array(5) + ":7\r\n:8\r\n-ERR " + std::string(ticket::kUsedUp) +

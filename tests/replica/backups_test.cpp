@@ -106,7 +106,7 @@ TEST_CASE("concurrent backup reads are limited, and further reads are refused as
       backups.answer(call, [&](const net::Reply& reply) {
         const auto* error = std::get_if<net::ErrorReply>(&reply);
         ++(error == nullptr ? read : busy);
-        if (error != nullptr) CHECK(error->code == net::ErrorReply::Code::kBusy);
+        if (error != nullptr) CHECK(error->code == services::Reason::kBusy);
       });
     }
     cluster.world.run_for(1'000);

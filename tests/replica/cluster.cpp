@@ -90,7 +90,7 @@ bool Cluster::join(std::uint64_t id, bool replace, bool learner) {
     const net::Reply reply = ask(leader, call);
     if (const auto* accepted = std::get_if<net::JoinReply>(&reply)) joined = *accepted;
     const auto* error = std::get_if<net::ErrorReply>(&reply);
-    return joined.has_value() || (error && error->code == net::ErrorReply::Code::kRefused);
+    return joined.has_value() || (error && error->code == services::Reason::kRefused);
   });
   if (!admitted || !joined) return false;
   Node& node = nodes[id];
@@ -188,8 +188,8 @@ void Three::settle() {
 }
 
 bool is_unavailable(const ticket::Answer& answer) {
-  const auto* not_done = std::get_if<ticket::NotDone>(&answer);
-  return not_done != nullptr && not_done->why == ticket::NotDone::Why::kNoLeader;
+  const auto* not_done = std::get_if<services::Refusal>(&answer);
+  return not_done != nullptr && not_done->why == services::Reason::kNoLeader;
 }
 
 }  // namespace ticketd::replica::testing

@@ -25,7 +25,7 @@ struct Copy {
     const auto* done = *reply ? std::get_if<net::ChangeReply>(&**reply) : nullptr;
     return done != nullptr ? std::optional(done->first) : std::nullopt;
   }
-  std::optional<net::ErrorReply::Code> error() const {
+  std::optional<services::Reason> error() const {
     const auto* error = *reply ? std::get_if<net::ErrorReply>(&**reply) : nullptr;
     return error != nullptr ? std::optional(error->code) : std::nullopt;
   }
@@ -34,7 +34,7 @@ struct Copy {
   bool is_new;
 };
 
-using Code = net::ErrorReply::Code;
+using services::Reason;
 
 TEST_CASE("duplicates of a forwarded change get the same answer as the original") {
   DuplicateFilter changes;
@@ -54,8 +54,8 @@ TEST_CASE("duplicates of a forwarded change get the same answer as the original"
 TEST_CASE("a refused change is not carried out if it arrives again") {
   DuplicateFilter changes;
   CHECK(Copy(changes, call(7, 1)).is_new);
-  changes.finish(call(7, 1), net::ErrorReply{Code::kBusy, "busy", ""});
-  CHECK(Copy(changes, call(7, 1)).error() == Code::kBusy);
+  changes.finish(call(7, 1), net::ErrorReply{Reason::kBusy, "busy", ""});
+  CHECK(Copy(changes, call(7, 1)).error() == Reason::kBusy);
 }
 
 TEST_CASE("a change is not carried out again, even if its answer has been forgotten") {
@@ -64,7 +64,7 @@ TEST_CASE("a change is not carried out again, even if its answer has been forgot
     CHECK(Copy(changes, call(7, number)).is_new);
     changes.finish(call(7, number), Done{number, 1});
   }
-  CHECK(Copy(changes, call(7, 1)).error() == Code::kUnknown);
+  CHECK(Copy(changes, call(7, 1)).error() == Reason::kUnknown);
   CHECK(Copy(changes, call(7, 2)).issued() == 2);
   changes.finish(call(7, 1), Done{1, 1});  // call 1 is already forgotten, so this has no effect
   CHECK(Copy(changes, call(7, kRemembered + 1)).issued() == kRemembered + 1);
@@ -77,7 +77,7 @@ TEST_CASE("a leader remembers fewer forwarded calls if each call contains many r
     CHECK(Copy(changes, call(7, number), ticket::kMaxGroup).is_new);
     changes.finish(call(7, number), Done{number, 1});
   }
-  CHECK(Copy(changes, call(7, 1)).error() == Code::kUnknown);
+  CHECK(Copy(changes, call(7, 1)).error() == Reason::kUnknown);
   CHECK(Copy(changes, call(7, 2)).issued() == 2);
 }
 

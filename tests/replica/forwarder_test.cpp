@@ -13,9 +13,10 @@
 namespace ticketd::replica::testing {
 namespace {
 
+using services::Reason;
+using services::Refusal;
 using ticket::Done;
 using ticket::Kind;
-using ticket::NotDone;
 
 /// Sends changes to a follower, and collects the answers in the order of the requests.
 struct Forwarding : Three {
@@ -43,7 +44,7 @@ struct Forwarding : Three {
     REQUIRE(world.run_until([this] { return pending == 0; }));
   }
   const Done& done(std::size_t index) const { return std::get<Done>(answers.at(index)); }
-  NotDone::Why why(std::size_t index) const { return std::get<NotDone>(answers.at(index)).why; }
+  Reason why(std::size_t index) const { return std::get<Refusal>(answers.at(index)).why; }
 
   std::uint64_t asked;
   std::size_t pending = 0;
@@ -71,7 +72,7 @@ TEST_CASE("a follower sends all waiting changes in one call, and each gets its o
   CHECK(cluster.done(1).times == 3);
   CHECK_FALSE(cluster.done(6).replayed);
   CHECK(cluster.done(7).replayed);
-  CHECK(cluster.why(8) == NotDone::Why::kBehind);
+  CHECK(cluster.why(8) == Reason::kBehind);
 }
 
 TEST_CASE("if a sequence runs out during a forwarded batch, only the later requests are refused") {
@@ -85,7 +86,7 @@ TEST_CASE("if a sequence runs out during a forwarded batch, only the later reque
   CHECK(cluster.done(1).first == kLast - 2);
   CHECK(cluster.done(2).first == kLast - 1);
   CHECK(cluster.done(2).times == 2);
-  CHECK(cluster.why(3) == NotDone::Why::kOverflow);
+  CHECK(cluster.why(3) == Reason::kOverflow);
 }
 
 TEST_CASE("changes that exceed one log entry are forwarded in several calls, in order") {
@@ -109,7 +110,7 @@ TEST_CASE("a forbidden deletion does not fail the changes that are forwarded wit
   cluster.add({.sequence = "a"});
   cluster.wait();
   CHECK(cluster.done(0).first == 0);
-  CHECK(cluster.why(1) == NotDone::Why::kForbidden);
+  CHECK(cluster.why(1) == Reason::kForbidden);
   CHECK(cluster.done(2).first == 1);
 }
 
@@ -124,10 +125,10 @@ TEST_CASE("a new leader gets a retry only for an ungrouped request with an idemp
   REQUIRE(cluster.world.run_until([&] { return cluster.pending <= 1; }));
   cluster.network.lost_replies = 0;
   cluster.wait();
-  CHECK(std::holds_alternative<ticket::Unknown>(cluster.answers.at(0)));
+  CHECK(std::holds_alternative<services::Unknown>(cluster.answers.at(0)));
   CHECK(cluster.done(1).first == 1);
   CHECK(cluster.done(1).replayed);
-  CHECK(std::holds_alternative<ticket::Unknown>(cluster.group));
+  CHECK(std::holds_alternative<services::Unknown>(cluster.group));
 }
 
 TEST_CASE("a leader with an older release is sent single changes, but no groups of changes") {
@@ -140,9 +141,9 @@ TEST_CASE("a leader with an older release is sent single changes, but no groups 
   cluster.wait();
   CHECK(cluster.network.service_calls == 2);
   CHECK(cluster.done(0).first == 0);
-  CHECK(cluster.why(1) == NotDone::Why::kBusy);
+  CHECK(cluster.why(1) == Reason::kBusy);
   CHECK(cluster.done(2).first == 1);
-  CHECK(std::get<NotDone>(cluster.group).message.starts_with("the leader runs an older ticketd"));
+  CHECK(std::get<Refusal>(cluster.group).message.starts_with("the leader runs an older ticketd"));
 }
 
 TEST_CASE("changes that were not forwarded yet are refused when the member closes") {
@@ -151,7 +152,7 @@ TEST_CASE("changes that were not forwarded yet are refused when the member close
   CHECK(cluster.pending == 1);
   cluster.at(cluster.asked).replica->close();
   CHECK(cluster.pending == 0);
-  CHECK(cluster.why(0) == NotDone::Why::kNoLeader);
+  CHECK(cluster.why(0) == Reason::kNoLeader);
   CHECK(cluster.network.service_calls == 0);
 }
 

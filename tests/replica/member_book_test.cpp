@@ -35,22 +35,22 @@ TEST_CASE("a handshake is refused for a wrong cluster, recipient, sender or addr
   const auto check_hello = [&](const net::Hello& h) {
     return refuse_hello(h, 7, id(1, 1), committed, committed);
   };
-  using Reason = net::Refused::Reason;
+  using Why = net::Refused::Reason;
   CHECK_FALSE(check_hello(hello(id(2, 4), id(1, 1))));
-  CHECK(check_hello(hello(id(2, 4), id(1, 1), 8))->reason == Reason::kWrongCluster);
-  CHECK(check_hello(hello(id(2, 4), id(1, 3)))->reason == Reason::kWrongMember);
+  CHECK(check_hello(hello(id(2, 4), id(1, 1), 8))->reason == Why::kWrongCluster);
+  CHECK(check_hello(hello(id(2, 4), id(1, 3)))->reason == Why::kWrongMember);
   // The caller counts as removed: it joined at index 5, but the configuration at index 9 does not
   // list it.
-  CHECK(check_hello(hello(id(3, 5), id(1, 1)))->reason == Reason::kRemoved);
+  CHECK(check_hello(hello(id(3, 5), id(1, 1)))->reason == Why::kRemoved);
   CHECK(check_hello(hello(id(2, 3), id(1, 1)))->configuration_index == raft::Index(9));
   for (const char* bad : {"", "host", "host:1\r\nX: y"}) {
     net::Hello nonsense = hello(id(2, 4), id(1, 1));
     nonsense.addresses.peer = bad;
-    CHECK(check_hello(nonsense)->reason == Reason::kUnknownMember);
+    CHECK(check_hello(nonsense)->reason == Why::kUnknownMember);
   }
   net::Hello split = hello(id(2, 4), id(1, 1));
   split.addresses.set("http", "h:1\r\nSet-Cookie: a=b");
-  CHECK(check_hello(split)->reason == Reason::kUnknownMember);
+  CHECK(check_hello(split)->reason == Why::kUnknownMember);
   // The caller was added by an entry that this node does not have yet.
   CHECK_FALSE(check_hello(hello(id(3, 10), id(1, 1))));
 }

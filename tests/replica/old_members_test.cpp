@@ -72,8 +72,8 @@ TEST_CASE("a leader issues no numbers while a member of the old cluster keeps co
   for (int i = 0; i < 10; ++i) {
     cluster.connect_to(leader, kOld);
     const ticket::Answer answer = cluster.take(leader);
-    REQUIRE(std::holds_alternative<ticket::NotDone>(answer));
-    CHECK(std::get<ticket::NotDone>(answer).message.find("stop node 3 at old3:1") !=
+    REQUIRE(std::holds_alternative<services::Refusal>(answer));
+    CHECK(std::get<services::Refusal>(answer).message.find("stop node 3 at old3:1") !=
           std::string::npos);
     cluster.world.run_for(kSecond);
   }

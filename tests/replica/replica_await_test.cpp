@@ -9,8 +9,9 @@
 namespace ticketd::replica::testing {
 namespace {
 
+using services::Reason;
+using services::Refusal;
 using ticket::Done;
-using ticket::NotDone;
 using ticket::QueryAnswer;
 using ticket::QueryResult;
 
@@ -22,9 +23,9 @@ struct Awaiting : Three {
       REQUIRE(std::holds_alternative<QueryResult>(*answer));
       return std::get<QueryResult>(*answer).found.at(0).last;
     }
-    NotDone::Why refused() const {
-      REQUIRE(std::holds_alternative<NotDone>(*answer));
-      return std::get<NotDone>(*answer).why;
+    Reason refused() const {
+      REQUIRE(std::holds_alternative<Refusal>(*answer));
+      return std::get<Refusal>(*answer).why;
     }
   };
   std::shared_ptr<Wait> await(std::uint64_t id, std::uint64_t at_least, bool stale = false) {
@@ -87,7 +88,7 @@ TEST_CASE("if a read times out waiting for a number, it is refused as busy so th
   CHECK_FALSE(wait->over());
   cluster.world.run_for(200'000);
   REQUIRE(wait->over());
-  CHECK(wait->refused() == NotDone::Why::kBusy);
+  CHECK(wait->refused() == Reason::kBusy);
   cluster.take(9);  // nobody is waiting for this number any more
   cluster.settle();
   cluster.at(id).replica->check_invariants();
@@ -121,7 +122,7 @@ TEST_CASE("without a leader, only a stale read can wait for a ticket number") {
   const auto stale = cluster.await(leader, 0, true);
   CHECK(stale->last() == 0);
   cluster.run_until_over(strict);
-  CHECK(strict->refused() == NotDone::Why::kNoLeader);
+  CHECK(strict->refused() == Reason::kNoLeader);
 }
 
 TEST_CASE("a node that shuts down answers all reads that are waiting for a number") {
@@ -130,7 +131,7 @@ TEST_CASE("a node that shuts down answers all reads that are waiting for a numbe
   const auto wait = cluster.await(id, 5, true);
   cluster.at(id).replica->shut_down([] {});
   REQUIRE(wait->over());
-  CHECK(wait->refused() == NotDone::Why::kNoLeader);
+  CHECK(wait->refused() == Reason::kNoLeader);
   const auto late = cluster.await(id, 5, true);
   CHECK(late->over());
 }

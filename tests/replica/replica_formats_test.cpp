@@ -6,7 +6,7 @@
 namespace ticketd::replica::testing {
 namespace {
 
-using Code = net::ErrorReply::Code;
+using services::Reason;
 
 /// Three voters. Node 3 runs an earlier release.
 struct Mixed : Three {
@@ -25,7 +25,7 @@ struct Mixed : Three {
     const net::Reply reply = upgrade();
     if (std::holds_alternative<net::DoneReply>(reply)) return {};
     const auto& error = std::get<net::ErrorReply>(reply);
-    CHECK(error.code == Code::kRefused);
+    CHECK(error.code == Reason::kRefused);
     return error.message;
   }
   raft::LogFormat log_format(std::uint64_t id) {

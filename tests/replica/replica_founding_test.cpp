@@ -12,7 +12,7 @@ struct Founders : Cluster {
     bootstrap(1);
   }
   std::string refusal(const ticket::Answer& answer) {
-    const auto* not_done = std::get_if<ticket::NotDone>(&answer);
+    const auto* not_done = std::get_if<services::Refusal>(&answer);
     return not_done == nullptr ? "" : not_done->message;
   }
   std::string closed() {
@@ -45,7 +45,7 @@ TEST_CASE(
   CHECK_FALSE(cluster.join(4));
   const net::Reply removal =
       cluster.ask(cluster.await_leader(), net::RemoveCall{raft::NodeId(2), {}});
-  CHECK(std::get<net::ErrorReply>(removal).code == net::ErrorReply::Code::kRefused);
+  CHECK(std::get<net::ErrorReply>(removal).code == services::Reason::kRefused);
   REQUIRE(cluster.join(3));
   REQUIRE(cluster.opens());
   CHECK(cluster.join(4));

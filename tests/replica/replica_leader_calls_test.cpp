@@ -12,8 +12,8 @@
 namespace ticketd::replica::testing {
 namespace {
 
+using services::Unknown;
 using ticket::Done;
-using ticket::Unknown;
 
 /// Sends requests to any member, and collects the answers.
 struct Asking : Three {
@@ -155,7 +155,7 @@ TEST_CASE("a leader refuses a change that was sent to the leader of a different 
     net::ForwardCall change = cluster.change(1);
     change.id.term = raft::Term(term);
     const auto refused = std::get<net::ErrorReply>(cluster.ask(cluster.leader, change));
-    CHECK(refused.code == net::ErrorReply::Code::kNoLeader);
+    CHECK(refused.code == services::Reason::kNoLeader);
   }
   CHECK(cluster.ticket(1) == 0);
 }

@@ -14,6 +14,7 @@ namespace {
 using lock::Outcome;
 using lock::Take;
 using lock::Verdict;
+using services::Reason;
 using services::Refusal;
 
 constexpr std::uint64_t kMinuteMs = 60'000;
@@ -332,7 +333,7 @@ TEST_CASE("holders can still renew and release their locks while new locks are r
   SUBCASE("new locks are refused while the leader is low on disk space") {
     cluster.at(leader).disk->space_report().low = true;
     const lock::Answer refused = cluster.answer(cluster.begin(follower, Take{"c", "ann", 1}));
-    CHECK(std::get<Refusal>(refused).why == Refusal::Why::kNoSpace);
+    CHECK(std::get<Refusal>(refused).why == Reason::kNoSpace);
   }
   CHECK(cluster.outcome(6 - leader - follower, Take{"a", "ann", 1, 1}).verdict == Verdict::kDone);
   CHECK(cluster.outcome(follower, lock::Renew{"a", "ann", first.number, 1}).verdict ==

@@ -140,7 +140,7 @@ TEST_CASE("a removal that would leave no live majority is refused, even right af
   cluster.crash(other);  // the leader has just heard from this member, so it still looks alive
   const auto reply = cluster.ask(leader, net::RemoveCall{raft::NodeId(victim), std::nullopt});
   REQUIRE(std::holds_alternative<net::ErrorReply>(reply));
-  CHECK(std::get<net::ErrorReply>(reply).code == net::ErrorReply::Code::kRefused);
+  CHECK(std::get<net::ErrorReply>(reply).code == services::Reason::kRefused);
   CHECK(std::holds_alternative<Done>(cluster.take(leader)));
   cluster.restart(other);
   cluster.world.run_for(1'000'000);
@@ -162,7 +162,7 @@ TEST_CASE("a leader transfers leadership before it is removed, and before it shu
   const std::uint64_t leader = cluster.await_leader();
   const auto reply = cluster.ask(leader, net::RemoveCall{raft::NodeId(leader), std::nullopt});
   REQUIRE(std::holds_alternative<net::ErrorReply>(reply));
-  CHECK(std::get<net::ErrorReply>(reply).code == net::ErrorReply::Code::kBusy);
+  CHECK(std::get<net::ErrorReply>(reply).code == services::Reason::kBusy);
   REQUIRE(cluster.world.run_until(
       [&] { return cluster.at(leader).replica->node().role() != raft::Role::kLeader; }));
   const std::uint64_t next = cluster.await_leader();
@@ -200,7 +200,7 @@ TEST_CASE("an operator can transfer leadership to a given member") {
   REQUIRE(std::holds_alternative<net::DoneReply>(reply));
   CHECK(cluster.await_leader() == target);
   const auto unknown = cluster.ask(target, net::TransferCall{raft::NodeId(55)});
-  CHECK(std::get<net::ErrorReply>(unknown).code == net::ErrorReply::Code::kRefused);
+  CHECK(std::get<net::ErrorReply>(unknown).code == services::Reason::kRefused);
 }
 
 TEST_CASE("if a member restarts at a new address, the leader commits that address") {

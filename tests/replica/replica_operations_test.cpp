@@ -8,7 +8,7 @@
 namespace ticketd::replica::testing {
 namespace {
 
-using Code = net::ErrorReply::Code;
+using services::Reason;
 
 struct Two : Cluster {
   Two() {
@@ -39,7 +39,7 @@ struct Two : Cluster {
   }
 };
 
-Code code_of(const net::Reply& reply) {
+Reason code_of(const net::Reply& reply) {
   REQUIRE(std::holds_alternative<net::ErrorReply>(reply));
   return std::get<net::ErrorReply>(reply).code;
 }
@@ -64,7 +64,7 @@ TEST_CASE("adding a voter is refused if no node is joining from the given addres
   for (const auto& [node, address] :
        {std::pair(2ull, std::string("elsewhere:1")), std::pair(3ull, cluster.at(2).address)}) {
     const net::Reply reply = cluster.await_voter(1, node, address);
-    CHECK(code_of(reply) == Code::kRefused);
+    CHECK(code_of(reply) == Reason::kRefused);
     CHECK(std::get<net::ErrorReply>(reply).message ==
           "no node is waiting to join at " + address + "; start it with: ticketd join " +
               cluster.at(1).address + " --id " + std::to_string(node));
@@ -75,7 +75,7 @@ TEST_CASE("adding a voter fails after the request timeout if the node does not c
   Two cluster;
   REQUIRE(std::holds_alternative<net::JoinReply>(cluster.ask(1, join_of(3, "nobody:1"))));
   const raft::Time asked = cluster.world.now();
-  CHECK(code_of(cluster.await_voter(1, 3, "nobody:1")) == Code::kBusy);
+  CHECK(code_of(cluster.await_voter(1, 3, "nobody:1")) == Reason::kBusy);
   CHECK(cluster.world.now() - asked <= 6'000'000);
 }
 
@@ -89,7 +89,7 @@ TEST_CASE("a permanent learner becomes a voter if an operator adds it as one") {
 
 TEST_CASE("a follower cannot add a voter") {
   Two cluster;
-  CHECK(code_of(cluster.await_voter(2, 1, cluster.at(1).address)) == Code::kNotLeader);
+  CHECK(code_of(cluster.await_voter(2, 1, cluster.at(1).address)) == Reason::kNotLeader);
 }
 
 TEST_CASE("a removal is refused if the configuration has changed since the given index") {
@@ -97,7 +97,7 @@ TEST_CASE("a removal is refused if the configuration has changed since the given
   REQUIRE(cluster.join(3));
   const raft::Index newest = cluster.newest_configuration();
   const net::Reply older = cluster.remove(3, "", newest - 1);
-  CHECK(code_of(older) == Code::kRefused);
+  CHECK(code_of(older) == Reason::kRefused);
   CHECK(std::get<net::ErrorReply>(older).message ==
         "configuration changed since " + std::to_string(newest.value - 1) + " (latest is " +
             std::to_string(newest.value) + ")");
@@ -118,7 +118,7 @@ TEST_CASE("a pending removal is refused if the configuration changes in the mean
   REQUIRE(std::holds_alternative<net::JoinReply>(cluster.ask(1, join_of(4, "nobody:1"))));
   cluster.network.heal();
   REQUIRE(cluster.world.run_until([&] { return removed.has_value(); }));
-  CHECK(code_of(*removed) == Code::kRefused);
+  CHECK(code_of(*removed) == Reason::kRefused);
   CHECK(std::get<net::ErrorReply>(*removed).message.starts_with("configuration changed since " +
                                                                 std::to_string(newest.value)));
   CHECK(replica.node().configuration().configuration.find_node(raft::NodeId(3)) != nullptr);
@@ -140,7 +140,7 @@ TEST_CASE(
   // The leader has not yet written the new address into the configuration.
   REQUIRE(replica.node().configuration().configuration.find(moved)->addresses.peer == before);
   const net::Reply reply = cluster.remove(2, before, raft::Index(0));
-  CHECK(code_of(reply) == Code::kRefused);
+  CHECK(code_of(reply) == Reason::kRefused);
   CHECK(std::get<net::ErrorReply>(reply).message == "member 2 is at moved:1, not at " + before);
   CHECK(std::holds_alternative<net::DoneReply>(cluster.remove(2, "moved:1", raft::Index(0))));
 }
@@ -191,7 +191,7 @@ TEST_CASE("any member creates a snapshot on request, unless it has one of the sa
     CHECK(std::holds_alternative<net::DoneReply>(cluster.make_snapshot(node)));
     CHECK(replica.newest_snapshot().index == replica.position().index);
     const net::Reply again = cluster.make_snapshot(node);
-    CHECK(code_of(again) == Code::kRefused);
+    CHECK(code_of(again) == Reason::kRefused);
     CHECK(std::get<net::ErrorReply>(again).message == "nothing new to snapshot");
   }
   cluster.take(1);
@@ -202,7 +202,7 @@ TEST_CASE("creating a snapshot fails after the request timeout if the disk hangs
   Two cluster;
   cluster.take(1);
   cluster.at(2).disk->hang();
-  CHECK(code_of(cluster.make_snapshot(2)) == Code::kBusy);
+  CHECK(code_of(cluster.make_snapshot(2)) == Reason::kBusy);
 }
 
 /// Number of extra await_voter() calls, large enough to reallocate the list of pending calls.
@@ -216,7 +216,7 @@ TEST_CASE("a callback of await_voter() may call it again, and no pending call is
   int late = 0;
   const auto await_missing = [&] {
     replica.membership().await_voter(raft::NodeId(3), "nobody:1", [&](const net::Reply& reply) {
-      CHECK(code_of(reply) == Code::kBusy);
+      CHECK(code_of(reply) == Reason::kBusy);
       ++late;
     });
   };
@@ -245,12 +245,14 @@ TEST_CASE("a callback may start new requests after a timeout") {
   const auto ask = [&](net::Responder respond) { replica.make_snapshot(std::move(respond)); };
   for (int i = 0; i < 2; ++i) {
     ask([&](const net::Reply& reply) {
-      CHECK(code_of(reply) == Code::kBusy);
+      CHECK(code_of(reply) == Reason::kBusy);
       ++answers;
       for (int more = 0; more < kMore; ++more) {
         ask([&](const net::Reply&) {
           ++closing;
-          ask([&](const net::Reply& last) { closing += code_of(last) == Code::kNoLeader ? 1 : 0; });
+          ask([&](const net::Reply& last) {
+            closing += code_of(last) == Reason::kNoLeader ? 1 : 0;
+          });
         });
       }
     });

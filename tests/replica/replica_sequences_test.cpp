@@ -13,7 +13,8 @@ using ticket::Done;
 using ticket::Kind;
 using ticket::Listing;
 using ticket::Lookup;
-using ticket::NotDone;
+using services::Reason;
+using services::Refusal;
 using ticket::QueryResult;
 
 /// A cluster whose leader receives the requests.
@@ -23,10 +24,10 @@ struct Sequences : Three {
     REQUIRE(std::holds_alternative<Done>(answer));
     return std::get<Done>(answer);
   }
-  NotDone::Why refused(ticket::Request request) {
+  Reason refused(ticket::Request request) {
     const auto answer = change(await_leader(), std::move(request));
-    REQUIRE(std::holds_alternative<NotDone>(answer));
-    return std::get<NotDone>(answer).why;
+    REQUIRE(std::holds_alternative<Refusal>(answer));
+    return std::get<Refusal>(answer).why;
   }
   std::optional<std::uint64_t> last(const std::string& sequence) {
     const auto answer = read(await_leader(), Lookup{{sequence}});
@@ -47,8 +48,8 @@ TEST_CASE("a named sequence supports taking numbers, advancing and deleting") {
   CHECK(cluster.done(take("orders", 5)).first == 1);
   CHECK(cluster.done({Kind::kAdvance, "orders", 99, ""}).first == 99);
   CHECK(cluster.done(take("orders")).first == 100);
-  CHECK(cluster.refused({Kind::kAdvance, "orders", 99, ""}) == NotDone::Why::kBehind);
-  CHECK(cluster.refused({Kind::kRemove, "orders", 0, ""}) == NotDone::Why::kForbidden);
+  CHECK(cluster.refused({Kind::kAdvance, "orders", 99, ""}) == Reason::kBehind);
+  CHECK(cluster.refused({Kind::kRemove, "orders", 0, ""}) == Reason::kForbidden);
   CHECK(cluster.last("orders") == 100);
   cluster.allow_delete = true;
   for (const std::uint64_t id : {1u, 2u, 3u}) {
@@ -76,7 +77,7 @@ TEST_CASE("a retry gets the original answer from any leader, even after all node
   again = cluster.done(take("a", 3, "key"));
   CHECK(again.first == 0);
   CHECK(again.replayed);
-  CHECK(cluster.refused(take("a", 4, "key")) == NotDone::Why::kKeyReused);
+  CHECK(cluster.refused(take("a", 4, "key")) == Reason::kKeyReused);
   CHECK(cluster.last("a") == 3);
   cluster.settle();
 }
@@ -105,16 +106,16 @@ TEST_CASE(
   cluster.key_limits = {.age_us = 10'000'000, .keys = 2};
   cluster.bootstrap(1);
   cluster.await_leader();
-  const auto why = [&](std::string key) -> std::optional<NotDone::Why> {
+  const auto why = [&](std::string key) -> std::optional<Reason> {
     const auto answer = cluster.change(1, take("a", 1, std::move(key)));
-    const auto* refused = std::get_if<NotDone>(&answer);
+    const auto* refused = std::get_if<Refusal>(&answer);
     return refused == nullptr ? std::nullopt : std::optional(refused->why);
   };
   CHECK_FALSE(why("1"));
   CHECK_FALSE(why("2"));
-  CHECK(why("3") == NotDone::Why::kKeysFull);
+  CHECK(why("3") == Reason::kKeysFull);
   cluster.world.run_for(5'000'000);
-  CHECK(why("3") == NotDone::Why::kKeysFull);
+  CHECK(why("3") == Reason::kKeysFull);
   cluster.world.run_for(6'000'000);
   CHECK_FALSE(why("3"));
 }
@@ -192,7 +193,7 @@ TEST_CASE("a follower forwards reads to the leader, but answers stale reads itse
   REQUIRE(cluster.world.run_until([&] { return answer.has_value(); }));
   CHECK(std::get<QueryResult>(*answer).found.at(0).last == 6);
   tickets.ask(ticket::Read{Lookup{{"a"}}}, ticket::IfFollower::kRefuse, note);
-  CHECK(std::get<NotDone>(*answer).why == NotDone::Why::kNoLeader);
+  CHECK(std::get<Refusal>(*answer).why == Reason::kNoLeader);
   tickets.ask(ticket::Read{Lookup{{"a"}}, true}, ticket::IfFollower::kForward, note);
   CHECK(std::get<QueryResult>(*answer).found.at(0).last == 6);
   CHECK(std::get<QueryResult>(*answer).applied_index == replica.position().index.value);
@@ -210,7 +211,7 @@ TEST_CASE("a leader that is cut off does not answer reads from its own state") {
   const std::uint64_t new_leader = cluster.await_leader();
   CHECK(std::get<Done>(cluster.change(new_leader, take("a"))).first == 1);
   REQUIRE(cluster.world.run_until([&] { return answer.has_value(); }));
-  CHECK(std::holds_alternative<NotDone>(*answer));
+  CHECK(std::holds_alternative<Refusal>(*answer));
 }
 
 TEST_CASE("reads without a quorum are refused within the request timeout") {
@@ -221,7 +222,7 @@ TEST_CASE("reads without a quorum are refused within the request timeout") {
   }
   const raft::Time asked = cluster.world.now();
   const auto answer = cluster.read(leader, Lookup{{"a"}});
-  CHECK(std::holds_alternative<NotDone>(answer));
+  CHECK(std::holds_alternative<Refusal>(answer));
   CHECK(cluster.world.now() - asked <= 5'000'000);
 }
 
@@ -333,9 +334,9 @@ TEST_CASE("if disk reads hang, the leader hands over leadership, and every reque
   const raft::Time asked = cluster.world.now();
   REQUIRE(cluster.world.run_until([&] { return change && members && read; }));
   CHECK(cluster.world.now() - asked <= 5'000'000);
-  CHECK(std::holds_alternative<ticket::Unknown>(*change));
+  CHECK(std::holds_alternative<services::Unknown>(*change));
   CHECK(std::holds_alternative<net::ErrorReply>(*members));
-  CHECK(std::holds_alternative<NotDone>(*read));
+  CHECK(std::holds_alternative<Refusal>(*read));
   REQUIRE(cluster.world.run_until([&] { return replica.node().role() != raft::Role::kLeader; }));
   CHECK(std::get<Done>(cluster.change(cluster.await_leader(), take("a"))).first == 1);
 }
@@ -351,7 +352,7 @@ TEST_CASE("the number of waiting queries is limited, even while disk reads hang"
   ticket::Api& tickets = *cluster.at(1).tickets;
   std::size_t refused = 0, expired = 0;
   const auto note = [&](const ticket::QueryAnswer& answer) {
-    const bool full = std::get<NotDone>(answer).message.find("too many") != std::string::npos;
+    const bool full = std::get<Refusal>(answer).message.find("too many") != std::string::npos;
     ++(full ? refused : expired);
   };
   for (int round = 1; round <= 2; ++round) {
@@ -387,7 +388,7 @@ TEST_CASE("the queue of confirmed reads is limited while entries cannot be appli
   for (std::size_t i = 0; i < kRounds; ++i) {
     tickets.ask(ticket::Read{Lookup{{"b"}}}, ticket::IfFollower::kRefuse,
                 [&](const ticket::QueryAnswer& answer) {
-                  CHECK(std::holds_alternative<NotDone>(answer));
+                  CHECK(std::holds_alternative<Refusal>(answer));
                   ++answered;
                 });
     cluster.world.run_for(10);
@@ -397,7 +398,7 @@ TEST_CASE("the queue of confirmed reads is limited while entries cannot be appli
   std::optional<net::Reply> members;
   replica.on_request(net::MembersCall{}, [&](net::Reply r) { members = std::move(r); });
   REQUIRE(members.has_value());
-  CHECK(std::get<net::ErrorReply>(*members).code == net::ErrorReply::Code::kBusy);
+  CHECK(std::get<net::ErrorReply>(*members).code == Reason::kBusy);
   REQUIRE(cluster.world.run_until([&] { return answered == kRounds; }));
 }
 
@@ -414,7 +415,7 @@ TEST_CASE("if a node crashes while reading a request's records, the request can 
   CHECK_FALSE(answer.has_value());
   cluster.crash(1);
   REQUIRE(answer.has_value());
-  CHECK(std::holds_alternative<ticket::Unknown>(*answer));
+  CHECK(std::holds_alternative<services::Unknown>(*answer));
   cluster.restart(1);
   cluster.await_leader();
   const Done again = std::get<Done>(cluster.change(1, take("a", 2, "key")));

@@ -10,8 +10,9 @@
 namespace ticketd::replica::testing {
 namespace {
 
+using services::Reason;
+using services::Refusal;
 using ticket::Done;
-using ticket::NotDone;
 
 TEST_CASE("a cluster of one node issues tickets, starting at 1") {
   Cluster cluster;
@@ -155,7 +156,7 @@ TEST_CASE("when the quorum is lost, only requests already in the log have an unk
   cluster.world.run_for(600'000);
   CHECK(is_unavailable(cluster.take(leader)));
   REQUIRE(cluster.world.run_until([&] { return first.has_value(); }));
-  CHECK(std::holds_alternative<ticket::Unknown>(*first));
+  CHECK(std::holds_alternative<services::Unknown>(*first));
 }
 
 TEST_CASE("a request gets its ticket if its entry is committed after the leader stepped down") {
@@ -183,8 +184,8 @@ TEST_CASE("the leader refuses requests while a voter is low on space") {
   cluster.at(cluster.follower()).disk->space_report().low = true;
   cluster.world.run_for(1'000'000);
   const auto answer = cluster.take(leader);
-  REQUIRE(std::holds_alternative<NotDone>(answer));
-  CHECK(std::get<NotDone>(answer).why == NotDone::Why::kNoSpace);
+  REQUIRE(std::holds_alternative<Refusal>(answer));
+  CHECK(std::get<Refusal>(answer).why == Reason::kNoSpace);
   cluster.at(cluster.follower()).disk->space_report().low = false;
   cluster.world.run_for(1'000'000);
   CHECK(std::holds_alternative<Done>(cluster.take(leader)));
@@ -273,8 +274,8 @@ TEST_CASE("once too many requests are uncommitted, further requests wait or are 
   std::size_t answered = 0, busy = 0;
   const auto note = [&](const ticket::Answer& answer) {
     ++answered;
-    const auto* refused = std::get_if<NotDone>(&answer);
-    busy += refused != nullptr && refused->why == NotDone::Why::kBusy;
+    const auto* refused = std::get_if<Refusal>(&answer);
+    busy += refused != nullptr && refused->why == Reason::kBusy;
   };
   constexpr std::size_t kRound = 4'096, kRounds = 90, kRequests = kRound * kRounds;
   for (std::size_t i = 0; i < kRequests; ++i) {

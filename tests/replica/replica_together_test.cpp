@@ -10,7 +10,8 @@
 namespace ticketd::replica::testing {
 namespace {
 
-using ticket::NotDone;
+using services::Reason;
+using services::Refusal;
 
 struct Together : Three {
   using Answered = std::optional<ticket::GroupAnswer>;
@@ -48,7 +49,7 @@ TEST_CASE("a group of requests shares one log entry, and each request gets its o
   CHECK(first(answer, 2) == 1);
   CHECK(first(answer, 3) == 3);
   const auto& answers = std::get<std::vector<ticket::Answer>>(answer);
-  CHECK(std::get<NotDone>(answers.at(4)).why == NotDone::Why::kKeyReused);
+  CHECK(std::get<Refusal>(answers.at(4)).why == Reason::kKeyReused);
   CHECK(first(answer, 5) == 5);
 }
 
@@ -57,11 +58,11 @@ TEST_CASE(
   Together cluster;
   const std::uint64_t follower = cluster.follower();
   const auto answer = cluster.change(follower, {{}, {.sequence = "a"}});
-  CHECK(std::get<NotDone>(answer).why == NotDone::Why::kNoLeader);
+  CHECK(std::get<Refusal>(answer).why == Reason::kNoLeader);
   const std::uint64_t leader = cluster.await_leader();
   const auto forbidden =
       cluster.change(leader, {{}, {.kind = ticket::Kind::kRemove, .sequence = "a", .value = 0}});
-  CHECK(std::get<NotDone>(forbidden).why == NotDone::Why::kForbidden);
+  CHECK(std::get<Refusal>(forbidden).why == Reason::kForbidden);
   CHECK(std::get<ticket::Done>(cluster.take(leader)).first == 1);
 }
 
@@ -74,7 +75,7 @@ TEST_CASE("a group of requests has an unknown outcome if the leader loses its fo
   }
   cluster.ask(leader, {{}, {.sequence = "a"}, {}}, answer);
   REQUIRE(cluster.world.run_until([&] { return answer.has_value(); }));
-  CHECK(std::holds_alternative<ticket::Unknown>(*answer));
+  CHECK(std::holds_alternative<services::Unknown>(*answer));
 }
 
 }  // namespace

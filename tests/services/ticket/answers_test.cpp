@@ -17,20 +17,19 @@ TEST_CASE("each outcome of a request is converted to the matching answer") {
   CHECK(std::get<Done>(done).first == 5);
   CHECK(std::get<Done>(done).count == 3);
   CHECK(std::get<Done>(done).replayed);
-  const std::vector<std::pair<Verdict, NotDone::Why>> refusals{
-      {Verdict::kOverflow, NotDone::Why::kOverflow},
-      {Verdict::kBehind, NotDone::Why::kBehind},
-      {Verdict::kKeyReused, NotDone::Why::kKeyReused},
-      {Verdict::kKeysFull, NotDone::Why::kKeysFull}};
+  const std::vector<std::pair<Verdict, Reason>> refusals{{Verdict::kOverflow, Reason::kOverflow},
+                                                         {Verdict::kBehind, Reason::kBehind},
+                                                         {Verdict::kKeyReused, Reason::kKeyReused},
+                                                         {Verdict::kKeysFull, Reason::kKeysFull}};
   for (const auto& [result, why] : refusals) {
     const auto answer = to_answer(Outcome{result, 41, 0, true});
-    REQUIRE(std::holds_alternative<NotDone>(answer));
-    CHECK(std::get<NotDone>(answer).why == why);
-    CHECK(std::get<NotDone>(answer).replayed);
-    CHECK_FALSE(std::get<NotDone>(answer).message.empty());
+    REQUIRE(std::holds_alternative<Refusal>(answer));
+    CHECK(std::get<Refusal>(answer).why == why);
+    CHECK(std::get<Refusal>(answer).replayed);
+    CHECK_FALSE(std::get<Refusal>(answer).message.empty());
   }
   const auto behind = to_answer(Outcome{Verdict::kBehind, 41, 0, false});
-  CHECK(std::get<NotDone>(behind).message.find("41") != std::string::npos);
+  CHECK(std::get<Refusal>(behind).message.find("41") != std::string::npos);
 }
 
 }  // namespace

@@ -61,9 +61,9 @@ class FakeService : public Api {
   void answer_all() {
     hold_leader = false;
     for (auto& done : std::exchange(leader_waiting, {})) done(services::NoLeader{});
-    for (auto& done : std::exchange(waiting, {})) done(NotDone{});
-    for (auto& done : std::exchange(group_waiting, {})) done(NotDone{});
-    for (auto& done : std::exchange(queries_waiting, {})) done(NotDone{});
+    for (auto& done : std::exchange(waiting, {})) done(Refusal{});
+    for (auto& done : std::exchange(group_waiting, {})) done(Refusal{});
+    for (auto& done : std::exchange(queries_waiting, {})) done(Refusal{});
   }
 
   services::Leader leader = services::LeaderHere{};
@@ -95,7 +95,7 @@ class FakeService : public Api {
       const auto* there = std::get_if<services::LeaderThere>(&found);
       const bool here = std::holds_alternative<services::LeaderHere>(found);
       if (!here && (there == nullptr || if_follower == IfFollower::kRefuse)) {
-        NotDone refusal{NotDone::Why::kNoLeader, "no leader here"};
+        Refusal refusal{Reason::kNoLeader, "no leader here"};
         if (there != nullptr) refusal.leader = there->addresses;
         return done(std::move(refusal));
       }

@@ -30,20 +30,20 @@ struct Three {
 TEST_CASE("an atomic group is answered only once all of its requests have an answer") {
   Three three;
   three.waiters[2].done(Done{.first = 3});
-  three.waiters[0].done(NotDone{NotDone::Why::kOverflow, "words"});
+  three.waiters[0].done(Refusal{Reason::kOverflow, "words"});
   CHECK_FALSE(three.answer);
   three.waiters[1].done(Done{.first = 2});
   REQUIRE(three.answer);
   const auto& answers = std::get<std::vector<Answer>>(*three.answer);
-  CHECK(std::get<NotDone>(answers.at(0)).why == NotDone::Why::kOverflow);
+  CHECK(std::get<Refusal>(answers.at(0)).why == Reason::kOverflow);
   CHECK(std::get<Done>(answers.at(1)).first == 2);
   CHECK(std::get<Done>(answers.at(2)).first == 3);
 }
 
 TEST_CASE("if the log entry of a group fails, the whole group gets one error") {
   Three refused;
-  refused.answer_all(NotDone{NotDone::Why::kNoLeader, "words"});
-  CHECK(std::get<NotDone>(refused.answer.value()).message == "words");
+  refused.answer_all(Refusal{Reason::kNoLeader, "words"});
+  CHECK(std::get<Refusal>(refused.answer.value()).message == "words");
   Three unknown;
   unknown.answer_all(Unknown{"words"});
   CHECK(std::get<Unknown>(unknown.answer.value()).message == "words");

@@ -37,10 +37,10 @@ TEST_CASE("a malformed import request is refused") {
 }
 
 TEST_CASE("the reply to an import has either the number of skipped sequences or an error message") {
-  const NotDone behind{NotDone::Why::kBehind, "the sequence is already at 9", false};
+  const Refusal behind{Reason::kBehind, "the sequence is already at 9", false};
   const std::vector<Answer> answers = {Done{7, 0, false}, behind, behind};
   CHECK(imported(answers) == Imported{2, ""});
-  CHECK(imported(NotDone{NotDone::Why::kNoSpace, "full", false}) == Imported{0, "full"});
+  CHECK(imported(Refusal{Reason::kNoSpace, "full", false}) == Imported{0, "full"});
   CHECK(imported(Unknown{"lost"}) == Imported{0, "lost"});
   const Imported result{2, "lost"};
   CHECK(*decode_imported(encode(result)) == result);

@@ -129,7 +129,7 @@ TEST_CASE("identical requests that share a waiter get one combined answer") {
   CHECK(std::get<Done>(answers[1]).first == 3);
   CHECK(std::get<Done>(answers[2]).first == 4);
   CHECK(std::get<Done>(answers[2]).times == 1);
-  CHECK(std::holds_alternative<NotDone>(answers[3]));
+  CHECK(std::holds_alternative<Refusal>(answers[3]));
   CHECK(in_flight.waiting() == 0);
   CHECK(in_flight.room() == InFlight::kMaxHeld);
 }

@@ -27,7 +27,7 @@ BUGS = (
              "    } else if (has_to_replace(configuration(), member) && member.promote) {\n"),)),
     Bug("removed-not-told", "a removed member can connect, and does not learn of its removal", (
         Edit("replica/members/member_book.cpp",
-             "    return refuse(Reason::kRemoved, \"the cluster has removed that member\");\n",
+             "    return refuse(Why::kRemoved, \"the cluster has removed that member\");\n",
              "    return std::nullopt;\n"),
         Edit("raft/membership.cpp",
              "      send_append(follower, {});\n    } else if (last_word) {\n"
@@ -36,7 +36,7 @@ BUGS = (
         Edit("replica/tickets/tickets.cpp",
              "  const auto* lookup = ",
              "  if (!replica_.leads()) {\n"
-             "    return done(ticket::NotDone{ticket::NotDone::Why::kNoLeader, \"ask it\"});\n"
+             "    return done(services::Refusal{services::Reason::kNoLeader, \"ask it\"});\n"
              "  }\n  const auto* lookup = "),)),
     Bug("elections-late", "elections begin after twenty times the election timeout", (
         Edit("raft/election.cpp", "  election_due = now + options.election_timeout_min +\n",
@@ -52,9 +52,8 @@ BUGS = (
     Bug("lost-leadership-taken-for-not-done",
         "a request that was appended is reported as failed", (
         Edit("services/in_flight.h",
-             "return Traits::unknown(\"the request was written to the log, but not confirmed in "
-             "time\");",
-             "return Traits::refused({Refusal::Why::kBusy, \"not confirmed in time\"});"),)),
+             "return Unknown{\"the request was written to the log, but not confirmed in time\"};",
+             "return Refusal{Reason::kBusy, \"not confirmed in time\"};"),)),
     Bug("no-answer-taken-for-not-done",
         "a forwarded request without an answer is reported as failed", (
         Edit("replica/leader_calls.cpp",

@@ -10,7 +10,8 @@
 
 namespace ticketd::sim {
 
-using ticket::NotDone;
+using services::Reason;
+using services::Refusal;
 
 namespace {
 
@@ -107,7 +108,7 @@ void Probes::give_up() {
     if (answer->has_value()) {
       heard(probe, **answer);
     } else if (const auto* asked = std::get_if<SentRequest>(&probe.asked)) {
-      simulation_.oracle.audit.answered(*asked, ticket::Unknown{"the client gave up"});
+      simulation_.oracle.audit.answered(*asked, services::Unknown{"the client gave up"});
     }
   }
 }
@@ -138,11 +139,11 @@ void Probes::heard(Probe& probe, const Answer& answer) {
   if (const auto* asked = std::get_if<SentRequest>(&probe.asked)) {
     const auto& reply = std::get<ticket::Answer>(answer);
     audit.answered(*asked, reply);
-    const auto* refused = std::get_if<NotDone>(&reply);
+    const auto* refused = std::get_if<Refusal>(&reply);
     // A permanent refusal also counts as an answer: the small table of idempotency keys may be
     // full, or the sequence may have reached its end.
-    const bool decided = refused != nullptr && (refused->why == NotDone::Why::kKeysFull ||
-                                                refused->why == NotDone::Why::kOverflow);
+    const bool decided = refused != nullptr && (refused->why == Reason::kKeysFull ||
+                                                refused->why == Reason::kOverflow);
     probe.done = std::holds_alternative<ticket::Done>(reply) || decided;
     probe.refusal = refused != nullptr ? refused->message : "unknown";
     return;
@@ -150,7 +151,7 @@ void Probes::heard(Probe& probe, const Answer& answer) {
   const auto& reply = std::get<ticket::QueryAnswer>(answer);
   audit.answered(std::get<SentQuery>(probe.asked), reply);
   probe.done = std::holds_alternative<ticket::QueryResult>(reply);
-  if (!probe.done) probe.refusal = std::get<NotDone>(reply).message;
+  if (!probe.done) probe.refusal = std::get<Refusal>(reply).message;
 }
 
 }  // namespace ticketd::sim

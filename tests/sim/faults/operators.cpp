@@ -132,7 +132,7 @@ void Operators::request_join(std::uint32_t index, std::string contact) {
           return admitted(asker, *joined);
         }
         const auto& error = std::get<net::ErrorReply>(*reply);
-        if (error.code == net::ErrorReply::Code::kRefused) return join_refused(asker);
+        if (error.code == services::Reason::kRefused) return join_refused(asker);
         if (!error.leader_peer_address.empty()) {
           return request_join(index, error.leader_peer_address);
         }

@@ -120,7 +120,7 @@ void Scenario::finish() {
   for (const auto& [label, pending] : requests_) {
     const auto* asked = std::get_if<SentRequest>(&pending.asked);
     if (pending.outcome || asked == nullptr) continue;
-    simulation_->oracle.audit.answered(*asked, ticket::Answer(ticket::Unknown{"the end"}));
+    simulation_->oracle.audit.answered(*asked, ticket::Answer(services::Unknown{"the end"}));
   }
   simulation_->oracle.scan();
   simulation_->oracle.audit.finish();
@@ -212,9 +212,9 @@ void Scenario::on_down(const Process& process, std::uint32_t life) {
   for (auto& [label, pending] : requests_) {
     if (pending.outcome || pending.process != process.index() || pending.life != life) continue;
     if (std::holds_alternative<SentRequest>(pending.asked)) {
-      note(label, ticket::Answer(ticket::Unknown{"the node died"}));
+      note(label, ticket::Answer(services::Unknown{"the node died"}));
     } else {
-      note(label, ticket::QueryAnswer(ticket::NotDone{ticket::NotDone::Why::kNoLeader, "died"}));
+      note(label, ticket::QueryAnswer(services::Refusal{services::Reason::kNoLeader, "died"}));
     }
   }
   check_answers();

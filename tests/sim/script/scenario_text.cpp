@@ -77,27 +77,28 @@ std::string text(const raft::TimeoutNowRequest& request) {
   return joined("TimeoutNowRequest term ", request.term);
 }
 
-const char* reason_of(ticket::NotDone::Why why) {
-  using Why = ticket::NotDone::Why;
+const char* reason_of(services::Reason why) {
+  using services::Reason;
   switch (why) {
-    case Why::kNoLeader:
+    case Reason::kNoLeader:
       return "no leader";
-    case Why::kBusy:
+    case Reason::kBusy:
       return "busy";
-    case Why::kNoSpace:
+    case Reason::kNoSpace:
       return "no space";
-    case Why::kOverflow:
+    case Reason::kOverflow:
       return "overflow";
-    case Why::kBehind:
+    case Reason::kBehind:
       return "behind";
-    case Why::kKeyReused:
+    case Reason::kKeyReused:
       return "key reused";
-    case Why::kKeysFull:
+    case Reason::kKeysFull:
       return "keys full";
-    case Why::kForbidden:
+    case Reason::kForbidden:
       return "forbidden";
+    default:
+      UNREACHABLE("a reason of the peer port has reached a front end");
   }
-  UNREACHABLE("unknown reason");
 }
 
 std::string name_of(ticket::Kind kind) {
@@ -168,7 +169,7 @@ std::optional<net::Frame> frame_of(const std::string& bytes, Lane lane) {
 // --- Answers -------------------------------------------------------------------------------------
 
 std::string text_of(const ticket::Answer& answer) {
-  if (const auto* refused = std::get_if<ticket::NotDone>(&answer)) {
+  if (const auto* refused = std::get_if<services::Refusal>(&answer)) {
     return joined("refused: ", reason_of(refused->why), refused->replayed ? ", again" : "");
   }
   const auto* done = std::get_if<ticket::Done>(&answer);
@@ -179,7 +180,7 @@ std::string text_of(const ticket::Answer& answer) {
 }
 
 std::string text_of(const ticket::QueryAnswer& answer) {
-  if (const auto* refused = std::get_if<ticket::NotDone>(&answer)) {
+  if (const auto* refused = std::get_if<services::Refusal>(&answer)) {
     return joined("refused: ", reason_of(refused->why));
   }
   std::string line;
@@ -194,7 +195,7 @@ std::string text_of(const ticket::QueryAnswer& answer) {
 std::string text_of(const std::optional<net::Reply>& reply) {
   if (!reply) return "no answer";
   if (const auto* error = std::get_if<net::ErrorReply>(&*reply)) {
-    const bool not_done = error->code != net::ErrorReply::Code::kUnknown;
+    const bool not_done = error->code != services::Reason::kUnknown;
     return (not_done ? "refused: " : "unknown: ") + error->message;
   }
   if (const auto* done = std::get_if<net::DoneReply>(&*reply)) return "done: " + done->message;

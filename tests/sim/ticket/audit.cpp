@@ -7,7 +7,8 @@
 
 namespace ticketd::sim {
 
-using ticket::NotDone;
+using services::Reason;
+using services::Refusal;
 using ticket::Outcome;
 
 namespace {
@@ -18,16 +19,16 @@ std::optional<Outcome> applied_outcome(const ticket::Answer& answer) {
   if (const auto* done = std::get_if<ticket::Done>(&answer)) {
     return Outcome{Outcome::Result::kDone, done->first, done->count, done->replayed};
   }
-  const auto* refused = std::get_if<NotDone>(&answer);
+  const auto* refused = std::get_if<Refusal>(&answer);
   if (refused == nullptr) return std::nullopt;
   switch (refused->why) {
-    case NotDone::Why::kOverflow:
+    case Reason::kOverflow:
       return Outcome{Outcome::Result::kOverflow, 0, 0, refused->replayed};
-    case NotDone::Why::kBehind:
+    case Reason::kBehind:
       return Outcome{Outcome::Result::kBehind, 0, 0, refused->replayed};
-    case NotDone::Why::kKeyReused:
+    case Reason::kKeyReused:
       return Outcome{Outcome::Result::kKeyReused, 0, 0, refused->replayed};
-    case NotDone::Why::kKeysFull:
+    case Reason::kKeysFull:
       return Outcome{Outcome::Result::kKeysFull, 0, 0, refused->replayed};
     default:
       return std::nullopt;
@@ -58,7 +59,7 @@ void Audit::committed(const std::vector<ExecutedRequest>& executed) {
 }
 
 void Audit::answered(const SentRequest& asked, const ticket::Answer& answer) {
-  const bool is_unknown = std::holds_alternative<ticket::Unknown>(answer);
+  const bool is_unknown = std::holds_alternative<services::Unknown>(answer);
   if (asked.forwarded && !asked.request.key.empty() && (is_unknown || applied_outcome(answer))) {
     repeated_.insert(fields_of(asked.request));
   }

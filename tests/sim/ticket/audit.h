@@ -39,7 +39,7 @@ class Audit {
 
   /// Records the effects of a newly committed entry.
   void committed(const std::vector<ExecutedRequest>& executed);
-  /// Throws a Violation if the reference log does not explain the answer. Pass ticket::Unknown if
+  /// Throws a Violation if the reference log does not explain the answer. Pass services::Unknown if
   /// the request was never answered.
   void answered(const SentRequest& asked, const ticket::Answer& answer);
   void answered(const SentQuery& asked, const ticket::QueryAnswer& answer) const;

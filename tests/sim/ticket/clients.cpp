@@ -13,7 +13,8 @@
 namespace ticketd::sim {
 
 using ticket::Kind;
-using ticket::NotDone;
+using services::Reason;
+using services::Refusal;
 
 namespace {
 
@@ -169,7 +170,7 @@ void Clients::at_front_end(Process& process, std::uint64_t id, ticket::Request r
   process.tickets().ask(std::move(request),
                         redirects ? ticket::IfFollower::kRefuse : ticket::IfFollower::kForward,
                         [this, &process, id](const ticket::Answer& answer) {
-                          note_redirect(process, id, std::get_if<NotDone>(&answer));
+                          note_redirect(process, id, std::get_if<Refusal>(&answer));
                           note(id, answer);
                         });
 }
@@ -183,7 +184,7 @@ void Clients::at_front_end(Process& process, std::uint64_t id, ticket::Read read
                           const auto* result = std::get_if<ticket::QueryResult>(&answer);
                           require(!at_least || !result || result->found.at(0).last >= at_least,
                                   "a wait for ", at_least.value_or(0), " ended early");
-                          note_redirect(process, id, std::get_if<NotDone>(&answer));
+                          note_redirect(process, id, std::get_if<Refusal>(&answer));
                           note(id, answer);
                         });
 }
@@ -200,7 +201,7 @@ std::optional<std::uint64_t> Clients::number_to_await(std::uint64_t id,
 }
 
 /// If the answer names the leader, makes the client send its next request to that node.
-void Clients::note_redirect(const Process& process, std::uint64_t id, const NotDone* refusal) {
+void Clients::note_redirect(const Process& process, std::uint64_t id, const Refusal* refusal) {
   const auto attempt = attempts_.find(id);
   if (refusal == nullptr || !refusal->leader || attempt == attempts_.end()) return;
   for (const auto& other : simulation_.processes()) {
@@ -255,14 +256,14 @@ void Clients::no_reply(std::uint64_t id, std::uint32_t process, std::uint32_t li
 /// one that only forwarded it. Otherwise the request had no effect.
 void Clients::note_lost(std::uint64_t id, const char* why) {
   const Attempt& attempt = attempts_.at(id);
-  const NotDone not_done{NotDone::Why::kNoLeader, why};
+  const Refusal not_done{Reason::kNoLeader, why};
   if (std::holds_alternative<SentQuery>(attempt.asked)) {
     return note(id, ticket::QueryAnswer(not_done));
   }
   const bool heard =
       attempt.reached_replica ||
       (attempt.session && simulation_.network.session(*attempt.session).request_received);
-  if (heard) return note(id, ticket::Answer(ticket::Unknown{why}));
+  if (heard) return note(id, ticket::Answer(services::Unknown{why}));
   ++simulation_.statistics.never_received;
   note(id, ticket::Answer(not_done));
 }
@@ -315,7 +316,7 @@ void Clients::check_repeats(const SentRequest& asked, const ticket::Answer& answ
     if (done != nullptr && i < done->times) {
       std::get<ticket::Done>(each).first += i * done->count;
     } else if (done != nullptr) {
-      each = NotDone{NotDone::Why::kOverflow, {}};
+      each = Refusal{Reason::kOverflow, {}};
     }
     simulation_.oracle.audit.answered(asked, each);
   }
@@ -324,8 +325,8 @@ void Clients::check_repeats(const SentRequest& asked, const ticket::Answer& answ
 /// Checks that sequences can be deleted only with --allow-delete.
 void Clients::check_permission(const ticket::Request& request, const ticket::Answer& answer) const {
   const bool allowed = request.kind != Kind::kRemove || simulation_.knobs.allow_delete;
-  const auto* refused = std::get_if<NotDone>(&answer);
-  const bool forbidden = refused != nullptr && refused->why == NotDone::Why::kForbidden;
+  const auto* refused = std::get_if<Refusal>(&answer);
+  const bool forbidden = refused != nullptr && refused->why == Reason::kForbidden;
   require(!(forbidden && allowed), "a permitted request was refused as forbidden");
   require(allowed || !std::holds_alternative<ticket::Done>(answer),
           "a sequence was deleted without --allow-delete");
@@ -333,9 +334,9 @@ void Clients::check_permission(const ticket::Request& request, const ticket::Ans
 
 void Clients::follow_key(Client& client, const ticket::Request& request,
                          const ticket::Answer& answer, bool done) {
-  const auto* refused = std::get_if<NotDone>(&answer);
-  const bool full = refused != nullptr && refused->why == NotDone::Why::kKeysFull;
-  const bool reused = refused != nullptr && refused->why == NotDone::Why::kKeyReused;
+  const auto* refused = std::get_if<Refusal>(&answer);
+  const bool full = refused != nullptr && refused->why == Reason::kKeysFull;
+  const bool reused = refused != nullptr && refused->why == Reason::kKeyReused;
   simulation_.statistics.keys_full += full;
   simulation_.statistics.keys_reused += reused;
   // Sometimes repeat a request that has already completed, to check that the repetition has no
@@ -352,10 +353,10 @@ void Clients::follow_key(Client& client, const ticket::Request& request,
 void Clients::follow(Client& client, std::uint32_t number, const SentRequest& asked,
                      const ticket::Answer& answer) {
   Statistics& statistics = simulation_.statistics;
-  const auto* refused = std::get_if<NotDone>(&answer);
-  const bool for_good = refused != nullptr && (refused->why == NotDone::Why::kOverflow ||
-                                               refused->why == NotDone::Why::kBehind ||
-                                               refused->why == NotDone::Why::kKeyReused);
+  const auto* refused = std::get_if<Refusal>(&answer);
+  const bool for_good = refused != nullptr && (refused->why == Reason::kOverflow ||
+                                               refused->why == Reason::kBehind ||
+                                               refused->why == Reason::kKeyReused);
   const bool done = std::holds_alternative<ticket::Done>(answer) || for_good;
   ++(done ? statistics.changes : refused != nullptr ? statistics.refused : statistics.unknown);
   if (done && std::get_if<ticket::Done>(&answer) != nullptr &&

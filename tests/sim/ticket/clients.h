@@ -99,7 +99,8 @@ class Clients {
                                                const ticket::Query& query) const;
   void at_peer_port(Process& process, std::uint64_t attempt, ticket::Request request);
   void at_peer_port(Process& process, std::uint64_t attempt, ticket::Query query, bool stale);
-  void note_redirect(const Process& process, std::uint64_t attempt, const ticket::NotDone* refusal);
+  void note_redirect(const Process& process, std::uint64_t attempt,
+                     const services::Refusal* refusal);
   void note(std::uint64_t attempt, Answer answer);
   void process_answers();
   void handle_answer(std::uint64_t id, const Answer& answer);

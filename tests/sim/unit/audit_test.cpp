@@ -57,11 +57,11 @@ TEST_CASE_FIXTURE(History, "the answer to a ticket request must match its log en
     CHECK_THROWS_AS(audit.answered(take, ticket::Done{0, 3, false}), Violation);
   }
   SUBCASE("refusing a request that was executed is a violation") {
-    audit.answered(take, ticket::NotDone{ticket::NotDone::Why::kNoLeader, "", false});
+    audit.answered(take, services::Refusal{services::Reason::kNoLeader, "", false});
     CHECK_THROWS_AS(audit.finish(), Violation);
   }
   SUBCASE("an executed request may have an unknown outcome") {
-    audit.answered(take, ticket::Unknown{""});
+    audit.answered(take, services::Unknown{""});
     CHECK_NOTHROW(audit.finish());
   }
   SUBCASE("an answer to a request without a key must not be marked as replayed") {
@@ -85,25 +85,25 @@ TEST_CASE_FIXTURE(History,
   commit(Kind::kTake, "s", 1);
   const SentRequest late = asked(Kind::kTake, "s", 1);
   SUBCASE("a log entry is valid if its request was sent before the commit") {
-    audit.answered(early, ticket::Unknown{""});
+    audit.answered(early, services::Unknown{""});
     CHECK_NOTHROW(audit.finish());
   }
   SUBCASE("an entry that is committed before its request is sent is a violation") {
-    audit.answered(late, ticket::Unknown{""});
+    audit.answered(late, services::Unknown{""});
     CHECK_THROWS_AS(audit.finish(), Violation);
   }
   SUBCASE("an entry that issues fewer numbers than requested is a violation") {
-    audit.answered({{Kind::kTake, "s", 2, ""}, early.committed}, ticket::Unknown{""});
+    audit.answered({{Kind::kTake, "s", 2, ""}, early.committed}, services::Unknown{""});
     CHECK_THROWS_AS(audit.finish(), Violation);
   }
   SUBCASE("executing one request twice is a violation") {
     commit(Kind::kTake, "s", 1);
-    audit.answered(early, ticket::Unknown{""});
+    audit.answered(early, services::Unknown{""});
     CHECK_THROWS_AS(audit.finish(), Violation);
   }
   SUBCASE("an unanswered request need not appear in the log") {
-    audit.answered(early, ticket::Unknown{""});
-    audit.answered(late, ticket::Unknown{""});
+    audit.answered(early, services::Unknown{""});
+    audit.answered(late, services::Unknown{""});
     CHECK_NOTHROW(audit.finish());
   }
 }
@@ -123,7 +123,7 @@ TEST_CASE_FIXTURE(History,
     CHECK_THROWS_AS(audit.answered(take, ticket::Done{2, 2, false}), Violation);
   }
   SUBCASE("reporting an error for a request that succeeded is a violation") {
-    CHECK_THROWS_AS(audit.answered(take, ticket::NotDone{ticket::NotDone::Why::kBehind, "", false}),
+    CHECK_THROWS_AS(audit.answered(take, services::Refusal{services::Reason::kBehind, "", false}),
                     Violation);
   }
   SUBCASE("two original answers for the same key are a violation") {
@@ -138,13 +138,13 @@ TEST_CASE_FIXTURE(History,
     CHECK_THROWS_AS(audit.answered(take, ticket::Done{0, 2, true}), Violation);
   }
   SUBCASE("refusing a request that was executed is a violation") {
-    audit.answered(take, ticket::NotDone{ticket::NotDone::Why::kBusy, "", false});
+    audit.answered(take, services::Refusal{services::Reason::kBusy, "", false});
     audit.answered(again, ticket::Done{0, 2, true});
     CHECK_THROWS_AS(audit.finish(), Violation);
   }
   SUBCASE("refusing a repeated request that is in the log is a violation") {
     audit.answered(take, ticket::Done{0, 2, false});
-    audit.answered(again, ticket::NotDone{ticket::NotDone::Why::kBusy, "", false});
+    audit.answered(again, services::Refusal{services::Reason::kBusy, "", false});
     CHECK_THROWS_AS(audit.finish(), Violation);
   }
   SUBCASE("a forwarded request may appear in the log twice") {
@@ -152,7 +152,7 @@ TEST_CASE_FIXTURE(History,
     CHECK_NOTHROW(audit.finish());
   }
   SUBCASE("an executed request may have an unknown outcome") {
-    audit.answered(take, ticket::Unknown{""});
+    audit.answered(take, services::Unknown{""});
     audit.answered(again, ticket::Done{0, 2, true});
     CHECK_NOTHROW(audit.finish());
   }
@@ -161,7 +161,7 @@ TEST_CASE_FIXTURE(History,
 TEST_CASE_FIXTURE(History, "reusing a key with different parameters fails and changes nothing") {
   commit(Kind::kTake, "s", 2, "key");
   const SentRequest other = asked(Kind::kTake, "s", 3, "key");
-  const ticket::NotDone reused{ticket::NotDone::Why::kKeyReused, "", false};
+  const services::Refusal reused{services::Reason::kKeyReused, "", false};
   CHECK_THROWS_AS(audit.answered(other, reused), Violation);
   commit(Kind::kTake, "s", 3, "key");
   CHECK(reference.model().value("s") == 1);
@@ -173,7 +173,7 @@ TEST_CASE_FIXTURE(History, "reusing a key with different parameters fails and ch
   }
   SUBCASE("a refusal for the wrong reason is a violation") {
     CHECK_THROWS_AS(
-        audit.answered(other, ticket::NotDone{ticket::NotDone::Why::kKeysFull, "", false}),
+        audit.answered(other, services::Refusal{services::Reason::kKeysFull, "", false}),
         Violation);
   }
 }
