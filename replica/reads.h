@@ -1,10 +1,14 @@
 // Linearizable reads at the leader.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <functional>
-#include <map>
+#include <iterator>
+#include <limits>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -13,57 +17,90 @@
 
 namespace ticketd::replica {
 
-/// Holds reads until a majority has confirmed the leader, and then until the entries that they must
-/// see are applied. Owned by a Replica, which calls answered() and serve() in its turns.
+/// The queue behind services::Host::confirm_read(). All callers of one turn share a read of
+/// raft::Node. They wait until a majority has confirmed the leader, and then until the entries that
+/// they must see are applied. Owned by a Replica, which calls it in its turns.
 class Reads {
  public:
   using Done = std::function<void(bool confirmed)>;
 
   explicit Reads(raft::Node& node) : node_(node) {}
 
-  /// Returns true if another read fits.
-  bool has_room() const { return unconfirmed_.size() + confirmed_.size() < kMax; }
-  /// Calls `done` exactly once, unless the read is refused. Requires has_room().
-  raft::Answer<raft::ReadId> begin(raft::Time now, Done done) {
-    const auto read = node_.read(now);
-    if (read) unconfirmed_.emplace(*read, std::move(done));
-    return read;
+  /// `deadline` must not be earlier than that of the previous call.
+  void add(raft::Time deadline, Done done) {
+    if (callers_.size() >= kMax) return done(false);
+    callers_.push_back({std::move(done), deadline});
+  }
+  bool has_new_callers() const { return !callers_.empty() && callers_.back().read == kNotBegun; }
+  /// Starts one read for all new callers. If the node is busy, they wait for the next call.
+  void begin(raft::Time now) {
+    if (const auto read = node_.read(now)) {
+      for (auto [each, end] = callers_of(kNotBegun); each != end; ++each) each->read = *read;
+    }
   }
   /// Call this with Ready::reads.
   void answered(const std::vector<raft::ReadAnswer>& answers) {
     for (const raft::ReadAnswer& answer : answers) {
-      auto read = unconfirmed_.extract(answer.id);
-      ENSURE(!read.empty());
-      if (answer.index) {
-        confirmed_.emplace_back(*answer.index, std::move(read.mapped()));
-      } else {
-        read.mapped()(false);
-      }
+      for (auto [each, end] = callers_of(answer.id); each != end; ++each)
+        each->index = answer.index;
+      if (!answer.index) refuse(answer.id);
     }
   }
-  /// Call this when everything up to `index` is applied.
-  void serve(raft::Index index) {
-    while (!confirmed_.empty() && confirmed_.front().first <= index) {
-      const Done done = std::move(confirmed_.front().second);
-      confirmed_.pop_front();
-      done(true);
+  /// Call this when everything up to `applied` is applied.
+  void serve(raft::Index applied) {
+    while (!callers_.empty() && callers_.front().index && *callers_.front().index <= applied) {
+      finish_first(true);
     }
+  }
+  void not_leading() { refuse(kNotBegun); }
+  std::optional<raft::Time> next_deadline() const {
+    return callers_.empty() ? std::nullopt : std::optional(callers_.front().deadline);
+  }
+  void expire(raft::Time now) {
+    while (!callers_.empty() && callers_.front().deadline <= now) finish_first(false);
   }
   void close() {
-    for (auto& [id, done] : std::exchange(unconfirmed_, {})) done(false);
-    for (auto& [index, done] : std::exchange(confirmed_, {})) done(false);
+    while (!callers_.empty()) finish_first(false);
   }
-  void check_invariants() const { ENSURE_LE(unconfirmed_.size() + confirmed_.size(), kMax); }
+  void check_invariants() const {
+    ENSURE_LE(callers_.size(), kMax);
+    ENSURE(std::ranges::is_sorted(callers_, {}, &Caller::read));
+  }
 
  private:
-  /// Maximum number of pending reads, including confirmed ones that still wait for their index to
-  /// be applied.
-  static constexpr std::size_t kMax = 16'384;
+  /// Far above the limits of the services, so that a flood of reads of one service cannot keep
+  /// another one from reading.
+  static constexpr std::size_t kMax = std::size_t{1} << 18;
+  static constexpr raft::ReadId kNotBegun{std::numeric_limits<std::uint64_t>::max()};
+  struct Caller {
+    Done done;
+    raft::Time deadline;
+    raft::ReadId read = kNotBegun;
+    /// The index that must be applied first. Unset until the leader is confirmed.
+    std::optional<raft::Index> index{};
+  };
+
+  using Iterator = std::deque<Caller>::iterator;
+  std::pair<Iterator, Iterator> callers_of(raft::ReadId read) {
+    return {std::ranges::lower_bound(callers_, read, {}, &Caller::read),
+            std::ranges::upper_bound(callers_, read, {}, &Caller::read)};
+  }
+  // These two remove callers before they call them, because a callback may add more.
+  void finish_first(bool confirmed) {
+    const Done done = std::move(callers_.front().done);
+    callers_.pop_front();
+    done(confirmed);
+  }
+  void refuse(raft::ReadId read) {
+    const auto [first, last] = callers_of(read);
+    const std::vector<Caller> refused(std::move_iterator{first}, std::move_iterator{last});
+    callers_.erase(first, last);
+    for (const Caller& caller : refused) caller.done(false);
+  }
 
   raft::Node& node_;
-  std::map<raft::ReadId, Done> unconfirmed_;
-  /// Confirmed reads, each with the index that must be applied first.
-  std::deque<std::pair<raft::Index, Done>> confirmed_;
+  /// In order of arrival, which is also the order of their deadlines and of their reads.
+  std::deque<Caller> callers_;
 };
 
 }  // namespace ticketd::replica

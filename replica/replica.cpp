@@ -54,7 +54,7 @@ Replica::Replica(ReplicaOptions options, Services& services, const store::Opened
                     [this](const net::Call& call, net::Responder respond) {
                       serve(call, std::move(respond));
                     }),
-      membership_(context_, peers_, leader_calls_, reads_, waits_),
+      membership_(context_, peers_, leader_calls_, waits_),
       report_(context_, peers_, leader_calls_, services_),
       next_report_(loop.now()) {
   for (services::Service* service : services_.all) service->start(*this);
@@ -103,15 +103,15 @@ void Replica::turn() {
   arm();
 }
 
-/// Lets the services propose entries and begin reads, if raft::Node is ready for them.
+/// Lets the services propose entries, and begins reads, if raft::Node is ready for them.
 void Replica::lead() {
   const bool ready = node_.ready_to_serve();
   const bool waits = saving_ || peers_.looks_for_old_members();
   for (services::Service* service : services_.all) {
     // While a save is running, queue the requests, so that the next entry contains all of them.
     ready && !waits ? service->propose() : service->hold_back();
-    if (ready && reads_.has_room()) service->begin_reads();
   }
+  if (ready && reads_.has_new_callers()) reads_.begin(now());
 }
 
 void Replica::carry_out(raft::Ready& ready) {
@@ -244,6 +244,7 @@ void Replica::follow_changes() {
   }
   if (role_ != raft::Role::kLeader) {
     for (services::Service* service : services_.all) service->not_leading();
+    reads_.not_leading();
   }
   leader_calls_.answer_searches();
 }
@@ -280,6 +281,7 @@ void Replica::on_alarm() {
   if (node_.next_deadline() <= now) node_.tick(now);
   ticked_at_ = now;
   for (services::Service* service : services_.all) service->tick(now);
+  reads_.expire(now);
   leader_calls_.expire(now);
   waits_.expire(now);
   if (next_report_ <= now) report_to_members();
@@ -329,6 +331,7 @@ void Replica::arm() {
     when = std::min(when, *since + options_.request_timeout);
   }
   when = std::min(when, leader_calls_.next_deadline().value_or(when));
+  when = std::min(when, reads_.next_deadline().value_or(when));
   when = std::min(when, waits_.next_deadline().value_or(when));
   context_.loop.set_alarm(when);
 }

@@ -89,7 +89,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   std::uint64_t time_us() override;
   Result<services::LogPosition> propose(std::string command) override;
   void announce(raft::Index index) override;
-  Status confirm_read(std::function<void(bool confirmed)> done) override;
+  void confirm_read(std::function<void(bool confirmed)> done) override;
   void cache(std::vector<std::string> keys, std::function<void()> done) override;
   void cache(services::Range range, std::function<void()> done) override;
   void ask_leader(const services::StateMachine& machine, std::string request, raft::Micros timeout,

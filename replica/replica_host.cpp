@@ -96,11 +96,10 @@ void Replica::announce(raft::Index index) {
   wake();
 }
 
-Status Replica::confirm_read(std::function<void(bool confirmed)> done) {
-  if (!reads_.has_room()) return Error{"too many pending reads; try again"};
-  const auto read = reads_.begin(context_.now(), std::move(done));
-  if (!read) return Error{to_string(read.refusal())};
-  return {};
+void Replica::confirm_read(std::function<void(bool confirmed)> done) {
+  if (!leads() || context_.has_ended()) return done(false);
+  reads_.add(context_.now() + timeout(), std::move(done));
+  wake();
 }
 
 void Replica::cache(std::vector<std::string> keys, std::function<void()> done) {

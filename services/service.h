@@ -64,18 +64,16 @@ class Host {
 
   /// Calls `done` as soon as a leader is known, or with NoLeader after about an election timeout.
   virtual void find_leader(std::function<void(Leader)> done) = 0;
-  /// Schedules a turn of the event loop. If this member leads, Service::propose() and
-  /// Service::begin_reads() are called in that turn.
+  /// Schedules a turn of the event loop. If this member leads, it calls Service::propose().
   virtual void wake() = 0;
 
   // --- At the leader -----------------------------------------------------------------------------
   /// Returns the replicated time to write into the next command.
   virtual std::uint64_t time_us() = 0;
-  // Call propose() from Service::propose(), and confirm_read() from Service::begin_reads().
-
   /// Appends the command to the log and returns its position. The command will be committed there
   /// unless leadership changes. Fails if the command cannot be written, for instance because some
-  /// member runs a release without this service (StateMachine::obstacle).
+  /// member runs a release without this service (StateMachine::obstacle). Call this only from
+  /// Service::propose().
   virtual Result<LogPosition> propose(std::string command) = 0;
   /// Notifies the other members as soon as the entry at `index` is committed. Without this call,
   /// they are notified with the next entry or heartbeat. Call this if clients of other members are
@@ -83,9 +81,9 @@ class Host {
   virtual void announce(raft::Index index) = 0;
   /// Starts a linearizable read. Calls `done(true)` once this member has confirmed that it still
   /// leads, and state() contains everything that was acknowledged before the call. Calls
-  /// `done(false)` if leadership was lost. Returns an error, and never calls `done`, if no read is
-  /// possible now.
-  virtual Status confirm_read(std::function<void(bool confirmed)> done) = 0;
+  /// `done(false)` if this member does not lead, or after timeout(). All callers of one turn share
+  /// a round of heartbeats. The service must limit the number of its pending reads.
+  virtual void confirm_read(std::function<void(bool confirmed)> done) = 0;
 
   // --- Records -----------------------------------------------------------------------------------
   /// Loads these records into the cache, then calls `done`. Until `done` returns, reading them from
@@ -129,8 +127,6 @@ class Service {
   virtual void propose() = 0;
   /// Called instead of propose() while no entry can be written.
   virtual void hold_back() {}
-  /// Called when reads can be confirmed.
-  virtual void begin_reads() {}
 
   // --- The log -----------------------------------------------------------------------------------
   /// Called after the entry at `place` has been applied. `command` is null if the entry does not

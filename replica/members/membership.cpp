@@ -75,14 +75,15 @@ void Membership::await_change(raft::Index index, std::function<bool()> is_so, st
 void Membership::answer(const net::MembersCall&, net::Responder respond) {
   if (auto refusal = leader_.not_leading()) return respond(*refusal);
   if (waits_.refuse(respond)) return;
-  if (!reads_.has_room()) return respond(error(Reason::kBusy, "too many pending reads; try again"));
-  const auto done = waits_.answer_in_time(std::move(respond), context_.options.request_timeout,
-                                          "the read was not confirmed in time; try again");
-  const auto read = reads_.begin(context_.now(), [this, done](bool confirmed) {
-    if (!confirmed) return done(error(Reason::kNoLeader, "leadership was lost; try again"));
-    done(net::MembersReply{context_.node.committed_configuration()});
+  constexpr const char* kLate = "the read was not confirmed in time; try again";
+  const auto done =
+      waits_.answer_in_time(std::move(respond), context_.options.request_timeout, kLate);
+  context_.host.confirm_read([this, done](bool confirmed) {
+    if (confirmed) return done(net::MembersReply{context_.node.committed_configuration()});
+    const bool is_late = context_.host.leads() && !context_.has_ended();
+    done(is_late ? error(Reason::kBusy, kLate)
+                 : error(Reason::kNoLeader, "leadership was lost; try again"));
   });
-  if (!read) done(leader_.refusal(read.refusal(), context_.self().node));
 }
 
 void Membership::answer(const net::JoinCall& call, const net::Responder& respond) {

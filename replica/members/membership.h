@@ -9,7 +9,6 @@
 #include "replica/context.h"
 #include "replica/leader_calls.h"
 #include "replica/members/peers.h"
-#include "replica/reads.h"
 #include "replica/waits.h"
 
 namespace ticketd::replica {
@@ -23,12 +22,10 @@ namespace ticketd::replica {
 /// no more entries, and the others log a warning.
 class Membership {
  public:
-  Membership(const Context& context, Peers& peers, const LeaderCalls& leader, Reads& reads,
-             Waits& waits)
+  Membership(const Context& context, Peers& peers, const LeaderCalls& leader, Waits& waits)
       : context_(context),
         peers_(peers),
         leader_(leader),
-        reads_(reads),
         waits_(waits),
         common_since_(context.began) {}
 
@@ -86,7 +83,6 @@ class Membership {
   const Context& context_;
   Peers& peers_;
   const LeaderCalls& leader_;
-  Reads& reads_;
   Waits& waits_;
   bool voting_ = false;
   bool learning_ = false;

@@ -305,9 +305,8 @@ void Locks::write_metrics(metrics::Page& page) const {
 // --- Time and shutdown ---------------------------------------------------------------------------
 
 std::optional<raft::Time> Locks::next_deadline() const {
-  const auto read = reads_.empty() ? std::nullopt : std::optional(reads_.front().deadline);
   std::optional<raft::Time> next;
-  for (const auto& each : {proposer_.next_deadline(), waits_.next_deadline(), sweep_at_, read}) {
+  for (const auto& each : {proposer_.next_deadline(), waits_.next_deadline(), sweep_at_}) {
     if (each && (!next || *each < *next)) next = each;
   }
   return next;
@@ -315,9 +314,6 @@ std::optional<raft::Time> Locks::next_deadline() const {
 
 void Locks::tick(raft::Time now) {
   proposer_.tick(now);
-  while (!reads_.empty() && reads_.front().deadline <= now) {
-    finish_reads(first_read_ + 1, "the leader could not confirm the read in time");
-  }
   for (Wait& wait : waits_.take_due(now)) end_wait(std::move(wait));
 }
 
@@ -328,7 +324,6 @@ void Locks::stop() {
 void Locks::close() {
   lifetime_.end();
   stop();
-  finish_reads(first_read_ + reads_.size(), kShuttingDown);
   proposer_.close();
 }
 

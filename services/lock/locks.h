@@ -3,7 +3,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <optional>
 #include <span>
@@ -72,10 +71,9 @@ class Locks final : public services::Service {
   void start(services::Host& host) override;
   void propose() override;
   void hold_back() override;
-  void begin_reads() override;
   void applied(services::LogPosition place, const services::Command* command) override;
   void replaced(raft::Index index) override;
-  void not_leading() override;
+  void not_leading() override { proposer_.not_leading(); }
   std::optional<raft::Time> next_deadline() const override;
   void tick(raft::Time now) override;
   void stop() override;
@@ -101,12 +99,6 @@ class Locks final : public services::Service {
     }
   };
   using Proposer = services::Proposer<Traits>;
-  /// A read that waits until this member has confirmed that it still leads.
-  struct Read {
-    Request request;
-    raft::Time deadline;
-    Done done;
-  };
 
   // Defined in locks.cpp.
   /// Sends a request to the leader. Set `may_be_done` if an earlier attempt may have taken effect.
@@ -128,8 +120,6 @@ class Locks final : public services::Service {
   std::optional<services::Refusal> refuse(const Request& request, std::size_t bytes) const;
   void sweep();
   Outcome read(const Request& request);
-  /// Removes the reads with ids below `end`. Answers them, or refuses them if `refusal` is set.
-  void finish_reads(std::uint64_t end, const char* refusal);
 
   const Options options_;
   const StateMachine machine_{};
@@ -155,11 +145,9 @@ class Locks final : public services::Service {
   Proposer proposer_;
   /// Size of the requests in proposer_.
   std::size_t pending_bytes_ = 0;
-  /// Pending reads, oldest first. Their ids are consecutive and start at first_read_.
-  /// first_unconfirmed_ is the first read that still needs a call to Host::confirm_read().
-  std::deque<Read> reads_;
-  std::uint64_t first_read_ = 0;
-  std::uint64_t first_unconfirmed_ = 0;
+  /// Number of pending reads, and of the List requests among them.
+  std::size_t reads_ = 0;
+  std::size_t lists_ = 0;
   bool is_sweeping_ = false;
   std::optional<raft::Time> sweep_at_;
   /// After a Sweep has failed, the next one waits until this time.

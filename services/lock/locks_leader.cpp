@@ -19,7 +19,7 @@ constexpr std::size_t kPendingBytesMax = 4 << 20;
 constexpr std::size_t kReadsMax = 16'384;
 /// Maximum number of pending List requests. Kept low because all of them are answered in the same
 /// turn of the event loop.
-constexpr std::ptrdiff_t kListsMax = 256;
+constexpr std::size_t kListsMax = 256;
 /// Time to wait before retrying a failed Sweep.
 constexpr raft::Micros kSweepAgain = 100'000;
 /// Maximum time between two log entries while a lock can expire. A new leader continues from the
@@ -58,14 +58,20 @@ bool Locks::serve(std::string_view request, raft::Micros timeout,
     pending_bytes_ -= bytes;
     reply(Proposer::to_reply(answer));
   };
-  const raft::Time now = host_->now();
   if (changes) {
+    const raft::Time now = host_->now();
     proposer_.add(now, *std::move(decoded), {std::move(done), now + timeout});
-  } else {
-    // All reads get the same timeout, so that the first one in reads_ expires first.
-    reads_.push_back({*std::move(decoded), now + host_->timeout(), std::move(done)});
-    host_->wake();
+    return true;
   }
+  const std::size_t lists = std::holds_alternative<List>(*decoded) ? 1 : 0;
+  ++reads_;
+  lists_ += lists;
+  host_->confirm_read([this, lists, asked = *std::move(decoded), done](bool confirmed) {
+    --reads_;
+    lists_ -= lists;
+    if (confirmed && is_loaded_) return done(read(asked));
+    done(Refusal{Reason::kNoLeader, "leadership was lost; try again"});
+  });
   return true;
 }
 
@@ -75,9 +81,7 @@ std::optional<Refusal> Locks::refuse(const Request& request, std::size_t bytes) 
   if (auto closed = proposer_.closed()) return closed;
   if (!is_change(request)) {
     const bool is_list = std::holds_alternative<List>(request);
-    const auto lists = [](const Read& read) { return std::holds_alternative<List>(read.request); };
-    if (reads_.size() >= kReadsMax ||
-        (is_list && std::ranges::count_if(reads_, lists) >= kListsMax)) {
+    if (reads_ >= kReadsMax || (is_list && lists_ >= kListsMax)) {
       return busy("too many pending reads; try again");
     }
     return std::nullopt;
@@ -143,32 +147,7 @@ void Locks::hold_back() {
   proposer_.hold_back();
 }
 
-void Locks::not_leading() {
-  proposer_.not_leading();
-  finish_reads(first_read_ + reads_.size(), "leadership was lost; try again");
-}
-
 // --- Reads ---------------------------------------------------------------------------------------
-
-void Locks::begin_reads() {
-  const std::uint64_t end = first_read_ + reads_.size();
-  if (reads_.empty() || end <= first_unconfirmed_ || !is_loaded_) return;
-  first_unconfirmed_ = end;
-  const Status begun = host_->confirm_read([this, end](bool confirmed) {
-    finish_reads(end, confirmed && is_loaded_ ? nullptr : "leadership was lost; try again");
-  });
-  if (!begun) finish_reads(end, begun.error().message.c_str());
-}
-
-void Locks::finish_reads(std::uint64_t end, const char* refusal) {
-  while (first_read_ < end) {
-    const Read next = std::move(reads_.front());
-    reads_.pop_front();
-    ++first_read_;
-    next.done(refusal == nullptr ? Answer(read(next.request))
-                                 : Refusal{Reason::kNoLeader, refusal});
-  }
-}
 
 /// Answers a read from the table. A lock whose time has run out is reported as held until a log
 /// entry removes the holder. Until then, a new leader could still accept a renewal.

@@ -121,11 +121,6 @@ void Issuer::replaced(raft::Index index) {
 
 // --- Time and shutdown ---------------------------------------------------------------------------
 
-void Issuer::not_leading() {
-  proposer_.not_leading();
-  queries_->refuse_unconfirmed("leadership was lost; nothing was done");
-}
-
 std::optional<raft::Time> Issuer::next_deadline() const {
   const auto changes = proposer_.next_deadline();
   const auto reads = queries_->next_expiry();

@@ -60,11 +60,10 @@ class Issuer final : public services::Service {
   void start(services::Host& host) override;
   void propose() override;
   void hold_back() override { proposer_.hold_back(); }
-  void begin_reads() override { queries_->begin_reads(); }
   void applied(services::LogPosition place, const services::Command* command) override;
   void replaced(raft::Index index) override;
   void settled() override { queries_->answer_changed(); }
-  void not_leading() override;
+  void not_leading() override { proposer_.not_leading(); }
   std::optional<raft::Time> next_deadline() const override;
   void tick(raft::Time now) override;
   void stop() override { queries_->refuse_awaiting(); }

@@ -34,8 +34,11 @@ void Queries::read(Query query, raft::Micros timeout, QueryDone done) {
     return done(Refusal{Reason::kNoLeader, "this node is not the leader"});
   }
   if (!has_room_for(query)) return done(too_many());
-  put_into(*unconfirmed_, add(std::move(query), timeout, std::move(done)));
-  host_.wake();
+  host_.confirm_read(
+      [this, pending = add(std::move(query), timeout, std::move(done))](bool confirmed) {
+        if (confirmed) return look_up(pending);
+        settle(*pending, Refusal{Reason::kNoLeader, "leadership was lost; try again"});
+      });
 }
 
 void Queries::read_stale(Query query, QueryDone done) {
@@ -102,28 +105,6 @@ void Queries::settle(Pending& pending, QueryAnswer answer) {
   if (pending.at_least) --awaited_;
   pending.query = {};
   std::exchange(pending.done, nullptr)(std::move(answer));
-}
-
-// --- Confirmed by the log ------------------------------------------------------------------------
-
-void Queries::begin_reads() {
-  if (unconfirmed_->empty()) return;
-  const auto batch = std::exchange(unconfirmed_, std::make_shared<List>());
-  const Status begun = host_.confirm_read([this, batch](bool confirmed) {
-    while (!batch->empty()) {
-      const Shared pending = batch->front();
-      if (confirmed) {
-        take_out(*pending);
-        look_up(pending);
-      } else {
-        settle(*pending, Refusal{Reason::kNoLeader, "leadership was lost; try again"});
-      }
-    }
-  });
-  while (!begun && !batch->empty()) {
-    const Shared pending = batch->front();
-    settle(*pending, Refusal{Reason::kBusy, begun.error().message});
-  }
 }
 
 // --- Lookups -------------------------------------------------------------------------------------
@@ -260,15 +241,6 @@ void Queries::answer_changed() {
 
 // --- Ending --------------------------------------------------------------------------------------
 
-void Queries::refuse_unconfirmed(std::string_view message) {
-  if (unconfirmed_->empty()) return;
-  const auto refused = std::exchange(unconfirmed_, std::make_shared<List>());
-  while (!refused->empty()) {
-    const Shared pending = refused->front();
-    settle(*pending, Refusal{Reason::kNoLeader, std::string(message)});
-  }
-}
-
 void Queries::refuse_awaiting() {
   while (!awaiting_.empty()) {
     const Shared pending = awaiting_.begin()->second;
@@ -301,7 +273,7 @@ void Queries::close() {
 void Queries::check_invariants() const {
   ENSURE_LE(all_.size(), kMaxWaiting);
   ENSURE_LE(bytes_, kMaxBytes);
-  ENSURE_LE(unconfirmed_->size() + uncached_.size() + awaiting_.size(), all_.size());
+  ENSURE_LE(uncached_.size() + awaiting_.size(), all_.size());
   ENSURE_LE(awaiting_.size(), awaited_);
   ENSURE_LE(awaited_, kMaxAwaiting);
   ENSURE(changed_.empty());

@@ -9,7 +9,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -23,9 +22,9 @@ namespace ticketd::ticket {
 
 using QueryDone = std::function<void(QueryAnswer)>;
 
-/// A linearizable query waits until this member has confirmed that it still leads. One confirmation
-/// serves all waiting queries. Stale queries need no confirmation. Queries that are long, or whose
-/// records are not cached, are processed in several steps, after the others.
+/// A linearizable query waits until this member has confirmed that it still leads. Stale queries
+/// need no confirmation. Queries that are long, or whose records are not cached, are processed in
+/// several steps, after the others.
 ///
 /// A query may also wait until its sequence reaches a given number. Such a query begins with a
 /// normal read. If the number has not been issued yet, the query waits until this member applies
@@ -50,17 +49,12 @@ class Queries {
   /// `read.at_least`. If that has not happened by `deadline`, answers Refusal.
   void await(const Read& read, raft::Index not_before, raft::Time deadline, QueryDone done);
 
-  /// Asks the cluster to confirm that this member still leads. One confirmation covers all queries
-  /// that are waiting for one.
-  void begin_reads();
   /// Call this after an entry with these changes has been applied.
   void note_changes(const Batch& batch);
   void note_all_changed();
   /// Answers the queries that were waiting for the changes passed to note_changes().
   void answer_changed();
 
-  /// Refuses all queries that are waiting for leadership to be confirmed.
-  void refuse_unconfirmed(std::string_view message);
   void refuse_awaiting();
   std::optional<raft::Time> next_expiry() const;
   void expire(raft::Time now);
@@ -114,8 +108,6 @@ class Queries {
   /// All queries, at most kMaxWaiting. The other lists contain some of them.
   ByDeadline all_;
   std::size_t bytes_ = 0;
-  /// Queries that wait until leadership is confirmed. One confirmation serves the whole list.
-  std::shared_ptr<List> unconfirmed_ = std::make_shared<List>();
   /// Queries that can be answered once their records are cached.
   List uncached_;
   bool caching_ = false;

@@ -105,7 +105,6 @@ class Tree final : public services::Service {
   void start(services::Host& host) override;
   void propose() override;
   void hold_back() override { batch_delay_.stop(); }
-  void begin_reads() override;
   void applied(services::LogPosition place, const services::Command* command) override;
   void replaced(raft::Index index) override;
   void settled() override;
@@ -178,9 +177,6 @@ class Tree final : public services::Service {
   bool take(std::vector<std::string> operations, Origin origin);
   void begin_to_lead();
   void cache_records(const std::string& entry);
-  /// Calls `done(true)` once this member has confirmed its leadership and has applied everything
-  /// that was committed before the call. Calls `done(false)` if it does not lead.
-  void confirm(std::function<void(bool)> done);
   void watch_sessions(const Operation& operation, const Outcome& outcome);
   void load_sessions(std::string after);
   void end_silent_sessions(raft::Time now);
@@ -242,7 +238,6 @@ class Tree final : public services::Service {
   std::deque<std::string> queue_;
   std::size_t queued_bytes_ = 0;
   services::BatchDelay batch_delay_;
-  std::vector<std::function<void(bool)>> unconfirmed_;
   Expiry expiry_;
   bool leads_ = false;
   bool caching_ = false;

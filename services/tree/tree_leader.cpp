@@ -150,27 +150,10 @@ void Tree::not_leading() {
   leads_ = false;
   queue_.clear();
   queued_bytes_ = 0;
-  for (const auto& done : std::exchange(unconfirmed_, {})) done(false);
-}
-
-void Tree::confirm(std::function<void(bool)> done) {
-  if (!host_->leads()) return done(false);
-  unconfirmed_.push_back(std::move(done));
-  host_->wake();
-}
-
-void Tree::begin_reads() {
-  if (unconfirmed_.empty()) return;
-  const auto all =
-      std::make_shared<std::vector<std::function<void(bool)>>>(std::exchange(unconfirmed_, {}));
-  const auto tell = [all](bool leads) {
-    for (const auto& done : *all) done(leads);
-  };
-  if (!host_->confirm_read(tell)) tell(false);
 }
 
 void Tree::reply_with_index(std::function<void(services::LeaderReply)> reply) {
-  confirm([this, reply = std::move(reply)](bool leads) {
+  host_->confirm_read([this, reply = std::move(reply)](bool leads) {
     if (!leads) return reply(services::NoReply::kNotDone);
     const raft::Index index = state().position().index;
     host_->announce(index);
@@ -217,7 +200,7 @@ void Tree::report(raft::Time now) {
   });
   if (host_->leads()) {
     on_activity_report(signs.view());
-    return confirm(answered);
+    return host_->confirm_read(answered);
   }
   host_->ask_leader(machine_, kReport + signs.take(), kReportTimeout, true,
                     lifetime_.guard([this, answered](const services::LeaderReply& reply) {

@@ -394,12 +394,45 @@ TEST_CASE("the queue of confirmed reads is limited while entries cannot be appli
     cluster.world.run_for(10);
     if (i % 1'000 == 0) replica.check_invariants();
   }
+  bool is_full = false;
+  for (std::size_t reads = kRounds; !is_full; ++reads) {
+    REQUIRE(reads < 1'000'000);
+    replica.confirm_read([&is_full](bool /*confirmed*/) { is_full = true; });
+  }
   replica.check_invariants();
   std::optional<net::Reply> members;
   replica.on_request(net::MembersCall{}, [&](net::Reply r) { members = std::move(r); });
   REQUIRE(members.has_value());
   CHECK(std::get<net::ErrorReply>(*members).code == Reason::kBusy);
   REQUIRE(cluster.world.run_until([&] { return answered == kRounds; }));
+  replica.close();  // the remaining callbacks refer to local variables
+}
+
+TEST_CASE("reads are confirmed in order, and fail in time if the majority is gone") {
+  Cluster cluster;
+  cluster.bootstrap(1);
+  REQUIRE(cluster.join(2));
+  REQUIRE(cluster.join(3));
+  const std::uint64_t leader = cluster.await_leader();
+  std::string results;
+  const auto read = [&](std::uint64_t id, char name) {
+    cluster.at(id).replica->confirm_read(
+        [&results, name](bool confirmed) { results += {name, confirmed ? '+' : '-'}; });
+  };
+  read(leader % 3 + 1, 'a');
+  read(leader, 'b');
+  read(leader, 'c');
+  CHECK(results == "a-");
+  cluster.world.run_for(100'000);
+  CHECK(results == "a-b+c+");
+
+  cluster.crash(leader % 3 + 1);
+  cluster.crash((leader + 1) % 3 + 1);
+  read(leader, 'd');
+  cluster.world.run_for(1'000);
+  read(leader, 'e');
+  cluster.world.run_for(cluster.at(leader).replica->timeout());
+  CHECK(results == "a-b+c+d-e-");
 }
 
 TEST_CASE("if a node crashes while reading a request's records, the request can be retried") {

@@ -44,10 +44,7 @@ class Alone : public services::Host {
     return services::LogPosition{state_.position().index + proposed_.size(), raft::Term(1)};
   }
   void announce(raft::Index) override {}
-  Status confirm_read(std::function<void(bool)> done) override {
-    done(true);
-    return {};
-  }
+  void confirm_read(std::function<void(bool)> done) override { done(true); }
   void cache(std::vector<std::string>, std::function<void()> done) override { done(); }
   void cache(services::Range, std::function<void()> done) override {
     if (on_cache) on_cache();

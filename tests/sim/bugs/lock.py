@@ -26,8 +26,8 @@ BUGS = (
     Bug("lock-table-kept-over-snapshot", "a snapshot does not remove old locks from the table", (
         Edit("services/lock/locks.cpp", "  table_ = {};\n", ""),), CLIENTS),
     Bug("lock-read-unconfirmed", "a deposed leader answers reads of locks", (
-        Edit("services/lock/locks_leader.cpp", "  first_unconfirmed_ = end;\n",
-             "  return finish_reads(end, nullptr);\n"),), CLIENTS),
+        Edit("services/lock/locks_leader.cpp", "host_->confirm_read([",
+             "[](auto read) { read(true); }(["),), CLIENTS),
     Bug("locks-never-swept", "a lock expires only when a request names it", (
         Edit("services/lock/locks_leader.cpp", "  sweep();\n", ""),), CLIENTS),
     Bug("lock-entries-before-upgrade", "locks are written in a log format of older releases", (

@@ -230,10 +230,7 @@ BUGS = (
              "  if (commit_index() < leading->first_index) {\n    return Refusal::kNotReady;\n  "
              "}\n",
              ""),
-        Edit("replica/replica.cpp", "    if (ready && reads_.has_room()) service->begin_reads();\n",
-             "    if (leads()) service->begin_reads();\n"),)),
+        Edit("replica/replica.cpp", "  if (ready && reads_.", "  if (leads() && reads_."),)),
     Bug("read-before-applied", "a confirmed read does not wait until its index has been applied", (
-        Edit("replica/reads.h",
-             "    while (!confirmed_.empty() && confirmed_.front().first <= index) {",
-             "    while (!confirmed_.empty()) {"),)),
+        Edit("replica/reads.h", " && *callers_.front().index <= applied", ""),)),
 )
