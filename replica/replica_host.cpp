@@ -141,8 +141,10 @@ void Replica::ask_leader(const services::StateMachine& machine, std::string requ
   const auto answered = [done = std::move(done)](const net::Reply& reply) {
     if (const auto* answer = std::get_if<net::ServiceReply>(&reply)) return done(answer->reply);
     const auto* error = std::get_if<net::ErrorReply>(&reply);
-    const bool not_done = error != nullptr && error->code != Reason::kUnknown;
-    done(not_done ? services::NoReply::kNotDone : services::NoReply::kUnknown);
+    if (error == nullptr || error->code == Reason::kUnknown) {
+      return done(services::Unknown{"the leader did not answer in time"});
+    }
+    done(services::Refusal{Reason::kNoLeader, "no leader accepted the request in time"});
   };
   leader_calls_.ask(net::ServiceCall{machine.number(), std::move(request), 0}, timeout, idempotent,
                     answered);
@@ -235,11 +237,11 @@ void Replica::serve(const net::Call& call, net::Responder respond) {
 void Replica::answer(const net::ServiceCall& call, const net::Responder& respond) {
   if (auto refusal = not_leading()) return respond(*refusal);
   const auto reply = [respond](services::LeaderReply answer) {
-    if (const auto* none = std::get_if<services::NoReply>(&answer)) {
-      return respond(
-          *none == services::NoReply::kNotDone
-              ? error(Reason::kNoLeader, "leadership was lost; nothing was done")
-              : error(Reason::kUnknown, "leadership was lost before the call completed"));
+    if (std::holds_alternative<services::Refusal>(answer)) {
+      return respond(error(Reason::kNoLeader, "leadership was lost; nothing was done"));
+    }
+    if (std::holds_alternative<services::Unknown>(answer)) {
+      return respond(error(Reason::kUnknown, "leadership was lost before the call completed"));
     }
     auto& bytes = std::get<std::string>(answer);
     ENSURE_LE(bytes.size(), services::kMaxCallBytes);

@@ -19,12 +19,10 @@ namespace ticketd::services {
 
 /// Keeps the requests of each proposed entry until the entry is applied, even if this member stops
 /// leading. A later leader may still commit the entry, and then the requests get a definite answer.
-/// Owned by a Proposer. See Proposer for a description of `Traits`.
-template <class Traits>
+/// Owned by a Proposer.
+template <class Answer>
 class InFlight {
  public:
-  using Outcome = typename Traits::Outcome;
-  using Answer = typename Traits::Answer;
   using Waiter = services::Waiter<Answer>;
   using Waiters = std::vector<Waiter>;
   /// Maximum number of requests in all proposals. Identical requests that share a Waiter are
@@ -54,22 +52,30 @@ class InFlight {
   std::size_t waiting() const { return waiting_; }
 
   /// Call this after the entry at `log_position` has been applied. Answers the requests that were
-  /// proposed at that index. If the applied entry is the one that was proposed, they receive
-  /// `outcomes`. If a different entry was committed instead, they are refused.
-  void applied(LogPosition log_position, std::span<const Outcome> outcomes) {
+  /// proposed at that index. If the applied entry is the one that was proposed, each waiter
+  /// receives `to_answer(its part of outcomes)`. If a different entry was committed instead, they
+  /// are refused.
+  template <class Outcome, class ToAnswer>
+  void applied(LogPosition log_position, const std::vector<Outcome>& outcomes, ToAnswer to_answer) {
     while (!proposals_.empty() && proposals_.begin()->first.index <= log_position.index) {
       const auto node = proposals_.extract(proposals_.begin());
       // Entries are applied in order, so no proposal with a lower index is left.
       ENSURE_EQ(node.key().index, log_position.index);
-      settle(node.mapped(), node.key() == log_position ? Fate::kApplied : Fate::kLost, outcomes);
+      if (node.key() != log_position) {
+        fail(node.mapped(), Refusal{Reason::kNoLeader, "leadership was lost; nothing was done"});
+        continue;
+      }
+      ENSURE_EQ(outcomes.size(), node.mapped().size);
+      settle(node.mapped(), [&](std::size_t first, std::size_t times) {
+        return to_answer(std::span(outcomes).subspan(first, times));
+      });
     }
   }
   /// Call this when a snapshot has replaced the state up to `index`. Requests that were proposed up
   /// to that index get the answer "unknown outcome".
   void skipped_to(raft::Index index) {
     while (!proposals_.empty() && proposals_.begin()->first.index <= index) {
-      const auto node = proposals_.extract(proposals_.begin());
-      settle(node.mapped(), Fate::kUnknown, {});
+      fail(proposals_.extract(proposals_.begin()).mapped(), unknown());
     }
   }
 
@@ -93,7 +99,7 @@ class InFlight {
   /// Answers "unknown outcome" to all requests.
   void abandon() {
     for (const auto& [log_position, proposal] : std::exchange(proposals_, {})) {
-      settle(proposal, Fate::kUnknown, {});
+      fail(proposal, unknown());
     }
     next_expiry_.reset();
   }
@@ -105,32 +111,23 @@ class InFlight {
     Waiters waiters;
     std::size_t size = 0;
   };
-  enum class Fate { kApplied, kLost, kUnknown };
 
   static Answer unknown() {
     return Unknown{"the request was written to the log, but not confirmed in time"};
   }
-  static Answer answer(Fate fate, std::span<const Outcome> outcomes) {
-    switch (fate) {
-      case Fate::kApplied:
-        return Traits::done(outcomes);
-      case Fate::kLost:
-        return Refusal{Reason::kNoLeader, "leadership was lost; nothing was done"};
-      case Fate::kUnknown:
-        return unknown();
-    }
-    UNREACHABLE("unknown fate");
-  }
-  void settle(const Proposal& proposal, Fate fate, std::span<const Outcome> rest) {
+  template <class AnswerAt>
+  void settle(const Proposal& proposal, AnswerAt answer_at) {
     held_ -= proposal.size;
-    if (fate == Fate::kApplied) ENSURE_EQ(rest.size(), proposal.size);
+    std::size_t end = 0;
     for (const Waiter& waiter : proposal.waiters) {
-      const auto own = rest.first(fate == Fate::kApplied ? waiter.times : 0);
-      rest = rest.subspan(own.size());
+      end += waiter.times;
       if (!waiter.done) continue;
       waiting_ -= waiter.times;
-      waiter.done(answer(fate, own));
+      waiter.done(answer_at(end - waiter.times, waiter.times));
     }
+  }
+  void fail(const Proposal& proposal, const Answer& answer) {
+    settle(proposal, [&answer](std::size_t /*first*/, std::size_t /*times*/) { return answer; });
   }
   /// Returns the next deadline in the proposal, or nullopt if all of its requests are answered.
   std::optional<raft::Time> expire(Proposal& proposal, raft::Time now) {

@@ -1,16 +1,14 @@
-// Writes the requests of a service into the log, and answers them.
+// The base class of a service that writes requests into the log, and answers them.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
-#include <functional>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "services/answer.h"
@@ -25,51 +23,89 @@ namespace ticketd::services {
 /// when their entry is applied. When an entry can be written, all queued requests go into it
 /// together (group commit).
 ///
-/// Each service owns a Proposer. The service implements services::Service by calling the Proposer's
-/// functions of the same names, and describes its requests with `Traits`:
-///
-///   struct Traits {
-///     using Request = ...;
-///     using Outcome = ...;  // of one request in an entry that was applied
-///     using Answer = ...;   // an outcome, or how the request ended without one
-///     static Answer done(std::span<const Outcome> run);  // see Waiter::times
-///     // For forward() and serve(): between members.
-///     static std::string encode(const Request& request);
-///     static std::optional<Request> decode_request(std::string_view bytes);
-///     static std::string encode(const Outcome& outcome);
-///     static std::optional<Outcome> decode_outcome(std::string_view bytes);
-///   };
-///
-/// See tests/counter for a minimal service.
-template <class Traits>
-class Proposer {
+/// A subclass implements make_entry() and on_applied(). If it overrides a public function, it must
+/// call this class's too.
+template <class Request, class Outcome>
+class Proposer : public Service {
  public:
-  using Request = typename Traits::Request;
-  using Outcome = typename Traits::Outcome;
-  using Answer = typename Traits::Answer;
-  using Done = std::function<void(Answer)>;
+  using Answer = services::Answer<Outcome>;
   using Queue = RequestQueue<Request, Answer>;
-  using Waiter = typename Queue::Waiter;
-  using Waiters = typename Queue::Waiters;
   using Group = typename Queue::Group;
+
+  void start(Host& its_host) override { host_ = &its_host; }
+  /// Proposes entries for the queued requests, unless it is better to wait for more requests.
+  void propose() override {
+    if (queue_.empty()) return batch_delay_.stop();
+    Proposer::tick(host_->now());  // a request that has timed out must not be written
+    if (queue_.empty() || in_flight_.room() < Queue::kMaxGroup) return batch_delay_.stop();
+    if (batch_delay_.wait(host_->now())) return;
+    batch_delay_.proposed();
+    while (!queue_.empty() && in_flight_.room() >= Queue::kMaxGroup) {
+      Group group = queue_.next_group();
+      Entry entry = make_entry(group, host_->time_us());
+      const Result<LogPosition> place = host_->propose(std::move(entry.bytes));
+      if (place) {
+        in_flight_.add(*place, std::move(group.waiters));
+        cache_records(*entry.command);
+      } else {
+        refuse_all(group.waiters, Reason::kBusy, place.error().message);
+      }
+    }
+  }
+  void hold_back() override { batch_delay_.stop(); }
+  void applied(LogPosition place, const Command* command) final {
+    command != nullptr ? on_applied(place, *command) : answer_entry(place, {});
+  }
+  void replaced(raft::Index index) override { in_flight_.skipped_to(index); }
+  void not_leading() override {
+    refuse_all(queue_.take_all(), Reason::kNoLeader, "leadership was lost; nothing was done");
+  }
+  std::optional<raft::Time> next_deadline() const override {
+    return earliest({queue_.next_expiry(), batch_delay_.until(), in_flight_.next_expiry()});
+  }
+  void tick(raft::Time now) override {
+    refuse_all(queue_.expire(now), Reason::kNoLeader,
+               "the request timed out before it was written to the log");
+    in_flight_.expire(now);
+  }
+  bool is_idle() const override { return in_flight_.waiting() == 0; }
+  void close() override {
+    refuse_all(queue_.take_all(), Reason::kNoLeader, "this node is shutting down");
+    in_flight_.abandon();
+  }
+  RequestCounts request_counts() const final {
+    return {applied_, queue_.size() + in_flight_.waiting()};
+  }
+  void check_invariants() const override {
+    ENSURE_LE(queue_.size(), Queue::kMaxWaiting);
+    ENSURE_LE(in_flight_.waiting(), in_flight_.kMaxHeld - in_flight_.room());
+  }
+
+ protected:
   struct Entry {
     std::string bytes;
-    /// The command that was decoded from `bytes`.
+    /// The command that `bytes` decodes to. Its records are loaded during the replication.
     std::unique_ptr<const Command> command;
-    /// The waiters, in the order of the entry's outcomes.
-    Waiters waiters;
   };
 
-  void start(Host& host) { host_ = &host; }
+  // --- For a subclass to implement ---------------------------------------------------------------
+  /// Returns the entry for these requests, which it may move from. If the entry has them in a
+  /// different order, must reorder the group's waiters likewise.
+  virtual Entry make_entry(Group& group, std::uint64_t time_us) = 0;
+  /// Called on every member with each command that machine() has decoded, after it was applied.
+  /// Must call answer_entry().
+  virtual void on_applied(LogPosition place, const Command& command) = 0;
 
-  // --- At the leader -----------------------------------------------------------------------------
+  // --- For a subclass to call --------------------------------------------------------------------
+  Host& host() const { return *host_; }
   /// Returns the reason if this member cannot write entries now, or nullopt if it can.
   std::optional<Refusal> closed() const {
-    if (host_->life() >= Life::kStopping)
+    if (host_->life() >= Life::kStopping) {
       return Refusal{Reason::kNoLeader, "this node is shutting down"};
+    }
     if (!host_->leads()) return Refusal{Reason::kNoLeader, "this node is not the leader"};
-    if (std::string closed = host_->why_closed(); !closed.empty()) {
-      return Refusal{Reason::kBusy, std::move(closed)};
+    if (std::string why = host_->why_closed(); !why.empty()) {
+      return Refusal{Reason::kBusy, std::move(why)};
     }
     return std::nullopt;
   }
@@ -85,139 +121,37 @@ class Proposer {
     return std::nullopt;
   }
   /// Requires that closed() and full() return nullopt.
-  void add(raft::Time now, Request&& request, Waiter&& waiter) {
+  void enqueue(raft::Time now, Request&& request, Waiter<Answer>&& waiter) {
     batch_delay_.arrived(now, waiter.times);
     queue_.add(std::move(request), std::move(waiter));
     host_->wake();
   }
-  /// Adds requests that must share one entry, without requests of other clients in between.
-  void add_together(std::vector<Request> requests, Waiters waiters) {
+  /// Queues requests that must share one entry, without requests of other clients in between.
+  void enqueue_together(std::vector<Request> requests, std::vector<Waiter<Answer>> waiters) {
     std::size_t size = 0;
-    for (const Waiter& waiter : waiters) size += waiter.times;
+    for (const Waiter<Answer>& waiter : waiters) size += waiter.times;
     batch_delay_.arrived(host_->now(), size);
     queue_.add_together(std::move(requests), std::move(waiters));
     host_->wake();
   }
-
-  // --- At any member -----------------------------------------------------------------------------
-  /// Sends the request to the leader, which may be this member. `machine` is the service's state
-  /// machine.
-  void forward(const StateMachine& machine, Request request, Done done) {
-    if (host_->leads()) return ask(std::move(request), host_->timeout(), std::move(done));
-    host_->ask_leader(
-        machine, Traits::encode(request), host_->timeout(), false,
-        [done = std::move(done)](const LeaderReply& reply) { done(to_answer(reply)); });
+  /// Answers the requests of the entry at `place`, if they wait on this member.
+  void answer_entry(LogPosition place, const std::vector<Outcome>& outcomes) {
+    answer_entry(place, outcomes, [](std::span<const Outcome> own) { return own.front(); });
   }
-
-  /// Encodes the leader's answer for the member that has sent the request.
-  static LeaderReply to_reply(const Answer& answer) {
-    if (const auto* outcome = std::get_if<Outcome>(&answer)) {
-      return kOutcome + Traits::encode(*outcome);
-    }
-    const auto* refusal = std::get_if<Refusal>(&answer);
-    if (refusal == nullptr) return NoReply::kUnknown;
-    // The member that sent the request will retry it with the next leader.
-    if (refusal->why == Reason::kNoLeader) return NoReply::kNotDone;
-    return (refusal->why == Reason::kBusy ? kBusy : kNoSpace) + refusal->message;
-  }
-  /// Reverses to_reply().
-  static Answer to_answer(const LeaderReply& reply) {
-    if (const auto* none = std::get_if<NoReply>(&reply)) {
-      if (*none == NoReply::kUnknown) return Unknown{"the leader did not answer in time"};
-      return Refusal{Reason::kNoLeader, "no leader accepted the request in time"};
-    }
-    const std::string_view bytes = std::get<std::string>(reply);
-    const char first = bytes.empty() ? kOutcome : bytes.front();
-    const std::string_view rest = bytes.substr(bytes.empty() ? 0 : 1);
-    if (first == kBusy) return Refusal{Reason::kBusy, std::string(rest)};
-    if (first == kNoSpace) return Refusal{Reason::kNoSpace, std::string(rest)};
-    const auto outcome = Traits::decode_outcome(rest);
-    return outcome ? Traits::done({&*outcome, 1})
-                   : Answer(Unknown{"cannot decode the leader's reply"});
-  }
-
-  // --- From services::Service --------------------------------------------------------------------
-  bool serve(std::string_view bytes, raft::Micros timeout, std::function<void(LeaderReply)> reply) {
-    auto request = Traits::decode_request(bytes);
-    if (!request) return false;
-    ask(*std::move(request), timeout,
-        [reply = std::move(reply)](const Answer& answer) { reply(to_reply(answer)); });
-    return true;
-  }
-  /// Proposes entries for the queued requests, unless it is better to wait for more requests.
-  /// `make(group, time_us)` must return the Entry for a group of requests.
-  template <class Make>
-  void propose(Make make) {
-    tick(host_->now());  // a request that has timed out must not be written
-    if (queue_.empty() || in_flight_.room() < Queue::kMaxGroup) return batch_delay_.stop();
-    if (batch_delay_.wait(host_->now())) return;
-    batch_delay_.proposed();
-    while (!queue_.empty() && in_flight_.room() >= Queue::kMaxGroup) {
-      Entry entry = make(queue_.next_group(), host_->time_us());
-      const Result<LogPosition> log_position = host_->propose(std::move(entry.bytes));
-      if (log_position) {
-        in_flight_.add(*log_position, std::move(entry.waiters));
-        cache_records(*entry.command);
-        continue;
-      }
-      for (const Waiter& waiter : entry.waiters) {
-        waiter.done(Refusal{Reason::kBusy, log_position.error().message});
-      }
-    }
-  }
-  void hold_back() { batch_delay_.stop(); }
-  /// Call this after each entry is applied. Pass no `outcomes` if the entry belongs to a different
-  /// service.
-  void applied(LogPosition log_position, std::span<const Outcome> outcomes) {
+  /// For a service whose waiters may stand for several requests (Waiter::times). `to_answer` gets a
+  /// span with the results of one waiter.
+  template <class Results, class ToAnswer>
+  void answer_entry(LogPosition place, const Results& results, ToAnswer to_answer) {
+    applied_ += results.size();
     const std::size_t waited = in_flight_.waiting();
-    in_flight_.applied(log_position, outcomes);
+    in_flight_.applied(place, results, to_answer);
     batch_delay_.answered(waited - in_flight_.waiting());
-  }
-  void replaced(raft::Index index) { in_flight_.skipped_to(index); }
-  void not_leading() { refuse_waiting("leadership was lost; nothing was done"); }
-  std::optional<raft::Time> next_deadline() const {
-    std::optional<raft::Time> next;
-    for (const auto& each :
-         {queue_.next_expiry(), batch_delay_.until(), in_flight_.next_expiry()}) {
-      if (each && (!next || *each < *next)) next = each;
-    }
-    return next;
-  }
-  void tick(raft::Time now) {
-    for (const Waiter& waiter : queue_.expire(now)) {
-      waiter.done(
-          Refusal{Reason::kNoLeader, "the request timed out before it was written to the log"});
-    }
-    in_flight_.expire(now);
-  }
-  bool is_idle() const { return in_flight_.waiting() == 0; }
-  void close() {
-    refuse_waiting("this node is shutting down");
-    in_flight_.abandon();
-  }
-
-  /// Number of unanswered requests.
-  std::size_t waiting() const { return queue_.size() + in_flight_.waiting(); }
-  void check_invariants() const {
-    ENSURE_LE(queue_.size(), Queue::kMaxWaiting);
-    ENSURE_LE(in_flight_.waiting(), in_flight_.kMaxHeld - in_flight_.room());
   }
 
  private:
-  // First byte of the replies that serve() sends to another member.
-  static constexpr char kOutcome = 0, kBusy = 1, kNoSpace = 2;
-
-  void ask(Request request, raft::Micros timeout, Done done) {
-    auto refusal = closed();
-    if (!refusal) refusal = full(1);
-    if (refusal) return done(*std::move(refusal));
-    const raft::Time now = host_->now();
-    add(now, std::move(request), {std::move(done), now + timeout});
-  }
-  void refuse_waiting(std::string_view message) {
-    for (const Waiter& waiter : queue_.take_all()) {
-      waiter.done(Refusal{Reason::kNoLeader, std::string(message)});
-    }
+  static void refuse_all(const std::vector<Waiter<Answer>>& waiters, Reason why,
+                         std::string_view message) {
+    for (const Waiter<Answer>& waiter : waiters) waiter.done(Refusal{why, std::string(message)});
   }
   /// Prefetches the records that an entry needs during its replication, so that the entry can be
   /// applied without waiting for the disk.
@@ -233,7 +167,8 @@ class Proposer {
   Host* host_ = nullptr;
   Queue queue_;
   BatchDelay batch_delay_;
-  InFlight<Traits> in_flight_;
+  InFlight<Answer> in_flight_;
+  std::uint64_t applied_ = 0;
   bool caching_ = false;
 };
 

@@ -4,14 +4,15 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include "base/result.h"
 #include "raft/types.h"
+#include "services/answer.h"
 #include "services/leader.h"
 #include "services/state_machine.h"
 #include "services/state_store.h"
@@ -31,14 +32,9 @@ enum class Life {
   kEnded,
 };
 
-/// Why there is no reply from the leader.
-enum class NoReply {
-  /// The request was not carried out.
-  kNotDone,
-  /// The leader may have carried out the request.
-  kUnknown,
-};
-using LeaderReply = std::variant<std::string, NoReply>;
+/// The encoded reply of a service at the leader. A Refusal means that no leader has carried out the
+/// request.
+using LeaderReply = Answer<std::string>;
 
 /// The interface through which a service uses its member. Implemented by replica::Replica. Use only
 /// on the event loop's thread. Each callback is called exactly once, even during shutdown, except
@@ -114,7 +110,8 @@ struct RequestCounts {
 /// Host::propose(). Once the entry is committed, the Host applies it on every member and calls
 /// applied(), where the service answers the clients that are waiting for it.
 ///
-/// The Host (a Replica) calls start() first and close() last. Use only on the event loop's thread.
+/// Most services get these functions from Proposer. The Host (a Replica) calls start() first
+/// and close() last. Use only on the event loop's thread.
 class Service {
  public:
   virtual ~Service() = default;
@@ -165,5 +162,14 @@ class Service {
 };
 
 StateMachines machines_of(const std::vector<Service*>& services);
+
+/// Combines deadlines for Service::next_deadline().
+inline std::optional<raft::Time> earliest(std::initializer_list<std::optional<raft::Time>> times) {
+  std::optional<raft::Time> first;
+  for (const auto& each : times) {
+    if (each && (!first || *each < *first)) first = each;
+  }
+  return first;
+}
 
 }  // namespace ticketd::services

@@ -1,8 +1,6 @@
 #include "cli/lock/lock_client.h"
 
 #include <algorithm>
-#include <span>
-#include <string_view>
 #include <utility>
 #include <variant>
 
@@ -11,7 +9,6 @@
 #include "cli/rpc/rpc_client.h"
 #include "replica/members/old_members.h"
 #include "services/lock/encoding.h"
-#include "services/proposer.h"
 
 namespace ticketd::cli {
 namespace {
@@ -19,23 +16,12 @@ namespace {
 /// Pause after each round of failed attempts at all members.
 constexpr std::chrono::milliseconds kBetweenRounds{50};
 
-/// The types and functions that services::Proposer::to_answer() needs to decode lock replies.
-struct LockReplies {
-  using Request = lock::Request;
-  using Outcome = lock::Outcome;
-  using Answer = lock::Answer;
-  static Answer done(std::span<const Outcome> run) { return run.front(); }
-  static std::optional<Outcome> decode_outcome(std::string_view bytes) {
-    return lock::decode_outcome(bytes);
-  }
-};
-
 /// Returns true if the member replied that it does not know whether the request took effect.
 bool is_unknown_outcome(const Result<net::Reply>& reply) {
   if (!reply) return false;
   if (const auto* served = std::get_if<net::ServiceReply>(&*reply)) {
     return std::holds_alternative<services::Unknown>(
-        services::Proposer<LockReplies>::to_answer(served->reply));
+        services::decode_answer(served->reply, lock::kOutcomeCodec));
   }
   const auto* error = std::get_if<net::ErrorReply>(&*reply);
   return error != nullptr && error->code == services::Reason::kUnknown;
@@ -44,7 +30,7 @@ bool is_unknown_outcome(const Result<net::Reply>& reply) {
 Result<lock::Outcome> lock_outcome(const Result<net::Reply>& reply) {
   const auto served = expect<net::ServiceReply>(reply);
   if (!served) return served.error();
-  lock::Answer answer = services::Proposer<LockReplies>::to_answer(served->reply);
+  lock::Answer answer = services::decode_answer(served->reply, lock::kOutcomeCodec);
   if (const auto* refusal = std::get_if<services::Refusal>(&answer)) return Error{refusal->message};
   if (const auto* unknown = std::get_if<services::Unknown>(&answer)) return Error{unknown->message};
   auto* outcome = std::get_if<lock::Outcome>(&answer);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "services/call_encoding.h"
 #include "services/lock/records.h"
 #include "services/lock/request.h"
 
@@ -40,5 +41,7 @@ std::optional<Request> decode_request(std::string_view bytes);
 std::optional<Outcome> decode_outcome(std::string_view bytes);
 std::optional<Lock> decode_lock(std::string_view bytes);
 std::optional<std::uint64_t> decode_number(std::string_view bytes);
+
+inline constexpr services::Codec<Outcome> kOutcomeCodec{encode, decode_outcome};
 
 }  // namespace ticketd::lock

@@ -3,10 +3,13 @@
 #include "services/lock/locks.h"
 
 #include <algorithm>
+#include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
 #include "base/metrics/page.h"
+#include "services/lock/encoding.h"
 
 namespace ticketd::lock {
 
@@ -27,9 +30,8 @@ Answer interrupted(const Wait& wait, std::string why) {
 
 /// Decodes the leader's reply. Returns Unknown if the reply lacks the requested locks, because
 /// callers assume that they are present.
-template <class Proposer>
 Answer answer_to(const Request& request, const services::LeaderReply& reply) {
-  Answer answer = Proposer::to_answer(reply);
+  Answer answer = decode_answer(reply, kOutcomeCodec);
   const auto* outcome = std::get_if<Outcome>(&answer);
   if (outcome == nullptr || !outcome->locks.empty()) return answer;
   if (std::holds_alternative<List>(request) && !outcome->more) return answer;
@@ -60,7 +62,7 @@ bool replay(const std::function<bool(Draft&)>& run, Draft draft, const Outcome& 
 // --- Requests ------------------------------------------------------------------------------------
 
 void Locks::ask(const Request& request, Done done) {
-  send(request, false, host_->now() + host_->timeout(), std::move(done));
+  send(request, false, host().now() + host().timeout(), std::move(done));
 }
 
 /// Sends the request to the leader. Retries if the outcome is unknown, unless the request is a
@@ -70,14 +72,14 @@ void Locks::send(Request request, bool may_be_done, raft::Time deadline, Done do
   // Until it has applied an entry, a member does not know the log format. In that case, only the
   // leader checks that the format supports locks. The same holds for a retry: a member that is
   // catching up may see an old format by then, and its refusal would deny the first attempt.
-  const bool checks_format = !may_be_done && host_->state().position().index != raft::Index(0);
-  if (std::string old = machine_.obstacle(host_->log_format()); checks_format && !old.empty()) {
+  const bool checks_format = !may_be_done && host().state().position().index != raft::Index(0);
+  if (std::string old = machine_.obstacle(host().log_format()); checks_format && !old.empty()) {
     return done(Refusal{Reason::kBusy, std::move(old)});
   }
   std::string bytes = encode(request);
   auto answered = [this, alive = lifetime_.token(), request = std::move(request), may_be_done,
                    deadline, done = std::move(done)](const services::LeaderReply& reply) {
-    Answer answer = answer_to<Proposer>(request, reply);
+    Answer answer = answer_to(request, reply);
     if (may_be_done && is_inconclusive(request, answer)) {
       return done(Unknown{"the leader did not answer the first attempt"});
     }
@@ -85,18 +87,18 @@ void Locks::send(Request request, bool may_be_done, raft::Time deadline, Done do
     if (unknown == nullptr) return done(std::move(answer));
     const bool changes = is_change(request);
     const bool may_repeat = !changes || !std::holds_alternative<Commit>(request);
-    if (may_repeat && alive && host_->now() < deadline) {
+    if (may_repeat && alive && host().now() < deadline) {
       return send(request, changes, deadline, done);
     }
     done(changes ? answer : Refusal{Reason::kNoLeader, unknown->message});
   };
-  const raft::Time now = host_->now();
-  host_->ask_leader(machine_, std::move(bytes), deadline > now ? deadline - now : 0, false,
+  const raft::Time now = host().now();
+  host().ask_leader(machine_, std::move(bytes), deadline > now ? deadline - now : 0, false,
                     std::move(answered));
 }
 
 void Locks::transact(std::function<bool(Draft&)> attempt, Done done) {
-  this->attempt(std::move(attempt), {}, host_->now() + host_->timeout(), std::move(done));
+  this->attempt(std::move(attempt), {}, host().now() + host().timeout(), std::move(done));
 }
 
 /// Runs one attempt of a transaction on the local table. The table may be stale, which is safe
@@ -104,8 +106,8 @@ void Locks::transact(std::function<bool(Draft&)> attempt, Done done) {
 /// refuses the Commit and returns the current locks for the next attempt.
 void Locks::attempt(std::function<bool(Draft&)> run, const Outcome& refused, raft::Time deadline,
                     Done done) {
-  const bool knows_time = host_->leads() && is_loaded_;
-  Draft draft(table_, refused, knows_time ? std::optional(host_->time_us()) : std::nullopt);
+  const bool knows_time = host().leads() && is_loaded_;
+  Draft draft(table_, refused, knows_time ? std::optional(host().time_us()) : std::nullopt);
   // Send a Commit even if the attempt has failed. The failure may be due to stale data, which only
   // the leader can detect.
   Commit commit = draft.commit(!run(draft));
@@ -120,7 +122,7 @@ void Locks::attempt(std::function<bool(Draft&)> run, const Outcome& refused, raf
       }
       return done(Unknown{"the lock has a new number, because the cluster was recovered"});
     }
-    if (alive && host_->now() < deadline) return attempt(run, *outcome, deadline, done);
+    if (alive && host().now() < deadline) return attempt(run, *outcome, deadline, done);
     done(Refusal{Reason::kBusy, "other clients kept changing these locks; try again"});
   };
   send(std::move(commit), false, deadline, std::move(answered));
@@ -130,7 +132,7 @@ void Locks::attempt(std::function<bool(Draft&)> run, const Outcome& refused, raf
 
 void Locks::take(Take take, HasLeft has_left, Done done) {
   if (take.wait_ms == 0) return ask(std::move(take), std::move(done));
-  Wait wait{take.name,           take.owner,     0, 0, host_->now() + take.wait_ms * 1'000,
+  Wait wait{take.name,           take.owner,     0, 0, host().now() + take.wait_ms * 1'000,
             std::move(has_left), std::move(done)};
   begin_wait(std::move(take), std::move(wait), [](const Wait& /*wait*/, const Outcome& outcome) {
     return outcome.verdict == Verdict::kQueued;
@@ -139,7 +141,7 @@ void Locks::take(Take take, HasLeft has_left, Done done) {
 
 void Locks::watch(std::string name, std::uint64_t number, std::uint64_t wait_ms, HasLeft has_left,
                   Done done) {
-  Wait wait{name,           "", number, 0, host_->now() + wait_ms * 1'000, std::move(has_left),
+  Wait wait{name,           "", number, 0, host().now() + wait_ms * 1'000, std::move(has_left),
             std::move(done)};
   begin_wait(Show{std::move(name)}, std::move(wait), [](const Wait& watch, const Outcome& outcome) {
     return outcome.locks.at(0).number == watch.number;
@@ -160,7 +162,7 @@ void Locks::begin_wait(const Request& request, Wait wait,
       [this, alive = lifetime_.token(), wait = std::move(wait), must_wait](Answer answer) mutable {
         const auto* outcome = std::get_if<Outcome>(&answer);
         if (outcome == nullptr || !must_wait(wait, *outcome)) return wait.done(std::move(answer));
-        if (!alive || host_->life() != services::Life::kServing) {
+        if (!alive || host().life() != services::Life::kServing) {
           return wait.done(interrupted(wait, kShuttingDown));
         }
         wait.index = outcome->index;
@@ -168,9 +170,9 @@ void Locks::begin_wait(const Request& request, Wait wait,
           return wait.done(Unknown{"the owner left the queue before the leader's reply arrived"});
         }
         const std::string name = wait.name;
-        waits_.add(host_->now(), std::move(wait));
+        waits_.add(host().now(), std::move(wait));
         answer_fulfilled(name);
-        host_->wake();
+        host().wake();
       });
 }
 
@@ -178,14 +180,14 @@ void Locks::begin_wait(const Request& request, Wait wait,
 /// the leader's reply is under way, the owner may get the lock and lose it again. It would then
 /// wait for nothing. A wait that has timed out ends as usual.
 bool Locks::has_missed_turn(const Wait& wait) const {
-  return !wait.owner.empty() && is_loaded_ && host_->now() < wait.until &&
-         wait.index <= host_->state().position().index.value &&
+  return !wait.owner.empty() && is_loaded_ && host().now() < wait.until &&
+         wait.index <= host().state().position().index.value &&
          !table_.holds_or_waits(wait.name, wait.owner);
 }
 
 void Locks::answer_fulfilled(const std::string& name) {
   if (!is_loaded_ || waits_.empty()) return;
-  const services::Position& position = host_->state().position();
+  const services::Position& position = host().state().position();
   for (Wait& wait : waits_.take_fulfilled(name, table_, position.index.value)) {
     if (wait.has_left()) {
       end_wait(std::move(wait));
@@ -223,26 +225,25 @@ void Locks::abandon(Wait wait) {
   wait.has_left = [] { return true; };
   const Abandon request{wait.name, wait.owner, wait.index};
   ask(request, [this, alive = lifetime_.token(), wait = std::move(wait)](const Answer& answer) {
-    if (std::holds_alternative<Outcome>(answer) || !alive || host_->now() >= wait.until) return;
-    waits_.add(host_->now(), wait);
-    host_->wake();
+    if (std::holds_alternative<Outcome>(answer) || !alive || host().now() >= wait.until) return;
+    waits_.add(host().now(), wait);
+    host().wake();
   });
 }
 
 // --- The table -----------------------------------------------------------------------------------
 
 void Locks::start(services::Host& host) {
-  host_ = &host;
-  proposer_.start(host);
+  Proposer::start(host);
   replaced(raft::Index(0));
 }
 
 void Locks::replaced(raft::Index index) {
-  proposer_.replaced(index);
+  Proposer::replaced(index);
   table_ = {};
   ++loads_;
   // There is nothing to load if the kNumberKey record is missing, because no lock was ever taken.
-  is_loaded_ = !host_->state().find(kNumberKey);
+  is_loaded_ = !host().state().find(kNumberKey);
   if (!is_loaded_) load("");
 }
 
@@ -250,9 +251,9 @@ void Locks::replaced(raft::Index index) {
 /// applied() updates table_ as usual, so the table is up to date after the last page.
 void Locks::load(std::string after) {
   const services::Range range{std::string(kLockPrefix), std::move(after), options_.records_at_once};
-  host_->cache(range, [this, range, load_id = loads_] {
+  host().cache(range, [this, range, load_id = loads_] {
     if (load_id != loads_) return;
-    const std::vector<services::Record> records = host_->state().list(range);
+    const std::vector<services::Record> records = host().state().list(range);
     for (const auto& [key, value] : records) {
       table_.update(summary_of(key.substr(kLockPrefix.size()), decode_lock(value).value()));
     }
@@ -268,26 +269,23 @@ void Locks::finish_loading() {
   for (const std::string& name : waits_.names()) answer_fulfilled(name);
   for (Wait& wait : waits_.take_all()) {
     if (wait.owner.empty() || wait.has_left()) {
-      waits_.add(host_->now(), std::move(wait));
+      waits_.add(host().now(), std::move(wait));
     } else {
       wait.done(Unknown{"this node had fallen behind the cluster"});
     }
   }
-  host_->wake();
+  host().wake();
 }
 
-void Locks::applied(services::LogPosition place, const services::Command* command) {
-  if (command == nullptr) return proposer_.applied(place, {});
-  // machine() decoded the command, so it is a BatchCommand.
-  const Effects& effects = static_cast<const BatchCommand*>(command)->effects();
-  applied_ += effects.outcomes.size();
+void Locks::on_applied(services::LogPosition place, const services::Command& command) {
+  const Effects& effects = static_cast<const BatchCommand&>(command).effects();
   granted_ += effects.granted;
   expired_ += effects.expired;
   for (const Summary& summary : effects.changed) table_.update(summary);
   // Notify the other members, whose long polls may be waiting for this entry. announce() also wakes
   // this member, which then schedules the next Sweep.
-  if (host_->leads() && !effects.changed.empty()) host_->announce(place.index);
-  proposer_.applied(place, effects.outcomes);
+  if (host().leads() && !effects.changed.empty()) host().announce(place.index);
+  answer_entry(place, effects.outcomes);
   for (const Summary& summary : effects.changed) answer_fulfilled(summary.view.name);
 }
 
@@ -305,15 +303,11 @@ void Locks::write_metrics(metrics::Page& page) const {
 // --- Time and shutdown ---------------------------------------------------------------------------
 
 std::optional<raft::Time> Locks::next_deadline() const {
-  std::optional<raft::Time> next;
-  for (const auto& each : {proposer_.next_deadline(), waits_.next_deadline(), sweep_at_}) {
-    if (each && (!next || *each < *next)) next = each;
-  }
-  return next;
+  return services::earliest({Proposer::next_deadline(), waits_.next_deadline(), sweep_at_});
 }
 
 void Locks::tick(raft::Time now) {
-  proposer_.tick(now);
+  Proposer::tick(now);
   for (Wait& wait : waits_.take_due(now)) end_wait(std::move(wait));
 }
 
@@ -324,7 +318,7 @@ void Locks::stop() {
 void Locks::close() {
   lifetime_.end();
   stop();
-  proposer_.close();
+  Proposer::close();
 }
 
 }  // namespace ticketd::lock

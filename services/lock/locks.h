@@ -5,10 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
-#include <span>
 #include <string>
-#include <string_view>
-#include <utility>
 
 #include "base/lifetime.h"
 #include "services/lock/draft.h"
@@ -17,7 +14,6 @@
 #include "services/lock/table.h"
 #include "services/lock/waits.h"
 #include "services/proposer.h"
-#include "services/service.h"
 
 namespace ticketd::lock {
 
@@ -39,10 +35,10 @@ struct Options {
 ///
 ///   locks.take({"backup", "host-1", 30'000}, has_left, [](Answer answer) { ... });
 ///
-/// All requests must be within the limits in request.h. Owned by replica::Services. Use only on the
-/// event loop's thread. The code that serves clients is in locks.cpp. The leader's code
-/// is in locks_leader.cpp.
-class Locks final : public services::Service {
+/// All requests must be within the limits in
+/// request.h. Owned by replica::Services. Use only on the event loop's thread. The code that serves
+/// clients is in locks.cpp. The leader's code is in locks_leader.cpp.
+class Locks final : public services::Proposer<Request, Outcome> {
  public:
   explicit Locks(Options options) : options_(std::move(options)) {}
 
@@ -64,45 +60,27 @@ class Locks final : public services::Service {
   /// This member's copy of the locks, which may lag behind the leader's.
   const Table& table() const { return table_; }
   /// The replicated time. A follower knows only the time of the last entry that it has applied.
-  std::uint64_t time_us() const { return host_->time_us(); }
+  std::uint64_t time_us() const { return host().time_us(); }
 
   // --- services::Service -------------------------------------------------------------------------
   const services::StateMachine& machine() const override { return machine_; }
   void start(services::Host& host) override;
   void propose() override;
   void hold_back() override;
-  void applied(services::LogPosition place, const services::Command* command) override;
   void replaced(raft::Index index) override;
-  void not_leading() override { proposer_.not_leading(); }
   std::optional<raft::Time> next_deadline() const override;
   void tick(raft::Time now) override;
   void stop() override;
-  bool is_idle() const override { return proposer_.is_idle(); }
   void close() override;
   bool serve(std::string_view request, raft::Micros timeout,
              std::function<void(services::LeaderReply)> reply) override;
-  services::RequestCounts request_counts() const override {
-    return {applied_, proposer_.waiting()};
-  }
   void write_metrics(metrics::Page& page) const override;
-  void check_invariants() const override { proposer_.check_invariants(); }
 
  private:
-  struct Traits {
-    using Request = lock::Request;
-    using Outcome = lock::Outcome;
-    using Answer = lock::Answer;
-    static Answer done(std::span<const Outcome> run) { return run.front(); }
-    static std::string encode(const Outcome& outcome) { return lock::encode(outcome); }
-    static std::optional<Outcome> decode_outcome(std::string_view bytes) {
-      return lock::decode_outcome(bytes);
-    }
-  };
-  using Proposer = services::Proposer<Traits>;
-
   // Defined in locks.cpp.
   /// Sends a request to the leader. Set `may_be_done` if an earlier attempt may have taken effect.
   void send(Request request, bool may_be_done, raft::Time deadline, Done done);
+  void on_applied(services::LogPosition place, const services::Command& command) override;
   void attempt(std::function<bool(Draft&)> run, const Outcome& refused, raft::Time deadline,
                Done done);
   /// Sends `request`. If `must_wait` returns true for the outcome, adds `wait` to waits_. Otherwise
@@ -118,12 +96,12 @@ class Locks final : public services::Service {
 
   // Defined in locks_leader.cpp.
   std::optional<services::Refusal> refuse(const Request& request, std::size_t bytes) const;
-  void sweep();
+  Entry make_entry(Group& group, std::uint64_t time_us) override;
   Outcome read(const Request& request);
+  void sweep();
 
   const Options options_;
   const StateMachine machine_{};
-  services::Host* host_ = nullptr;
   /// Ended by close(), because the leader's replies may arrive later.
   Lifetime lifetime_;
 
@@ -137,13 +115,11 @@ class Locks final : public services::Service {
   /// Number of open long polls, including those still waiting for the leader's first reply.
   std::size_t polls_ = 0;
   /// Counters for the metrics, since this member started.
-  std::uint64_t applied_ = 0;
   std::uint64_t granted_ = 0;
   std::uint64_t expired_ = 0;
 
   // The following fields are used only while this member is the leader.
-  Proposer proposer_;
-  /// Size of the requests in proposer_.
+  /// Size of the unanswered changes.
   std::size_t pending_bytes_ = 0;
   /// Number of pending reads, and of the List requests among them.
   std::size_t reads_ = 0;

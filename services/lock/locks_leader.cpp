@@ -48,7 +48,7 @@ bool Locks::serve(std::string_view request, raft::Micros timeout,
   std::optional<Request> decoded = decode_request(request);
   if (!decoded || is_internal(*decoded)) return false;
   if (auto refusal = refuse(*decoded, request.size())) {
-    reply(Proposer::to_reply(*std::move(refusal)));
+    reply(encode_answer(Answer(*std::move(refusal)), kOutcomeCodec));
     return true;
   }
   const bool changes = is_change(*decoded);
@@ -56,17 +56,17 @@ bool Locks::serve(std::string_view request, raft::Micros timeout,
   pending_bytes_ += bytes;
   Done done = [this, bytes, reply = std::move(reply)](const Answer& answer) {
     pending_bytes_ -= bytes;
-    reply(Proposer::to_reply(answer));
+    reply(encode_answer(answer, kOutcomeCodec));
   };
   if (changes) {
-    const raft::Time now = host_->now();
-    proposer_.add(now, *std::move(decoded), {std::move(done), now + timeout});
+    const raft::Time now = host().now();
+    enqueue(now, *std::move(decoded), {std::move(done), now + timeout});
     return true;
   }
   const std::size_t lists = std::holds_alternative<List>(*decoded) ? 1 : 0;
   ++reads_;
   lists_ += lists;
-  host_->confirm_read([this, lists, asked = *std::move(decoded), done](bool confirmed) {
+  host().confirm_read([this, lists, asked = *std::move(decoded), done](bool confirmed) {
     --reads_;
     lists_ -= lists;
     if (confirmed && is_loaded_) return done(read(asked));
@@ -78,7 +78,7 @@ bool Locks::serve(std::string_view request, raft::Micros timeout,
 /// Renewals and releases are accepted even if space is low, or if too many locks are held.
 std::optional<Refusal> Locks::refuse(const Request& request, std::size_t bytes) const {
   const auto busy = [](std::string why) { return Refusal{Reason::kBusy, std::move(why)}; };
-  if (auto closed = proposer_.closed()) return closed;
+  if (auto refusal = closed()) return refusal;
   if (!is_change(request)) {
     const bool is_list = std::holds_alternative<List>(request);
     if (reads_ >= kReadsMax || (is_list && lists_ >= kListsMax)) {
@@ -93,7 +93,7 @@ std::optional<Refusal> Locks::refuse(const Request& request, std::size_t bytes) 
   const Summary* held = take != nullptr ? table_.find(take->name) : nullptr;
   const bool waits = held != nullptr && take->wait_ms != 0 && held->view.owner != take->owner;
   // Count pending requests toward the limits, because each of them may add a lock or a waiter.
-  const std::size_t pending = proposer_.waiting();
+  const std::size_t pending = request_counts().waiting;
   if (added != 0 && table_.held() + pending + added > options_.locks_max) {
     return busy("too many locks are held (limit: " + std::to_string(options_.locks_max) + ")");
   }
@@ -101,20 +101,19 @@ std::optional<Refusal> Locks::refuse(const Request& request, std::size_t bytes) 
     return busy("too many owners wait for locks (limit: " + std::to_string(options_.locks_max) +
                 ")");
   }
-  return proposer_.full(1, added != 0 || waits);
+  return full(1, added != 0 || waits);
 }
 
 // --- Changes -------------------------------------------------------------------------------------
 
 void Locks::propose() {
   sweep();
-  if (proposer_.waiting() == 0) return proposer_.hold_back();
-  proposer_.propose([this](Proposer::Group group, std::uint64_t time_us) {
-    Batch batch{time_us, options_.wall_clock_ms(), std::move(group.requests)};
-    std::string bytes = encode(batch);
-    return Proposer::Entry{std::move(bytes), std::make_unique<BatchCommand>(std::move(batch)),
-                           std::move(group.waiters)};
-  });
+  Proposer::propose();
+}
+
+Locks::Entry Locks::make_entry(Group& group, std::uint64_t time_us) {
+  Batch batch{time_us, options_.wall_clock_ms(), std::move(group.requests)};
+  return {encode(batch), std::make_unique<BatchCommand>(std::move(batch))};
 }
 
 /// Queues a Sweep if one is due. Otherwise schedules the next Sweep. In an idle cluster, a Sweep
@@ -124,27 +123,27 @@ void Locks::sweep() {
   auto due_us = table_.next_sweep_us(options_.locks_max);
   if (!due_us || is_sweeping_) return;
   if (table_.has_expiring()) {
-    due_us = std::min(*due_us, host_->state().position().time_us + kUnloggedUsMax);
+    due_us = std::min(*due_us, host().state().position().time_us + kUnloggedUsMax);
   }
-  const raft::Time now = host_->now();
-  const std::uint64_t now_us = host_->time_us();
+  const raft::Time now = host().now();
+  const std::uint64_t now_us = host().time_us();
   const raft::Time due = std::max(now + (std::max(*due_us, now_us) - now_us), no_sweep_before_);
-  if (due > now || proposer_.closed() || proposer_.full(1, false)) {
+  if (due > now || closed() || full(1, false)) {
     sweep_at_ = due > now ? due : now + kSweepAgain;
     return;
   }
   is_sweeping_ = true;
   const auto done = [this](const Answer& answer) {
     is_sweeping_ = false;
-    if (!std::holds_alternative<Outcome>(answer)) no_sweep_before_ = host_->now() + kSweepAgain;
-    host_->wake();
+    if (!std::holds_alternative<Outcome>(answer)) no_sweep_before_ = host().now() + kSweepAgain;
+    host().wake();
   };
-  proposer_.add(now, table_.sweep(now_us, options_.locks_max), {done, now + host_->timeout()});
+  enqueue(now, table_.sweep(now_us, options_.locks_max), {done, now + host().timeout()});
 }
 
 void Locks::hold_back() {
   sweep_at_.reset();
-  proposer_.hold_back();
+  Proposer::hold_back();
 }
 
 // --- Reads ---------------------------------------------------------------------------------------
@@ -164,8 +163,8 @@ Outcome Locks::read(const Request& request) {
       if (!is_same) outcome.verdict = Verdict::kRefused;
     }
   }
-  outcome.index = host_->state().position().index.value;
-  outcome.time_us = host_->time_us();
+  outcome.index = host().state().position().index.value;
+  outcome.time_us = host().time_us();
   return outcome;
 }
 

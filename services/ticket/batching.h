@@ -5,8 +5,6 @@
 #include <cstdint>
 #include <functional>
 #include <span>
-#include <string>
-#include <utility>
 
 #include "services/proposer.h"
 #include "services/ticket/answers.h"
@@ -16,18 +14,10 @@
 
 namespace ticketd::ticket {
 
-/// Describes the ticket service to services::Proposer.
-struct Traits {
-  using Request = ticket::Request;
-  using Outcome = ticket::Outcome;
-  using Answer = ticket::Answer;
-  static Answer done(std::span<const Outcome> run) { return to_answer(run); }
-};
-
-using Proposer = services::Proposer<Traits>;
-using Waiter = Proposer::Waiter;
-using Waiters = Proposer::Waiters;
-using AnswerDone = Proposer::Done;
+using Proposer = services::Proposer<Request, Done>;
+using Waiter = services::Waiter<Answer>;
+using Waiters = std::vector<Waiter>;
+using AnswerDone = std::function<void(Answer)>;
 
 struct Batched {
   Batch batch;

@@ -1,6 +1,5 @@
 #include "services/ticket/issuer.h"
 
-#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -32,8 +31,7 @@ void explain_beginning(const Request& request, std::uint64_t beginning, Waiter& 
 }  // namespace
 
 void Issuer::start(services::Host& host) {
-  host_ = &host;
-  proposer_.start(host);
+  Proposer::start(host);
   queries_.emplace(host);
 }
 
@@ -43,7 +41,7 @@ void Issuer::change(raft::Time now, Request&& request, raft::Micros timeout, Ans
   if (auto refusal = refusal_of({&request, 1})) return done(std::move(*refusal));
   Waiter waiter{std::move(done), now + timeout, request.times};
   explain_beginning(request, counters().beginning, waiter);
-  proposer_.add(now, std::move(request), std::move(waiter));
+  enqueue(now, std::move(request), std::move(waiter));
 }
 
 void Issuer::change(raft::Time now, std::vector<Request>&& requests, raft::Micros timeout,
@@ -54,53 +52,45 @@ void Issuer::change(raft::Time now, std::vector<Request>&& requests, raft::Micro
   for (std::size_t i = 0; i < requests.size(); ++i) {
     explain_beginning(requests[i], beginning, waiters[i]);
   }
-  proposer_.add_together(std::move(requests), std::move(waiters));
+  enqueue_together(std::move(requests), std::move(waiters));
 }
 
 /// Returns the reason if these requests cannot be queued, or nullopt if they can.
 std::optional<Refusal> Issuer::refusal_of(std::span<const Request> requests) {
-  if (auto closed = proposer_.closed()) return closed;
+  if (auto refusal = closed()) return refusal;
   for (const Request& request : requests) {
     if (request.kind == Kind::kRemove && !options_.allow_delete) {
       return Refusal{Reason::kForbidden,
                      "deleting is disabled, because a deleted sequence starts over and repeats its "
                      "numbers; to allow it, start the nodes with --allow-delete"};
     }
-    if (request.kind == Kind::kCreate && host_->log_format() < kCreateSince) {
+    if (request.kind == Kind::kCreate && host().log_format() < kCreateSince) {
       return Refusal{Reason::kForbidden, std::string(services::kNeedsNewerFormat)};
     }
     const std::uint32_t times = request.times;
     ENSURE(times == 1 || (times > 1 && request.kind == Kind::kTake && request.key.empty()));
     ENSURE_LE(times, kMaxTimes);
   }
-  return proposer_.full(count(requests));
+  return full(count(requests));
 }
 
-void Issuer::propose() {
-  proposer_.propose([this](Proposer::Group group, std::uint64_t time_us) {
-    Batched batched = to_batch(std::move(group), time_us, options_.key_limits);
-    std::string bytes = encode(batched.batch);
-    return Proposer::Entry{std::move(bytes),
-                           std::make_unique<const BatchCommand>(std::move(batched.batch)),
-                           std::move(batched.waiters)};
-  });
+Issuer::Entry Issuer::make_entry(Group& group, std::uint64_t time_us) {
+  Batched batched = to_batch(std::move(group), time_us, options_.key_limits);
+  group = {{}, std::move(batched.waiters)};
+  return {encode(batched.batch), std::make_unique<const BatchCommand>(std::move(batched.batch))};
 }
 
 // --- From the log to the answer ------------------------------------------------------------------
 
-void Issuer::applied(services::LogPosition place, const services::Command* command) {
-  // The command has this type because machine() created it.
-  const auto* batch = static_cast<const BatchCommand*>(command);
-  if (batch != nullptr) {
-    queries_->note_changes(batch->batch());
-    note_applied(*batch);
-  }
-  proposer_.applied(place,
-                    batch != nullptr ? std::span(batch->outcomes()) : std::span<const Outcome>());
+void Issuer::on_applied(services::LogPosition place, const services::Command& command) {
+  const auto& batch = static_cast<const BatchCommand&>(command);
+  queries_->note_changes(batch.batch());
+  note_applied(batch);
+  answer_entry(place, batch.outcomes(),
+               [](std::span<const Outcome> run) { return to_answer(run); });
 }
 
 void Issuer::note_applied(const BatchCommand& batch) {
-  requests_applied_ += batch.outcomes().size();
   std::uint64_t numbers = 0;
   auto outcome = batch.outcomes().begin();
   for (const Operation& operation : batch.batch().operations) {
@@ -110,25 +100,23 @@ void Issuer::note_applied(const BatchCommand& batch) {
     }
   }
   numbers_applied_ += numbers;
-  if (host_->leads()) numbers_issued_ += numbers;
+  if (host().leads()) numbers_issued_ += numbers;
   peak_rate_.given(batch.time_us(), numbers);
 }
 
 void Issuer::replaced(raft::Index index) {
-  proposer_.replaced(index);
+  Proposer::replaced(index);
   queries_->note_all_changed();
 }
 
 // --- Time and shutdown ---------------------------------------------------------------------------
 
 std::optional<raft::Time> Issuer::next_deadline() const {
-  const auto changes = proposer_.next_deadline();
-  const auto reads = queries_->next_expiry();
-  return changes && reads ? std::min(changes, reads) : changes ? changes : reads;
+  return services::earliest({Proposer::next_deadline(), queries_->next_expiry()});
 }
 
 void Issuer::tick(raft::Time now) {
-  proposer_.tick(now);
+  Proposer::tick(now);
   queries_->expire(now);
 }
 
@@ -141,13 +129,13 @@ bool Issuer::serve(std::string_view request, raft::Micros timeout,
     reply(encode(Imported{0, moves.error().message}));
     return true;
   }
-  change(host_->now(), *std::move(moves), timeout,
+  change(host().now(), *std::move(moves), timeout,
          [reply = std::move(reply)](const GroupAnswer& all) { reply(encode(imported(all))); });
   return true;
 }
 
 void Issuer::close() {
-  proposer_.close();
+  Proposer::close();
   queries_->close();
 }
 
@@ -164,7 +152,7 @@ void Issuer::write_metrics(metrics::Page& page) const {
 }
 
 void Issuer::check_invariants() const {
-  proposer_.check_invariants();
+  Proposer::check_invariants();
   queries_->check_invariants();
 }
 

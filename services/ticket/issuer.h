@@ -1,7 +1,7 @@
 // The ticket service on one member of the cluster.
 //
-// A services::Proposer combines changes with to_batch() and writes them to the log. The class
-// Queries answers reads, which need no log entry.
+// Its base class writes changes to the log, after to_batch() has combined them. The class Queries
+// answers reads, which need no log entry.
 #pragma once
 
 #include <functional>
@@ -37,7 +37,7 @@ struct IssuerOptions {
 ///
 /// Owned by replica::Services. Front ends use it through ticket::Api, which also finds the
 /// leader and forwards requests. Use only on the event loop's thread.
-class Issuer final : public services::Service {
+class Issuer final : public Proposer {
  public:
   explicit Issuer(const IssuerOptions& options) : options_(options) {}
 
@@ -53,44 +53,35 @@ class Issuer final : public services::Service {
   /// Number of tickets in the entries that this member has applied since it started.
   std::uint64_t numbers_applied() const { return numbers_applied_; }
   const PeakRate& peak_rate() const { return peak_rate_.peak_rate(); }
-  Counters counters() const { return counters_of(host_->state().position()); }
+  Counters counters() const { return counters_of(host().state().position()); }
 
   // --- services::Service -------------------------------------------------------------------------
   const services::StateMachine& machine() const override { return machine_; }
   void start(services::Host& host) override;
-  void propose() override;
-  void hold_back() override { proposer_.hold_back(); }
-  void applied(services::LogPosition place, const services::Command* command) override;
   void replaced(raft::Index index) override;
   void settled() override { queries_->answer_changed(); }
-  void not_leading() override { proposer_.not_leading(); }
   std::optional<raft::Time> next_deadline() const override;
   void tick(raft::Time now) override;
   void stop() override { queries_->refuse_awaiting(); }
-  bool is_idle() const override { return proposer_.is_idle(); }
   void close() override;
   /// Handles only imports (services/ticket/import.h). All other ticket requests have their own
   /// message types, for compatibility with existing releases.
   bool serve(std::string_view request, raft::Micros timeout,
              std::function<void(services::LeaderReply)> reply) override;
-  services::RequestCounts request_counts() const override {
-    return {requests_applied_, proposer_.waiting()};
-  }
   void write_metrics(metrics::Page& page) const override;
   void check_invariants() const override;
 
  private:
+  Entry make_entry(Group& group, std::uint64_t time_us) override;
+  void on_applied(services::LogPosition place, const services::Command& command) override;
   std::optional<Refusal> refusal_of(std::span<const Request> requests);
   void note_applied(const BatchCommand& batch);
 
   IssuerOptions options_;
   const StateMachine machine_;
-  services::Host* host_ = nullptr;
-  Proposer proposer_;
   std::optional<Queries> queries_;
   /// Totals of the entries that this member has applied since it started. numbers_issued_ includes
   /// only entries that were applied while this member was the leader.
-  std::uint64_t requests_applied_ = 0;
   std::uint64_t numbers_issued_ = 0;
   PeakRateMeter peak_rate_;
   std::uint64_t numbers_applied_ = 0;

@@ -347,7 +347,7 @@ void Tree::leader_changed() {
 std::optional<raft::Time> Tree::next_deadline() const {
   const std::optional<raft::Time> gathered = batch_delay_.until();
   if (!options_.serves && !(leads_ && has_records_)) return gathered;
-  return gathered ? std::min(*gathered, next_tick_) : next_tick_;
+  return services::earliest({gathered, next_tick_});
 }
 
 void Tree::tick(raft::Time now) {

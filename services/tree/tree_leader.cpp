@@ -154,7 +154,7 @@ void Tree::not_leading() {
 
 void Tree::reply_with_index(std::function<void(services::LeaderReply)> reply) {
   host_->confirm_read([this, reply = std::move(reply)](bool leads) {
-    if (!leads) return reply(services::NoReply::kNotDone);
+    if (!leads) return reply(services::Refusal{});
     const raft::Index index = state().position().index;
     host_->announce(index);
     reply(std::to_string(index.value));

@@ -1,12 +1,10 @@
 #include "tests/counter/counter.h"
 
-#include <utility>
-#include <variant>
-
 #include "base/bytes.h"
 #include "http/answers.h"
 #include "http/exchange.h"
 #include "http/target.h"
+#include "services/call_encoding.h"
 
 namespace ticketd::counter {
 
@@ -15,15 +13,22 @@ namespace {
 constexpr std::string_view kKey = "count";
 constexpr std::uint8_t kVersion = 1;
 
+std::string encode_request(const Request& request) { return encode_number(request.amount); }
+
+std::optional<Request> decode_request(std::string_view bytes) {
+  const auto amount = decode_number(bytes);
+  return amount ? std::optional(Request{*amount}) : std::nullopt;
+}
+
 }  // namespace
 
-std::string Traits::encode(std::uint64_t number) {
+std::string encode_number(const std::uint64_t& number) {
   ByteWriter out;
   out.varint(number);
   return out.take();
 }
 
-std::optional<std::uint64_t> Traits::decode_request(std::string_view bytes) {
+std::optional<std::uint64_t> decode_number(std::string_view bytes) {
   ByteReader in(bytes);
   const std::uint64_t number = in.varint();
   return in.at_end() ? std::optional(number) : std::nullopt;
@@ -33,7 +38,7 @@ std::optional<std::uint64_t> Traits::decode_request(std::string_view bytes) {
 
 std::string Add::encode() const {
   ByteWriter out;
-  out.u8(StateMachine().number());
+  out.u8(kServiceNumber);
   out.u8(kVersion);
   out.varint(time_us_);
   for (const std::uint64_t amount : amounts_) out.varint(amount);
@@ -46,9 +51,9 @@ void Add::missing(const services::StateStore& state, std::vector<std::string>& k
 
 void Add::apply(services::StateStore& state) {
   const std::optional<std::string> before = state.find(kKey);
-  std::uint64_t count = before ? Traits::decode_request(*before).value() : 0;
+  std::uint64_t count = before ? decode_number(*before).value() : 0;
   for (const std::uint64_t amount : amounts_) counts_.push_back(count += amount);
-  state.change(kKey, before, Traits::encode(count));
+  state.change(kKey, before, encode_number(count));
 }
 
 Result<std::unique_ptr<services::Command>> StateMachine::decode(std::string_view entry) const {
@@ -63,35 +68,48 @@ Result<std::unique_ptr<services::Command>> StateMachine::decode(std::string_view
 }
 
 bool StateMachine::accepts(std::string_view key, std::string_view value) const {
-  return key == kKey && Traits::decode_request(value).has_value();
+  return key == kKey && decode_number(value).has_value();
 }
 
 // --- The service ---------------------------------------------------------------------------------
 
-void Counter::start(services::Host& host) {
-  host_ = &host;
-  proposer_.start(host);
+constexpr services::Codec<std::uint64_t> kCodec{encode_number, decode_number};
+
+void Counter::ask(Request request, std::function<void(Answer)> done) {
+  host().ask_leader(machine_, encode_request(request), host().timeout(), false,
+                    [done = std::move(done)](const services::LeaderReply& reply) {
+                      done(decode_answer(reply, kCodec));
+                    });
+}
+
+bool Counter::serve(std::string_view bytes, raft::Micros timeout,
+                    std::function<void(services::LeaderReply)> reply) {
+  auto request = decode_request(bytes);
+  if (!request) return false;
+  const auto done = [reply = std::move(reply)](const Answer& answer) {
+    reply(encode_answer(answer, kCodec));
+  };
+  const auto refusal = closed() ? closed() : full(1);
+  const raft::Time now = host().now();
+  refusal ? done(*refusal) : enqueue(now, *std::move(request), {done, now + timeout});
+  return true;
 }
 
 std::uint64_t Counter::value() const {
-  const std::optional<std::string> stored = host_->state().find(kKey);
-  return stored ? Traits::decode_request(*stored).value() : 0;
+  const std::optional<std::string> stored = host().state().find(kKey);
+  return stored ? decode_number(*stored).value() : 0;
 }
 
-void Counter::propose() {
-  using Proposer = services::Proposer<Traits>;
-  proposer_.propose([](Proposer::Group group, std::uint64_t time_us) {
-    auto command = std::make_unique<const Add>(time_us, std::move(group.requests));
-    std::string bytes = command->encode();
-    return Proposer::Entry{std::move(bytes), std::move(command), std::move(group.waiters)};
-  });
+Counter::Entry Counter::make_entry(Group& group, std::uint64_t time_us) {
+  std::vector<std::uint64_t> amounts;
+  amounts.reserve(group.requests.size());
+  for (const Request& request : group.requests) amounts.push_back(request.amount);
+  auto command = std::make_unique<const Add>(time_us, std::move(amounts));
+  return {command->encode(), std::move(command)};
 }
 
-void Counter::applied(services::LogPosition place, const services::Command* command) {
-  // The cast is safe because machine() decoded the command.
-  const auto* add = static_cast<const Add*>(command);
-  proposer_.applied(place,
-                    add != nullptr ? std::span(add->counts()) : std::span<const std::uint64_t>());
+void Counter::on_applied(services::LogPosition place, const services::Command& command) {
+  answer_entry(place, static_cast<const Add&>(command).counts());
 }
 
 // --- HTTP ----------------------------------------------------------------------------------------
@@ -105,8 +123,8 @@ std::vector<http::Route> routes(Counter& counter) {
     if (!amount) {
       return exchange.answer(http::bad_request(Error{"the body must be a whole number"}));
     }
-    counter.add(*amount, [reply = exchange.later(metrics::Operation::kNone, 0)](
-                             const Traits::Answer& answer) {
+    counter.ask({*amount}, [reply = exchange.later(metrics::Operation::kNone, 0)](
+                               const Counter::Answer& answer) {
       if (const auto* count = std::get_if<std::uint64_t>(&answer)) {
         return reply.send({.body = std::to_string(*count)});
       }

@@ -3,6 +3,7 @@
 
 #include <doctest/doctest.h>
 
+#include "services/call_encoding.h"
 #include "tests/http/server_fixture.h"
 #include "tests/replica/cluster.h"
 #include "tests/services/tree/alone.h"
@@ -23,7 +24,7 @@ struct Counting : replica::testing::Cluster {
   std::optional<std::uint64_t> add(std::uint64_t id, std::uint64_t amount) {
     bool answered = false;
     std::optional<std::uint64_t> count;
-    counters.at(id)->add(amount, [&](const Traits::Answer& answer) {
+    counters.at(id)->ask({amount}, [&](const Counter::Answer& answer) {
       answered = true;
       const auto* result = std::get_if<std::uint64_t>(&answer);
       if (result != nullptr) count = *result;
@@ -44,13 +45,15 @@ TEST_CASE("a new service refuses changes until all members support it, without a
 }
 
 TEST_CASE("a refusal by the leader reaches the member that forwarded the request") {
-  Counting cluster;
-  const std::uint64_t follower = cluster.await_leader() % 3 + 1;
-  std::optional<Traits::Answer> answer;
-  cluster.counters.at(follower)->add(5, [&](Traits::Answer given) { answer = std::move(given); });
-  cluster.world.run_for(100'000);
-  REQUIRE(answer);
-  CHECK(std::get<services::Refusal>(*answer).why == services::Reason::kBusy);
+  const services::Codec<std::uint64_t> codec{encode_number, decode_number};
+  using services::Reason;
+  for (const Reason why : {Reason::kNoLeader, Reason::kBusy, Reason::kNoSpace}) {
+    const Counter::Answer sent = services::Refusal{why, "not now"};
+    const auto received = decode_answer(encode_answer(sent, codec), codec);
+    CHECK(std::get<services::Refusal>(received).why == why);
+    CHECK(std::get<services::Refusal>(received).message == "not now");
+  }
+  CHECK(std::holds_alternative<services::Unknown>(decode_answer(std::string(), codec)));
 }
 
 TEST_CASE(
@@ -62,8 +65,8 @@ TEST_CASE(
   Host host;
   Counter counter;
   counter.start(host);
-  std::optional<Traits::Answer> answer;
-  counter.add(5, [&](Traits::Answer given) { answer = std::move(given); });
+  std::optional<services::LeaderReply> answer;
+  counter.serve(encode_number(5), host.timeout(), [&](auto given) { answer = std::move(given); });
   host.time = raft::Time(host.timeout());
   host.turn(counter);
   REQUIRE(answer);
@@ -79,6 +82,7 @@ TEST_CASE("an added service works on every member, alongside the ticket service"
   CHECK(std::get<ticket::Done>(cluster.take(leader)).first == 1);
   CHECK(cluster.add(leader % 3 + 1, 2) == 7);  // this member forwards the request to the leader
   CHECK(std::get<ticket::Done>(cluster.take(leader)).first == 2);
+  CHECK(cluster.add((leader + 1) % 3 + 1, 0) == 7);
   for (const auto& counted : cluster.counters) {
     CAPTURE(counted.first);
     CHECK(cluster.world.run_until([&] { return counted.second->value() == 7; }));

@@ -284,7 +284,7 @@ TEST_CASE("once too many requests are uncommitted, further requests wait or are 
     if (i % (10 * kRound) == 0) replica.check_invariants();
   }
   replica.check_invariants();
-  CHECK(busy == kRequests - services::InFlight<ticket::Traits>::kMaxHeld -
+  CHECK(busy == kRequests - services::InFlight<ticket::Answer>::kMaxHeld -
                     ticket::Proposer::Queue::kMaxWaiting);
   REQUIRE(cluster.world.run_until([&] { return answered == kRequests; }));
   cluster.network.heal();

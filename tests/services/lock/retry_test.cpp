@@ -14,8 +14,6 @@
 namespace ticketd::lock {
 namespace {
 
-using services::NoReply;
-
 /// A member with a leader that replies when the test says so.
 struct Member : tree::Alone {
   Member() { locks.start(*this); }
@@ -50,8 +48,8 @@ TEST_CASE("a change that may have taken effect is never refused, whatever stops 
       std::optional<Answer> answer;
       member.locks.ask(request, [&](Answer given) { answer = std::move(given); });
       obstacle(member);
-      member.reply(NoReply::kUnknown);
-      member.reply(NoReply::kNotDone);
+      member.reply(services::Unknown{});
+      member.reply(services::Refusal{});
       CHECK((answer && std::holds_alternative<services::Unknown>(*answer)));
     }
   }

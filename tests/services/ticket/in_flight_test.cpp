@@ -14,7 +14,12 @@ using raft::Index;
 using raft::Term;
 using raft::Time;
 using services::LogPosition;
-using InFlight = services::InFlight<Traits>;
+
+struct InFlight : services::InFlight<Answer> {
+  void applied(LogPosition place, const std::vector<Outcome>& outcomes) {
+    services::InFlight<Answer>::applied(place, outcomes, [](auto run) { return to_answer(run); });
+  }
+};
 
 /// Records each answer as a letter: 't' for taken, 'n' for not done, 'u' for unknown.
 struct Journal {

@@ -52,7 +52,7 @@ class Alone : public services::Host {
   }
   void ask_leader(const services::StateMachine&, std::string, raft::Micros, bool,
                   std::function<void(services::LeaderReply)> done) override {
-    done(services::NoReply::kNotDone);
+    done(services::Refusal{});
   }
 
   raft::Time clock{};

@@ -13,7 +13,6 @@ namespace ticketd::tree {
 namespace {
 
 using services::LeaderReply;
-using services::NoReply;
 
 /// A follower. The test decides when its leader answers.
 struct Follower final : Alone {
@@ -66,8 +65,8 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(OutboxFixture,
                   "operations that the leader has not accepted are sent again, in order") {
   outbox.add("a");
-  for (const LeaderReply& reply : {LeaderReply(NoReply::kNotDone), LeaderReply(NoReply::kUnknown),
-                                   LeaderReply(std::string())}) {
+  for (const LeaderReply& reply : {LeaderReply(services::Refusal{}),
+                                   LeaderReply(services::Unknown{}), LeaderReply(std::string())}) {
     host.answer(reply);
     outbox.add("b");
   }
@@ -84,7 +83,7 @@ TEST_CASE_FIXTURE(OutboxFixture, "a new leader gets all operations that are not 
   outbox.send_again();
   CHECK(host.asked.back() == std::vector<std::string>{"b", "c"});
   late(kTaken);  // a late reply from the previous leader, which must be ignored
-  host.answer(NoReply::kNotDone);
+  host.answer(services::Refusal{});
   outbox.send();
   CHECK(host.asked.back() == std::vector<std::string>{"b", "c"});
 }

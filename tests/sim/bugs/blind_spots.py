@@ -46,7 +46,7 @@ BUGS = (
     Bug("transfer-waits-for-heartbeat", "a leadership transfer begins with the next heartbeat", (
         Edit("raft/transfer.cpp", "  push_transfer();\n  return *target;", "  return *target;"),)),
     Bug("lock-handover-not-announced", "a waiter at a follower has to wait for a heartbeat", (
-        Edit("services/lock/locks.cpp", "host_->announce(place.index);", "host_->wake();"),),
+        Edit("services/lock/locks.cpp", "host().announce(place.index);", "host().wake();"),),
         LOCKS),
     Bug("session-checked-a-timeout-later", "a session may last almost twice its timeout", (
         Edit("services/tree/expiry.cpp", "awake_ + kAgain : end);",

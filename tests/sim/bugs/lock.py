@@ -26,12 +26,12 @@ BUGS = (
     Bug("lock-table-kept-over-snapshot", "a snapshot does not remove old locks from the table", (
         Edit("services/lock/locks.cpp", "  table_ = {};\n", ""),), CLIENTS),
     Bug("lock-read-unconfirmed", "a deposed leader answers reads of locks", (
-        Edit("services/lock/locks_leader.cpp", "host_->confirm_read([",
+        Edit("services/lock/locks_leader.cpp", "host().confirm_read([",
              "[](auto read) { read(true); }(["),), CLIENTS),
     Bug("locks-never-swept", "a lock expires only when a request names it", (
         Edit("services/lock/locks_leader.cpp", "  sweep();\n", ""),), CLIENTS),
     Bug("lock-entries-before-upgrade", "locks are written in a log format of older releases", (
-        Edit("services/lock/locks.cpp", "machine_.obstacle(host_->log_format())", "{}"),
+        Edit("services/lock/locks.cpp", "machine_.obstacle(host().log_format())", "{}"),
         Edit("replica/replica_host.cpp", "machines_.obstacle(command, log_format())", "{}")),
         CLIENTS),
     Bug("lock-numbers-reused-after-recovery",

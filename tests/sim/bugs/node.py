@@ -77,8 +77,7 @@ BUGS = (
              "  if (false) {"),
         Edit("replica/leader_calls.cpp", "if (forward->id.term != term) {", "if (false) {"),)),
     Bug("another-term-answered", "a request is answered with whatever entry is at its index", (
-        Edit("services/in_flight.h", "node.key() == log_position ? Fate::kApplied : Fate::kLost",
-             "Fate::kApplied"),)),
+        Edit("services/in_flight.h", "node.key() != log_position", "false"),)),
     Bug("replay-not-said", "a forwarded request loses the mark that its answer is a replay", (
         Edit("replica/tickets/reply_conversion.cpp",
              "net::ChangeReply{done.first, done.count, done.replayed, done.times};",
