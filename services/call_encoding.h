@@ -1,4 +1,4 @@
-// The encoding of a service's answer, for the member or the command that has asked.
+// The encoding of a LeaderService's answer, for the member or the command that has asked.
 #pragma once
 
 #include <optional>

@@ -24,7 +24,8 @@ namespace ticketd::services {
 /// together (group commit).
 ///
 /// A subclass implements make_entry() and on_applied(). If it overrides a public function, it must
-/// call this class's too.
+/// call this class's too. New services derive from LeaderService, which also carries requests to
+/// the leader.
 template <class Request, class Outcome>
 class Proposer : public Service {
  public:

@@ -110,7 +110,7 @@ struct RequestCounts {
 /// Host::propose(). Once the entry is committed, the Host applies it on every member and calls
 /// applied(), where the service answers the clients that are waiting for it.
 ///
-/// Most services get these functions from Proposer. The Host (a Replica) calls start() first
+/// Most services get these functions from LeaderService. The Host (a Replica) calls start() first
 /// and close() last. Use only on the event loop's thread.
 class Service {
  public:

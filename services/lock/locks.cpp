@@ -28,24 +28,13 @@ Answer interrupted(const Wait& wait, std::string why) {
   return Unknown{std::move(why)};
 }
 
-/// Decodes the leader's reply. Returns Unknown if the reply lacks the requested locks, because
-/// callers assume that they are present.
-Answer answer_to(const Request& request, const services::LeaderReply& reply) {
-  Answer answer = decode_answer(reply, kOutcomeCodec);
-  const auto* outcome = std::get_if<Outcome>(&answer);
-  if (outcome == nullptr || !outcome->locks.empty()) return answer;
-  if (std::holds_alternative<List>(request) && !outcome->more) return answer;
-  return Unknown{"cannot decode the leader's reply"};
-}
-
-/// Returns true if the answer to a retry leaves it unclear whether the first attempt took effect.
-/// For example, a retried Release is refused if the first attempt succeeded so long ago that the
-/// lock has forgotten it.
-bool is_inconclusive(const Request& request, const Answer& answer) {
-  const auto* outcome = std::get_if<Outcome>(&answer);
-  if (outcome == nullptr) return std::holds_alternative<Refusal>(answer);
-  return outcome->verdict == Verdict::kQueueFull ||
-         (outcome->verdict == Verdict::kRefused && std::holds_alternative<Release>(request));
+/// Rejects the requests that only the cluster itself may make.
+std::optional<Request> decode_client_request(std::string_view bytes) {
+  std::optional<Request> request = decode_request(bytes);
+  const bool is_internal = request && (std::holds_alternative<Sweep>(*request) ||
+                                       std::holds_alternative<Resume>(*request) ||
+                                       std::holds_alternative<Revoke>(*request));
+  return is_internal ? std::nullopt : std::move(request);
 }
 
 /// Runs a committed attempt again with the numbers that its Commit has assigned, so that its result
@@ -59,42 +48,28 @@ bool replay(const std::function<bool(Draft&)>& run, Draft draft, const Outcome& 
 
 }  // namespace
 
+Locks::Locks(Options options)
+    : LeaderService({encode, decode_client_request}, kOutcomeCodec), options_(std::move(options)) {}
+
 // --- Requests ------------------------------------------------------------------------------------
 
-void Locks::ask(const Request& request, Done done) {
-  send(request, false, host().now() + host().timeout(), std::move(done));
+/// The owner and the number in a request make it safe to repeat. A repeated Commit would be refused
+/// because of its own changes.
+services::Effect Locks::effect_of(const Request& request) const {
+  using enum services::Effect;
+  if (!is_change(request)) return kRead;
+  return std::holds_alternative<Commit>(request) ? kNotIdempotent : kIdempotent;
 }
 
-/// Sends the request to the leader. Retries if the outcome is unknown, unless the request is a
-/// Commit that changes locks. Host::ask_leader() cannot do these retries, because it does not
-/// decode the replies.
-void Locks::send(Request request, bool may_be_done, raft::Time deadline, Done done) {
-  // Until it has applied an entry, a member does not know the log format. In that case, only the
-  // leader checks that the format supports locks. The same holds for a retry: a member that is
-  // catching up may see an old format by then, and its refusal would deny the first attempt.
-  const bool checks_format = !may_be_done && host().state().position().index != raft::Index(0);
-  if (std::string old = machine_.obstacle(host().log_format()); checks_format && !old.empty()) {
-    return done(Refusal{Reason::kBusy, std::move(old)});
-  }
-  std::string bytes = encode(request);
-  auto answered = [this, alive = lifetime_.token(), request = std::move(request), may_be_done,
-                   deadline, done = std::move(done)](const services::LeaderReply& reply) {
-    Answer answer = answer_to(request, reply);
-    if (may_be_done && is_inconclusive(request, answer)) {
-      return done(Unknown{"the leader did not answer the first attempt"});
-    }
-    const auto* unknown = std::get_if<Unknown>(&answer);
-    if (unknown == nullptr) return done(std::move(answer));
-    const bool changes = is_change(request);
-    const bool may_repeat = !changes || !std::holds_alternative<Commit>(request);
-    if (may_repeat && alive && host().now() < deadline) {
-      return send(request, changes, deadline, done);
-    }
-    done(changes ? answer : Refusal{Reason::kNoLeader, unknown->message});
-  };
-  const raft::Time now = host().now();
-  host().ask_leader(machine_, std::move(bytes), deadline > now ? deadline - now : 0, false,
-                    std::move(answered));
+bool Locks::is_complete(const Request& request, const Outcome& outcome) const {
+  return !outcome.locks.empty() || (std::holds_alternative<List>(request) && !outcome.more);
+}
+
+/// For example, a repeated Release is refused if the first attempt succeeded so long ago that the
+/// lock has forgotten it.
+bool Locks::hides_first_attempt(const Request& change, const Outcome& outcome) const {
+  return outcome.verdict == Verdict::kQueueFull ||
+         (outcome.verdict == Verdict::kRefused && std::holds_alternative<Release>(change));
 }
 
 void Locks::transact(std::function<bool(Draft&)> attempt, Done done) {
@@ -112,7 +87,7 @@ void Locks::attempt(std::function<bool(Draft&)> run, const Outcome& refused, raf
   // the leader can detect.
   Commit commit = draft.commit(!run(draft));
   if (commit.steps.empty()) return done(Outcome{});
-  auto answered = [this, alive = lifetime_.token(), run = std::move(run), deadline,
+  auto answered = [this, alive = lifetime().token(), run = std::move(run), deadline,
                    draft = std::move(draft), done = std::move(done)](Answer answer) {
     const auto* outcome = std::get_if<Outcome>(&answer);
     if (outcome == nullptr) return done(std::move(answer));
@@ -125,7 +100,7 @@ void Locks::attempt(std::function<bool(Draft&)> run, const Outcome& refused, raf
     if (alive && host().now() < deadline) return attempt(run, *outcome, deadline, done);
     done(Refusal{Reason::kBusy, "other clients kept changing these locks; try again"});
   };
-  send(std::move(commit), false, deadline, std::move(answered));
+  send(std::move(commit), deadline, std::move(answered));
 }
 
 // --- Long polls ----------------------------------------------------------------------------------
@@ -154,12 +129,12 @@ void Locks::begin_wait(const Request& request, Wait wait,
     return wait.done(Refusal{Reason::kBusy, "too many requests are waiting for locks"});
   }
   ++polls_;
-  wait.done = [this, alive = lifetime_.token(), done = std::move(wait.done)](Answer answer) {
+  wait.done = [this, alive = lifetime().token(), done = std::move(wait.done)](Answer answer) {
     if (alive) --polls_;
     done(std::move(answer));
   };
   ask(request,
-      [this, alive = lifetime_.token(), wait = std::move(wait), must_wait](Answer answer) mutable {
+      [this, alive = lifetime().token(), wait = std::move(wait), must_wait](Answer answer) mutable {
         const auto* outcome = std::get_if<Outcome>(&answer);
         if (outcome == nullptr || !must_wait(wait, *outcome)) return wait.done(std::move(answer));
         if (!alive || host().life() != services::Life::kServing) {
@@ -224,7 +199,7 @@ void Locks::end_wait(Wait wait) {
 void Locks::abandon(Wait wait) {
   wait.has_left = [] { return true; };
   const Abandon request{wait.name, wait.owner, wait.index};
-  ask(request, [this, alive = lifetime_.token(), wait = std::move(wait)](const Answer& answer) {
+  ask(request, [this, alive = lifetime().token(), wait = std::move(wait)](const Answer& answer) {
     if (std::holds_alternative<Outcome>(answer) || !alive || host().now() >= wait.until) return;
     waits_.add(host().now(), wait);
     host().wake();
@@ -234,12 +209,12 @@ void Locks::abandon(Wait wait) {
 // --- The table -----------------------------------------------------------------------------------
 
 void Locks::start(services::Host& host) {
-  Proposer::start(host);
+  LeaderService::start(host);
   replaced(raft::Index(0));
 }
 
 void Locks::replaced(raft::Index index) {
-  Proposer::replaced(index);
+  LeaderService::replaced(index);
   table_ = {};
   ++loads_;
   // There is nothing to load if the kNumberKey record is missing, because no lock was ever taken.
@@ -303,11 +278,11 @@ void Locks::write_metrics(metrics::Page& page) const {
 // --- Time and shutdown ---------------------------------------------------------------------------
 
 std::optional<raft::Time> Locks::next_deadline() const {
-  return services::earliest({Proposer::next_deadline(), waits_.next_deadline(), sweep_at_});
+  return services::earliest({LeaderService::next_deadline(), waits_.next_deadline(), sweep_at_});
 }
 
 void Locks::tick(raft::Time now) {
-  Proposer::tick(now);
+  LeaderService::tick(now);
   for (Wait& wait : waits_.take_due(now)) end_wait(std::move(wait));
 }
 
@@ -316,9 +291,8 @@ void Locks::stop() {
 }
 
 void Locks::close() {
-  lifetime_.end();
+  LeaderService::close();
   stop();
-  Proposer::close();
 }
 
 }  // namespace ticketd::lock

@@ -7,13 +7,12 @@
 #include <optional>
 #include <string>
 
-#include "base/lifetime.h"
+#include "services/leader_service.h"
 #include "services/lock/draft.h"
 #include "services/lock/request.h"
 #include "services/lock/state_machine.h"
 #include "services/lock/table.h"
 #include "services/lock/waits.h"
-#include "services/proposer.h"
 
 namespace ticketd::lock {
 
@@ -35,19 +34,17 @@ struct Options {
 ///
 ///   locks.take({"backup", "host-1", 30'000}, has_left, [](Answer answer) { ... });
 ///
-/// All requests must be within the limits in
+/// Use ask() for a Renew, Release, Leave, Show or List. All requests must be within the limits in
 /// request.h. Owned by replica::Services. Use only on the event loop's thread. The code that serves
 /// clients is in locks.cpp. The leader's code is in locks_leader.cpp.
-class Locks final : public services::Proposer<Request, Outcome> {
+class Locks final : public services::LeaderService<Request, Outcome> {
  public:
-  explicit Locks(Options options) : options_(std::move(options)) {}
+  explicit Locks(Options options);
 
   // --- For clients -------------------------------------------------------------------------------
   /// Takes the lock, and waits in its queue for up to Take::wait_ms. The verdict is kRefused if the
   /// lock was not taken in that time.
   void take(Take take, HasLeft has_left, Done done);
-  /// Carries out a Renew, Release, Leave, Show or List. Reads are linearizable.
-  void ask(const Request& request, Done done);
   /// Waits until the lock's fencing number differs from `number`, but for at most `wait_ms`. Then
   /// answers like Show.
   void watch(std::string name, std::uint64_t number, std::uint64_t wait_ms, HasLeft has_left,
@@ -72,14 +69,13 @@ class Locks final : public services::Proposer<Request, Outcome> {
   void tick(raft::Time now) override;
   void stop() override;
   void close() override;
-  bool serve(std::string_view request, raft::Micros timeout,
-             std::function<void(services::LeaderReply)> reply) override;
   void write_metrics(metrics::Page& page) const override;
 
  private:
   // Defined in locks.cpp.
-  /// Sends a request to the leader. Set `may_be_done` if an earlier attempt may have taken effect.
-  void send(Request request, bool may_be_done, raft::Time deadline, Done done);
+  services::Effect effect_of(const Request& request) const override;
+  bool is_complete(const Request& request, const Outcome& outcome) const override;
+  bool hides_first_attempt(const Request& change, const Outcome& outcome) const override;
   void on_applied(services::LogPosition place, const services::Command& command) override;
   void attempt(std::function<bool(Draft&)> run, const Outcome& refused, raft::Time deadline,
                Done done);
@@ -95,15 +91,13 @@ class Locks final : public services::Proposer<Request, Outcome> {
   void finish_loading();
 
   // Defined in locks_leader.cpp.
-  std::optional<services::Refusal> refuse(const Request& request, std::size_t bytes) const;
+  std::optional<services::Refusal> refuse(const Request& change) const override;
   Entry make_entry(Group& group, std::uint64_t time_us) override;
-  Outcome read(const Request& request);
+  Answer read(const Request& request) override;
   void sweep();
 
   const Options options_;
   const StateMachine machine_{};
-  /// Ended by close(), because the leader's replies may arrive later.
-  Lifetime lifetime_;
 
   Table table_;
   /// False while table_ is being loaded from the records.
@@ -119,11 +113,8 @@ class Locks final : public services::Proposer<Request, Outcome> {
   std::uint64_t expired_ = 0;
 
   // The following fields are used only while this member is the leader.
-  /// Size of the unanswered changes.
-  std::size_t pending_bytes_ = 0;
-  /// Number of pending reads, and of the List requests among them.
-  std::size_t reads_ = 0;
-  std::size_t lists_ = 0;
+  /// Number of List requests that were answered in this turn of the event loop.
+  std::size_t lists_in_turn_ = 0;
   bool is_sweeping_ = false;
   std::optional<raft::Time> sweep_at_;
   /// After a Sweep has failed, the next one waits until this time.

@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "services/lock/encoding.h"
 #include "services/lock/locks.h"
 
 namespace ticketd::lock {
@@ -13,23 +14,13 @@ using services::Refusal;
 
 namespace {
 
-/// Maximum size of all unanswered changes, and therefore of a log entry.
-constexpr std::size_t kPendingBytesMax = 4 << 20;
-/// Maximum number of reads that wait for a confirmation.
-constexpr std::size_t kReadsMax = 16'384;
-/// Maximum number of pending List requests. Kept low because all of them are answered in the same
-/// turn of the event loop.
+/// Maximum number of List requests to answer in one turn of the event loop, because they take long.
 constexpr std::size_t kListsMax = 256;
 /// Time to wait before retrying a failed Sweep.
 constexpr raft::Micros kSweepAgain = 100'000;
 /// Maximum time between two log entries while a lock can expire. A new leader continues from the
 /// time of the last entry, so it extends all locks by up to this much.
 constexpr std::uint64_t kUnloggedUsMax = 2'000'000;
-
-bool is_internal(const Request& request) {
-  return std::holds_alternative<Sweep>(request) || std::holds_alternative<Resume>(request) ||
-         std::holds_alternative<Revoke>(request);
-}
 
 /// Returns the number of free locks that the request would take.
 std::size_t new_locks(const Request& request, const Table& table) {
@@ -43,53 +34,11 @@ std::size_t new_locks(const Request& request, const Table& table) {
 
 }  // namespace
 
-bool Locks::serve(std::string_view request, raft::Micros timeout,
-                  std::function<void(services::LeaderReply)> reply) {
-  std::optional<Request> decoded = decode_request(request);
-  if (!decoded || is_internal(*decoded)) return false;
-  if (auto refusal = refuse(*decoded, request.size())) {
-    reply(encode_answer(Answer(*std::move(refusal)), kOutcomeCodec));
-    return true;
-  }
-  const bool changes = is_change(*decoded);
-  const std::size_t bytes = changes ? request.size() : 0;
-  pending_bytes_ += bytes;
-  Done done = [this, bytes, reply = std::move(reply)](const Answer& answer) {
-    pending_bytes_ -= bytes;
-    reply(encode_answer(answer, kOutcomeCodec));
-  };
-  if (changes) {
-    const raft::Time now = host().now();
-    enqueue(now, *std::move(decoded), {std::move(done), now + timeout});
-    return true;
-  }
-  const std::size_t lists = std::holds_alternative<List>(*decoded) ? 1 : 0;
-  ++reads_;
-  lists_ += lists;
-  host().confirm_read([this, lists, asked = *std::move(decoded), done](bool confirmed) {
-    --reads_;
-    lists_ -= lists;
-    if (confirmed && is_loaded_) return done(read(asked));
-    done(Refusal{Reason::kNoLeader, "leadership was lost; try again"});
-  });
-  return true;
-}
-
 /// Renewals and releases are accepted even if space is low, or if too many locks are held.
-std::optional<Refusal> Locks::refuse(const Request& request, std::size_t bytes) const {
+std::optional<Refusal> Locks::refuse(const Request& change) const {
   const auto busy = [](std::string why) { return Refusal{Reason::kBusy, std::move(why)}; };
-  if (auto refusal = closed()) return refusal;
-  if (!is_change(request)) {
-    const bool is_list = std::holds_alternative<List>(request);
-    if (reads_ >= kReadsMax || (is_list && lists_ >= kListsMax)) {
-      return busy("too many pending reads; try again");
-    }
-    return std::nullopt;
-  }
-  if (pending_bytes_ + bytes > kPendingBytesMax)
-    return busy("too many pending requests; try again");
-  const std::size_t added = new_locks(request, table_);
-  const auto* take = std::get_if<Take>(&request);
+  const std::size_t added = new_locks(change, table_);
+  const auto* take = std::get_if<Take>(&change);
   const Summary* held = take != nullptr ? table_.find(take->name) : nullptr;
   const bool waits = held != nullptr && take->wait_ms != 0 && held->view.owner != take->owner;
   // Count pending requests toward the limits, because each of them may add a lock or a waiter.
@@ -107,8 +56,9 @@ std::optional<Refusal> Locks::refuse(const Request& request, std::size_t bytes) 
 // --- Changes -------------------------------------------------------------------------------------
 
 void Locks::propose() {
+  lists_in_turn_ = 0;
   sweep();
-  Proposer::propose();
+  LeaderService::propose();
 }
 
 Locks::Entry Locks::make_entry(Group& group, std::uint64_t time_us) {
@@ -143,16 +93,20 @@ void Locks::sweep() {
 
 void Locks::hold_back() {
   sweep_at_.reset();
-  Proposer::hold_back();
+  lists_in_turn_ = 0;
+  LeaderService::hold_back();
 }
 
 // --- Reads ---------------------------------------------------------------------------------------
 
 /// Answers a read from the table. A lock whose time has run out is reported as held until a log
 /// entry removes the holder. Until then, a new leader could still accept a renewal.
-Outcome Locks::read(const Request& request) {
+Answer Locks::read(const Request& request) {
+  if (!is_loaded_) return Refusal{Reason::kNoLeader, "the leader is not ready yet; try again"};
   Outcome outcome;
   if (const auto* list = std::get_if<List>(&request)) {
+    if (++lists_in_turn_ > kListsMax)
+      return Refusal{Reason::kBusy, "too many pending reads; try again"};
     outcome = table_.list(*list);
   } else if (const auto* show = std::get_if<Show>(&request)) {
     outcome.locks.push_back(table_.view(show->name));

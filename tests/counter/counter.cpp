@@ -4,7 +4,6 @@
 #include "http/answers.h"
 #include "http/exchange.h"
 #include "http/target.h"
-#include "services/call_encoding.h"
 
 namespace ticketd::counter {
 
@@ -73,31 +72,16 @@ bool StateMachine::accepts(std::string_view key, std::string_view value) const {
 
 // --- The service ---------------------------------------------------------------------------------
 
-constexpr services::Codec<std::uint64_t> kCodec{encode_number, decode_number};
-
-void Counter::ask(Request request, std::function<void(Answer)> done) {
-  host().ask_leader(machine_, encode_request(request), host().timeout(), false,
-                    [done = std::move(done)](const services::LeaderReply& reply) {
-                      done(decode_answer(reply, kCodec));
-                    });
-}
-
-bool Counter::serve(std::string_view bytes, raft::Micros timeout,
-                    std::function<void(services::LeaderReply)> reply) {
-  auto request = decode_request(bytes);
-  if (!request) return false;
-  const auto done = [reply = std::move(reply)](const Answer& answer) {
-    reply(encode_answer(answer, kCodec));
-  };
-  const auto refusal = closed() ? closed() : full(1);
-  const raft::Time now = host().now();
-  refusal ? done(*refusal) : enqueue(now, *std::move(request), {done, now + timeout});
-  return true;
-}
+Counter::Counter()
+    : LeaderService({encode_request, decode_request}, {encode_number, decode_number}) {}
 
 std::uint64_t Counter::value() const {
   const std::optional<std::string> stored = host().state().find(kKey);
   return stored ? decode_number(*stored).value() : 0;
+}
+
+services::Effect Counter::effect_of(const Request& request) const {
+  return request.amount == 0 ? services::Effect::kRead : services::Effect::kNotIdempotent;
 }
 
 Counter::Entry Counter::make_entry(Group& group, std::uint64_t time_us) {

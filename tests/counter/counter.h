@@ -12,14 +12,14 @@
 #include <vector>
 
 #include "http/router.h"
-#include "services/proposer.h"
+#include "services/leader_service.h"
 
 namespace ticketd::counter {
 
 /// The first byte of the service's log entries.
 inline constexpr std::uint8_t kServiceNumber = 200;
 
-/// Adds `amount` to the counter. The outcome is the resulting count.
+/// Adds `amount` to the counter. An amount of 0 only reads it. The outcome is the resulting count.
 struct Request {
   std::uint64_t amount = 0;
 };
@@ -56,17 +56,17 @@ class StateMachine final : public services::StateMachine {
 };
 
 /// The service on one member. Clients call ask() at any member.
-class Counter : public services::Proposer<Request, std::uint64_t> {
+class Counter : public services::LeaderService<Request, std::uint64_t> {
  public:
-  void ask(Request request, std::function<void(Answer)> done);
-  bool serve(std::string_view bytes, raft::Micros timeout,
-             std::function<void(services::LeaderReply)> reply) override;
+  Counter();
   /// Returns the count on this member, which may lag behind the leader's.
   std::uint64_t value() const;
 
   const services::StateMachine& machine() const override { return machine_; }
 
  private:
+  services::Effect effect_of(const Request& request) const override;
+  Answer read(const Request& /*request*/) override { return value(); }
   Entry make_entry(Group& group, std::uint64_t time_us) override;
   void on_applied(services::LogPosition place, const services::Command& command) override;
 

@@ -3,7 +3,6 @@
 
 #include <doctest/doctest.h>
 
-#include "services/call_encoding.h"
 #include "tests/http/server_fixture.h"
 #include "tests/replica/cluster.h"
 #include "tests/services/tree/alone.h"
@@ -54,6 +53,27 @@ TEST_CASE("a refusal by the leader reaches the member that forwarded the request
     CHECK(std::get<services::Refusal>(received).message == "not now");
   }
   CHECK(std::holds_alternative<services::Unknown>(decode_answer(std::string(), codec)));
+}
+
+TEST_CASE("after a lost reply, a read is repeated, but a change that is not idempotent is not") {
+  struct Host : tree::Alone {
+    void ask_leader(const services::StateMachine& /*machine*/, std::string /*request*/,
+                    raft::Micros /*timeout*/, bool /*idempotent*/,
+                    std::function<void(services::LeaderReply)> done) override {
+      if (++attempts == 1) return done(services::Unknown{});
+      done(services::kOutcomeTag + encode_number(7));
+    }
+    int attempts = 0;
+  };
+  for (const std::uint64_t amount : {0U, 5U}) {
+    Host host;
+    Counter counter;
+    counter.start(host);
+    Counter::Answer answer;
+    counter.ask({amount}, [&](Counter::Answer given) { answer = std::move(given); });
+    CHECK(host.attempts == (amount == 0 ? 2 : 1));
+    CHECK(std::holds_alternative<services::Unknown>(answer) == (amount != 0));
+  }
 }
 
 TEST_CASE(

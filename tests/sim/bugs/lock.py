@@ -21,17 +21,17 @@ BUGS = (
              "    if (wait.has_left()) {\n      end_wait("),), CLIENTS),
     Bug("lock-retry-reported-as-not-done",
         "the refusal of a retry hides that the first attempt may have been carried out", (
-        Edit("services/lock/locks.cpp", "may_be_done && is_inconclusive(request, answer)",
-             "false"),), CLIENTS),
+        Edit("services/leader_service.h", "if (may_be_done && (outcome", "if (false && (outcome"),),
+        CLIENTS),
     Bug("lock-table-kept-over-snapshot", "a snapshot does not remove old locks from the table", (
         Edit("services/lock/locks.cpp", "  table_ = {};\n", ""),), CLIENTS),
     Bug("lock-read-unconfirmed", "a deposed leader answers reads of locks", (
-        Edit("services/lock/locks_leader.cpp", "host().confirm_read([",
+        Edit("services/leader_service.h", "host().confirm_read([",
              "[](auto read) { read(true); }(["),), CLIENTS),
     Bug("locks-never-swept", "a lock expires only when a request names it", (
         Edit("services/lock/locks_leader.cpp", "  sweep();\n", ""),), CLIENTS),
     Bug("lock-entries-before-upgrade", "locks are written in a log format of older releases", (
-        Edit("services/lock/locks.cpp", "machine_.obstacle(host().log_format())", "{}"),
+        Edit("services/leader_service.h", "this->machine().obstacle(host().log_format())", "{}"),
         Edit("replica/replica_host.cpp", "machines_.obstacle(command, log_format())", "{}")),
         CLIENTS),
     Bug("lock-numbers-reused-after-recovery",

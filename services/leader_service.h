@@ -1,0 +1,164 @@
+// The base class of a service whose clients may ask any member.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "base/lifetime.h"
+#include "services/call_encoding.h"
+#include "services/proposer.h"
+
+namespace ticketd::services {
+
+/// Decides whether a request needs a log entry, and whether it is repeated if its reply is lost.
+enum class Effect {
+  /// No entry. Repeated.
+  kRead,
+  /// A change that does no harm if it is carried out twice. Repeated.
+  kIdempotent,
+  /// Any other change. Not repeated: its client gets Unknown.
+  kNotIdempotent,
+};
+
+/// Carries each request from its client's member to the leader, and the answer back. The leader
+/// writes a change into the log (see Proposer), and answers a read once it has confirmed that it
+/// still leads. lock::Locks is such a service, and tests/counter is a small example.
+///
+/// A subclass implements machine(), effect_of(), read(), make_entry() and on_applied().
+template <class Request, class Outcome>
+class LeaderService : public Proposer<Request, Outcome> {
+ public:
+  using Answer = services::Answer<Outcome>;
+  using Done = std::function<void(Answer)>;
+
+  LeaderService(Codec<Request> requests, Codec<Outcome> outcomes)
+      : requests_(requests), outcomes_(outcomes) {}
+
+  /// Carries out the request. Works on any member, and reads are linearizable. Calls `done` exactly
+  /// once, within the request timeout, and possibly before it returns.
+  void ask(Request request, Done done) {
+    send(std::move(request), host().now() + host().timeout(), std::move(done));
+  }
+
+  bool serve(std::string_view bytes, raft::Micros timeout,
+             std::function<void(LeaderReply)> reply) final {
+    std::optional<Request> request = requests_.decode(bytes);
+    if (!request) return false;
+    Done done = [codec = outcomes_, reply = std::move(reply)](const Answer& answer) {
+      reply(encode_answer(answer, codec));
+    };
+    if (auto refusal = this->closed()) {
+      done(*std::move(refusal));
+    } else if (effect_of(*request) == Effect::kRead) {
+      serve_read(*std::move(request), std::move(done));
+    } else {
+      serve_change(*std::move(request), bytes.size(), timeout, std::move(done));
+    }
+    return true;
+  }
+  void close() override {
+    lifetime_.end();
+    Proposer<Request, Outcome>::close();
+  }
+
+ protected:
+  // --- For a subclass to implement. A Refusal must be kNoLeader, kBusy or kNoSpace ---------------
+  virtual Effect effect_of(const Request& request) const = 0;
+  /// Answers a read from the leader's state, which has every change that was acknowledged before.
+  /// Should not wait for the disk.
+  virtual Answer read(const Request& request) = 0;
+  /// Returns the reason if the leader must not queue this change. An override must end with full().
+  virtual std::optional<Refusal> refuse(const Request& /*change*/) const { return this->full(1); }
+  /// Returns false if the leader's outcome lacks something that the request's callers rely on.
+  virtual bool is_complete(const Request& /*request*/, const Outcome& /*outcome*/) const {
+    return true;
+  }
+  /// Returns true if a repeated change can have this outcome although its first attempt succeeded.
+  virtual bool hides_first_attempt(const Request& /*change*/, const Outcome& /*outcome*/) const {
+    return false;
+  }
+
+  // --- For a subclass to call --------------------------------------------------------------------
+  using Proposer<Request, Outcome>::host;
+  /// Ends with close(). The leader's replies may arrive later.
+  const Lifetime& lifetime() const { return lifetime_; }
+  /// Like ask(), with a deadline. `may_be_done` is set if an earlier attempt may have taken effect.
+  void send(Request request, raft::Time deadline, Done done, bool may_be_done = false) {
+    // Until it has applied an entry, a member does not know the log format. In that case, only the
+    // leader checks that the format allows the service. The same holds for a retry: a member that
+    // is catching up may see an old format by then, and its refusal would deny the first attempt.
+    if (!may_be_done && host().state().position().index != raft::Index(0)) {
+      std::string old = this->machine().obstacle(host().log_format());
+      if (!old.empty()) return done(Refusal{Reason::kBusy, std::move(old)});
+    }
+    std::string bytes = requests_.encode(request);
+    const Effect effect = effect_of(request);
+    auto answered = [this, alive = lifetime_.token(), codec = outcomes_, effect, deadline,
+                     may_be_done, request = std::move(request),
+                     done = std::move(done)](const LeaderReply& reply) {
+      Answer answer = decode_answer(reply, codec);
+      const auto* outcome = std::get_if<Outcome>(&answer);
+      if (outcome != nullptr && (!alive || !is_complete(request, *outcome))) {
+        answer = Unknown{alive ? kUndecodableReply : "this node shut down"};
+      }
+      const auto* unknown = std::get_if<Unknown>(&answer);
+      if (unknown == nullptr) {
+        if (may_be_done && (outcome == nullptr || hides_first_attempt(request, *outcome))) {
+          return done(Unknown{"the leader did not answer the first attempt"});
+        }
+        return done(std::move(answer));
+      }
+      if (effect != Effect::kNotIdempotent && alive && host().now() < deadline) {
+        return send(request, deadline, done, effect != Effect::kRead);
+      }
+      done(effect == Effect::kRead ? Refusal{Reason::kNoLeader, unknown->message} : answer);
+    };
+    const raft::Time now = host().now();
+    // The host must not repeat the request itself, because it cannot judge the outcome.
+    host().ask_leader(this->machine(), std::move(bytes), deadline > now ? deadline - now : 0, false,
+                      std::move(answered));
+  }
+
+ private:
+  /// Maximum size of all unanswered changes, and therefore of a log entry.
+  static constexpr std::size_t kPendingBytesMax = 4 << 20;
+  /// Maximum number of reads that wait for a confirmation.
+  static constexpr std::size_t kPendingReadsMax = 16'384;
+
+  void serve_read(Request request, Done done) {
+    if (pending_reads_ >= kPendingReadsMax) {
+      return done(Refusal{Reason::kBusy, "too many pending reads; try again"});
+    }
+    ++pending_reads_;
+    host().confirm_read([this, asked = std::move(request), done = std::move(done)](bool confirmed) {
+      --pending_reads_;
+      done(confirmed ? read(asked) : Refusal{Reason::kNoLeader, "leadership was lost; try again"});
+    });
+  }
+  void serve_change(Request request, std::size_t bytes, raft::Micros timeout, Done done) {
+    if (pending_bytes_ + bytes > kPendingBytesMax) {
+      return done(Refusal{Reason::kBusy, "too many pending requests; try again"});
+    }
+    if (auto refusal = refuse(request)) return done(*std::move(refusal));
+    pending_bytes_ += bytes;
+    auto answered = [this, bytes, done = std::move(done)](Answer answer) {
+      pending_bytes_ -= bytes;
+      done(std::move(answer));
+    };
+    const raft::Time now = host().now();
+    this->enqueue(now, std::move(request), {std::move(answered), now + timeout});
+  }
+
+  const Codec<Request> requests_;
+  const Codec<Outcome> outcomes_;
+  std::size_t pending_bytes_ = 0;
+  std::size_t pending_reads_ = 0;
+  Lifetime lifetime_;
+};
+
+}  // namespace ticketd::services
