@@ -59,13 +59,13 @@ std::optional<Response> Exchange::refuse(access::Permission permission,
   return denied(*refusal);
 }
 
-void Exchange::answer(const Response& response, metrics::Operation refused) const {
+void Exchange::answer(const Response& response, const metrics::Operation* refused) const {
   connection_.push(response, framing_);
   connection_.pipeline_.count_last(
       {refused, metrics::Outcome::kRefused, connection_.connection_.batch_time()});
 }
 
-Reply Exchange::later(metrics::Operation counted, std::size_t bytes) const {
+Reply Exchange::later(const metrics::Operation* counted, std::size_t bytes) const {
   const std::uint64_t place = connection_.pipeline_.push(route_, request_.target, bytes, framing_);
   connection_.pipeline_.count_last(
       {.operation = counted, .came = connection_.connection_.batch_time()});

@@ -66,11 +66,10 @@ class Exchange {
 
   /// Answers the request now. If the response is a refusal, set `refused` to the requested
   /// operation, so that the metrics count the refusal.
-  void answer(const Response& response,
-              metrics::Operation refused = metrics::Operation::kNone) const;
+  void answer(const Response& response, const metrics::Operation* refused = nullptr) const;
   /// Returns a Reply, to answer the request later. `bytes` is an upper bound for the memory that
   /// the request and its response need.
-  Reply later(metrics::Operation counted, std::size_t bytes) const;
+  Reply later(const metrics::Operation* counted, std::size_t bytes) const;
 
  private:
   Connection& connection_;

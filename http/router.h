@@ -6,7 +6,9 @@
 #include <span>
 #include <string_view>
 #include <variant>
+#include <vector>
 
+#include "base/metrics/requests.h"
 #include "http/request.h"
 #include "http/response.h"
 #include "net/access/permission.h"
@@ -31,6 +33,8 @@ struct Route {
   std::optional<access::Permission> needs{};
   /// If true, this route works even while the node refuses other requests.
   bool is_essential = false;
+  /// The service's own operations that `answer` counts. The metrics list them from the start.
+  std::vector<const metrics::Operation*> operations{};
 };
 
 /// Returns the method's name as it appears in a request line. Requires a method other than kOther.

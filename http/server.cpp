@@ -16,16 +16,15 @@ Result<std::unique_ptr<Server>> Server::open(asio::io_context& loop, Options opt
 }
 
 Server::Server(std::shared_ptr<Impl> impl, Options options, Monitor& monitor)
-    : serve::Server(
-          std::move(impl),
-          {metrics::Operation::kTake, metrics::Operation::kRead, metrics::Operation::kList,
-           metrics::Operation::kAdvance, metrics::Operation::kDelete, metrics::Operation::kLock,
-           metrics::Operation::kLockRead, metrics::Operation::kLockWait}),
+    : serve::Server(std::move(impl)),
       options_(std::move(options)),
       routes_(monitor_routes(monitor)),
-      writer_(options_.server) {}
+      writer_(options_.server) {
+  count({&metrics::kTake, &metrics::kRead, &metrics::kList, &metrics::kAdvance, &metrics::kDelete});
+}
 
 void Server::start(std::vector<Route> services) {
+  for (const Route& route : services) count(route.operations);
   routes_.insert(routes_.begin(), std::make_move_iterator(services.begin()),
                  std::make_move_iterator(services.end()));
   serve::Server::start();

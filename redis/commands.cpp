@@ -5,6 +5,8 @@
 #include <charconv>
 #include <limits>
 
+#include "services/lock/request.h"
+
 namespace ticketd::redis {
 
 namespace {
@@ -113,12 +115,11 @@ bool is_for_clients(const Command& command, Arguments arguments) {
   }
 }
 
-metrics::Operation operation_of(const Command& command) {
-  using metrics::Operation;
-  if (command.needs == access::Permission::kTake) return Operation::kTake;
-  if (command.needs == access::Permission::kRead) return Operation::kRead;
-  if (command.needs != kLock) return Operation::kNone;
-  return command.flags.starts_with("readonly") ? Operation::kLockRead : Operation::kLock;
+const metrics::Operation* operation_of(const Command& command) {
+  if (command.needs == access::Permission::kTake) return &metrics::kTake;
+  if (command.needs == access::Permission::kRead) return &metrics::kRead;
+  if (command.needs != kLock) return nullptr;
+  return command.flags.starts_with("readonly") ? &lock::kReadOperation : &lock::kChangeOperation;
 }
 
 bool is_lock_command(const Command& command) {

@@ -97,7 +97,7 @@ bool is_for_clients(const Command& command, Arguments arguments);
 bool is_lock_command(const Command& command);
 
 /// Returns the operation under which the metrics count the command.
-metrics::Operation operation_of(const Command& command);
+const metrics::Operation* operation_of(const Command& command);
 
 /// Returns the arguments that are keys. The result is empty if the command specifies an invalid
 /// number of keys. The caller must have checked the number of arguments.

@@ -112,14 +112,14 @@ Result<ParsedCommand> read_each(Arguments arguments) {
 Result<ParsedCommand> add_voter(Arguments arguments) { return change<AddVoter>(arguments); }
 Result<ParsedCommand> remove_server(Arguments arguments) { return change<RemoveServer>(arguments); }
 
-metrics::Operation operation_of(const ParsedCommand& asked) {
+const metrics::Operation* operation_of(const ParsedCommand& asked) {
   if (const auto* locking = std::get_if<Locking>(&asked.what)) return locking->operation;
   const bool changes = std::holds_alternative<ticket::Request>(asked.what);
   if (!changes && !std::holds_alternative<ticket::Query>(asked.what) &&
       !std::holds_alternative<Exec>(asked.what)) {
-    return metrics::Operation::kNone;
+    return nullptr;
   }
-  return only_reads(asked) ? metrics::Operation::kRead : metrics::Operation::kTake;
+  return only_reads(asked) ? &metrics::kRead : &metrics::kTake;
 }
 
 bool only_reads(const ParsedCommand& asked) {

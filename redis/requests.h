@@ -11,6 +11,7 @@
 #include "base/result.h"
 #include "redis/operations.h"
 #include "redis/parser.h"
+#include "services/lock/request.h"
 #include "services/ticket/query.h"
 #include "services/ticket/request.h"
 
@@ -54,7 +55,7 @@ struct Locking {
   std::shared_ptr<LockCall> call;
   /// Upper bound for the memory of this request and its reply.
   std::size_t bytes = 0;
-  metrics::Operation operation = metrics::Operation::kLock;
+  const metrics::Operation* operation = &lock::kChangeOperation;
 };
 
 struct ParsedCommand {
@@ -75,7 +76,7 @@ ParseCommand add_voter;      // RAFT.ADDVOTER ID ADDRESS [PREVINDEX]
 ParseCommand remove_server;  // RAFT.REMOVESERVER ID [ADDRESS [PREVINDEX]]
 
 /// Returns kNone if the request does not concern sequences.
-metrics::Operation operation_of(const ParsedCommand& asked);
+const metrics::Operation* operation_of(const ParsedCommand& asked);
 
 /// Returns true if the request changes nothing, so that it can run in parallel with other reads.
 bool only_reads(const ParsedCommand& asked);

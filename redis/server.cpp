@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "services/lock/request.h"
 
 namespace ticketd::redis {
 
@@ -17,10 +18,12 @@ Result<std::unique_ptr<Server>> Server::open(asio::io_context& loop, Options opt
 }
 
 Server::Server(asio::io_context& loop, std::shared_ptr<Impl> impl, Options options)
-    : serve::Server(std::move(impl), {metrics::Operation::kTake, metrics::Operation::kRead,
-                                        metrics::Operation::kLock, metrics::Operation::kLockRead}),
+    : serve::Server(std::move(impl)),
       loop_(loop),
-      options_(std::move(options)) {}
+      options_(std::move(options)) {
+  count({&metrics::kTake, &metrics::kRead,
+                                        &lock::kChangeOperation, &lock::kReadOperation});
+}
 
 void Server::start(ticket::Api& service, Operations& operations, Transact transact) {
   ENSURE(service_ == nullptr);

@@ -29,8 +29,8 @@ asio::ip::address plain(const asio::ip::address& address) {
 }
 
 /// Returns the operation to count in the metrics, or kNone for a request about the session.
-metrics::Operation operation_of(Op op) {
-  if (writes(op)) return metrics::Operation::kWrite;
+const metrics::Operation* operation_of(Op op) {
+  if (writes(op)) return &metrics::kWrite;
   switch (op) {
     case Op::kExists:
     case Op::kGetData:
@@ -41,9 +41,9 @@ metrics::Operation operation_of(Op op) {
     case Op::kCountDescendants:
     case Op::kMultiRead:
     case Op::kSync:
-      return metrics::Operation::kRead;
+      return &metrics::kRead;
     default:
-      return metrics::Operation::kNone;
+      return nullptr;
   }
 }
 

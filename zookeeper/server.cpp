@@ -22,8 +22,9 @@ Result<std::unique_ptr<Server>> Server::open(asio::io_context& loop, Options opt
 }
 
 Server::Server(std::shared_ptr<Impl> impl, Options options)
-    : serve::Server(std::move(impl), {metrics::Operation::kRead, metrics::Operation::kWrite}),
-      options_(std::move(options)) {}
+    : serve::Server(std::move(impl)), options_(std::move(options)) {
+  count({&metrics::kRead, &metrics::kWrite});
+}
 
 void Server::start(tree::Tree& tree, std::function<Role()> role) {
   ENSURE(tree_ == nullptr);

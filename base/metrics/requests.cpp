@@ -4,32 +4,6 @@
 
 namespace ticketd::metrics {
 
-std::string_view name_of(Operation operation) {
-  switch (operation) {
-    case Operation::kNone:
-      break;
-    case Operation::kTake:
-      return "take";
-    case Operation::kRead:
-      return "read";
-    case Operation::kList:
-      return "list";
-    case Operation::kAdvance:
-      return "advance";
-    case Operation::kDelete:
-      return "delete";
-    case Operation::kWrite:
-      return "write";
-    case Operation::kLock:
-      return "lock";
-    case Operation::kLockRead:
-      return "lock_read";
-    case Operation::kLockWait:
-      return "lock_wait";
-  }
-  UNREACHABLE("name_of() was called for an operation that is not counted");
-}
-
 std::string_view name_of(Outcome outcome) {
   switch (outcome) {
     case Outcome::kDone:
@@ -48,9 +22,15 @@ std::string_view name_of(Outcome outcome) {
   UNREACHABLE("unknown outcome");
 }
 
+const Requests::Row& Requests::of(const Operation& operation) const {
+  const auto row = std::ranges::find(rows_, &operation, &Row::operation);
+  ENSURE(row != rows_.end());
+  return *row;
+}
+
 std::uint64_t Requests::redirects() const {
   std::uint64_t all = 0;
-  for (const Operation operation : operations_) all += count(operation, Outcome::kRedirected);
+  for (const Row& row : rows_) all += row.count(Outcome::kRedirected);
   return all;
 }
 

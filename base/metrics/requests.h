@@ -1,12 +1,12 @@
 // Counts the requests of one protocol, by operation, outcome and duration.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "base/metrics/histogram.h"
@@ -15,27 +15,30 @@ namespace ticketd::metrics {
 
 using Clock = std::chrono::steady_clock;
 
-enum class Operation : std::uint8_t {
-  /// Not counted, because the request concerns no sequence, lock or ZooKeeper node.
-  kNone,
-  kTake,
-  kRead,
-  kList,
-  kAdvance,
-  kDelete,
-  /// A write to the ZooKeeper tree.
-  kWrite,
-  /// Takes, renews or releases a lock, or runs a script.
-  kLock,
-  kLockRead,
-  /// A request that may wait for a lock or for a new holder.
-  kLockWait,
+/// A kind of request, and a value of the label `operation`. A service may define its own constants.
+/// Operations are compared by address, and null stands for a request that is not counted.
+struct Operation {
+  enum class Type : std::uint8_t {
+    kRead,
+    kChange,
+    /// May wait for an event, so its duration says nothing about the node's speed.
+    kWait,
+  };
+  std::string_view name;
+  Type type = Type::kRead;
+  /// True if it counts for the response times and failures in the status.
+  bool is_in_status = false;
 };
-inline constexpr std::size_t kOperations = 10;
+inline constexpr Operation kTake{"take", Operation::Type::kChange, true};
+inline constexpr Operation kRead{"read"};
+inline constexpr Operation kList{"list"};
+inline constexpr Operation kAdvance{"advance", Operation::Type::kChange};
+inline constexpr Operation kDelete{"delete", Operation::Type::kChange};
+/// A write to the ZooKeeper tree.
+inline constexpr Operation kWrite{"write", Operation::Type::kChange, true};
 
-/// Returns false if the duration of an operation says nothing about the node's speed.
-inline bool is_timed(Operation operation) {
-  return operation != Operation::kNone && operation != Operation::kLockWait;
+inline bool is_timed(const Operation* operation) {
+  return operation != nullptr && operation->type != Operation::Type::kWait;
 }
 
 enum class Outcome : std::uint8_t {
@@ -54,44 +57,47 @@ enum class Outcome : std::uint8_t {
 inline constexpr std::size_t kOutcomes = 6;
 
 /// Returns the name to use as a label value in metrics.
-std::string_view name_of(Operation operation);
 std::string_view name_of(Outcome outcome);
 
 /// A pending request.
 struct Request {
-  Operation operation = Operation::kNone;
+  const Operation* operation = nullptr;
   Outcome outcome = Outcome::kDone;
   Clock::time_point came{};
 };
 
 class Requests {
  public:
-  /// The metrics include each of `operations`, even if its count is 0.
-  explicit Requests(std::vector<Operation> operations) : operations_(std::move(operations)) {}
+  /// The statistics of one operation.
+  struct Row {
+    std::uint64_t count(Outcome outcome) const { return counts[static_cast<std::size_t>(outcome)]; }
+
+    const Operation* operation = nullptr;
+    std::array<std::uint64_t, kOutcomes> counts{};
+    /// Response times. Redirected requests are not included.
+    Histogram durations{kRequestBuckets};
+  };
 
   void answered(const Request& request, Clock::time_point now, std::uint64_t times = 1) {
-    if (request.operation == Operation::kNone) return;
-    const auto operation = static_cast<std::size_t>(request.operation);
-    counts_[operation][static_cast<std::size_t>(request.outcome)] += times;
-    if (request.outcome != Outcome::kRedirected) {
-      durations_[operation].add(now - request.came, times);
-    }
+    if (request.operation == nullptr) return;
+    Row& row = add(request.operation);
+    row.counts[static_cast<std::size_t>(request.outcome)] += times;
+    if (request.outcome != Outcome::kRedirected) row.durations.add(now - request.came, times);
+  }
+  /// Returns the operation's row, after adding it if necessary. Call this at the start for each
+  /// operation, so that the metrics include it even while its count is 0.
+  Row& add(const Operation* operation) {
+    const auto row = std::ranges::find(rows_, operation, &Row::operation);
+    return row != rows_.end() ? *row : rows_.emplace_back(Row{operation});
   }
 
-  const std::vector<Operation>& operations() const { return operations_; }
-  std::uint64_t count(Operation operation, Outcome outcome) const {
-    return counts_[static_cast<std::size_t>(operation)][static_cast<std::size_t>(outcome)];
-  }
-  /// Returns the response times of an operation. Redirected requests are not included.
-  const Histogram& durations(Operation operation) const {
-    return durations_[static_cast<std::size_t>(operation)];
-  }
+  const std::vector<Row>& rows() const { return rows_; }
+  /// Requires that the operation was added.
+  const Row& of(const Operation& operation) const;
   std::uint64_t redirects() const;
 
  private:
-  std::vector<Operation> operations_;
-  std::array<std::array<std::uint64_t, kOutcomes>, kOperations> counts_{};
-  std::vector<Histogram> durations_ = std::vector(kOperations, Histogram(kRequestBuckets));
+  std::vector<Row> rows_;
 };
 
 }  // namespace ticketd::metrics

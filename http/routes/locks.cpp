@@ -77,7 +77,7 @@ class Parameters {
   }
   /// If the request is invalid or the client lacks the permission, sends an error response and
   /// returns true.
-  bool refuse(Operation counted, const access::Subject& subject) const {
+  bool refuse(const Operation* counted, const access::Subject& subject) const {
     const Request& request = exchange_.request();
     std::optional<Response> refusal;
     if (!request.form && !request.body.empty()) {
@@ -225,11 +225,11 @@ metrics::Outcome counted_as(Status status) {
 struct Responder {
   using Format = Response(const Outcome& outcome, bool as_json);
 
-  Responder(const Exchange& exchange, Operation counted, Format* how, std::size_t locks = 1)
+  Responder(const Exchange& exchange, const Operation* counted, Format* how, std::size_t locks = 1)
       : reply(exchange.later(counted, locks * kViewBytes)),
         format(how),
         as_json(exchange.request().prefers_json),
-        waits(counted == Operation::kLockWait) {}
+        waits(counted == &lock::kWaitOperation) {}
 
   void operator()(const lock::Answer& answer) const {
     const Response response = response_to(answer);
@@ -258,7 +258,7 @@ struct Responder {
 void take_lock(const Exchange& exchange, lock::Locks& locks) {
   Parameters given(exchange);
   lock::Take take{given.name(), given.owner(), given.ttl_ms(), given.wait_ms(), given.text("text")};
-  const Operation counted = take.wait_ms == 0 ? Operation::kLock : Operation::kLockWait;
+  const Operation* counted = take.wait_ms == 0 ? &lock::kChangeOperation : &lock::kWaitOperation;
   if (given.refuse(counted, {take.name})) return;
   if (take.wait_ms != 0 && !exchange.begin_waiting()) {
     take.wait_ms = 0;  // the lock may be free, or this may be its holder's renewal
@@ -273,8 +273,8 @@ void renew_lock(const Exchange& exchange, lock::Locks& locks) {
   lock::Renew renew{given.name(), given.owner(),
                     given.number("number", 1, kFencingNumberMax).value_or(0), given.ttl_ms()};
   if (renew.number == 0) given.fail("number is missing: add number=N, your lock's fencing number");
-  if (given.refuse(Operation::kLock, {renew.name})) return;
-  locks.ask(std::move(renew), Responder(exchange, Operation::kLock, renewed));
+  if (given.refuse(&lock::kChangeOperation, {renew.name})) return;
+  locks.ask(std::move(renew), Responder(exchange, &lock::kChangeOperation, renewed));
 }
 
 /// Releases the lock. A request without a fencing number instead cancels the owner's wait.
@@ -283,8 +283,8 @@ void release_lock(const Exchange& exchange, lock::Locks& locks) {
   const std::string name = given.name();
   const std::string owner = given.owner();
   const auto number = given.number("number", 1, kFencingNumberMax);
-  if (given.refuse(Operation::kLock, {name})) return;
-  const Responder responder(exchange, Operation::kLock, number ? released : dequeued);
+  if (given.refuse(&lock::kChangeOperation, {name})) return;
+  const Responder responder(exchange, &lock::kChangeOperation, number ? released : dequeued);
   if (!number) return locks.ask(lock::Leave{name, owner}, responder);
   locks.ask(lock::Release{name, owner, *number}, responder);
 }
@@ -299,7 +299,7 @@ void show_lock(const Exchange& exchange, lock::Locks& locks) {
         "wait_ms requires number=N, where N is the lock's last known fencing number (0 for a free "
         "lock)");
   }
-  const Operation counted = wait_ms == 0 ? Operation::kLockRead : Operation::kLockWait;
+  const Operation* counted = wait_ms == 0 ? &lock::kReadOperation : &lock::kWaitOperation;
   if (given.refuse(counted, {name})) return;
   if (wait_ms != 0 && !exchange.begin_waiting()) {
     return exchange.later(counted, 0).send(no_room_to_wait(), metrics::Outcome::kNotDone);
@@ -313,8 +313,8 @@ void list_locks(const Exchange& exchange, lock::Locks& locks) {
   Parameters given(exchange);
   const lock::List list{given.text("prefix"), given.text("after"),
                         given.number("limit", 1, lock::kPageMax).value_or(kListedDefault)};
-  if (given.refuse(Operation::kLockRead, {list.prefix, true})) return;
-  locks.ask(list, Responder(exchange, Operation::kLockRead, listed, list.limit));
+  if (given.refuse(&lock::kReadOperation, {list.prefix, true})) return;
+  locks.ask(list, Responder(exchange, &lock::kReadOperation, listed, list.limit));
 }
 
 }  // namespace
@@ -327,7 +327,8 @@ std::vector<Route> lock_routes(lock::Locks& locks) {
         .method = method,
         .answer = [&locks, handler](const Exchange& exchange) { handler(exchange, locks); },
         .takes_body = method != Method::kGet,
-        .is_essential = method == Method::kPut || method == Method::kDelete};
+        .is_essential = method == Method::kPut || method == Method::kDelete,
+        .operations = {&lock::kChangeOperation, &lock::kReadOperation, &lock::kWaitOperation}};
   };
   return {route("/lock/{key}", Method::kPost, take_lock),
           route("/lock/{key}", Method::kPut, renew_lock),

@@ -45,8 +45,7 @@ void show_status(const Exchange& exchange, Monitor& monitor) {
   auto listing = read_listing(exchange.request().query());
   if (const auto* refused = std::get_if<Response>(&listing)) return exchange.answer(*refused);
   auto& sequences = std::get<ticket::Listing>(listing);
-  const Reply reply =
-      exchange.later(metrics::Operation::kNone, bytes_at_most({.what = ticket::Read{sequences}}));
+  const Reply reply = exchange.later(nullptr, bytes_at_most({.what = ticket::Read{sequences}}));
   const auto done = [reply](const Response& response) { reply.send(response); };
   if (!exchange.request().prefers_html) return monitor.status(done);
   // The list is only shown to clients that may read every sequence with this prefix.

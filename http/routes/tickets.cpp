@@ -65,7 +65,7 @@ class Handler {
       : route_(route),
         service_(service),
         mode_(route.path.starts_with("/seq") ? options.redirect_sequences : options.redirect),
-        is_forbidden_(route.counted == metrics::Operation::kDelete && !options.allow_delete) {}
+        is_forbidden_(route.counted == &metrics::kDelete && !options.allow_delete) {}
 
   void operator()(const Exchange& exchange) const {
     auto parsed = route_.parse(exchange.request(), exchange.key());
@@ -95,9 +95,8 @@ class Handler {
     // nothing about the node's speed.
     const bool waits = read != nullptr && read->at_least;
     if (waits && !exchange.begin_waiting()) return exchange.answer(no_room_to_wait());
-    const Answerer done{
-        exchange.later(waits ? metrics::Operation::kNone : route_.counted, bytes_at_most(asked)),
-        asked.shape, redirect_status(exchange.request().method, mode_)};
+    const Answerer done{exchange.later(waits ? nullptr : route_.counted, bytes_at_most(asked)),
+                        asked.shape, redirect_status(exchange.request().method, mode_)};
     auto* change = std::get_if<ticket::Request>(&asked.what);
     if (change != nullptr && done.shape == Shape::kNumber && !redirects) {
       // Fast path for the most frequent request. A callback that captures only the Reply is small

@@ -20,26 +20,21 @@ struct TicketRoute {
   ParseRequest* parse;
   /// The permission that is needed for all sequences in the request.
   access::Permission needs;
-  metrics::Operation counted;
+  const metrics::Operation* counted;
 };
 
 inline constexpr TicketRoute kTicketRoutes[] = {
-    {"/", Method::kPost, take_numbers, access::Permission::kTake, metrics::Operation::kTake},
-    {"/", Method::kPut, advance_sequence, access::Permission::kAdvance,
-     metrics::Operation::kAdvance},
-    {"/seq/{key}", Method::kPost, take_numbers, access::Permission::kTake,
-     metrics::Operation::kTake},
-    {"/seq/{key}", Method::kGet, read_sequence, access::Permission::kRead,
-     metrics::Operation::kRead},
+    {"/", Method::kPost, take_numbers, access::Permission::kTake, &metrics::kTake},
+    {"/", Method::kPut, advance_sequence, access::Permission::kAdvance, &metrics::kAdvance},
+    {"/seq/{key}", Method::kPost, take_numbers, access::Permission::kTake, &metrics::kTake},
+    {"/seq/{key}", Method::kGet, read_sequence, access::Permission::kRead, &metrics::kRead},
     {"/seq/{key}", Method::kPut, advance_sequence, access::Permission::kAdvance,
-     metrics::Operation::kAdvance},
+     &metrics::kAdvance},
     {"/seq/{key}", Method::kDelete, remove_sequence, access::Permission::kDelete,
-     metrics::Operation::kDelete},
-    {"/seq/", Method::kGet, look_up_sequences, access::Permission::kRead,
-     metrics::Operation::kRead},
-    {"/seq/", Method::kPost, look_up_sequences, access::Permission::kRead,
-     metrics::Operation::kRead},
-    {"/seq", Method::kGet, list_sequences, access::Permission::kRead, metrics::Operation::kList},
+     &metrics::kDelete},
+    {"/seq/", Method::kGet, look_up_sequences, access::Permission::kRead, &metrics::kRead},
+    {"/seq/", Method::kPost, look_up_sequences, access::Permission::kRead, &metrics::kRead},
+    {"/seq", Method::kGet, list_sequences, access::Permission::kRead, &metrics::kList},
 };
 
 /// Returns the routes in the order of kTicketRoutes. `service` must outlive them.

@@ -370,9 +370,14 @@ Result<std::shared_ptr<Server::Impl>> Server::listen(asio::io_context& loop,
   return std::make_shared<Impl>(loop, limits, std::move(*listener), std::move(*ready_set));
 }
 
-Server::Server(std::shared_ptr<Impl> impl, const std::vector<metrics::Operation>& operations)
-    : impl_(std::move(impl)),
-      requests_{metrics::Requests(operations), metrics::Requests(operations)} {}
+Server::Server(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
+
+void Server::count(const std::vector<const metrics::Operation*>& operations) {
+  for (metrics::Requests& each : requests_) {
+    for (const metrics::Operation* operation : operations) each.add(operation);
+  }
+}
+
 Server::~Server() { abandon(); }
 void Server::abandon() { impl_->destroy(); }
 void Server::use(Encryption& encryption) { impl_->use(encryption); }

@@ -82,8 +82,9 @@ class Server {
   /// outlive the server. Errors name the address and the reason.
   static Result<std::shared_ptr<Impl>> listen(asio::io_context& loop, const Endpoint& endpoint,
                                               const Limits& limits);
-  /// `operations` are the kinds of requests to count.
-  Server(std::shared_ptr<Impl> impl, const std::vector<metrics::Operation>& operations);
+  explicit Server(std::shared_ptr<Impl> impl);
+  /// Adds these operations to the metrics, with a count of 0.
+  void count(const std::vector<const metrics::Operation*>& operations);
   metrics::Requests& requests(Transport transport) {
     return requests_[static_cast<std::size_t>(transport)];
   }

@@ -16,12 +16,6 @@ std::uint64_t milliseconds(metrics::Clock::duration time) {
   return ms < 0 ? 0 : static_cast<std::uint64_t>(ms);
 }
 
-/// Returns false for reads, which do not create a log entry.
-bool changes(metrics::Operation operation) {
-  return operation != metrics::Operation::kRead && operation != metrics::Operation::kList &&
-         operation != metrics::Operation::kLockRead;
-}
-
 using Stages = std::vector<std::pair<std::string_view, std::uint64_t>>;
 
 Stages stages_of(metrics::Clock::time_point came, const metrics::EntryTimes& entry) {
@@ -53,7 +47,7 @@ void SlowRequests::log(const Request& request) {
   const auto [operation, outcome, came] = request.counted;
   const std::uint64_t took = milliseconds(answered_at(entry) - came);
   const std::string client = plain(request.client);
-  std::vector<LogEvent::Field> fields{{"operation", std::string(metrics::name_of(operation))},
+  std::vector<LogEvent::Field> fields{{"operation", std::string(operation->name)},
                                       {"protocol", std::string(request.protocol)},
                                       {"client", client},
                                       {"ms", took}};
@@ -63,15 +57,15 @@ void SlowRequests::log(const Request& request) {
     of = " of \"" + escaped(name) + "\"";
   }
   std::string where;
-  if (entry != nullptr && changes(operation)) {
+  if (entry != nullptr && operation->type != metrics::Operation::Type::kRead) {
     for (const auto& [stage, ms] : stages_of(came, *entry)) {
       fields.push_back({stage, ms});
       where += (where.empty() ? ": " : ", ") + std::string(stage) + " " + std::to_string(ms);
     }
   }
   const LogEvent event("slow_request", std::move(fields));
-  spdlog::warn("slow {}{} over {} from {}: {} ms{}", metrics::name_of(operation), of,
-               request.protocol, client, took, where);
+  spdlog::warn("slow {}{} over {} from {}: {} ms{}", operation->name, of, request.protocol, client,
+               took, where);
 }
 
 void SlowRequests::end_second() {

@@ -11,7 +11,6 @@
 namespace ticketd::server {
 
 using metrics::Kind;
-using metrics::Operation;
 using metrics::Outcome;
 
 namespace {
@@ -128,23 +127,22 @@ void Monitor::write_peer_metrics(metrics::Page& page) {
 void Monitor::write_request_metrics(metrics::Page& page) const {
   page.family("ticketd_requests_total", Kind::kCounter, "Completed requests, by outcome.");
   for (const auto& [protocol, server, transport] : front_ends_) {
-    for (const Operation operation : server->requests(transport).operations()) {
+    for (const metrics::Requests::Row& row : server->requests(transport).rows()) {
       for (const Outcome outcome : {Outcome::kDone, Outcome::kReplayed, Outcome::kRefused,
                                     Outcome::kNotDone, Outcome::kUnknown}) {
         page.value({{"protocol", protocol},
-                    {"operation", name_of(operation)},
+                    {"operation", row.operation->name},
                     {"outcome", name_of(outcome)}},
-                   server->requests(transport).count(operation, outcome));
+                   row.count(outcome));
       }
     }
   }
   page.family("ticketd_request_duration_seconds", Kind::kHistogram,
               "Time from reading a request to writing its response.");
   for (const auto& [protocol, server, transport] : front_ends_) {
-    for (const Operation operation : server->requests(transport).operations()) {
-      if (!metrics::is_timed(operation)) continue;
-      page.value({{"protocol", protocol}, {"operation", name_of(operation)}},
-                 server->requests(transport).durations(operation));
+    for (const metrics::Requests::Row& row : server->requests(transport).rows()) {
+      if (!metrics::is_timed(row.operation)) continue;
+      page.value({{"protocol", protocol}, {"operation", row.operation->name}}, row.durations);
     }
   }
   page.family("ticketd_redirects_total", Kind::kCounter,

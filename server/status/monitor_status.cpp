@@ -13,22 +13,17 @@ namespace {
 /// Time limit for the leader's answer.
 constexpr raft::Micros kLeaderTimeout = 1'000'000;
 
-bool counts(metrics::Operation operation) {
-  return operation == metrics::Operation::kTake || operation == metrics::Operation::kWrite;
-}
-
 }  // namespace
 
 metrics::Answers Monitor::answers() const {
   metrics::Answers answers;
   for (const auto& [protocol, server, transport] : front_ends_) {
-    const metrics::Requests& requests = server->requests(transport);
-    for (const metrics::Operation operation : requests.operations()) {
-      if (!counts(operation)) continue;
-      answers.failed += requests.count(operation, metrics::Outcome::kNotDone) +
-                        requests.count(operation, metrics::Outcome::kUnknown);
+    for (const metrics::Requests::Row& row : server->requests(transport).rows()) {
+      if (!row.operation->is_in_status) continue;
+      answers.failed +=
+          row.count(metrics::Outcome::kNotDone) + row.count(metrics::Outcome::kUnknown);
       for (std::size_t i = 0; i < answers.durations.size(); ++i) {
-        answers.durations[i] += requests.durations(operation).count(i);
+        answers.durations[i] += row.durations.count(i);
       }
     }
   }

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/metrics/requests.h"
 #include "services/answer.h"
 
 namespace ticketd::lock {
@@ -26,6 +27,12 @@ inline constexpr std::size_t kQueueMax = 1'000;
 inline constexpr std::size_t kPageMax = 1'000;
 /// Maximum number of locks in a Commit.
 inline constexpr std::size_t kStepsMax = 100;
+
+/// For the metrics: a request that takes, renews or releases a lock, or runs a script; a read; and
+/// a request that may wait for a lock or for a new holder.
+inline constexpr metrics::Operation kChangeOperation{"lock", metrics::Operation::Type::kChange};
+inline constexpr metrics::Operation kReadOperation{"lock_read"};
+inline constexpr metrics::Operation kWaitOperation{"lock_wait", metrics::Operation::Type::kWait};
 
 // --- Requests of clients -------------------------------------------------------------------------
 

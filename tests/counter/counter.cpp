@@ -107,8 +107,7 @@ std::vector<http::Route> routes(Counter& counter) {
     if (!amount) {
       return exchange.answer(http::bad_request(Error{"the body must be a whole number"}));
     }
-    counter.ask({*amount}, [reply = exchange.later(metrics::Operation::kNone, 0)](
-                               const Counter::Answer& answer) {
+    counter.ask({*amount}, [reply = exchange.later(nullptr, 0)](const Counter::Answer& answer) {
       if (const auto* count = std::get_if<std::uint64_t>(&answer)) {
         return reply.send({.body = std::to_string(*count)});
       }

@@ -10,7 +10,6 @@
 namespace ticketd::http {
 namespace {
 
-using metrics::Operation;
 using metrics::Outcome;
 
 std::string get(const std::string& target) { return last_request("GET " + target); }
@@ -129,19 +128,19 @@ TEST_CASE_FIXTURE(ServerFixture, "requests for sequences are counted by outcome"
   exchange(get("/seq"));
   exchange(get("/metrics"));
   exchange(get("/nowhere"));
-  CHECK(requests.count(Operation::kTake, Outcome::kDone) == 1);
-  CHECK(requests.count(Operation::kTake, Outcome::kRefused) == 1);
-  CHECK(requests.count(Operation::kRead, Outcome::kDone) == 1);
-  CHECK(requests.count(Operation::kList, Outcome::kDone) == 1);
+  CHECK(requests.of(metrics::kTake).count(Outcome::kDone) == 1);
+  CHECK(requests.of(metrics::kTake).count(Outcome::kRefused) == 1);
+  CHECK(requests.of(metrics::kRead).count(Outcome::kDone) == 1);
+  CHECK(requests.of(metrics::kList).count(Outcome::kDone) == 1);
   service.leader = services::NoLeader{};
   exchange(kPostAndClose);
-  CHECK(requests.count(Operation::kTake, Outcome::kNotDone) == 1);
+  CHECK(requests.of(metrics::kTake).count(Outcome::kNotDone) == 1);
   services::LeaderThere there;
   there.addresses.set("http", "127.0.0.1:1");
   service.leader = there;
   exchange(kPostAndClose);
   CHECK(requests.redirects() == 1);
-  CHECK(requests.durations(Operation::kTake).count() == 3);
+  CHECK(requests.of(metrics::kTake).durations.count() == 3);
 }
 
 TEST_CASE_FIXTURE(ServerFixture, "a request's duration is measured until its response is written") {
@@ -154,9 +153,10 @@ TEST_CASE_FIXTURE(ServerFixture, "a request's duration is measured until its res
   service.waiting.front()(ticket::Done{.first = 1, .count = 1});
   service.waiting.clear();
   REQUIRE(client->wait_for("\r\n\r\n1"));
-  CHECK(
-      std::as_const(*server).requests(serve::Transport::kPlain).durations(Operation::kTake).sum() >=
-      20ms);
+  CHECK(std::as_const(*server)
+            .requests(serve::Transport::kPlain)
+            .of(metrics::kTake)
+            .durations.sum() >= 20ms);
 }
 
 }  // namespace

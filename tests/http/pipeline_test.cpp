@@ -10,7 +10,7 @@ namespace {
 struct Fixture {
   Pipeline pipeline;
   ResponseWriter writer{"s"};
-  metrics::Requests requests{{metrics::Operation::kTake}};
+  metrics::Requests requests;
   metrics::Clock::time_point now;
 
   const Route route{"/", Method::kPost, {}};

@@ -184,7 +184,7 @@ class OneConnection final : public serve::Connection::Owner, public Connection::
  private:
   asio::io_context& loop_;
   const std::shared_ptr<serve::ReadySet> ready_set_;
-  metrics::Requests requests_{{}};
+  metrics::Requests requests_;
   Options options_;
   FakeService service_;
   const std::vector<Route> routes_ = ticket_routes(service_, options_);

@@ -9,13 +9,12 @@ namespace ticketd {
 namespace {
 
 void count_answers(benchmark::State& state) {
-  using metrics::Operation;
-  metrics::Requests requests({Operation::kTake, Operation::kRead});
+  metrics::Requests requests;
   const metrics::Clock::time_point came{};
   auto now = came + std::chrono::microseconds(state.range(0));
   for (auto _ : state) {
     benchmark::DoNotOptimize(now);
-    requests.answered({Operation::kTake, metrics::Outcome::kDone, came}, now);
+    requests.answered({&metrics::kTake, metrics::Outcome::kDone, came}, now);
     benchmark::DoNotOptimize(requests);
   }
 }

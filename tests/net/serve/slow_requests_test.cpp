@@ -28,14 +28,14 @@ struct SlowLog {
   }
   ~SlowLog() { spdlog::set_default_logger(before); }
 
-  SlowRequests::Request request(Operation operation = Operation::kTake) const {
+  SlowRequests::Request request(const Operation* operation = &metrics::kTake) const {
     return {{operation, metrics::Outcome::kDone, came},
             "http",
             asio::ip::make_address("::ffff:10.0.0.7"),
             {"sequence", "invoices"}};
   }
   bool is_slow(Clock::time_point since) const {
-    return slow.is_slow({Operation::kTake, metrics::Outcome::kDone, since});
+    return slow.is_slow({&metrics::kTake, metrics::Outcome::kDone, since});
   }
 
   std::ostringstream log;
@@ -57,7 +57,7 @@ TEST_CASE_FIXTURE(SlowLog, "a slow request is logged with a breakdown of its tim
 }
 
 TEST_CASE_FIXTURE(SlowLog, "for a read or a forwarded request, only the total time is logged") {
-  slow.log(request(Operation::kRead));
+  slow.log(request(&metrics::kRead));
   CHECK(log.str() == "slow read of \"invoices\" over http from 10.0.0.7: 808 ms\n");
   answering = nullptr;
   log.str("");
@@ -81,7 +81,7 @@ TEST_CASE_FIXTURE(SlowLog, "a line break in the name of a sequence is escaped") 
 TEST_CASE_FIXTURE(
     SlowLog, "a request counts as slow once it reaches the time limit, unless the limit is 0") {
   CHECK(is_slow(came));
-  CHECK_FALSE(slow.is_slow({Operation::kNone, metrics::Outcome::kDone, came}));
+  CHECK_FALSE(slow.is_slow({nullptr, metrics::Outcome::kDone, came}));
   slow.set_limit(809ms);
   CHECK_FALSE(is_slow(came));
   slow.set_limit(0ms);
