@@ -20,6 +20,10 @@ void Services::describe(net::StatusReply& status) const {
          never_expires ? std::nullopt : std::optional(view.remaining_ms(locks.time_us())),
          never_expires});
   }
+  for (const services::Service* service : all) {
+    std::string bytes = service->status();
+    if (!bytes.empty()) status.services.push_back({service->machine().number(), std::move(bytes)});
+  }
 }
 
 void Services::describe(net::MemberStatus& status) const {

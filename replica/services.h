@@ -27,8 +27,8 @@ struct Services {
   Services(const Services&) = delete;
   Services& operator=(const Services&) = delete;
 
-  // Fills in the fields of `status` that belong to particular services. These fields date from the
-  // first releases.
+  /// Fills in what the services report. The first three services have their own fields, which
+  /// earlier releases expect.
   void describe(net::StatusReply& status) const;
   void describe(net::MemberStatus& status) const;
   /// Number of tickets in the entries that this member has applied since it started.

@@ -157,6 +157,9 @@ class Service {
   virtual RequestCounts request_counts() const { return {}; }
   /// Adds the metrics of this service (docs/metrics.md).
   virtual void write_metrics(metrics::Page& /*page*/) const {}
+  /// Returns the service's part of the status, in its own encoding, for its status::ServicePart. At
+  /// most kMaxStatusBytes. Other releases read it too.
+  virtual std::string status() const { return {}; }
   /// For tests: aborts if an invariant is broken.
   virtual void check_invariants() const {}
 };

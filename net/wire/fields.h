@@ -357,6 +357,12 @@ void fields(A& wire, M& m) {
   }
 }
 
+template <class A, Like<ServiceStatus> M>
+void fields(A& wire, M& m) {
+  wire("service", m.service);
+  wire.text("bytes", m.bytes, services::kMaxStatusBytes);
+}
+
 template <class A, Like<StatusReply> M>
 void fields(A& wire, M& m) {
   wire.fixed("cluster_id", m.cluster_id);
@@ -398,6 +404,7 @@ void fields(A& wire, M& m) {
     wire("lock_waiters", m.lock_waiters);
     wire.list("locks", m.locks, kLocksShownMax);
   }
+  if (wire.since(5)) wire.list("services", m.services, kServicesMax);
 }
 
 template <class A, Like<MembersReply> M>

@@ -1,6 +1,7 @@
 // Status messages between members, and for the command line.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -107,6 +108,15 @@ struct HeldLock {
 };
 inline constexpr std::size_t kLocksShownMax = 20;
 
+/// The result of services::Service::status().
+struct ServiceStatus {
+  std::uint8_t service = 0;
+  std::string bytes;
+
+  bool operator==(const ServiceStatus&) const = default;
+};
+inline constexpr std::size_t kServicesMax = 16;
+
 struct StatusReply {
   std::uint64_t cluster_id = 0;
   raft::MemberId self;
@@ -154,7 +164,14 @@ struct StatusReply {
   std::uint64_t lock_waiters = 0;
   /// Up to kLocksShownMax held locks, sorted by name.
   std::vector<HeldLock> locks{};
+  /// The services that have no fields above, so that a new service does not change this message.
+  std::vector<ServiceStatus> services{};
 
+  /// Returns an empty string if the service reports nothing, or if the node's release lacks it.
+  std::string status_of(std::uint8_t service) const {
+    const auto found = std::ranges::find(services, service, &ServiceStatus::service);
+    return found == services.end() ? "" : found->bytes;
+  }
   bool operator==(const StatusReply&) const = default;
 };
 

@@ -6,6 +6,7 @@
 #include "base/escaped.h"
 #include "base/times.h"
 #include "server/status/units.h"
+#include "server/status/view.h"
 
 namespace ticketd::status {
 
@@ -33,13 +34,13 @@ Html lock_row(const net::HeldLock& lock, std::uint64_t now_s) {
   return out;
 }
 
-}  // namespace
-
 std::string locks_summary(const net::StatusReply& node) {
+  if (node.locks_held == 0) return "";
   return number(node.locks_held) + " held, " + number(node.lock_waiters) + " waiting";
 }
 
-std::vector<std::vector<std::string>> lock_cells(const net::StatusReply& node) {
+std::string locks_text(const net::StatusReply& node) {
+  if (node.locks.empty()) return "";
   std::vector<std::vector<std::string>> rows{
       {"LOCK", "OWNER", "NUMBER", "SINCE", "WAITING", "EXPIRES", "TEXT"}};
   for (const net::HeldLock& lock : node.locks) {
@@ -47,7 +48,10 @@ std::vector<std::vector<std::string>> lock_cells(const net::StatusReply& node) {
                     utc(lock.since_ms / 1'000), number(lock.waiting), expiry_text(lock),
                     escaped(lock.text)});
   }
-  return rows;
+  std::string text = "\n" + table(rows, rows.front().size());
+  if (node.locks_held <= node.locks.size()) return text;
+  return text + "and " + number(node.locks_held - node.locks.size()) +
+         " more; GET /lock lists all\n";
 }
 
 nlohmann::ordered_json locks_json(const net::StatusReply& node) {
@@ -65,6 +69,7 @@ nlohmann::ordered_json locks_json(const net::StatusReply& node) {
   return {{"held", node.locks_held}, {"waiting", node.lock_waiters}, {"first", std::move(first)}};
 }
 
+/// If no lock is held, returns an empty placeholder that the page's script can replace later.
 Html locks_html(const net::StatusReply& node, std::uint64_t now_s) {
   Html out;
   out << "<div id=\"locks\" data-live>";
@@ -87,5 +92,9 @@ Html locks_html(const net::StatusReply& node, std::uint64_t now_s) {
   out << "</div>";
   return out;
 }
+
+}  // namespace
+
+ServicePart locks_part() { return {"locks", locks_json, locks_summary, locks_text, locks_html}; }
 
 }  // namespace ticketd::status

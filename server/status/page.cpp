@@ -8,7 +8,6 @@
 #include "server/status/chart.h"
 #include "server/status/health.h"
 #include "server/status/html.h"
-#include "server/status/locks.h"
 #include "server/status/units.h"
 #include "server/status/warnings.h"
 
@@ -273,9 +272,11 @@ std::string html_of(const Page& page) {
       << "<section id=\"lost\" role=\"status\" hidden></section><main>"
       << node_line(page.view, page.now_s) << notes(page.view, page.now_s) << members(page.view)
       << "<section id=\"traffic\" data-live><h2>The last 15 minutes</h2>"
-      << charts(page.steps, last_minute(page.view)) << "</section>" << space(page.view.node)
-      << locks_html(page.view.node, page.now_s)
-      << (page.listing.limit == 0 ? Html() : sequences(page))
+      << charts(page.steps, last_minute(page.view)) << "</section>" << space(page.view.node);
+  for (const ServicePart& part : page.view.parts) {
+    if (part.html != nullptr) out << part.html(page.view.node, page.now_s);
+  }
+  out << (page.listing.limit == 0 ? Html() : sequences(page))
       << "</main><footer id=\"time\" data-live>As of " << time_of_day(page.now_s)
       << ". For programs: <a href=\"metrics\">metrics</a>, <a href=\"openapi.json\">API "
          "description</a>.</footer><script>";

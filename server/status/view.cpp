@@ -8,7 +8,6 @@
 #include "base/hex.h"
 #include "base/times.h"
 #include "server/status/health.h"
-#include "server/status/locks.h"
 #include "server/status/tls_steps.h"
 #include "server/status/units.h"
 #include "server/status/warnings.h"
@@ -238,10 +237,7 @@ std::string status_json(const StatusView& view) {
   json["sequences"] = node.sequences;
   json["keys"] = node.keys;
   json["beginning"] = node.beginning;
-  json["tree"] = {{"nodes", node.tree_nodes},
-                  {"sessions", node.tree_sessions},
-                  {"data_bytes", node.tree_data_bytes}};
-  json["locks"] = locks_json(node);
+  for (const ServicePart& part : view.parts) json[part.name] = part.json(node);
   json["space"] = space_json(node);
   json["disk"] = disk_json(node);
   const std::uint64_t last_backup = last_backup_s(node);
@@ -267,28 +263,6 @@ std::string status_json(const StatusView& view) {
 namespace {
 
 using Line = std::vector<std::string>;
-
-/// Formats a table. The first `texts` columns are left-aligned. The remaining columns hold numbers,
-/// and are right-aligned.
-std::string table(const std::vector<Line>& rows, std::size_t texts) {
-  std::vector<std::size_t> widths(rows.front().size());
-  for (const Line& cells : rows) {
-    for (std::size_t i = 0; i < cells.size(); ++i) {
-      widths[i] = std::max(widths[i], cells[i].size());
-    }
-  }
-  std::string out;
-  for (const Line& cells : rows) {
-    std::string line;
-    for (std::size_t i = 0; i < cells.size(); ++i) {
-      const std::string gap(widths[i] - cells[i].size(), ' ');
-      line += (i == 0 ? "" : "  ") + (i < texts ? cells[i] + gap : gap + cells[i]);
-    }
-    line.erase(line.find_last_not_of(' ') + 1);
-    out += line + "\n";
-  }
-  return out;
-}
 
 std::string traffic_text(const metrics::Traffic& traffic) {
   return (traffic.seconds > 0 ? rate(traffic.tickets_per_second()) : "-") + " tickets/s, p99 " +
@@ -396,21 +370,11 @@ std::string header(const StatusView& view) {
     lines.push_back({"certificates", text});
   }
   if (const std::string text = access_text(view); !text.empty()) lines.push_back({"access", text});
-  if (node.tree_nodes > 0) {
-    lines.push_back({"tree", number(node.tree_nodes) + " nodes, " + number(node.tree_sessions) +
-                                 " sessions, " + mebibytes(node.tree_data_bytes) + " of data"});
+  for (const ServicePart& part : view.parts) {
+    if (const std::string text = part.summary(node); !text.empty())
+      lines.push_back({part.name, text});
   }
-  if (node.locks_held > 0) lines.push_back({"locks", locks_summary(node)});
   return table(lines, 2);
-}
-
-std::string locks_text(const net::StatusReply& node) {
-  if (node.locks.empty()) return "";
-  const std::vector<Line> lines = lock_cells(node);
-  std::string text = "\n" + table(lines, lines.front().size());
-  if (node.locks_held <= node.locks.size()) return text;
-  return text + "and " + number(node.locks_held - node.locks.size()) +
-         " more; GET /lock lists all\n";
 }
 
 std::string note(const StatusView& view) {
@@ -424,6 +388,26 @@ std::string note(const StatusView& view) {
 
 }  // namespace
 
+std::string table(const std::vector<Line>& rows, std::size_t texts) {
+  std::vector<std::size_t> widths(rows.front().size());
+  for (const Line& cells : rows) {
+    for (std::size_t i = 0; i < cells.size(); ++i) {
+      widths[i] = std::max(widths[i], cells[i].size());
+    }
+  }
+  std::string out;
+  for (const Line& cells : rows) {
+    std::string line;
+    for (std::size_t i = 0; i < cells.size(); ++i) {
+      const std::string gap(widths[i] - cells[i].size(), ' ');
+      line += (i == 0 ? "" : "  ") + (i < texts ? cells[i] + gap : gap + cells[i]);
+    }
+    line.erase(line.find_last_not_of(' ') + 1);
+    out += line + "\n";
+  }
+  return out;
+}
+
 std::string status_text(const StatusView& view) {
   std::vector<Line> lines(1);
   for (const Cell& cell : cells_of(view, MemberRow{})) {
@@ -435,7 +419,11 @@ std::string status_text(const StatusView& view) {
       if (!cell.heading.empty()) line.push_back(std::move(cell.text));
     }
   }
-  return header(view) + "\n" + table(lines, kTextColumns) + locks_text(view.node) + note(view);
+  std::string text = header(view) + "\n" + table(lines, kTextColumns);
+  for (const ServicePart& part : view.parts) {
+    if (part.details != nullptr) text += part.details(view.node);
+  }
+  return text + note(view);
 }
 
 }  // namespace ticketd::status

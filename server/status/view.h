@@ -1,12 +1,14 @@
 // Formats the status of a cluster for `ticketd status` and /status. Does no I/O.
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "net/wire/status.h"
 #include "raft/configuration.h"
+#include "server/status/service_parts.h"
 
 namespace ticketd::status {
 
@@ -18,6 +20,7 @@ struct StatusView {
   std::optional<net::StatusReply> leader;
   /// True if the local configuration has a --cluster list and allows founding a cluster.
   bool may_found = false;
+  std::vector<ServicePart> parts = service_parts();
 };
 
 /// A member, as described by the contacted node and the leader.
@@ -65,5 +68,8 @@ std::string log_format_note(const StatusView& view);
 std::string status_text(const StatusView& view);
 /// Formats the status as JSON. docs/cli.md describes the fields.
 std::string status_json(const StatusView& view);
+/// Formats a table. The first `texts` columns are left-aligned. The remaining columns hold numbers,
+/// and are right-aligned.
+std::string table(const std::vector<std::vector<std::string>>& rows, std::size_t texts);
 
 }  // namespace ticketd::status

@@ -1,0 +1,30 @@
+#include "server/status/service_parts.h"
+
+#include <nlohmann/json.hpp>
+
+#include "server/status/locks.h"
+#include "server/status/units.h"
+
+namespace ticketd::status {
+
+namespace {
+
+nlohmann::ordered_json tree_json(const net::StatusReply& node) {
+  return {{"nodes", node.tree_nodes},
+          {"sessions", node.tree_sessions},
+          {"data_bytes", node.tree_data_bytes}};
+}
+
+std::string tree_summary(const net::StatusReply& node) {
+  if (node.tree_nodes == 0) return "";
+  return number(node.tree_nodes) + " nodes, " + number(node.tree_sessions) + " sessions, " +
+         mebibytes(node.tree_data_bytes) + " of data";
+}
+
+}  // namespace
+
+std::vector<ServicePart> service_parts() {
+  return {{"tree", tree_json, tree_summary}, locks_part()};
+}
+
+}  // namespace ticketd::status
