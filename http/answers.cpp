@@ -108,6 +108,20 @@ Response outcome_unknown(const services::Unknown& unknown, std::string_view advi
                        ". The request may still take effect. " + std::string(advice))};
 }
 
+metrics::Outcome counted_as(Status status) {
+  switch (status) {
+    case Status::kConflict:
+      return metrics::Outcome::kRefused;
+    case Status::kServiceUnavailable:
+    case Status::kInsufficientStorage:
+      return metrics::Outcome::kNotDone;
+    case Status::kGatewayTimeout:
+      return metrics::Outcome::kUnknown;
+    default:
+      return metrics::Outcome::kDone;
+  }
+}
+
 Response leader_without_address() {
   return nothing_done(
       "cannot redirect, because the leader's HTTP address is unknown. Try another node.");

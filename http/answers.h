@@ -5,7 +5,9 @@
 #include <chrono>
 #include <string>
 #include <string_view>
+#include <variant>
 
+#include "base/metrics/requests.h"
 #include "base/result.h"
 #include "http/request.h"
 #include "http/response.h"
@@ -44,6 +46,16 @@ Response nothing_done(std::string_view why);
 Response refused(const services::Refusal& refusal);
 /// Returns a 504 response. `advice` is a sentence that says how to repeat the request safely.
 Response outcome_unknown(const services::Unknown& unknown, std::string_view advice);
+/// Returns `format(outcome)`, or one of the two responses above.
+template <class Outcome, class Format>
+Response response_to(const services::Answer<Outcome>& answer, Format format,
+                     std::string_view advice) {
+  if (const auto* outcome = std::get_if<Outcome>(&answer)) return format(*outcome);
+  if (const auto* refusal = std::get_if<services::Refusal>(&answer)) return refused(*refusal);
+  return outcome_unknown(std::get<services::Unknown>(answer), advice);
+}
+/// Returns how the metrics count the response to a service's answer.
+metrics::Outcome counted_as(Status status);
 
 // --- Errors after which the connection is closed -------------------------------------------------
 

@@ -207,20 +207,6 @@ Response listed(const Outcome& page, bool as_json) {
   return response;
 }
 
-metrics::Outcome counted_as(Status status) {
-  switch (status) {
-    case Status::kConflict:
-      return metrics::Outcome::kRefused;
-    case Status::kServiceUnavailable:
-    case Status::kInsufficientStorage:
-      return metrics::Outcome::kNotDone;
-    case Status::kGatewayTimeout:
-      return metrics::Outcome::kUnknown;
-    default:
-      return metrics::Outcome::kDone;
-  }
-}
-
 /// Responds to one request when the service has answered.
 struct Responder {
   using Format = Response(const Outcome& outcome, bool as_json);
@@ -232,16 +218,13 @@ struct Responder {
         waits(counted == &lock::kWaitOperation) {}
 
   void operator()(const lock::Answer& answer) const {
-    const Response response = response_to(answer);
+    const Response response = response_to(
+        answer, [this](const Outcome& outcome) { return format(outcome, as_json); },
+        "Repeat it with the same owner.");
     // Do not count it as a failure of the cluster if the client has stopped waiting.
     const bool has_given_up =
         waits && !std::holds_alternative<Outcome>(answer) && reply.client_has_left();
     reply.send(response, has_given_up ? metrics::Outcome::kRefused : counted_as(response.status));
-  }
-  Response response_to(const lock::Answer& answer) const {
-    if (const auto* outcome = std::get_if<Outcome>(&answer)) return format(*outcome, as_json);
-    if (const auto* refusal = std::get_if<services::Refusal>(&answer)) return refused(*refusal);
-    return outcome_unknown(std::get<services::Unknown>(answer), "Repeat it with the same owner.");
   }
   lock::HasLeft has_left() const {
     return [of = reply] { return of.client_has_left(); };

@@ -1,3 +1,5 @@
+ticketd_library(counter SOURCES counter.cpp LINKS services metrics raft base)
+
 ticketd_test(counter
-  SOURCES counter.cpp counter_test.cpp
-  LINKS replica_fixture http)
+  SOURCES counter_test.cpp routes.cpp status_part.cpp
+  LINKS counter replica_fixture http status)

@@ -1,9 +1,7 @@
 #include "tests/counter/counter.h"
 
 #include "base/bytes.h"
-#include "http/answers.h"
-#include "http/exchange.h"
-#include "http/target.h"
+#include "base/metrics/page.h"
 
 namespace ticketd::counter {
 
@@ -96,30 +94,8 @@ void Counter::on_applied(services::LogPosition place, const services::Command& c
   answer_entry(place, static_cast<const Add&>(command).counts());
 }
 
-// --- HTTP ----------------------------------------------------------------------------------------
-
-std::vector<http::Route> routes(Counter& counter) {
-  const auto read = [&counter](http::Exchange& exchange) {
-    exchange.answer({.body = std::to_string(counter.value())});
-  };
-  const auto add = [&counter](http::Exchange& exchange) {
-    const auto amount = http::number(exchange.request().body);
-    if (!amount) {
-      return exchange.answer(http::bad_request(Error{"the body must be a whole number"}));
-    }
-    counter.ask({*amount}, [reply = exchange.later(nullptr, 0)](const Counter::Answer& answer) {
-      if (const auto* count = std::get_if<std::uint64_t>(&answer)) {
-        return reply.send({.body = std::to_string(*count)});
-      }
-      if (const auto* refusal = std::get_if<services::Refusal>(&answer)) {
-        return reply.send(http::nothing_done(refusal->message));
-      }
-      reply.send({.status = http::Status::kGatewayTimeout,
-                  .body = std::get<services::Unknown>(answer).message});
-    });
-  };
-  return {{.path = "/count", .method = http::Method::kGet, .answer = read},
-          {.path = "/count", .method = http::Method::kPost, .answer = add, .takes_body = true}};
+void Counter::write_metrics(metrics::Page& page) const {
+  page.only("ticketd_count", metrics::Kind::kGauge, "The value of the counter.", value());
 }
 
 }  // namespace ticketd::counter

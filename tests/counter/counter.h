@@ -1,6 +1,10 @@
-// An example of a service that shares the log with tickets: a counter. Like every service, it
-// consists of a command, a state machine, the service itself, and HTTP routes. Copy these files to
-// start a new service.
+// An example of a complete service: a counter that shares the log with tickets. Copy it to start a
+// new service (docs/contributing.md, "A service").
+//
+//   this file and counter.cpp   the commands, the state machine, and the service on one member
+//   routes.cpp                  HTTP, with permissions and request metrics
+//   status_part.cpp             its part of the status and of the status page
+//   tests/sim/counter/          its workload in the simulator
 #pragma once
 
 #include <cstdint>
@@ -11,7 +15,6 @@
 #include <utility>
 #include <vector>
 
-#include "http/router.h"
 #include "services/leader_service.h"
 
 namespace ticketd::counter {
@@ -63,6 +66,8 @@ class Counter : public services::LeaderService<Request, std::uint64_t> {
   std::uint64_t value() const;
 
   const services::StateMachine& machine() const override { return machine_; }
+  void write_metrics(metrics::Page& page) const override;
+  std::string status() const override { return encode_number(value()); }
 
  private:
   services::Effect effect_of(const Request& request) const override;
@@ -72,9 +77,5 @@ class Counter : public services::LeaderService<Request, std::uint64_t> {
 
   const StateMachine machine_{};
 };
-
-/// Returns the routes GET /count, and POST /count with an amount in the body. `counter` must
-/// outlive the routes.
-std::vector<http::Route> routes(Counter& counter);
 
 }  // namespace ticketd::counter

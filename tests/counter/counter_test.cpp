@@ -3,6 +3,13 @@
 
 #include <doctest/doctest.h>
 
+#include <nlohmann/json.hpp>
+
+#include "base/metrics/page.h"
+#include "net/access/file.h"
+#include "net/access/token.h"
+#include "server/status/page.h"
+#include "tests/counter/front_ends.h"
 #include "tests/http/server_fixture.h"
 #include "tests/replica/cluster.h"
 #include "tests/services/tree/alone.h"
@@ -122,26 +129,83 @@ TEST_CASE("the state of an added service survives a failover and a restart from 
   CHECK(cluster.world.run_until([&] { return cluster.counters.at(first)->value() == 42; }));
 }
 
-TEST_CASE("the HTTP routes of a service work on every node") {
-  Counting cluster;
-  REQUIRE(cluster.upgrade());
-  const std::uint64_t leader = cluster.await_leader();
-  asio::io_context loop{1};
-  http::FakeMonitor monitor;
-  std::string counts;
-  for (const std::uint64_t id : {leader, leader % 3 + 1}) {
-    const auto server = std::move(*http::Server::open(loop, {}, monitor));
+/// An HTTP server with the counter's routes at one member.
+struct Web {
+  Web(Counting& its_cluster, std::uint64_t id, http::Options options = {})
+      : cluster(its_cluster),
+        server(std::move(*http::Server::open(loop, std::move(options), monitor))) {
     server->start(routes(*cluster.counters.at(id)));
+  }
+  /// Returns the status code and the body, as in "200 5".
+  std::string ask(const std::string& target, const std::string& body = "",
+                  const std::string& headers = "") {
     serve::testing::Client client(loop, server->port());
-    client.send(http::last_request("POST /count", "", "5"));
+    client.send(http::last_request(target, headers, body));
     REQUIRE(serve::testing::run_until(loop, [&] {
       cluster.world.run_for(1'000);
       return client.ended;
     }));
-    CHECK(http::status_of(client.received) == "200 OK");
-    counts += http::body_of(client.received) + " ";
+    return http::status_of(client.received).substr(0, 4) + http::body_of(client.received);
   }
-  CHECK(counts == "5 10 ");
+  std::uint64_t counted(const metrics::Operation& operation, metrics::Outcome outcome) const {
+    return std::as_const(*server).requests(serve::Transport::kPlain).of(operation).count(outcome);
+  }
+
+  Counting& cluster;
+  asio::io_context loop{1};
+  http::FakeMonitor monitor;
+  std::unique_ptr<http::Server> server;
+};
+
+TEST_CASE("the HTTP routes of a service work on every node, and their requests are counted") {
+  Counting cluster;
+  const std::uint64_t leader = cluster.await_leader();
+  Web at_leader(cluster, leader);
+  CHECK(at_leader.counted(kAddOperation, metrics::Outcome::kDone) == 0);
+  CHECK(at_leader.ask("POST /count", "5").starts_with("503 "));
+  REQUIRE(cluster.upgrade());
+  Web at_follower(cluster, leader % 3 + 1);
+  CHECK(at_leader.ask("POST /count", "5") == "200 5");
+  CHECK(at_follower.ask("POST /count", "5") == "200 10");
+  CHECK(at_follower.ask("POST /count", "five").starts_with("400 "));
+  CHECK(at_follower.ask("GET /count") == "200 10");
+  CHECK(at_leader.counted(kAddOperation, metrics::Outcome::kNotDone) == 1);
+  CHECK(at_follower.counted(kAddOperation, metrics::Outcome::kDone) == 1);
+  CHECK(at_follower.counted(kAddOperation, metrics::Outcome::kRefused) == 1);
+  CHECK(at_follower.counted(kReadOperation, metrics::Outcome::kDone) == 1);
+}
+
+TEST_CASE("the HTTP routes of a service need their permissions") {
+  Counting cluster;
+  REQUIRE(cluster.upgrade());
+  const std::string token = access::new_token();
+  const std::string line = access::line_for("web", token);
+  http::Options options;
+  options.guard = std::make_shared<access::Guard>();
+  options.guard->install(
+      *access::parse_rules(line.substr(0, line.find("take")) + "read:count", "f"));
+  Web web(cluster, cluster.await_leader(), options);
+  const std::string bearer = "Authorization: Bearer " + token + "\r\n";
+  CHECK(web.ask("GET /count").starts_with("401 "));
+  CHECK(web.ask("POST /count", "5", bearer).starts_with("403 "));
+  CHECK(web.ask("GET /count", "", bearer) == "200 0");
+}
+
+TEST_CASE("a service appears in the metrics, the status and the status page") {
+  Counting cluster;
+  REQUIRE(cluster.upgrade());
+  const std::uint64_t leader = cluster.await_leader();
+  REQUIRE(cluster.add(leader, 42) == 42);
+  metrics::Page exported;
+  cluster.counters.at(leader)->write_metrics(exported);
+  CHECK(exported.take().ends_with("\nticketd_count 42\n"));
+
+  status::Page page;
+  page.view.node = cluster.at(leader).replica->report().status();
+  page.view.parts.push_back(status_part());
+  CHECK(status::status_text(page.view).find("\ncounter  at 42\n") != std::string::npos);
+  CHECK(nlohmann::json::parse(status::status_json(page.view))["counter"]["count"] == 42);
+  CHECK(status::html_of(page).find("<h2>Counter</h2><p>42</p>") != std::string::npos);
 }
 
 TEST_CASE("the event loop does not spin if a service's deadline is always in the past") {
