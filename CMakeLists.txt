@@ -15,9 +15,14 @@ include(PlantedBug)
 include(Targets)
 enable_testing()
 
+# Each subfolder of services/ builds a library of the same name.
+file(GLOB service_folders RELATIVE ${PROJECT_SOURCE_DIR} services/*/CMakeLists.txt)
+list(TRANSFORM service_folders REPLACE "/CMakeLists.txt" "")
+list(TRANSFORM service_folders REPLACE "services/" "" OUTPUT_VARIABLE service_libraries)
+
 # From bottom to top: a folder links only folders that are listed before it. tests/lint has the
 # exact rules.
-foreach(folder base base/metrics net/access net/tls net/serve raft services services/ticket services/tree services/lock store net http redis zookeeper/jute client zookeeper replica server/status server cli/load cli/copy cli package jepsen bench)
+foreach(folder base base/metrics net/access net/tls net/serve raft services ${service_folders} store net http redis zookeeper/jute client zookeeper replica server/status server cli/load cli/copy cli package jepsen bench)
   if(EXISTS ${PROJECT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

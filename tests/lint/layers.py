@@ -8,6 +8,11 @@ import re
 import sys
 from pathlib import Path
 
+SERVICES = {f"services/{path.parent.name}"
+            for path in Path(__file__).resolve().parents[2].glob("services/*/CMakeLists.txt")}
+# Only ZooKeeper's front end serves the tree.
+BESIDES_TREE = SERVICES - {"services/tree"}
+
 # The folders that each folder may include and link, from bottom to top. A folder that is not listed
 # follows the rule of its parent.
 ALLOWED = {
@@ -18,33 +23,26 @@ ALLOWED = {
     "net/serve": {"base", "base/metrics", "net/tls"},
     "raft": {"base"},
     "services": {"base", "raft"},
-    "services/ticket": {"base", "base/metrics", "raft", "services"},
-    "services/tree": {"base", "base/metrics", "raft", "services"},
-    "services/lock": {"base", "base/metrics", "raft", "services"},
+    **{service: {"base", "base/metrics", "raft", "services"} for service in SERVICES},
     "store": {"base", "base/metrics", "raft", "services"},
     # Includes the ticket service's requests, because released versions send them as separate
     # messages.
     "net": {"base", "base/metrics", "net/tls", "net/serve", "raft", "services", "services/ticket"},
-    "http": {"net/access", "base", "base/metrics", "net/serve", "services", "services/ticket",
-             "services/lock"},
-    "redis": {"net/access", "base", "base/metrics", "net/serve", "services", "services/ticket",
-              "services/lock"},
+    "http": {"net/access", "base", "base/metrics", "net/serve", "services", *BESIDES_TREE},
+    "redis": {"net/access", "base", "base/metrics", "net/serve", "services", *BESIDES_TREE},
     "zookeeper/jute": {"base"},
     "zookeeper": {"net/access", "base", "base/metrics", "net/serve", "services", "services/tree",
                   "zookeeper/jute"},
-    "replica": {"base", "base/metrics", "raft", "services", "services/ticket", "services/tree",
-                "services/lock", "store", "net"},
-    "server": {"net/access", "base", "base/metrics", "raft", "services", "services/ticket",
-               "services/tree", "services/lock", "store", "net", "net/tls", "net/serve", "http",
-               "redis", "zookeeper", "replica"},
+    "replica": {"base", "base/metrics", "raft", "services", *SERVICES, "store", "net"},
+    "server": {"net/access", "base", "base/metrics", "raft", "services", *SERVICES, "store", "net",
+               "net/tls", "net/serve", "http", "redis", "zookeeper", "replica"},
     # A client for the product's protocols. It shares only jute with the front ends.
     "client": {"base", "net/tls", "zookeeper/jute"},
     "cli/load": {"base", "client", "net/tls", "zookeeper/jute"},
     "cli/copy": {"base", "client", "net/tls", "store", "zookeeper/jute"},
-    "cli": {"net/access", "base", "raft", "services", "services/ticket", "services/lock", "store",
-            "net", "net/tls", "net/serve", "http", "replica", "server", "cli/load", "cli/copy"},
-    "tests/sim": {"base", "raft", "services", "services/ticket", "services/tree", "services/lock",
-                  "store", "net", "replica"},
+    "cli": {"net/access", "base", "raft", "services", *BESIDES_TREE, "store", "net", "net/tls",
+            "net/serve", "http", "replica", "server", "cli/load", "cli/copy"},
+    "tests/sim": {"base", "raft", "services", *SERVICES, "store", "net", "replica"},
     "jepsen": {"base", "client", "net/tls", "zookeeper/jute"},
 }
 # A library is named after the last part of its folder.

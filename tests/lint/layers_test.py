@@ -65,9 +65,10 @@ class Layers(unittest.TestCase):
                 self.assertNotIn(folder, layers.ALLOWED[other], f"{folder} and {other}")
 
     def test_front_ends_depend_only_on_their_own_services(self):
+        self.assertLessEqual({"services/ticket", "services/tree", "services/lock"}, layers.SERVICES)
         for front_end in ("http", "redis"):
             self.assertEqual({"net/access", "base", "base/metrics", "net/serve", "services",
-                              "services/ticket", "services/lock"}, layers.ALLOWED[front_end])
+                              *layers.SERVICES} - {"services/tree"}, layers.ALLOWED[front_end])
         self.assertEqual({"base", "base/metrics", "net/tls"}, layers.ALLOWED["net/serve"])
         self.assertEqual({"base", "base/metrics", "raft", "services"}, layers.ALLOWED["store"])
         self.assertNotIn("store", layers.ALLOWED["net"])
