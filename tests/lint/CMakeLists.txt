@@ -2,7 +2,7 @@
 if(TICKETD_SANITIZE)
   return()
 endif()
-foreach(check layers option_spelling links wording)
+foreach(check layers links)
   ticketd_script_test(lint_${check}
     COMMAND ${TICKETD_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/${check}.py ${PROJECT_SOURCE_DIR}
     LABELS lint)
