@@ -24,6 +24,8 @@
 
 set(TICKETD_TEST_TIMEOUT_S 120)
 
+# Profile-guided and link-time optimization are off. They gain about a tenth, but the program would
+# have to be built twice.
 add_library(ticketd_options INTERFACE)
 target_compile_options(
   ticketd_options

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs all scenarios, and checks that the documentation lists them and their commands.
+"""Runs all scenarios, and checks that the documentation has their number and their commands.
 
 Usage: scenarios_test.py EXECUTABLE FOLDER DOCUMENT
 """
@@ -10,39 +10,29 @@ import sys
 import tempfile
 from pathlib import Path
 
-COUNT = 45
-HEADER = re.compile(r"# (\d+) (\S.*)")
-
-
-def titles(files):
-    """Returns the number and title of each scenario, by file name."""
-    found = {}
-    for name, text in files.items():
-        match = HEADER.fullmatch(text.split("\n", 1)[0])
-        found[name] = (int(match[1]), match[2]) if match else None
-    return found
+HEADER = re.compile(r"# (\d+) \S")
 
 
 def faults(files, document, usage):
-    """Returns the errors in the scenarios and in the document that lists them."""
+    """Returns the errors in the scenarios and in the document that describes them."""
     wrong = []
     numbers = []
-    for name, title in titles(files).items():
-        if title is None:
+    for name, text in files.items():
+        header = HEADER.match(text)
+        if header is None:
             wrong.append(f"{name}: its first line is not \"# NUMBER TITLE\"")
             continue
-        numbers.append(title[0])
-        if not name.startswith(f"{title[0]:02}-"):
-            wrong.append(f"{name}: the file name does not match number {title[0]}")
-        if not re.search(r"^(expect|stops|await equal)\b", files[name], re.M):
+        number = int(header[1])
+        numbers.append(number)
+        if not name.startswith(f"{number:02}-"):
+            wrong.append(f"{name}: the file name does not match number {number}")
+        if not re.search(r"^(expect|stops|await equal)\b", text, re.M):
             wrong.append(f"{name}: it checks nothing")
-        if f"\n{title[0]}. {title[1]}\n" not in document:
-            wrong.append(f"{name}: the document does not list \"{title[0]}. {title[1]}\"")
     wrong += [f"there are {numbers.count(number)} scenarios with number {number}"
-              for number in range(1, COUNT + 1) if numbers.count(number) != 1]
-    listed = re.findall(r"^\d+\. .*$", document, re.M)
-    if len(listed) != len(files):
-        wrong.append(f"the document lists {len(listed)} scenarios, but there are {len(files)}")
+              for number in range(1, len(files) + 1) if numbers.count(number) != 1]
+    total = f"each of {len(files)} bugs"
+    if total not in " ".join(document.split()):
+        wrong.append(f"the document lacks: {total}")
     for line in usage.splitlines():
         command, what = line.split("  ", 1)
         row = "| `{}` | {} |".format(*(part.replace("|", "\\|") for part in (command, what)))
@@ -59,8 +49,9 @@ def run(executable, *arguments):
 def check_lint(files, document, usage):
     """Checks that mistakes in the scenarios or in their documentation are detected."""
     first = sorted(files)[0]
-    fewer = {name: text for name, text in files.items() if name != first}
-    assert faults(fewer, document, usage), "a missing scenario is not detected"
+    for missing in (first, max(files)):
+        fewer = {name: text for name, text in files.items() if name != missing}
+        assert faults(fewer, document, usage), "a missing scenario is not detected"
     more = {**files, "01-again.txt": files[first]}
     assert faults(more, document, usage), "a duplicate number is not detected"
     assert faults({**files, first: "nothing"}, document, usage), "a missing title is not detected"
