@@ -1,10 +1,8 @@
 // Checks docs/http-api.md against the program.
 #include <doctest/doctest.h>
 
-#include <fstream>
 #include <nlohmann/json.hpp>
 #include <set>
-#include <sstream>
 #include <string>
 #include <vector>
 
@@ -14,26 +12,17 @@
 #include "http/status.h"
 #include "tests/difference.h"
 #include "tests/http/routes.h"
+#include "tests/markdown.h"
 
 namespace ticketd::http {
 namespace {
 
 std::string page(const std::string& name = "http-api.md") {
-  std::ifstream file(TICKETD_DOCS "/" + name);
-  REQUIRE(file.good());
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
+  return markdown::read(TICKETD_DOCS "/" + name);
 }
 
-/// Returns the value of a limit from the page's table, or an empty string if there is no such row.
 std::string limit(const std::string& text, const std::string& name) {
-  const std::string begin = "\n| " + name + " | ";
-  const std::size_t at = text.find(begin);
-  if (at == std::string::npos) {
-    return "";
-  }
-  return text.substr(at + begin.size(), text.find(" |", at + begin.size()) - at - begin.size());
+  return markdown::row(text, name).at(1);
 }
 
 std::string bytes(std::size_t count) { return std::to_string(count) + " bytes"; }
@@ -78,7 +67,6 @@ TEST_CASE("docs/http-api.md lists every limit with its value") {
   const std::string text = page();
   const MessageLimits message;
   const serve::Limits limits = Options().limits;
-  CHECK(limit(text, "no such limit") == "");
   CHECK(limit(text, "request line and headers") == bytes(message.header_bytes));
   CHECK(limit(text, "body") == bytes(message.body_bytes));
   CHECK(limit(text, "time to receive a request") == seconds(limits.request_time));
@@ -123,17 +111,8 @@ TEST_CASE("docs/locks.md lists every limit with its value") {
 std::string overview(const std::string& text) { return text.substr(0, text.find("\n## ")); }
 
 TEST_CASE("the overview in docs/http-api.md lists exactly the program's routes") {
-  const std::string table = overview(page());
-  std::set<std::string> named;
-  for (std::size_t at = table.find("\n| `"); at != std::string::npos;
-       at = table.find("\n| `", at + 1)) {
-    const std::string cell = table.substr(at + 3, table.find(" | ", at + 3) - at - 3);
-    for (std::size_t begin = cell.find('`'); begin != std::string::npos;) {
-      const std::size_t end = cell.find('`', begin + 1);
-      named.insert(cell.substr(begin + 1, end - begin - 1));
-      begin = cell.find('`', end + 1);
-    }
-  }
+  const std::vector<std::string> names = markdown::names(overview(page()));
+  const std::set<std::string> named(names.begin(), names.end());
   std::set<std::string> routes;
   for (const Route& route : all_routes()) {
     for (const Method method : methods_of(route)) {

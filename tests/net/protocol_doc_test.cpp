@@ -1,23 +1,19 @@
 // Checks docs/protocol.md: the list of messages, the fields of the handshake, and the example.
 #include <doctest/doctest.h>
 
-#include <fstream>
-#include <iterator>
 #include <string>
 #include <vector>
 
 #include "net/wire/codec.h"
 #include "net/wire/fields.h"
 #include "tests/difference.h"
+#include "tests/markdown.h"
 #include "tests/net/samples.h"
 
 namespace ticketd::net {
 namespace {
 
-std::string page() {
-  std::ifstream in(std::string(TICKETD_SOURCE_DIR) + "/docs/protocol.md");
-  return {std::istreambuf_iterator<char>(in), {}};
-}
+std::string page() { return markdown::read(TICKETD_SOURCE_DIR "/docs/protocol.md"); }
 
 /// Returns the text between `begin` and the next `end`, or an empty string.
 std::string between(const std::string& text, const std::string& begin, const std::string& end) {
@@ -70,12 +66,7 @@ struct Names {
 template <class Message>
 void check_table() {
   const std::string name = to_string(type_of(Message()));
-  std::vector<std::string> rows;
-  std::string section = between(page(), "\n### " + name + "\n", "\n#");
-  for (std::string row = "\n| `"; section.find(row) != std::string::npos;) {
-    rows.push_back(between(section, row, "`"));
-    section.erase(0, section.find(row) + row.size());
-  }
+  const std::vector<std::string> rows = markdown::names(markdown::section(page(), "### " + name));
   Names names;
   const Message message = std::get<Message>(sample(name));
   fields(names, message);

@@ -11,6 +11,7 @@ import urllib.parse
 from collections import Counter
 from pathlib import Path
 
+from support import markdown
 from support.certificates import Certificate
 from support.harness import Cluster, ProcessTest, absent, close_cleanly, main, wait_until
 from support.http_client import Connection, NotConnected, curl, ticket
@@ -59,8 +60,8 @@ def families(text):
 
 
 def documented():
-    text = (ROOT / "docs/metrics.md").read_text("utf-8")
-    return re.findall(r"^\| `(\w+)` \| (\w+) \| (.*?) ?\| (.+) \|$", text, re.MULTILINE)
+    return [(*markdown.names(name), *rest)
+            for name, *rest in markdown.rows("docs/metrics.md") if len(rest) == 3]
 
 
 def is_live(node):

@@ -2,17 +2,16 @@
 """The Redis protocol with redis-cli, redis-benchmark, redis-py, and pipelines."""
 
 import logging
-import re
 import threading
 import unittest
 
-from support import isolation
+from support import isolation, markdown
 
 NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 
 from support.harness import Cluster, ProcessTest, close_cleanly, main, scaled, wait_until
 from support.http_client import curl
-from support.node import ROOT, VOTER
+from support.node import VOTER
 from support.redis_client import Connection, ReplyError, benchmark, redis_cli, request
 
 try:
@@ -39,10 +38,8 @@ def stats(node):
 
 
 def documented_stats():
-    page = (ROOT / "docs/redis-api.md").read_text("utf-8")
-    table = page.partition("\n## RAFT.STATS\n")[2].partition("\n## ")[0]
-    cells = re.findall(r"^\| (`.*?) \|", table, re.MULTILINE)
-    return {name for cell in cells for name in re.findall("`(.*?)`", cell)}
+    rows = markdown.rows("docs/redis-api.md", "## RAFT.STATS")
+    return {name for row in rows for name in markdown.names(row[0])}
 
 
 class ThreeNodes(ProcessTest):

@@ -4,7 +4,7 @@
 import json
 import re
 
-from support import redis_client
+from support import markdown, redis_client
 from support.harness import Cluster, ProcessTest, close_cleanly, main
 from support.http_client import Connection, curl
 from support.node import ROOT
@@ -117,9 +117,8 @@ class EveryRequest(ProcessTest):
                              {command.split()[1] for command in COMMANDS
                               if command.startswith(name)})
 
-        page = (ROOT / "docs/redis-api.md").read_text("utf-8")
-        documented = re.search(r"^\| any of them \| (.*) \|$", page, re.MULTILINE)[1]
-        self.assertEqual(set(re.findall("`(.*?)`", documented)),
+        documented = dict(markdown.rows("docs/redis-api.md", "## Permissions"))
+        self.assertEqual(set(markdown.names(documented["any of them"])),
                          {" ".join(command.split()[:2]) for command, needed in COMMANDS.items()
                           if needed == ANY})
 

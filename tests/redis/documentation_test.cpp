@@ -1,9 +1,7 @@
 // Checks docs/redis-api.md against the program.
 #include <doctest/doctest.h>
 
-#include <fstream>
 #include <set>
-#include <sstream>
 #include <string>
 
 #include "redis/commands.h"
@@ -12,26 +10,15 @@
 #include "services/ticket/change.h"
 #include "services/ticket/query.h"
 #include "tests/difference.h"
+#include "tests/markdown.h"
 
 namespace ticketd::redis {
 namespace {
 
-std::string page() {
-  std::ifstream file(TICKETD_REDIS_PAGE);
-  REQUIRE(file.good());
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
-}
+std::string page() { return markdown::read(TICKETD_REDIS_PAGE); }
 
-/// Returns the value of a limit from the page's table, or an empty string if there is no such row.
 std::string limit(const std::string& text, const std::string& name) {
-  const std::string begin = "\n| " + name + " | ";
-  const std::size_t at = text.find(begin);
-  if (at == std::string::npos) {
-    return "";
-  }
-  return text.substr(at + begin.size(), text.find(" |", at + begin.size()) - at - begin.size());
+  return markdown::row(text, name).at(1);
 }
 
 std::string bytes(std::size_t count) { return std::to_string(count) + " bytes"; }
@@ -41,19 +28,9 @@ std::string seconds(std::chrono::milliseconds time) {
 }
 
 TEST_CASE("docs/redis-api.md lists exactly the program's commands") {
-  const std::string text = page();
-  const std::size_t begin = text.find("\n## Commands");
-  const std::string table = text.substr(begin, text.find("\n## ", begin + 1) - begin);
   std::set<std::string> named;
-  for (std::size_t at = table.find("\n| `"); at != std::string::npos;
-       at = table.find("\n| `", at + 1)) {
-    const std::string cell = table.substr(at + 3, table.find(" | ", at + 3) - at - 3);
-    for (std::size_t tick = cell.find('`'); tick != std::string::npos;) {
-      const std::size_t end = cell.find('`', tick + 1);
-      const std::string command = cell.substr(tick + 1, end - tick - 1);
-      named.insert(command.substr(0, command.find(' ')));
-      tick = cell.find('`', end + 1);
-    }
+  for (const std::string& command : markdown::names(markdown::section(page(), "## Commands"))) {
+    named.insert(command.substr(0, command.find(' ')));
   }
   std::set<std::string> known;
   for (const Command& command : commands()) {
@@ -78,7 +55,6 @@ TEST_CASE("docs/redis-api.md lists every limit with its value") {
   const std::string text = page();
   const Options options;
   const serve::Limits& limits = options.limits;
-  CHECK(limit(text, "no such limit") == "");
   CHECK(limit(text, "arguments of a request, including its command") ==
         std::to_string(options.request.arguments));
   CHECK(limit(text, "an argument") == bytes(options.request.argument_bytes));
