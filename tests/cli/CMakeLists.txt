@@ -5,7 +5,7 @@ ticketd_test(cli
           reload_test.cpp sequences_test.cpp security_options_test.cpp option_sources_test.cpp spelling_test.cpp
           lock_options_test.cpp units_test.cpp usage_errors_test.cpp
   LINKS cli)
-target_compile_definitions(test_cli PRIVATE TICKETD_CLI_PAGE="${PROJECT_SOURCE_DIR}/docs/cli.md")
+target_compile_definitions(test_cli PRIVATE TICKETD_DOCS="${PROJECT_SOURCE_DIR}/docs")
 ticketd_script_test(cli_generated
   COMMAND ${TICKETD_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/package_files_test.py
   DEPENDS ticketd
