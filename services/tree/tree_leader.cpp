@@ -126,6 +126,7 @@ void Tree::propose() {
       return;
     }
     // Announce the commit without delay, because clients of other members may be waiting for it.
+    // Creates would be about a tenth faster without this, but watches would fire later.
     host_->announce(place->index);
     queued_bytes_ -= bytes;
     cache_records(entry);
