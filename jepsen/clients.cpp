@@ -10,8 +10,6 @@ namespace ticketd::jepsen {
 namespace {
 
 constexpr const char* kHistory = "history.edn";
-constexpr const char* kTreeHistory = "tree.edn";
-constexpr const char* kLockHistory = "locks.edn";
 
 }  // namespace
 
@@ -31,12 +29,12 @@ Clients::Clients(const RunOptions& options, const Cluster& cluster, std::functio
           },
           enter, recorder_) {
   if (options.locks) {
-    lock_recorder_.emplace(directory_ / kLockHistory, recorder_.begin(), lock::kTitle);
+    lock_recorder_.emplace(directory_ / lock::kFormat.file, recorder_.begin(), lock::kFormat.title);
     locks_.emplace(cluster.http_addresses(), cluster.credentials(), options.seed, enter,
                    *lock_recorder_);
   }
   if (options.tree.empty()) return;
-  tree_recorder_.emplace(directory_ / kTreeHistory, recorder_.begin());
+  tree_recorder_.emplace(directory_ / tree::kFormat.file, recorder_.begin(), tree::kFormat.title);
   tree_.emplace(options.tree, cluster.zookeeper_addresses(), cluster.credentials(), options.seed,
                 std::move(enter), *tree_recorder_);
 }
@@ -107,14 +105,14 @@ Status Clients::check_histories(RunResult& result) {
   result.verdict = check(result.history);
   if (locks_) {
     if (Status closed = lock_recorder_->close(); !closed.ok()) return closed;
-    auto locks = tree::read_history(directory_ / kLockHistory, lock::kTitle);
+    auto locks = read_step_history(directory_ / lock::kFormat.file, lock::kFormat);
     if (!locks.ok()) return locks.error();
     result.locks = std::move(*locks);
     result.lock_verdict = lock::check(result.locks);
   }
   if (!tree_) return {};
   if (Status closed = tree_recorder_->close(); !closed.ok()) return closed;
-  auto tree = tree::read_history(directory_ / kTreeHistory);
+  auto tree = read_step_history(directory_ / tree::kFormat.file, tree::kFormat);
   if (!tree.ok()) return tree.error();
   result.tree = std::move(*tree);
   result.tree_verdict = tree::check(result.tree);

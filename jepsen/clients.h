@@ -47,9 +47,9 @@ class Clients {
   const std::filesystem::path directory_;
   Recorder recorder_;
   Workload tickets_;
-  std::optional<tree::Recorder> tree_recorder_;
+  std::optional<StepRecorder> tree_recorder_;
   std::optional<tree::Workload> tree_;
-  std::optional<tree::Recorder> lock_recorder_;
+  std::optional<StepRecorder> lock_recorder_;
   std::optional<lock::Workload> locks_;
 };
 

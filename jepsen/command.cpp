@@ -64,7 +64,7 @@ double share(std::uint64_t part, std::uint64_t all) {
   return all == 0 ? 0 : static_cast<double>(part) / static_cast<double>(all);
 }
 
-void print_tree_result(const tree::History& history, const tree::Verdict& verdict) {
+void print_tree_result(const StepHistory& history, const tree::Verdict& verdict) {
   std::printf("%llu tree requests in %llu sessions: %llu failed, %llu unknown (%.2f %%)\n",
               static_cast<unsigned long long>(verdict.requests),
               static_cast<unsigned long long>(verdict.sessions),
@@ -75,13 +75,13 @@ void print_tree_result(const tree::History& history, const tree::Verdict& verdic
 }
 
 /// Checks a history of tree clients or of lock clients.
-int run_step_check(const Arguments& arguments, std::string_view title) {
-  const auto history = tree::read_history(arguments.file, title);
+int run_step_check(const Arguments& arguments, const HistoryFormat& format) {
+  const auto history = read_step_history(arguments.file, format);
   if (!history.ok()) {
     std::fprintf(stderr, "%s\n", history.error().message.c_str());
     return kUsage;
   }
-  if (title == lock::kTitle) {
+  if (format.title == lock::kFormat.title) {
     const lock::Verdict verdict = lock::check(*history);
     std::printf("%s", describe(*history, verdict).c_str());
     return verdict.good() ? kPassed : kFailed;
@@ -92,8 +92,8 @@ int run_step_check(const Arguments& arguments, std::string_view title) {
 }
 
 int run_check(const Arguments& arguments) {
-  for (const std::string_view title : {tree::kTitle, lock::kTitle}) {
-    if (tree::is_history(arguments.file, title)) return run_step_check(arguments, title);
+  for (const HistoryFormat& format : {tree::kFormat, lock::kFormat}) {
+    if (has_format(arguments.file, format)) return run_step_check(arguments, format);
   }
   const auto began = SteadyClock::now();
   const auto history = read_history(arguments.file);

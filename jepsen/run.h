@@ -53,10 +53,10 @@ struct RunResult {
   History history;
   Verdict verdict;
   /// Empty without tree clients.
-  tree::History tree;
+  StepHistory tree;
   tree::Verdict tree_verdict;
   /// Empty without lock clients.
-  lock::History locks;
+  StepHistory locks;
   lock::Verdict lock_verdict;
   /// Failures that the verdicts do not cover, such as a slow recovery.
   std::vector<std::string> failures;

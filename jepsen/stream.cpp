@@ -20,14 +20,14 @@ void Stream::connect(const Address& address, Done done) {
          const Status connected = writable ? connection_.finish_connecting() : writable;
          if (!connected) return done(connected);
          flush();
-         shake_hands(done);
+         continue_handshake(done);
        });
 }
 
-void Stream::shake_hands(Done done) {
+void Stream::continue_handshake(Done done) {
   if (connection_.is_ready()) return done({});
   read([this, done = std::move(done)](const Status& received) {
-    received ? shake_hands(done) : done(received);
+    received ? continue_handshake(done) : done(received);
   });
 }
 
@@ -61,7 +61,7 @@ void Stream::read(Done done) {
        });
 }
 
-bool Stream::quiet() const {
+bool Stream::is_idle() const {
   char byte = 0;
   return !closed() && ::recv(connection_.descriptor(), &byte, 1, MSG_PEEK) < 0 && errno == EAGAIN;
 }

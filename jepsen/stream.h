@@ -37,10 +37,10 @@ class Stream : public std::enable_shared_from_this<Stream> {
   void take(std::size_t bytes) { connection_.take(bytes); }
   /// Returns true if the last error was a TLS error: the node does not speak TLS, or refused the
   /// handshake.
-  bool garbled() const { return connection_.is_tls_fault(); }
+  bool is_tls_fault() const { return connection_.is_tls_fault(); }
 
   /// Returns true if the node has neither closed the connection nor sent more data.
-  bool quiet() const;
+  bool is_idle() const;
   bool closed() const { return !connection_.is_open(); }
   void close();
   /// Resets the connection instead of closing it cleanly.
@@ -48,7 +48,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
 
  private:
   void wait(asio::posix::stream_descriptor::wait_type what, Done done);
-  void shake_hands(Done done);
+  void continue_handshake(Done done);
   void flush();
 
   /// Watches the descriptor of `connection_`, which owns and closes the descriptor.

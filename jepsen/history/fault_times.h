@@ -7,12 +7,12 @@
 
 #include "jepsen/history/step_history.h"
 
-namespace ticketd::jepsen::tree {
+namespace ticketd::jepsen {
 
 /// Sorted intervals that do not overlap.
 class FaultTimes {
  public:
-  enum class Which {
+  enum class Filter {
     /// All faults. A period of a second or more without a successful write or sync also counts as a
     /// fault, because the machine may have been overloaded.
     kAll,
@@ -28,21 +28,21 @@ class FaultTimes {
 
   /// Collects one interval per fault. Each interval ends `after_ns` after the cluster has fully
   /// recovered, that is, after all nodes are voters again.
-  FaultTimes(const History& history, Which which, std::int64_t after_ns);
+  FaultTimes(const StepHistory& history, Filter filter, std::int64_t after_ns);
 
   bool overlaps(std::int64_t from_ns, std::int64_t to_ns) const;
 
-  /// Finds the first fault-free period of length `calm_ns` that begins at or after `from_ns`, and
+  /// Finds the first fault-free period of length `length_ns` that begins at or after `from_ns`, and
   /// returns the end of that period.
-  std::int64_t calm_until(std::int64_t from_ns, std::int64_t calm_ns) const;
+  std::int64_t end_of_fault_free(std::int64_t from_ns, std::int64_t length_ns) const;
 
  private:
   struct Interval {
     std::int64_t from_ns = 0, to_ns = 0;
   };
-  void add_silence(const History& history, std::int64_t after_ns);
+  void add_outages(const StepHistory& history, std::int64_t after_ns);
 
   std::vector<Interval> intervals_;
 };
 
-}  // namespace ticketd::jepsen::tree
+}  // namespace ticketd::jepsen

@@ -9,25 +9,25 @@
 #include "jepsen/history/edn_writer.h"
 #include "jepsen/history/history.h"
 
-namespace ticketd::jepsen::tree {
+namespace ticketd::jepsen {
 
 namespace {
 
 // In the order of the enumerators.
-constexpr std::string_view kTypes[] = {"invoke", "ok", "fail", "info"};
-constexpr std::string_view kFunctions[] = {
+constexpr std::string_view kStepTypes[] = {"invoke", "ok", "fail", "info"};
+constexpr std::string_view kStepFunctions[] = {
     "create",   "delete",       "set",          "get",          "exists",
     "children", "sync",         "watch-again",  "close",        "take",
     "renew",    "release",      "connected",    "disconnected", "expired",
     "left",     "node-created", "node-deleted", "data-changed", "children-changed",
     "holds",    "uses",         "released",     "copied",       "found"};
-static_assert(std::size(kFunctions) == static_cast<std::size_t>(Function::kFound) + 1);
+static_assert(std::size(kStepFunctions) == static_cast<std::size_t>(StepFunction::kFound) + 1);
 
-struct Number {
+struct NumberField {
   std::string_view name;
   std::int64_t Step::*value;
 };
-constexpr Number kNumbers[] = {
+constexpr NumberField kNumberFields[] = {
     {"data", &Step::data},           {"expected", &Step::expected},     {"watch", &Step::watch},
     {"ephemeral", &Step::ephemeral}, {"sequential", &Step::sequential}, {"zxid", &Step::zxid},
     {"created", &Step::created},     {"modified", &Step::modified},     {"version", &Step::version},
@@ -38,7 +38,7 @@ constexpr Number kNumbers[] = {
 constexpr auto kFieldMax = static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max() - 1);
 
 template <class Enum, std::size_t size>
-Enum named(Scanner& in, const std::string_view (&names)[size]) {
+Enum parse_enum(Scanner& in, const std::string_view (&names)[size]) {
   const std::string_view name = in.keyword();
   const auto* const found = std::ranges::find(names, name);
   if (found == std::end(names)) in.fail("unknown value :" + std::string(name));
@@ -51,14 +51,14 @@ void parse_names(Scanner& in, std::vector<std::string>& names) {
   while (!in.accept(']')) names.emplace_back(in.text(unescaped));
 }
 
-void parse_field(Scanner& in, std::string_view key, Step& step) {
+void parse_step_field(Scanner& in, std::string_view key, Step& step) {
   std::string unescaped;
   if (key == "process") {
     step.process = static_cast<std::uint32_t>(in.number(kNemesis - 1));
   } else if (key == "type") {
-    step.type = named<EventType>(in, kTypes);
+    step.type = parse_enum<EventType>(in, kStepTypes);
   } else if (key == "f") {
-    step.function = named<Function>(in, kFunctions);
+    step.function = parse_enum<StepFunction>(in, kStepFunctions);
   } else if (key == "path") {
     step.path = in.text(unescaped);
   } else if (key == "names") {
@@ -66,8 +66,9 @@ void parse_field(Scanner& in, std::string_view key, Step& step) {
   } else if (key == "error") {
     step.error = in.text(unescaped);
   } else {
-    const auto* const found = std::ranges::find(kNumbers, key, &Number::name);
-    if (found == std::end(kNumbers)) in.fail("unknown key :" + std::string(key) + " in a step");
+    const auto* const found = std::ranges::find(kNumberFields, key, &NumberField::name);
+    if (found == std::end(kNumberFields))
+      in.fail("unknown key :" + std::string(key) + " in a step");
     step.*found->value = static_cast<std::int64_t>(in.number(kFieldMax));
   }
 }
@@ -78,8 +79,8 @@ void append_line(std::string& out, const Step& step) {
   {
     MapWriter map(out);
     append_number(map.key(":process "), step.process);
-    map.key(":type :") += kTypes[static_cast<std::size_t>(step.type)];
-    map.key(":f :") += kFunctions[static_cast<std::size_t>(step.function)];
+    map.key(":type :") += kStepTypes[static_cast<std::size_t>(step.type)];
+    map.key(":f :") += kStepFunctions[static_cast<std::size_t>(step.function)];
     if (!step.path.empty()) append_text(map.key(":path "), step.path);
     if (!step.names.empty()) {
       map.key(":names [");
@@ -90,8 +91,8 @@ void append_line(std::string& out, const Step& step) {
       out += ']';
     }
     if (!step.error.empty()) append_text(map.key(":error "), step.error);
-    for (const Number& number : kNumbers) {
-      if (step.*number.value == kNone) continue;
+    for (const NumberField& number : kNumberFields) {
+      if (step.*number.value == kMissing) continue;
       (map.key(":") += number.name) += ' ';
       append_number(out, static_cast<std::uint64_t>(step.*number.value));
     }
@@ -109,13 +110,13 @@ Result<Step> parse_step(std::string_view line) {
       const std::string_view key = in.keyword();
       if (std::ranges::find(seen, key) != seen.end()) in.fail(std::string(key) + " appears twice");
       seen.push_back(key);
-      parse_field(in, key, step);
+      parse_step_field(in, key, step);
     }
     if (in.peek() != '\0') in.fail("unexpected text after the step");
     for (const std::string_view key : {"process", "type", "f", "time"}) {
       if (std::ranges::find(seen, key) == seen.end()) in.fail("missing :" + std::string(key));
     }
-    if (!is_request(step.function) && step.function != Function::kUses &&
+    if (!is_request(step.function) && step.function != StepFunction::kUses &&
         step.type != EventType::kInfo) {
       in.fail("this :f requires :type :info; only requests and :uses may have another type");
     }
@@ -132,11 +133,11 @@ std::string describe(const Step& step) {
     return std::string(text);
   };
   std::string text = "process " + std::to_string(step.process) + ": " +
-                     std::string(kFunctions[static_cast<std::size_t>(step.function)]);
+                     std::string(kStepFunctions[static_cast<std::size_t>(step.function)]);
   if (!step.path.empty()) text += " \"" + step.path + "\"";
-  for (const Number& number : kNumbers) {
+  for (const NumberField& number : kNumberFields) {
     const std::int64_t value = step.*number.value;
-    if (value == kNone || number.value == &Step::time_ns || number.value == &Step::until_ns) {
+    if (value == kMissing || number.value == &Step::time_ns || number.value == &Step::until_ns) {
       continue;
     }
     text += " " + std::string(number.name) + " " + std::to_string(value);
@@ -147,4 +148,4 @@ std::string describe(const Step& step) {
   return text + " (line " + std::to_string(step.line) + ")";
 }
 
-}  // namespace ticketd::jepsen::tree
+}  // namespace ticketd::jepsen

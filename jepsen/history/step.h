@@ -1,5 +1,5 @@
-// The steps of tree clients: requests, answers and events. A history file has one step per line, in
-// EDN:
+// The steps of tree clients and lock clients: requests, answers and events. A history file has one
+// step per line, in EDN:
 //
 //   {:process 4, :type :info, :f :connected, :session 17, :node 2, :time 900}
 //   {:process 4, :type :invoke, :f :set, :path "/order/1", :data 4003, :expected 8, :time 1200}
@@ -16,7 +16,6 @@
 // clock.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -25,13 +24,9 @@
 #include "base/result.h"
 #include "jepsen/history/event.h"
 
-namespace ticketd::jepsen::tree {
+namespace ticketd::jepsen {
 
-/// Timeout of all sessions: the minimum that a server grants.
-inline constexpr std::chrono::milliseconds kTimeout{4000};
-inline constexpr std::int64_t kTimeoutNs = std::chrono::nanoseconds(kTimeout).count();
-
-enum class Function : std::uint8_t {
+enum class StepFunction : std::uint8_t {
   // Requests.
   kCreate,
   kDelete,
@@ -66,41 +61,38 @@ enum class Function : std::uint8_t {
   kFound,   ///< the znodes that the client read after a sync
 };
 
-constexpr bool is_request(Function function) { return function <= Function::kRelease; }
+constexpr bool is_request(StepFunction function) { return function <= StepFunction::kRelease; }
 
 /// Marks a missing value. Valid values are never negative.
-inline constexpr std::int64_t kNone = -1;
-
-/// Names of the ZooKeeper errors that the checkers look for.
-inline constexpr std::string_view kNoNode = "NoNode", kBadVersion = "BadVersion";
+inline constexpr std::int64_t kMissing = -1;
 
 struct Step {
   std::uint32_t process = 0;
   EventType type = EventType::kInfo;
-  Function function = Function::kGet;
+  StepFunction function = StepFunction::kGet;
   std::int64_t time_ns = 0;
 
   /// Path of the znode. After a successful create, this is the path that the server returned.
   std::string path;
   /// The number that was written or read as data. Each write uses a different number.
-  std::int64_t data = kNone;
+  std::int64_t data = kMissing;
   /// Version that a conditional write requires.
-  std::int64_t expected = kNone;
-  /// Request flags: 1 if set, otherwise kNone.
-  std::int64_t watch = kNone, ephemeral = kNone, sequential = kNone;
+  std::int64_t expected = kMissing;
+  /// Request flags: 1 if set, otherwise kMissing.
+  std::int64_t watch = kMissing, ephemeral = kMissing, sequential = kMissing;
 
   /// Number of the last change that the server had applied when it answered.
-  std::int64_t zxid = kNone;
+  std::int64_t zxid = kMissing;
   /// The zxid that created the znode, the zxid that last wrote its data, and the version of the
   /// data.
-  std::int64_t created = kNone, modified = kNone, version = kNone;
+  std::int64_t created = kMissing, modified = kMissing, version = kMissing;
   std::vector<std::string> names;
 
   /// The fencing number of a lock client.
-  std::int64_t number = kNone;
+  std::int64_t number = kMissing;
 
-  std::int64_t session = kNone, node = kNone;
-  std::int64_t until_ns = kNone;
+  std::int64_t session = kMissing, node = kMissing;
+  std::int64_t until_ns = kMissing;
   std::string error;
 
   // The fields below are not stored in the history file. They are computed when it is read.
@@ -109,9 +101,6 @@ struct Step {
   std::int64_t invoked_ns = 0;
   std::uint32_t line = 0;
 };
-
-/// Returns "/a" for "/a/b".
-inline std::string folder_of(const std::string& path) { return path.substr(0, path.rfind('/')); }
 
 /// Appends the step as a line.
 void append_line(std::string& out, const Step& step);
@@ -123,4 +112,4 @@ Result<Step> parse_step(std::string_view line);
 /// 3.400000000 s (line 17)".
 std::string describe(const Step& step);
 
-}  // namespace ticketd::jepsen::tree
+}  // namespace ticketd::jepsen

@@ -1,5 +1,7 @@
 #include "jepsen/history/step_history.h"
 
+#include <algorithm>
+#include <cstddef>
 #include <deque>
 #include <fstream>
 #include <map>
@@ -9,12 +11,12 @@
 
 #include "jepsen/history/event.h"
 
-namespace ticketd::jepsen::tree {
+namespace ticketd::jepsen {
 
 namespace {
 
 /// Combines requests with their answers.
-class Builder {
+class StepHistoryBuilder {
  public:
   Status add(std::string_view text) {
     ++line_;
@@ -43,7 +45,7 @@ class Builder {
     return {};
   }
 
-  History finish() {
+  StepHistory finish() {
     for (auto& [process, open] : open_) {
       for (Step& step : open) {
         step.type = EventType::kInfo;
@@ -63,18 +65,19 @@ class Builder {
     return {};
   }
 
-  History history_;
+  StepHistory history_;
   LineParser parser_;
   std::map<std::uint32_t, std::deque<Step>> open_;
   std::int64_t latest_ns_ = 0;
   std::uint32_t line_ = 1;  // line 1 is the title
 };
 
-Result<History> read(std::istream& in, const std::string& name, std::string_view title) {
+Result<StepHistory> read_steps(std::istream& in, const std::string& name,
+                               const HistoryFormat& format) {
   std::string line;
-  if (!std::getline(in, line) || line != title)
-    return Error{name + ":1: not a history of " + (title == kTitle ? "tree" : "lock") + " clients"};
-  Builder builder;
+  if (!std::getline(in, line) || line != format.title)
+    return Error{name + ":1: not a history of " + std::string(format.service) + " clients"};
+  StepHistoryBuilder builder;
   for (std::uint64_t number = 2; std::getline(in, line); ++number) {
     const Status added =
         in.eof() ? Error{"the last line is incomplete; the file was truncated"} : builder.add(line);
@@ -86,21 +89,38 @@ Result<History> read(std::istream& in, const std::string& name, std::string_view
 
 }  // namespace
 
-bool is_history(const std::filesystem::path& path, std::string_view title) {
+bool has_format(const std::filesystem::path& path, const HistoryFormat& format) {
   std::ifstream file(path);
   std::string line;
-  return std::getline(file, line) && line == title;
+  return std::getline(file, line) && line == format.title;
 }
 
-Result<History> read_history(const std::filesystem::path& path, std::string_view title) {
+Result<StepHistory> read_step_history(const std::filesystem::path& path,
+                                      const HistoryFormat& format) {
   std::ifstream file(path);
   if (!file) return Error{"cannot open " + path.string()};
-  return read(file, path.string(), title);
+  return read_steps(file, path.string(), format);
 }
 
-Result<History> parse_history(std::string_view text, const std::string& name) {
+Result<StepHistory> parse_step_history(std::string_view text, const std::string& name,
+                                       const HistoryFormat& format) {
   std::istringstream in{std::string(text)};
-  return read(in, name, kTitle);
+  return read_steps(in, name, format);
 }
 
-}  // namespace ticketd::jepsen::tree
+std::string describe(const StepHistory& history, const std::vector<Finding>& findings) {
+  constexpr std::size_t kShownMax = 50;
+  std::string text;
+  for (std::size_t at = 0; at < std::min(kShownMax, findings.size()); ++at) {
+    text += "- " + findings[at].what + "\n";
+    for (const std::uint32_t step : findings[at].operations) {
+      text += "    " + describe(history.steps[step]) + "\n";
+    }
+  }
+  if (findings.size() > kShownMax) {
+    text += "- ... and " + std::to_string(findings.size() - kShownMax) + " more findings\n";
+  }
+  return text;
+}
+
+}  // namespace ticketd::jepsen

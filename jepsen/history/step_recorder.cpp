@@ -2,15 +2,15 @@
 
 #include <utility>
 
-namespace ticketd::jepsen::tree {
+namespace ticketd::jepsen {
 
-Recorder::Recorder(const std::filesystem::path& file, Clock::time_point begin,
-                   std::string_view title)
+StepRecorder::StepRecorder(const std::filesystem::path& file, Clock::time_point begin,
+                           std::string_view title)
     : begin_(begin), path_(file), file_(file, std::ios::trunc) {
   file_ << title << '\n';
 }
 
-void Recorder::report(Step step) {
+void StepRecorder::report(Step step) {
   const std::lock_guard lock(mutex_);
   // Read the clock while holding the lock, so that times never decrease.
   step.time_ns = ns(Clock::now());
@@ -19,11 +19,11 @@ void Recorder::report(Step step) {
   file_ << line_;
 }
 
-void Recorder::fault(const std::string& name, const std::string& what) {
+void StepRecorder::fault(const std::string& name, const std::string& what) {
   Event event;
   event.process = kNemesis;
   event.type = EventType::kInfo;
-  event.function = jepsen::Function::kFault;
+  event.function = Function::kFault;
   event.fault = name;
   event.value = what;
   const std::lock_guard lock(mutex_);
@@ -33,15 +33,15 @@ void Recorder::fault(const std::string& name, const std::string& what) {
   file_ << line_;
 }
 
-void Recorder::flush() {
+void StepRecorder::flush() {
   const std::lock_guard lock(mutex_);
   file_.flush();
 }
 
-Status Recorder::close() {
+Status StepRecorder::close() {
   const std::lock_guard lock(mutex_);
   file_.close();
   return file_ ? Status() : Error{"cannot write " + path_.string()};
 }
 
-}  // namespace ticketd::jepsen::tree
+}  // namespace ticketd::jepsen

@@ -12,16 +12,15 @@
 #include "base/result.h"
 #include "jepsen/history/step_history.h"
 
-namespace ticketd::jepsen::tree {
+namespace ticketd::jepsen {
 
 /// Thread-safe. Report a request before sending it, and an answer after receiving it.
-class Recorder {
+class StepRecorder {
  public:
   using Clock = std::chrono::steady_clock;
 
   /// Times are relative to `begin`. `title` is the first line of the file.
-  Recorder(const std::filesystem::path& file, Clock::time_point begin,
-           std::string_view title = kTitle);
+  StepRecorder(const std::filesystem::path& file, Clock::time_point begin, std::string_view title);
 
   /// Timestamps and records the step.
   void report(Step step);
@@ -44,4 +43,4 @@ class Recorder {
   std::string line_;
 };
 
-}  // namespace ticketd::jepsen::tree
+}  // namespace ticketd::jepsen

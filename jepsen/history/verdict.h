@@ -16,7 +16,7 @@ enum class Decision : std::uint8_t {
 /// A violation.
 struct Finding {
   std::string what;
-  /// The operations involved: indices in History::operations, or in tree::History::steps.
+  /// The operations involved: indices in History::operations, or in StepHistory::steps.
   std::vector<std::uint32_t> operations;
 };
 

@@ -9,7 +9,6 @@
 #include <optional>
 
 #include "jepsen/history/fault_times.h"
-#include "jepsen/tree/check.h"
 
 namespace ticketd::jepsen::lock {
 
@@ -17,16 +16,16 @@ namespace {
 
 constexpr std::int64_t kTrustNs = std::chrono::nanoseconds(kTrustTime).count();
 
-bool is_ok(const Step& step, Function function) {
+bool is_ok(const Step& step, StepFunction function) {
   return step.function == function && step.type == EventType::kOk;
 }
 
 /// Returns true if the answer says that the client holds the lock.
 bool confirms(const Step& step) {
-  return is_ok(step, Function::kTake) || is_ok(step, Function::kRenew);
+  return is_ok(step, StepFunction::kTake) || is_ok(step, StepFunction::kRenew);
 }
 
-bool was_not_done(const Step& step) {
+bool had_no_effect(const Step& step) {
   return step.type == EventType::kFail && step.error != kRefused;
 }
 
@@ -34,16 +33,16 @@ bool was_not_done(const Step& step) {
 /// 0 if the step proves nothing.
 std::int64_t outdates_below(const Step& step) {
   if (confirms(step)) return step.number;
-  const bool ends = is_ok(step, Function::kRelease) ||
-                    (step.function != Function::kTake && step.error == kRefused);
+  const bool ends = is_ok(step, StepFunction::kRelease) ||
+                    (step.function != StepFunction::kTake && step.error == kRefused);
   return ends ? step.number + 1 : 0;
 }
 
-/// Checks the steps of one lock. run() takes the steps as indices into History::steps, sorted by
-/// the time of their answers.
+/// Checks the steps of one lock. run() takes the steps as indices into StepHistory::steps, sorted
+/// by the time of their answers.
 class LockChecker {
  public:
-  LockChecker(const History& history, const tree::FaultTimes& clock_faults, Verdict& verdict)
+  LockChecker(const StepHistory& history, const FaultTimes& clock_faults, Verdict& verdict)
       : history_(history), clock_faults_(clock_faults), verdict_(verdict) {}
 
   void run(const std::vector<std::uint32_t>& steps) {
@@ -71,13 +70,13 @@ class LockChecker {
     const Step& here = step(at);
     const std::int64_t below = outdates_below(here);
     if (below > (outdated_.empty() ? 0 : outdated_.rbegin()->first)) outdated_[below] = at;
-    if (here.number == tree::kNone) return;
+    if (here.number == kMissing) return;
     Hold& hold = holds_[here.number];
     if (confirms(here)) {
       hold.confirmations.push_back(at);
-    } else if (here.function == Function::kRelease && !was_not_done(here)) {
+    } else if (here.function == StepFunction::kRelease && !had_no_effect(here)) {
       hold.released_ns = std::min(hold.released_ns, here.invoked_ns);
-    } else if (here.function == Function::kUses && here.type == EventType::kFail) {
+    } else if (here.function == StepFunction::kUses && here.type == EventType::kFail) {
       ++verdict_.rejected;
       if (!hold.rejection) hold.rejection = at;
     }
@@ -92,7 +91,7 @@ class LockChecker {
   /// Checks that no request succeeds with an outdated fencing number, even if clocks are wrong.
   void check_order(std::uint32_t at) {
     const Step& here = step(at);
-    const bool releases = is_ok(here, Function::kRelease);
+    const bool releases = is_ok(here, StepFunction::kRelease);
     if (!releases && !confirms(here)) return;
     // A retried release only repeats the original answer, so judge it by when the first attempt was
     // sent.
@@ -100,7 +99,7 @@ class LockChecker {
     const auto outdated = outdated_by(here.number);
     if (!outdated || step(*outdated).time_ns >= sent_ns) return;
     const char* const what = releases ? "a release succeeds with an outdated number"
-                             : here.function == Function::kRenew
+                             : here.function == StepFunction::kRenew
                                  ? "a renewal succeeds with an outdated number"
                                  : "fencing numbers do not increase";
     verdict_.findings.push_back({what, {*outdated, at}});
@@ -148,16 +147,16 @@ class LockChecker {
   /// Checks that some client gets the lock after the last fault. A correct run always passes,
   /// because each client takes its lock once more at the end.
   void check_service(const std::vector<std::uint32_t>& steps) {
-    const std::int64_t calm_ns = history_.faults.empty() ? 0 : history_.faults.back().time_ns;
+    const std::int64_t last_fault_ns = history_.faults.empty() ? 0 : history_.faults.back().time_ns;
     const bool served = std::ranges::any_of(steps, [&](std::uint32_t at) {
-      return is_ok(step(at), Function::kTake) && step(at).invoked_ns >= calm_ns;
+      return is_ok(step(at), StepFunction::kTake) && step(at).invoked_ns >= last_fault_ns;
     });
     if (served) return;
     verdict_.findings.push_back({"nobody gets a lock after the last fault", {steps.back()}});
   }
 
-  const History& history_;
-  const tree::FaultTimes& clock_faults_;
+  const StepHistory& history_;
+  const FaultTimes& clock_faults_;
   Verdict& verdict_;
   std::map<std::int64_t, Hold> holds_;
   /// Maps n to the first step that proves that all fencing numbers below n are outdated. Larger
@@ -167,11 +166,11 @@ class LockChecker {
 
 /// Checks that no fencing number is granted to two owners. All locks share one counter, so the
 /// check covers all locks together.
-void check_owners(const History& history, std::vector<Finding>& findings) {
+void check_owners(const StepHistory& history, std::vector<Finding>& findings) {
   std::map<std::int64_t, std::uint32_t> first_take;
   for (std::uint32_t at = 0; at < history.steps.size(); ++at) {
     const Step& step = history.steps[at];
-    if (!is_ok(step, Function::kTake)) continue;
+    if (!is_ok(step, StepFunction::kTake)) continue;
     const std::uint32_t first = first_take.try_emplace(step.number, at).first->second;
     if (history.steps[first].process != step.process) {
       findings.push_back({"one number has two owners", {first, at}});
@@ -181,7 +180,7 @@ void check_owners(const History& history, std::vector<Finding>& findings) {
 
 }  // namespace
 
-Verdict check(const History& history) {
+Verdict check(const StepHistory& history) {
   Verdict verdict;
   std::map<std::string, std::vector<std::uint32_t>> locks;
   for (std::uint32_t at = 0; at < history.steps.size(); ++at) {
@@ -189,7 +188,7 @@ Verdict check(const History& history) {
     locks[step.path].push_back(at);
     if (!is_request(step.function)) continue;
     ++verdict.requests;
-    if (was_not_done(step)) ++verdict.failed;
+    if (had_no_effect(step)) ++verdict.failed;
     if (step.type == EventType::kInfo) ++verdict.unknown;
   }
   // Skip the checks only if a node answered "unsupported" and no lock was ever granted. That answer
@@ -200,7 +199,7 @@ Verdict check(const History& history) {
   if (!verdict.is_supported) return verdict;
 
   check_owners(history, verdict.findings);
-  const tree::FaultTimes clock_faults(history, tree::FaultTimes::Which::kClocks, 0);
+  const FaultTimes clock_faults(history, FaultTimes::Filter::kClocks, 0);
   for (const auto& [name, steps] : locks) LockChecker(history, clock_faults, verdict).run(steps);
   if (verdict.handovers == 0) {
     verdict.findings.push_back({"no lock changed hands, so the run proves nothing", {}});
@@ -208,7 +207,7 @@ Verdict check(const History& history) {
   return verdict;
 }
 
-std::string describe(const History& history, const Verdict& verdict) {
+std::string describe(const StepHistory& history, const Verdict& verdict) {
   if (!verdict.is_supported)
     return "the locks: not checked, because the cluster lacks lock support\n";
   return std::to_string(verdict.requests) + " lock requests: " + std::to_string(verdict.failed) +
@@ -216,7 +215,7 @@ std::string describe(const History& history, const Verdict& verdict) {
          std::to_string(verdict.handovers) + " times; " + std::to_string(verdict.rejected) +
          " writes with an old number were rejected\n" +
          (verdict.good() ? "the locks: valid\n" : "the locks: VIOLATED\n") +
-         tree::describe(history, verdict.findings);
+         describe(history, verdict.findings);
 }
 
 }  // namespace ticketd::jepsen::lock

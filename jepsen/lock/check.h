@@ -11,7 +11,7 @@
 namespace ticketd::jepsen::lock {
 
 struct Verdict {
-  /// Finding::operations are indices in History::steps.
+  /// Finding::operations are indices in StepHistory::steps.
   std::vector<Finding> findings;
   /// Totals for the whole history. A refusal is an answer, so it does not count as failed.
   std::uint64_t requests = 0, failed = 0, unknown = 0;
@@ -28,9 +28,9 @@ struct Verdict {
 
 /// Checks the history in O(n log n). A slow machine cannot cause false findings, because clients
 /// record each request before sending it, and each answer after receiving it.
-Verdict check(const History& history);
+Verdict check(const StepHistory& history);
 
 /// Returns several lines: the totals, the decision, then each finding with its steps.
-std::string describe(const History& history, const Verdict& verdict);
+std::string describe(const StepHistory& history, const Verdict& verdict);
 
 }  // namespace ticketd::jepsen::lock

@@ -17,12 +17,7 @@
 
 namespace ticketd::jepsen::lock {
 
-using Function = tree::Function;
-using History = tree::History;
-using Step = tree::Step;
-
-/// First line of the file.
-inline constexpr std::string_view kTitle = "; what clients of the locks did";
+inline constexpr HistoryFormat kFormat{"locks.edn", "; what clients of the locks did", "lock"};
 
 /// Time to live in all requests.
 inline constexpr std::chrono::milliseconds kTtl{2000};

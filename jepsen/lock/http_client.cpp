@@ -13,7 +13,8 @@ namespace {
 
 std::string encode(const Step& step, std::chrono::milliseconds wait, const Address& node,
                    const std::string& token) {
-  const bool takes = step.function == Function::kTake, renews = step.function == Function::kRenew;
+  const bool takes = step.function == StepFunction::kTake,
+             renews = step.function == StepFunction::kRenew;
   std::string target = "/lock/" + step.path + "?owner=client-" + std::to_string(step.process);
   target +=
       takes ? "&wait_ms=" + std::to_string(wait.count()) : "&number=" + std::to_string(step.number);
@@ -26,11 +27,11 @@ std::string encode(const Step& step, std::chrono::milliseconds wait, const Addre
 
 /// Reads the fencing number from the body of a 200 response. Returns false if the number is
 /// invalid, or if a renewal returned a different number.
-bool take_number(std::string_view body, Step& step) {
-  if (step.function == Function::kRelease) return true;
+bool read_number(std::string_view body, Step& step) {
+  if (step.function == StepFunction::kRelease) return true;
   const std::int64_t number = client::parse_number<std::int64_t>(body).value_or(0);
   if (number <= 0 || number == std::numeric_limits<std::int64_t>::max()) return false;
-  if (step.function == Function::kTake) step.number = number;
+  if (step.function == StepFunction::kTake) step.number = number;
   return number == step.number;
 }
 
@@ -44,7 +45,7 @@ bool is_reusable(const client::Connection& connection) {
 
 Status interpret(const client::HttpAnswer& answer, Step& step) {
   const unsigned status = answer.status;
-  if (status == 200 && take_number(answer.body, step)) {
+  if (status == 200 && read_number(answer.body, step)) {
     step.type = EventType::kOk;
     return {};
   }

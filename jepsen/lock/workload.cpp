@@ -45,11 +45,11 @@ class Workload::Client {
   void run() {
     while (all_.stage_ != Stage::kAbandoned) {
       const bool is_last = all_.stage_ == Stage::kEnding;
-      const Step taken = ask(Function::kTake, tree::kNone);
+      const Step taken = ask(StepFunction::kTake, kMissing);
       if (taken.type == EventType::kOk) {
         all_.has_granted_ = true;
         const std::int64_t previous = std::exchange(number_, taken.number);
-        if (previous != tree::kNone && random_.chance(1, 4)) send_delayed(previous);
+        if (previous != kMissing && random_.chance(1, 4)) send_delayed(previous);
         hold();
         release();
         if (is_last) return;
@@ -69,7 +69,7 @@ class Workload::Client {
     bool will_stall = random_.chance(1, usage_.turns_per_stall);
     do {
       const bool is_due = Clock::now() + kRenewalMargin > trusted_until_;
-      if (is_due && ask(Function::kRenew, number_).error == kRefused) return;
+      if (is_due && ask(StepFunction::kRenew, number_).error == kRefused) return;
       if (Clock::now() < trusted_until_) {
         if (std::exchange(will_stall, false)) return stall();
         write();
@@ -84,35 +84,35 @@ class Workload::Client {
     const auto end = trusted_until_ + milliseconds(random_.between(100, 1000));
     while (Clock::now() < end && all_.stage_ == Stage::kRunning) pause(10, 50);
     write();
-    ask(Function::kRenew, number_);
+    ask(StepFunction::kRenew, number_);
   }
 
   /// Sends a renewal or release with the client's previous fencing number, as if the network had
   /// delayed the request. The server must reject the old number even though the owner matches.
   void send_delayed(std::int64_t number) {
-    ask(random_.chance(1, 2) ? Function::kRenew : Function::kRelease, number);
+    ask(random_.chance(1, 2) ? StepFunction::kRenew : StepFunction::kRelease, number);
   }
 
   /// Retries the release until it is answered. Otherwise the client could take the lock again with
   /// the same number, and then lose it to the delayed release.
   void release() {
     while (all_.stage_ != Stage::kAbandoned) {
-      const Step released = ask(Function::kRelease, number_);
+      const Step released = ask(StepFunction::kRelease, number_);
       if (released.type == EventType::kOk || released.error == kRefused) return;
       pause(20, 200);
     }
   }
 
   void write() {
-    Step step = make_step(Function::kUses, number_);
+    Step step = make_step(StepFunction::kUses, number_);
     const std::lock_guard guard(all_.mutex_);
     step.type = all_.resources_.use(step.path, number_) ? EventType::kOk : EventType::kFail;
     all_.recorder_.report(std::move(step));
   }
 
   /// Sends a request to a random node, records it, and returns its outcome.
-  Step ask(Function function, std::int64_t number) {
-    const bool waits = function == Function::kTake && random_.chance(3, 4);
+  Step ask(StepFunction function, std::int64_t number) {
+    const bool waits = function == StepFunction::kTake && random_.chance(3, 4);
     const milliseconds wait(waits ? random_.between(50, 3000) : 0);
     // Vary the timeout, so that the client sometimes gives up and sends its next request while this
     // one is still in flight.
@@ -126,7 +126,7 @@ class Workload::Client {
     all_.recorder_.report(step);
 
     const bool is_ok = step.type == EventType::kOk;
-    if (is_ok && function != Function::kRelease) trusted_until_ = sent + kTrustTime;
+    if (is_ok && function != StepFunction::kRelease) trusted_until_ = sent + kTrustTime;
     ++(is_ok || step.error == kRefused ? all_.ok_
        : step.type == EventType::kFail ? all_.failed_
                                        : all_.unknown_);
@@ -139,7 +139,7 @@ class Workload::Client {
     return step;
   }
 
-  Step make_step(Function function, std::int64_t number) const {
+  Step make_step(StepFunction function, std::int64_t number) const {
     Step step;
     step.process = process_;
     step.function = function;
@@ -159,12 +159,12 @@ class Workload::Client {
   Random random_;
   HttpClient http_;
   /// Fencing number from the last time that the client took the lock.
-  std::int64_t number_ = tree::kNone;
+  std::int64_t number_ = kMissing;
   Clock::time_point trusted_until_;
 };
 
 Workload::Workload(const std::vector<Address>& nodes, const Credentials& credentials,
-                   std::uint64_t seed, std::function<Status()> prepare, tree::Recorder& recorder)
+                   std::uint64_t seed, std::function<Status()> prepare, StepRecorder& recorder)
     : prepare_(std::move(prepare)), recorder_(recorder), random_(seed) {
   for (const Usage& usage : kUsages) {
     for (std::uint32_t count = 0; count < kClientsPerLock; ++count) {
@@ -198,12 +198,12 @@ std::vector<std::string> Workload::finish(std::chrono::milliseconds timeout) {
     if (thread.wait_until(deadline) != std::future_status::ready) ++left;
   }
   abandon();
-  std::vector<std::string> wrong;
-  if (left > 0) wrong.push_back(std::to_string(left) + " lock clients did not finish in time");
+  std::vector<std::string> failures;
+  if (left > 0) failures.push_back(std::to_string(left) + " lock clients did not finish in time");
   for (const std::string& answer : malformed_) {
-    wrong.push_back("ticketd never gives this answer: " + answer);
+    failures.push_back("ticketd never gives this answer: " + answer);
   }
-  return wrong;
+  return failures;
 }
 
 void Workload::abandon() {

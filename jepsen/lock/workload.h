@@ -28,7 +28,7 @@ class Workload {
   /// `nodes` are IP addresses and HTTP ports, starting with node 1. Each client first calls
   /// `prepare` on its thread, so that `prepare` can choose the thread's network.
   Workload(const std::vector<Address>& nodes, const Credentials& credentials, std::uint64_t seed,
-           std::function<Status()> prepare, tree::Recorder& recorder);
+           std::function<Status()> prepare, StepRecorder& recorder);
   ~Workload();
 
   Status start();
@@ -53,7 +53,7 @@ class Workload {
   void abandon();
 
   const std::function<Status()> prepare_;
-  tree::Recorder& recorder_;
+  StepRecorder& recorder_;
   Random random_;
   std::vector<std::unique_ptr<Client>> clients_;
   std::vector<std::future<void>> threads_;

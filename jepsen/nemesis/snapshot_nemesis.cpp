@@ -28,7 +28,7 @@ constexpr const char *kExited = "exited by itself", *kNoSnapshot = "did not rece
 constexpr int kPipelines = 20;
 constexpr std::size_t kRequests = 1000, kNames = 100, kNameBytes = 200;
 
-TicketClient::Requests long_names() {
+TicketClient::Requests requests_with_long_names() {
   TicketClient::Requests requests(kRequests);
   for (std::size_t at = 0; at < kRequests; ++at) {
     requests[at].sequence = std::string(kNameBytes, 'f') + std::to_string(at % kNames);
@@ -38,7 +38,7 @@ TicketClient::Requests long_names() {
 
 void take_tickets(NodeClient& client, asio::io_context& loop, std::uint32_t node) {
   constexpr std::chrono::seconds kTimeout(5);
-  const TicketClient::Requests requests = long_names();
+  const TicketClient::Requests requests = requests_with_long_names();
   for (int pipeline = 0; pipeline < kPipelines; ++pipeline) {
     std::size_t left = requests.size();
     client.ask(node, requests, TicketClient::Clock::now() + kTimeout,
@@ -100,13 +100,13 @@ SnapshotFiles snapshot_files(const Cluster& cluster, std::uint32_t node) {
 }
 
 /// Waits until the node receives a snapshot. Returns false if none arrives, or if the node exits.
-/// `left` lists leftover snapshot files from before the node started.
-bool wait_snapshot(Cluster& cluster, std::uint32_t node, const SnapshotFiles& left) {
+/// `leftovers` are the snapshot files from before the node started.
+bool wait_snapshot(Cluster& cluster, std::uint32_t node, const SnapshotFiles& leftovers) {
   constexpr std::chrono::seconds kStartTimeout(5);
   const auto deadline = Cluster::Clock::now() + kStartTimeout;
   while (cluster.running(node) && Cluster::Clock::now() < deadline) {
     const SnapshotFiles now = snapshot_files(cluster, node);
-    if (!now.empty() && now != left) return true;
+    if (!now.empty() && now != leftovers) return true;
     std::this_thread::sleep_for(milliseconds(1));
   }
   return false;
@@ -118,14 +118,14 @@ std::string disturb_install(FaultContext& context, std::uint32_t node) {
   Cluster& cluster = context.cluster;
   NodeShim& node_shim = *cluster.shim(node);
   node_shim.slow_syncs(milliseconds(context.random.between(5, 50)));
-  const SnapshotFiles left = snapshot_files(cluster, node);
+  const SnapshotFiles leftovers = snapshot_files(cluster, node);
   if (!cluster.running(node)) {
     // If the node exited by itself, leave it down, so that heal() can report how it exited.
     if (cluster.ending(node) != Cluster::kKilled) return kExited;
     // If the start fails, heal() tries again and reports the error.
     if (!cluster.start(node).ok()) return "does not start";
   }
-  if (!wait_snapshot(cluster, node, left)) return kNoSnapshot;
+  if (!wait_snapshot(cluster, node, leftovers)) return kNoSnapshot;
   const auto pass = [&] {
     std::this_thread::sleep_for(milliseconds(context.random.between(0, 50)));
   };

@@ -27,7 +27,7 @@ void Connection::ask(const TicketClient::Requests& requests, Clock::time_point d
     if (!error && round == round_) fail("no answer in time");
   });
   // Reuse the connection if the node has not closed it.
-  if (stream_ && stream_->quiet()) {
+  if (stream_ && stream_->is_idle()) {
     send();
   } else {
     connect();
@@ -149,7 +149,7 @@ void Connection::complete(const Answer& answer) {
 }
 
 void Connection::fail(const std::string& why) {
-  const bool garbled = stream_ && stream_->garbled();
+  const bool garbled = stream_ && stream_->is_tls_fault();
   end(garbled ? Failure::kMalformed : sent_ > 0 ? Failure::kBroken : Failure::kNotSent, why);
 }
 

@@ -20,7 +20,7 @@ struct UnknownsOfSize {
 
 /// A step of the search, which appends one request to the linearization: either the answered
 /// request known_[index], or the next request of the group unknowns_[index].
-struct Step {
+struct SearchStep {
   std::uint32_t index;
   bool unknown;
 };
@@ -54,7 +54,7 @@ class Search {
         leave();
         continue;
       }
-      const Step step = steps_[here.next++];
+      const SearchStep step = steps_[here.next++];
       take(step);
       if (placed_count_ == known_.size()) return Decision::kValid;
       if (++states > budget_.states || seen_.bytes() > budget_.memory_bytes) {
@@ -83,7 +83,7 @@ class Search {
   /// One state on the search path, reached by the step `by`. The state's possible next steps start
   /// at steps_[first], and steps_[next] is the first one that has not been tried.
   struct Frame {
-    Step by;
+    SearchStep by;
     std::size_t first, next;
   };
 
@@ -97,7 +97,7 @@ class Search {
 
   /// Appends the current state to the path. The state gets no next steps if it was visited before
   /// or is a dead end.
-  void enter(Step by) {
+  void enter(SearchStep by) {
     path_.push_back({by, steps_.size(), steps_.size()});
     const std::size_t first = steps_.size();
     const std::size_t window_end = list_steps();
@@ -156,7 +156,7 @@ class Search {
     return at;
   }
 
-  void take(Step step) {
+  void take(SearchStep step) {
     if (step.unknown) {
       UnknownsOfSize& size = unknowns_[step.index];
       ++size.used;
@@ -169,7 +169,7 @@ class Search {
     while (lowest_left_ < placed_.size() && placed_[lowest_left_]) ++lowest_left_;
   }
 
-  void undo(Step step) {
+  void undo(SearchStep step) {
     if (step.unknown) {
       UnknownsOfSize& size = unknowns_[step.index];
       --size.used;
@@ -219,7 +219,7 @@ class Search {
   std::size_t lowest_left_ = 0;  // index in known_ of the first request that is not placed
 
   std::vector<Frame> path_;
-  std::vector<Step> steps_;
+  std::vector<SearchStep> steps_;
   StateSet seen_;
   std::vector<std::uint64_t> state_;
 

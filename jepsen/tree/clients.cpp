@@ -7,17 +7,18 @@
 
 namespace ticketd::jepsen::tree {
 
-Step request(ClientContext& context, Function function, std::string path) {
+Step request(ClientContext& context, StepFunction function, std::string path) {
   Step step;
   step.function = function;
   step.path = std::move(path);
-  if (function == Function::kCreate || function == Function::kSet) step.data = ++context.last_data;
+  if (function == StepFunction::kCreate || function == StepFunction::kSet)
+    step.data = ++context.last_data;
   return step;
 }
 
 asio::awaitable<bool> ensure_exists(ClientContext& context, Session& session, std::string path) {
   while (co_await session.ready()) {
-    const Step create = request(context, Function::kCreate, path);
+    const Step create = request(context, StepFunction::kCreate, path);
     const Step made = co_await session.ask(create);
     // If the server refused the create, the znode already exists, which is just as good.
     if (made.type != EventType::kInfo && session.connected()) co_return true;
@@ -32,18 +33,18 @@ using std::chrono::milliseconds;
 /// Runs one session from beginning to end.
 asio::awaitable<void> run_session(ClientContext& context) {
   const auto session = Session::begin(context);
-  const std::string folder = kSessionsFolder;
+  const std::string parent = kSessionsParent;
   const auto end = Session::Clock::now() + milliseconds(context.random.between(500, 6000));
   std::uint64_t nodes = 0;
   while (!context.ending && Session::Clock::now() < end && co_await session->ready()) {
-    const std::string own = folder + "/" + std::to_string(session->process()) + "-";
-    Step step = request(context, Function::kChildren, folder);
+    const std::string own = parent + "/" + std::to_string(session->process()) + "-";
+    Step step = request(context, StepFunction::kChildren, parent);
     if (nodes < 3 && context.random.chance(1, 2)) {
-      step = request(context, Function::kCreate, own + std::to_string(nodes++));
+      step = request(context, StepFunction::kCreate, own + std::to_string(nodes++));
       step.ephemeral = 1;
     } else if (nodes > 0 && context.random.chance(2, 3)) {
       const bool deletes = context.random.chance(1, 10);
-      step = request(context, deletes ? Function::kDelete : Function::kExists,
+      step = request(context, deletes ? StepFunction::kDelete : StepFunction::kExists,
                      own + std::to_string(context.random.below(nodes)));
     }
     co_await session->ask(step);
@@ -66,8 +67,9 @@ asio::awaitable<void> run_session_observer(ClientContext& context) {
   const auto session = Session::begin(context);
   bool empty = false;
   while (!(context.ending && empty) && co_await session->ready()) {
-    session->send(request(context, Function::kSync, kSessionsFolder));
-    const Step list = co_await session->ask(request(context, Function::kChildren, kSessionsFolder));
+    session->send(request(context, StepFunction::kSync, kSessionsParent));
+    const Step list =
+        co_await session->ask(request(context, StepFunction::kChildren, kSessionsParent));
     empty = list.type == EventType::kOk && list.names.empty();
     co_await pause(context, milliseconds(100), milliseconds(300));
   }

@@ -12,13 +12,13 @@
 namespace ticketd::jepsen::tree {
 
 /// Parent znodes of the workloads. They must exist before the clients start.
-inline constexpr const char* kOrderFolder = "/order";
-inline constexpr const char* kLocksFolder = "/locks";
-inline constexpr const char* kCopiedFolder = "/copied";
-inline constexpr const char* kSessionsFolder = "/sessions";
+inline constexpr const char* kOrderParent = "/order";
+inline constexpr const char* kLocksParent = "/locks";
+inline constexpr const char* kCopiedParent = "/copied";
+inline constexpr const char* kSessionsParent = "/sessions";
 
 /// Creates a request. Each write request gets unique data.
-Step request(ClientContext& context, Function function, std::string path);
+Step request(ClientContext& context, StepFunction function, std::string path);
 
 /// Creates the znode if it does not exist. Returns false if the session is over.
 asio::awaitable<bool> ensure_exists(ClientContext& context, Session& session, std::string path);
@@ -26,16 +26,16 @@ asio::awaitable<bool> ensure_exists(ClientContext& context, Session& session, st
 // --- Order: nodes that all clients write, and one for each client --------------------------------
 inline constexpr std::uint32_t kOrderClients = 6;
 /// Returns the path of the znode that belongs to one client. Clients are numbered from 0.
-std::string own_register(std::uint32_t number);
-/// Returns the path of a znode that all clients write. `number` must be below kSharedRegisters.
-std::string shared_register(std::uint64_t number);
-inline constexpr std::uint64_t kSharedRegisters = 4;
+std::string own_znode(std::uint32_t number);
+/// Returns the path of a znode that all clients write. `number` must be below kSharedZnodes.
+std::string shared_znode(std::uint64_t number);
+inline constexpr std::uint64_t kSharedZnodes = 4;
 asio::awaitable<void> run_order_client(ClientContext& context, std::uint32_t number);
 
 // --- Locks ---------------------------------------------------------------------------------------
 inline constexpr std::uint32_t kLockClients = 6;
 inline constexpr std::uint32_t kLockCount = 2;
-std::string lock_folder(std::uint32_t lock);
+std::string lock_parent(std::uint32_t lock);
 asio::awaitable<void> run_lock_client(ClientContext& context, Resources& resources,
                                       std::uint32_t number);
 

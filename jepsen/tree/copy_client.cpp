@@ -12,14 +12,14 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr std::uint64_t kNamesInFolder = 5;
+constexpr std::uint64_t kChildrenMax = 5;
 
 /// Returns true for `top` and everything below it.
 bool is_within(const std::string& path, const std::string& top) {
   return path.starts_with(top) && (path.size() == top.size() || path[top.size()] == '/');
 }
 
-void report_all(ClientContext& context, const Session& session, Function function,
+void report_all(ClientContext& context, const Session& session, StepFunction function,
                 const std::map<std::string, std::int64_t>& nodes) {
   for (const auto& [path, data] : nodes) {
     Step step;
@@ -46,14 +46,15 @@ class CopyClient {
         co_await read_one();
       } else if (writer.finished) {
         // The sync's answer arrives after the watch events of all earlier changes.
-        const Step sync = co_await session_->ask(request(context_, Function::kSync, kCopiedFolder));
+        const Step sync =
+            co_await session_->ask(request(context_, StepFunction::kSync, kCopiedParent));
         take_events();
         synced = sync.type == EventType::kOk && unread_.empty() && unlisted_.empty();
       } else {
         co_await session_->wait_for_change();
       }
     }
-    report_all(context_, *session_, Function::kCopied, nodes_);
+    report_all(context_, *session_, StepFunction::kCopied, nodes_);
     co_await session_->close();
   }
 
@@ -63,14 +64,14 @@ class CopyClient {
     session_id_ = session_->id();
     nodes_.clear();
     session_->take_events();
-    unread_ = unlisted_ = {kCopiedFolder};
+    unread_ = unlisted_ = {kCopiedParent};
   }
 
   void take_events() {
     for (const Step& event : session_->take_events()) {
-      if (event.function == Function::kNodeDeleted) {
+      if (event.function == StepFunction::kNodeDeleted) {
         forget(event.path);
-      } else if (event.function == Function::kChildrenChanged) {
+      } else if (event.function == StepFunction::kChildrenChanged) {
         unlisted_.insert(event.path);
       } else {
         unread_.insert(event.path);
@@ -83,7 +84,7 @@ class CopyClient {
     std::set<std::string>& paths = list ? unlisted_ : unread_;
     const std::string path = *paths.begin();
     paths.erase(paths.begin());
-    Step read = request(context_, list ? Function::kChildren : Function::kGet, path);
+    Step read = request(context_, list ? StepFunction::kChildren : StepFunction::kGet, path);
     read.watch = 1;
     const Step answer = co_await session_->ask(read);
     if (answer.type == EventType::kInfo || !session_->connected()) {
@@ -97,13 +98,13 @@ class CopyClient {
     }
   }
 
-  void compare(const std::string& folder, const std::vector<std::string>& names) {
+  void compare(const std::string& parent, const std::vector<std::string>& names) {
     std::set<std::string> now;
-    const std::string above = folder + "/";
+    const std::string above = parent + "/";
     for (const std::string& name : names) now.insert(above + name);
     std::set<std::string> gone;
     for (const auto& [path, data] : nodes_) {
-      if (folder_of(path) == folder && !now.contains(path)) gone.insert(path);
+      if (parent_of(path) == parent && !now.contains(path)) gone.insert(path);
     }
     for (const std::string& path : gone) forget(path);
     for (const std::string& path : now) {
@@ -128,15 +129,15 @@ class CopyClient {
   std::set<std::string> unread_, unlisted_;
 };
 
-Step any_change(ClientContext& context) {
-  const auto name = [&] { return "/" + std::to_string(context.random.below(kNamesInFolder)); };
-  std::string path = kCopiedFolder + name();
+Step random_change(ClientContext& context) {
+  const auto name = [&] { return "/" + std::to_string(context.random.below(kChildrenMax)); };
+  std::string path = kCopiedParent + name();
   if (context.random.chance(2, 3)) path += name();
   const std::uint64_t draw = context.random.below(10);
   return request(context,
-                 draw < 4   ? Function::kCreate
-                 : draw < 7 ? Function::kDelete
-                            : Function::kSet,
+                 draw < 4   ? StepFunction::kCreate
+                 : draw < 7 ? StepFunction::kDelete
+                            : StepFunction::kSet,
                  path);
 }
 
@@ -144,12 +145,12 @@ Step any_change(ClientContext& context) {
 asio::awaitable<std::map<std::string, std::int64_t>> find_all(ClientContext& context,
                                                               Session& session) {
   std::map<std::string, std::int64_t> found;
-  std::vector<std::string> left = {kCopiedFolder};
+  std::vector<std::string> left = {kCopiedParent};
   while (!left.empty()) {
     const std::string path = left.back();
     left.pop_back();
-    const Step data = co_await session.ask(request(context, Function::kGet, path));
-    const Step list = co_await session.ask(request(context, Function::kChildren, path));
+    const Step data = co_await session.ask(request(context, StepFunction::kGet, path));
+    const Step list = co_await session.ask(request(context, StepFunction::kChildren, path));
     if (data.type != EventType::kOk || list.type != EventType::kOk) {
       found.clear();
       break;
@@ -167,8 +168,8 @@ asio::awaitable<void> run_writer(ClientContext& context, WriterState& writer) {
   const auto session = Session::begin(context);
   while (!context.ending && co_await session->ready()) {
     for (std::uint64_t more = context.random.below(3); more > 0; --more)
-      session->send(any_change(context));
-    const Step last = any_change(context);
+      session->send(random_change(context));
+    const Step last = random_change(context);
     co_await session->ask(last);
     co_await pause(context, milliseconds(20), milliseconds(200));
   }
@@ -176,14 +177,14 @@ asio::awaitable<void> run_writer(ClientContext& context, WriterState& writer) {
   // will.
   bool synced = false;
   while (!synced && co_await session->ready()) {
-    const Step sync = co_await session->ask(request(context, Function::kSync, kCopiedFolder));
+    const Step sync = co_await session->ask(request(context, StepFunction::kSync, kCopiedParent));
     synced = sync.type == EventType::kOk;
   }
   writer.finished = true;
   for (Session* const each : context.sessions) each->wake();
   std::map<std::string, std::int64_t> found;
   while (found.empty() && co_await session->ready()) found = co_await find_all(context, *session);
-  report_all(context, *session, Function::kFound, found);
+  report_all(context, *session, StepFunction::kFound, found);
   co_await session->close();
 }
 

@@ -13,19 +13,20 @@ namespace {
 /// A period in which a client held a lock.
 struct Hold {
   std::int64_t from_ns = 0, until_ns = 0;
-  /// `number` is the fencing token: the zxid that created the client's znode. `zxid` is the zxid at
+  /// The fencing token is the zxid that created the client's znode. `zxid` is the zxid at
   /// which the client saw that its znode was first in line.
-  std::int64_t number = 0, zxid = 0;
+  std::int64_t fencing_token = 0, zxid = 0;
   std::uint32_t step = 0;
 };
 
 /// Checks that each holder has a higher fencing token than the previous holder. This must be true
 /// even if clocks are wrong.
-void check_numbers(std::vector<Hold>& holds, std::vector<Finding>& findings) {
-  std::ranges::sort(holds, {}, [](const Hold& hold) { return std::pair(hold.zxid, hold.number); });
+void check_fencing_tokens(std::vector<Hold>& holds, std::vector<Finding>& findings) {
+  std::ranges::sort(holds, {},
+                    [](const Hold& hold) { return std::pair(hold.zxid, hold.fencing_token); });
   for (std::size_t at = 1; at < holds.size(); ++at) {
     const Hold &before = holds[at - 1], &here = holds[at];
-    if (before.number < here.number && before.zxid < here.zxid) continue;
+    if (before.fencing_token < here.fencing_token && before.zxid < here.zxid) continue;
     findings.push_back({"fencing numbers do not increase", {before.step, here.step}});
   }
 }
@@ -45,21 +46,21 @@ void check_exclusion(std::vector<Hold>& holds, const FaultTimes& timing_faults,
 
 }  // namespace
 
-void check_locks(const History& history, std::vector<Finding>& findings) {
-  const FaultTimes timing_faults(history, FaultTimes::Which::kTiming, kTimeoutNs);
+void check_locks(const StepHistory& history, std::vector<Finding>& findings) {
+  const FaultTimes timing_faults(history, FaultTimes::Filter::kTiming, kSessionTimeoutNs);
   std::map<std::string, std::vector<Hold>> locks;
   // Maps each process to the index of its current Hold.
   std::map<std::uint32_t, std::size_t> held;
   for (std::uint32_t at = 0; at < history.steps.size(); ++at) {
     const Step& step = history.steps[at];
     std::vector<Hold>& holds = locks[step.path];
-    if (step.function == Function::kHolds) {
+    if (step.function == StepFunction::kHolds) {
       held[step.process] = holds.size();
       // The end time is a placeholder until the matching kReleased step sets it.
       holds.push_back({step.time_ns, step.time_ns, step.created, step.zxid, at});
-    } else if (step.function == Function::kReleased && held.contains(step.process)) {
+    } else if (step.function == StepFunction::kReleased && held.contains(step.process)) {
       holds[held.at(step.process)].until_ns = step.until_ns;
-    } else if (step.function == Function::kUses && step.type == EventType::kFail &&
+    } else if (step.function == StepFunction::kUses && step.type == EventType::kFail &&
                held.contains(step.process)) {
       const Hold& hold = holds[held.at(step.process)];
       if (timing_faults.overlaps(hold.from_ns, step.time_ns)) continue;
@@ -67,7 +68,7 @@ void check_locks(const History& history, std::vector<Finding>& findings) {
     }
   }
   for (auto& [path, holds] : locks) {
-    check_numbers(holds, findings);
+    check_fencing_tokens(holds, findings);
     check_exclusion(holds, timing_faults, findings);
   }
 }

@@ -14,7 +14,7 @@ using std::chrono::milliseconds;
 
 constexpr std::size_t kDigits = 10;
 
-std::string number_in(const std::string& name) {
+std::string sequence_number(const std::string& name) {
   return name.substr(name.size() - std::min(kDigits, name.size()));
 }
 
@@ -23,8 +23,8 @@ class LockClient {
   LockClient(ClientContext& context, Resources& resources, std::uint32_t number)
       : context_(context),
         resources_(resources),
-        lock_(lock_folder(number % kLockCount)),
-        long_(number % kLockCount == 0),
+        lock_(lock_parent(number % kLockCount)),
+        holds_long_(number % kLockCount == 0),
         session_(Session::begin(context)) {}
 
   asio::awaitable<void> run() {
@@ -43,12 +43,12 @@ class LockClient {
   /// Creates the client's znode. Returns false if the client has no znode afterwards.
   asio::awaitable<bool> enqueue() {
     session_id_ = session_->id();
-    token_ = std::to_string(session_->process()) + "-" + std::to_string(++turns_) + "-";
-    Step create = request(context_, Function::kCreate, lock_ + "/" + token_);
+    name_prefix_ = std::to_string(session_->process()) + "-" + std::to_string(++turns_) + "-";
+    Step create = request(context_, StepFunction::kCreate, lock_ + "/" + name_prefix_);
     create.ephemeral = create.sequential = 1;
     const Step made = co_await session_->ask(create);
     node_ = made.path;
-    number_ = made.created;
+    fencing_token_ = made.created;
     if (made.type == EventType::kInfo) co_return co_await find_node();
     co_return made.type == EventType::kOk;
   }
@@ -56,14 +56,14 @@ class LockClient {
   /// Searches for the client's znode by name. Used when the answer to the create was lost.
   asio::awaitable<bool> find_node() {
     while (co_await has_session()) {
-      const Step list = co_await session_->ask(request(context_, Function::kChildren, lock_));
+      const Step list = co_await session_->ask(request(context_, StepFunction::kChildren, lock_));
       if (list.type == EventType::kInfo) continue;
       const auto mine = std::ranges::find_if(
-          list.names, [this](const std::string& name) { return name.starts_with(token_); });
+          list.names, [this](const std::string& name) { return name.starts_with(name_prefix_); });
       if (mine == list.names.end()) co_return false;
       node_ = lock_ + "/" + *mine;
-      const Step found = co_await session_->ask(request(context_, Function::kExists, node_));
-      number_ = found.created;
+      const Step found = co_await session_->ask(request(context_, StepFunction::kExists, node_));
+      fencing_token_ = found.created;
       if (found.type == EventType::kOk) co_return true;
     }
     co_return false;
@@ -73,9 +73,9 @@ class LockClient {
   /// ends.
   asio::awaitable<bool> wait_turn() {
     while (!context_.ending && co_await has_session()) {
-      Step list = co_await session_->ask(request(context_, Function::kChildren, lock_));
+      Step list = co_await session_->ask(request(context_, StepFunction::kChildren, lock_));
       if (list.type != EventType::kOk) continue;
-      std::ranges::sort(list.names, {}, number_in);
+      std::ranges::sort(list.names, {}, sequence_number);
       const std::string name = node_.substr(lock_.size() + 1);
       const auto mine = std::ranges::find(list.names, name);
       if (mine == list.names.end()) co_return false;
@@ -84,7 +84,7 @@ class LockClient {
         co_return true;
       }
       const std::string before = lock_ + "/" + *std::prev(mine);
-      Step exists = request(context_, Function::kExists, before);
+      Step exists = request(context_, StepFunction::kExists, before);
       exists.watch = 1;
       co_await session_->ask(exists);
       while (!context_.ending && session_->id() == session_id_ &&
@@ -98,29 +98,30 @@ class LockClient {
   /// Uses the resource for a random time, but only while the client can rely on its session.
   asio::awaitable<void> hold() {
     const std::uint64_t lapse_count = session_->lapse_count();
-    report(Function::kHolds);
-    const auto end = Session::Clock::now() + milliseconds(long_ ? context_.random.between(500, 6000)
-                                                                : context_.random.between(5, 60));
+    report(StepFunction::kHolds);
+    const auto end =
+        Session::Clock::now() + milliseconds(holds_long_ ? context_.random.between(500, 6000)
+                                                         : context_.random.between(5, 60));
     auto now = Session::Clock::now();
     const auto trusts = [&] {
       return session_->lapse_count() == lapse_count && now < session_->trusted_until();
     };
     while (now < end && trusts() && !context_.ending) {
-      Step use = lock_step(Function::kUses);
-      use.type = resources_.use(lock_, number_) ? EventType::kOk : EventType::kFail;
+      Step use = lock_step(StepFunction::kUses);
+      use.type = resources_.use(lock_, fencing_token_) ? EventType::kOk : EventType::kFail;
       context_.recorder.report(use);
       co_await pause(context_, milliseconds(5), milliseconds(20));
       now = Session::Clock::now();
     }
     const auto until =
         session_->lapse_count() == lapse_count ? session_->trusted_until() : session_->lapsed_at();
-    report(Function::kReleased, std::min(now, until));
+    report(StepFunction::kReleased, std::min(now, until));
   }
 
   /// Deletes the client's znode.
   asio::awaitable<void> release() {
     while (co_await has_session()) {
-      const Step gone = co_await session_->ask(request(context_, Function::kDelete, node_));
+      const Step gone = co_await session_->ask(request(context_, StepFunction::kDelete, node_));
       if (gone.type == EventType::kOk || gone.error == kNoNode) co_return;
     }
   }
@@ -131,19 +132,19 @@ class LockClient {
     co_return ready && session_->id() == session_id_;
   }
 
-  Step lock_step(Function function) const {
+  Step lock_step(StepFunction function) const {
     Step step;
     step.process = session_->process();
     step.function = function;
     step.path = lock_;
-    step.created = number_;
+    step.created = fencing_token_;
     return step;
   }
 
-  void report(Function function, Session::Clock::time_point until = {}) {
+  void report(StepFunction function, Session::Clock::time_point until = {}) {
     Step step = lock_step(function);
-    if (function == Function::kHolds) step.zxid = seen_zxid_;
-    if (function == Function::kReleased) step.until_ns = context_.recorder.ns(until);
+    if (function == StepFunction::kHolds) step.zxid = seen_zxid_;
+    if (function == StepFunction::kReleased) step.until_ns = context_.recorder.ns(until);
     context_.recorder.report(step);
   }
 
@@ -151,19 +152,19 @@ class LockClient {
   Resources& resources_;
   const std::string lock_;
   /// If true, the client holds the lock for longer than most faults last.
-  const bool long_;
+  const bool holds_long_;
   const std::shared_ptr<Session> session_;
   std::int64_t session_id_ = 0;
   std::uint64_t turns_ = 0;
-  std::string token_, node_;
-  std::int64_t number_ = 0;
+  std::string name_prefix_, node_;
+  std::int64_t fencing_token_ = 0;
   std::int64_t seen_zxid_ = 0;
 };
 
 }  // namespace
 
-std::string lock_folder(std::uint32_t lock) {
-  return std::string(kLocksFolder) + "/" + std::to_string(lock);
+std::string lock_parent(std::uint32_t lock) {
+  return std::string(kLocksParent) + "/" + std::to_string(lock);
 }
 
 asio::awaitable<void> run_lock_client(ClientContext& context, Resources& resources,

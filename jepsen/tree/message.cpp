@@ -25,10 +25,10 @@ std::string error_name(std::int32_t code) {
   }
 }
 
-/// Returns kNone for data that was not written by this program.
+/// Returns kMissing for data that was not written by this program.
 std::int64_t read_data(jute::Reader& in) {
   const std::string text = in.text();
-  std::int64_t data = kNone;
+  std::int64_t data = kMissing;
   std::from_chars(text.data(), text.data() + text.size(), data);
   return data;
 }
@@ -60,26 +60,26 @@ client::Request watch_again(const Watched& watched, std::int64_t last_zxid) {
 client::Request request(const Step& asked) {
   const std::string data = std::to_string(asked.data);
   const auto version =
-      asked.expected == kNone ? client::kAnyVersion : static_cast<std::int32_t>(asked.expected);
+      asked.expected == kMissing ? client::kAnyVersion : static_cast<std::int32_t>(asked.expected);
   const bool watch = asked.watch == 1;
   switch (asked.function) {
-    case Function::kCreate:
+    case StepFunction::kCreate:
       return client::create(Op::kCreate2, asked.path, data, client::open_acl(),
                             (asked.ephemeral == 1 ? client::kEphemeral : 0) |
                                 (asked.sequential == 1 ? client::kSequential : 0));
-    case Function::kDelete:
+    case StepFunction::kDelete:
       return client::remove(asked.path, version);
-    case Function::kSet:
+    case StepFunction::kSet:
       return client::set_data(asked.path, data, version);
-    case Function::kGet:
+    case StepFunction::kGet:
       return client::read(Op::kGetData, asked.path, watch);
-    case Function::kExists:
+    case StepFunction::kExists:
       return client::read(Op::kExists, asked.path, watch);
-    case Function::kChildren:
+    case StepFunction::kChildren:
       return client::read(Op::kGetChildren, asked.path, watch);
-    case Function::kSync:
+    case StepFunction::kSync:
       return client::sync(asked.path);
-    case Function::kClose:
+    case StepFunction::kClose:
       return {Op::kClose};
     default:
       UNREACHABLE("this step is not sent as a request");
@@ -96,22 +96,22 @@ bool read_answer(const client::Header& header, Step& asked) {
   asked.type = EventType::kOk;
   jute::Reader in(header.body);
   switch (asked.function) {
-    case Function::kCreate:
+    case StepFunction::kCreate:
       asked.path = in.text();
       read_stat(in, asked);
       break;
-    case Function::kGet:
+    case StepFunction::kGet:
       asked.data = read_data(in);
       read_stat(in, asked);
       break;
-    case Function::kSet:
-    case Function::kExists:
+    case StepFunction::kSet:
+    case StepFunction::kExists:
       read_stat(in, asked);
       break;
-    case Function::kChildren:
+    case StepFunction::kChildren:
       for (std::size_t left = in.count(); left > 0; --left) asked.names.push_back(in.text());
       break;
-    case Function::kSync:
+    case StepFunction::kSync:
       if (in.text() != asked.path) return false;
       break;
     default:
@@ -121,8 +121,8 @@ bool read_answer(const client::Header& header, Step& asked) {
 }
 
 Result<Step> read_event(std::string_view body) {
-  constexpr Function kTypes[] = {Function::kNodeCreated, Function::kNodeDeleted,
-                                 Function::kDataChanged, Function::kChildrenChanged};
+  constexpr StepFunction kTypes[] = {StepFunction::kNodeCreated, StepFunction::kNodeDeleted,
+                                     StepFunction::kDataChanged, StepFunction::kChildrenChanged};
   jute::Reader in(body);
   const std::int32_t type = in.i32();
   in.i32();  // the connection state, which is always the same

@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 #include "client/zookeeper.h"
-#include "jepsen/history/step.h"
+#include "jepsen/tree/history.h"
 
 namespace ticketd::jepsen::tree {
 

@@ -13,40 +13,40 @@ using std::chrono::milliseconds;
 class OrderClient {
  public:
   OrderClient(ClientContext& context, std::uint32_t number)
-      : context_(context), own_(own_register(number)), session_(Session::begin(context)) {}
+      : context_(context), own_(own_znode(number)), session_(Session::begin(context)) {}
 
   asio::awaitable<void> run() {
     while (!context_.ending && co_await session_->ready()) {
       co_await read_unresolved();
-      for (std::uint64_t more = context_.random.below(4); more > 0; --more) send(any_request());
-      const Step last = any_request();
+      for (std::uint64_t more = context_.random.below(4); more > 0; --more) send(random_request());
+      const Step last = random_request();
       co_await ask(last);
       co_await pause(context_, milliseconds(20), milliseconds(150));
     }
     // Once the client is connected, its earlier writes have either taken effect or never will.
     if (co_await session_->ready()) {
       co_await read_unresolved();
-      co_await ask(request(context_, Function::kSync, kOrderFolder));
-      co_await ask(request(context_, Function::kGet, own_));
-      for (std::uint64_t at = 0; at < kSharedRegisters; ++at) {
-        co_await ask(request(context_, Function::kGet, shared_register(at)));
+      co_await ask(request(context_, StepFunction::kSync, kOrderParent));
+      co_await ask(request(context_, StepFunction::kGet, own_));
+      for (std::uint64_t at = 0; at < kSharedZnodes; ++at) {
+        co_await ask(request(context_, StepFunction::kGet, shared_znode(at)));
       }
     }
     co_await session_->close();
   }
 
  private:
-  Step any_request() {
+  Step random_request() {
     const bool own = context_.random.chance(1, 2);
-    const std::string path = own ? own_ : shared_register(context_.random.below(kSharedRegisters));
+    const std::string path = own ? own_ : shared_znode(context_.random.below(kSharedZnodes));
     const std::uint64_t draw = context_.random.below(10);
-    if (draw == 0) return request(context_, Function::kSync, kOrderFolder);
+    if (draw == 0) return request(context_, StepFunction::kSync, kOrderParent);
     if (draw >= 5) {
-      Step get = request(context_, Function::kGet, path);
+      Step get = request(context_, StepFunction::kGet, path);
       if (context_.random.chance(1, 3)) get.watch = 1;
       return get;
     }
-    Step set = request(context_, Function::kSet, path);
+    Step set = request(context_, StepFunction::kSet, path);
     const auto known = versions_.find(path);
     if (known != versions_.end() && context_.random.chance(1, 2)) set.expected = known->second;
     return set;
@@ -62,8 +62,8 @@ class OrderClient {
   }
 
   void note(const Step& answer) {
-    if (answer.version != kNone) versions_[answer.path] = answer.version;
-    if (answer.type == EventType::kInfo && answer.function == Function::kSet) {
+    if (answer.version != kMissing) versions_[answer.path] = answer.version;
+    if (answer.type == EventType::kInfo && answer.function == StepFunction::kSet) {
       unresolved_.insert(answer.path);
     }
   }
@@ -74,7 +74,7 @@ class OrderClient {
     while (!unresolved_.empty() && session_->connected()) {
       const std::string path = *unresolved_.begin();
       unresolved_.erase(unresolved_.begin());
-      co_await ask(request(context_, Function::kGet, path));
+      co_await ask(request(context_, StepFunction::kGet, path));
     }
   }
 
@@ -87,12 +87,12 @@ class OrderClient {
 
 }  // namespace
 
-std::string own_register(std::uint32_t number) {
-  return std::string(kOrderFolder) + "/own-" + std::to_string(number);
+std::string own_znode(std::uint32_t number) {
+  return std::string(kOrderParent) + "/own-" + std::to_string(number);
 }
 
-std::string shared_register(std::uint64_t number) {
-  return std::string(kOrderFolder) + "/shared-" + std::to_string(number);
+std::string shared_znode(std::uint64_t number) {
+  return std::string(kOrderParent) + "/shared-" + std::to_string(number);
 }
 
 asio::awaitable<void> run_order_client(ClientContext& context, std::uint32_t number) {

@@ -26,7 +26,7 @@ class Presences {
   explicit Presences(const std::vector<Step>& steps) : steps_(steps) {
     for (std::uint32_t at = 0; at < steps.size(); ++at) {
       const Step& step = steps[at];
-      if (step.function != Function::kDelete) continue;
+      if (step.function != StepFunction::kDelete) continue;
       const auto [known, first] = deleted_ns_.emplace(step.path, step.invoked_ns);
       if (!first) known->second = std::min(known->second, step.invoked_ns);
     }
@@ -38,7 +38,7 @@ class Presences {
   std::map<std::string, std::vector<Presence>> take() {
     std::map<std::string, std::vector<Presence>> result;
     for (auto& [key, presence] : by_node_) {
-      result[folder_of(presence.path)].push_back(std::move(presence));
+      result[parent_of(presence.path)].push_back(std::move(presence));
     }
     return result;
   }
@@ -46,12 +46,12 @@ class Presences {
  private:
   void add(std::uint32_t at) {
     const Step& step = steps_[at];
-    if (step.function == Function::kConnected) session_of_[step.process] = step.session;
-    if (!is_request(step.function) || step.zxid == kNone) return;
-    if (step.function != Function::kClose) {
+    if (step.function == StepFunction::kConnected) session_of_[step.process] = step.session;
+    if (!is_request(step.function) || step.zxid == kMissing) return;
+    if (step.function != StepFunction::kClose) {
       answers_[session_of_[step.process]].push_back(at);
     }
-    if (step.type != EventType::kOk || step.created == kNone) return;
+    if (step.type != EventType::kOk || step.created == kMissing) return;
     const auto [known, first] =
         by_node_.emplace(std::pair(step.path, step.created),
                          Presence{step.created, step.created, at, at, step.path});
@@ -59,7 +59,7 @@ class Presences {
       known->second.seen = step.zxid;
       known->second.seen_step = at;
     }
-    const bool owned = step.function == Function::kCreate && step.ephemeral == 1;
+    const bool owned = step.function == StepFunction::kCreate && step.ephemeral == 1;
     if (owned) nodes_of_[step.session].emplace_back(step.path, step.created);
   }
 
@@ -104,30 +104,30 @@ bool misses(const Step& observation, const std::string& path) {
 
 }  // namespace
 
-void check_presence(const History& history, std::vector<Finding>& findings) {
+void check_presence(const StepHistory& history, std::vector<Finding>& findings) {
   std::map<std::string, std::vector<Observation>> observations;
   for (std::uint32_t at = 0; at < history.steps.size(); ++at) {
     const Step& step = history.steps[at];
-    if (step.function == Function::kChildren && step.type == EventType::kOk) {
+    if (step.function == StepFunction::kChildren && step.type == EventType::kOk) {
       observations[step.path].push_back({step.zxid, at});
-    } else if (step.error == kNoNode && step.function != Function::kCreate) {
-      observations[folder_of(step.path)].push_back({step.zxid, at});
+    } else if (step.error == kNoNode && step.function != StepFunction::kCreate) {
+      observations[parent_of(step.path)].push_back({step.zxid, at});
     }
   }
-  for (auto& [folder, nodes] : Presences(history.steps).take()) {
-    std::vector<Observation>& here = observations[folder];
+  for (auto& [parent, nodes] : Presences(history.steps).take()) {
+    std::vector<Observation>& here = observations[parent];
     std::ranges::sort(here, {}, &Observation::zxid);
     std::ranges::sort(nodes, {}, &Presence::created);
     // The znodes that must exist at the current observation. The key is the last zxid at which the
     // znode is known to exist.
-    std::multimap<std::int64_t, const Presence*> there;
+    std::multimap<std::int64_t, const Presence*> must_exist;
     auto next = nodes.begin();
     for (const Observation& observation : here) {
       for (; next != nodes.end() && next->created <= observation.zxid; ++next) {
-        there.emplace(next->seen, &*next);
+        must_exist.emplace(next->seen, &*next);
       }
-      there.erase(there.begin(), there.lower_bound(observation.zxid));
-      for (const auto& [seen, node] : there) {
+      must_exist.erase(must_exist.begin(), must_exist.lower_bound(observation.zxid));
+      for (const auto& [seen, node] : must_exist) {
         if (!misses(history.steps[observation.step], node->path)) continue;
         findings.push_back({"an existing node is missing",
                             {node->created_step, observation.step, node->seen_step}});

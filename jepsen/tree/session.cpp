@@ -13,7 +13,7 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr milliseconds kCheckInterval{100};
-constexpr milliseconds kPingInterval = kTimeout / 4;
+constexpr milliseconds kPingInterval = kSessionTimeout / 4;
 
 }  // namespace
 
@@ -38,7 +38,7 @@ Session::Session(ClientContext& context)
     : context_(context),
       process_(context.processes++),
       changed_(context.loop, Clock::time_point::max()),
-      clock_(context.loop) {
+      timeout_timer_(context.loop) {
   context_.sessions.insert(this);
 }
 
@@ -70,32 +70,33 @@ asio::awaitable<void> Session::run() {
 }
 
 asio::awaitable<void> Session::connect(Address server, std::int64_t number) {
-  ++round_;
+  ++connection_number_;
   last_received_ = Clock::now();
   stream_ = std::make_shared<Stream>(context_.loop, context_.credentials.tls);
-  stream_->connect(
-      server, [self = shared_from_this(), this, number, round = round_](const Status& connected) {
-        if (round != round_ || stream_->closed()) return;
-        if (!connected.ok()) return lose_stream(connected.error().message);
-        greet();
-        receive(number);
-      });
+  stream_->connect(server, [self = shared_from_this(), this, number,
+                            connection = connection_number_](const Status& connected) {
+    if (connection != connection_number_ || stream_->closed()) return;
+    if (!connected.ok()) return on_stream_error(connected.error().message);
+    send_handshake();
+    receive(number);
+  });
   while (!stream_->closed()) co_await wait();
-  lose();
+  on_connection_lost();
 }
 
-void Session::greet() {
-  stage_ = Stage::kGreeting;
-  put(client::greeting(key_, last_zxid_, static_cast<std::int32_t>(kTimeout.count())));
+void Session::send_handshake() {
+  stage_ = Stage::kHandshake;
+  write(client::greeting(key_, last_zxid_, static_cast<std::int32_t>(kSessionTimeout.count())));
   if (const std::string& token = context_.credentials.token; !token.empty()) {
-    put(client::message(client::kAuthXid, client::authenticate(kUser + (":" + token))));
+    write(client::message(client::kAuthXid, client::authenticate(kUser + (":" + token))));
   }
 }
 
 void Session::receive(std::int64_t server) {
-  stream_->read([self = shared_from_this(), this, server, round = round_](const Status& received) {
-    if (round != round_ || stream_->closed()) return;
-    if (!received.ok()) return lose_stream(received.error().message);
+  stream_->read([self = shared_from_this(), this, server,
+                 connection = connection_number_](const Status& received) {
+    if (connection != connection_number_ || stream_->closed()) return;
+    if (!received.ok()) return on_stream_error(received.error().message);
     take_frames(server);
     if (!stream_->closed()) receive(server);
   });
@@ -106,62 +107,63 @@ void Session::take_frames(std::int64_t server) {
     std::string_view rest = stream_->received();
     std::string_view frame;
     const client::Parsed parsed = client::take_frame(rest, frame);
-    if (parsed == client::Parsed::kMalformed) return malformed("malformed frame");
+    if (parsed == client::Parsed::kMalformed) return reject_malformed("malformed frame");
     if (parsed == client::Parsed::kNeedMore) return;
     stream_->take(stream_->received().size() - rest.size());
     take_frame(frame, server);
-    if (stage_ == Stage::kOver) drop("");
+    if (stage_ == Stage::kOver) close_connection("");
   }
 }
 
-void Session::lose_stream(const std::string& why) {
-  if (stream_->garbled()) {
-    malformed(why);
+void Session::on_stream_error(const std::string& why) {
+  if (stream_->is_tls_fault()) {
+    reject_malformed(why);
   } else {
-    drop(why);
+    close_connection(why);
   }
 }
 
 /// Checks for timeouts periodically until the session is over.
 void Session::check_timeouts() {
-  clock_.expires_after(kCheckInterval);
-  clock_.async_wait([self = shared_from_this(), this](std::error_code /*error*/) {
+  timeout_timer_.expires_after(kCheckInterval);
+  timeout_timer_.async_wait([self = shared_from_this(), this](std::error_code /*error*/) {
     if (stage_ == Stage::kOver) return;
     const auto now = Clock::now();
     const auto limit = stage_ == Stage::kConnected
                            ? kTrustTime
-                           : kTimeout / static_cast<int>(context_.servers.size());
-    if (stream_ && !stream_->closed() && now - last_received_ > limit) drop("the server is silent");
+                           : kSessionTimeout / static_cast<int>(context_.servers.size());
+    if (stream_ && !stream_->closed() && now - last_received_ > limit)
+      close_connection("the server is silent");
     if (stage_ == Stage::kConnected && now - last_sent_ >= kPingInterval)
-      put(client::message(client::kPingXid, {jute::Op::kPing}));
+      write(client::message(client::kPingXid, {jute::Op::kPing}));
     check_timeouts();
   });
 }
 
-void Session::drop(const std::string& why) {
-  if (why_lost_.empty()) why_lost_ = why;
+void Session::close_connection(const std::string& why) {
+  if (close_reason_.empty()) close_reason_ = why;
   if (stream_) stream_->close();
   wake();
 }
 
 /// Handles a lost connection. Records all pending requests with an unknown outcome.
-void Session::lose() {
-  ++round_;
-  const std::string why = std::exchange(why_lost_, {});
+void Session::on_connection_lost() {
+  ++connection_number_;
+  const std::string why = std::exchange(close_reason_, {});
   const bool was_connected = stage_ == Stage::kConnected;
   if (stage_ != Stage::kOver) stage_ = Stage::kConnecting;
-  for (Open& each : std::exchange(open_, {})) {
+  for (PendingRequest& each : std::exchange(pending_, {})) {
     each.step.type = EventType::kInfo;
     each.step.error = why.empty() ? "the client left" : why;
     context_.recorder.report(each.step);
     context_.count(EventType::kInfo);
     if (each.on_answer) each.on_answer(each.step);
   }
-  if (was_connected) report(Function::kDisconnected, why);
+  if (was_connected) report(StepFunction::kDisconnected, why);
   wake();
 }
 
-void Session::put(const std::string& bytes) {
+void Session::write(const std::string& bytes) {
   last_sent_ = Clock::now();
   stream_->write(bytes);
 }
@@ -172,42 +174,42 @@ void Session::take_frame(std::string_view frame, std::int64_t server) {
   const auto now = Clock::now();
   // Ignore the frame if the server was silent for so long that the session may have expired.
   if (stage_ == Stage::kConnected && now - last_received_ > kTrustTime)
-    return drop("the server was silent");
+    return close_connection("the server was silent");
   last_received_ = now;
-  if (stage_ == Stage::kGreeting) return take_greeting(frame, server);
+  if (stage_ == Stage::kHandshake) return take_handshake(frame, server);
   const auto header = client::read_header(frame);
-  if (!header) return malformed("answer without a header");
+  if (!header) return reject_malformed("answer without a header");
   extend_trust();
   if (header->xid == client::kEventXid) {
     take_event(*header);
   } else if (header->xid == client::kAuthXid) {
-    if (header->code != client::kOk) return malformed("the token was refused");
+    if (header->code != client::kOk) return reject_malformed("the token was refused");
   } else if (header->xid != client::kPingXid) {
     take_answer(*header);
   }
   wake();
 }
 
-void Session::take_greeting(std::string_view frame, std::int64_t server) {
+void Session::take_handshake(std::string_view frame, std::int64_t server) {
   const auto response = client::read_connect_response(frame);
-  if (!response) return malformed("malformed handshake");
+  if (!response) return reject_malformed("malformed handshake");
   if (response->is_expired) {
     if (key_.id != 0) {
       end_trust();
-      report(Function::kExpired);
+      report(StepFunction::kExpired);
     }
     key_ = {};
     watched_ = {};
     events_.clear();
-    return drop("its session has expired");
+    return close_connection("its session has expired");
   }
   key_ = response->session;
   stage_ = Stage::kConnected;
   extend_trust();
-  report(Function::kConnected, {}, server);
+  report(StepFunction::kConnected, {}, server);
   if (!watched_.empty()) {
     Step step;
-    step.function = Function::kWatchAgain;
+    step.function = StepFunction::kWatchAgain;
     send(step);
   }
   wake();
@@ -215,50 +217,50 @@ void Session::take_greeting(std::string_view frame, std::int64_t server) {
 
 void Session::take_event(const client::Header& header) {
   auto event = read_event(header.body);
-  if (!event.ok()) return malformed(event.error().message);
+  if (!event.ok()) return reject_malformed(event.error().message);
   const std::string& path = event->path;
-  const bool deleted = event->function == Function::kNodeDeleted;
-  if (event->function != Function::kChildrenChanged) {
+  const bool deleted = event->function == StepFunction::kNodeDeleted;
+  if (event->function != StepFunction::kChildrenChanged) {
     watched_.data.erase(path);
     watched_.missing.erase(path);
   }
-  if (deleted || event->function == Function::kChildrenChanged) watched_.children.erase(path);
+  if (deleted || event->function == StepFunction::kChildrenChanged) watched_.children.erase(path);
   event->process = process_;
   context_.recorder.report(*event);
   events_.push_back(*std::move(event));
 }
 
 void Session::take_answer(const client::Header& header) {
-  if (open_.empty() || open_.front().xid != header.xid) {
-    return malformed("an answer with the wrong xid " + std::to_string(header.xid));
+  if (pending_.empty() || pending_.front().xid != header.xid) {
+    return reject_malformed("an answer with the wrong xid " + std::to_string(header.xid));
   }
-  Open answered = std::move(open_.front());
-  open_.pop_front();
-  if (!read_answer(header, answered.step)) return malformed("malformed answer");
+  PendingRequest answered = std::move(pending_.front());
+  pending_.pop_front();
+  if (!read_answer(header, answered.step)) return reject_malformed("malformed answer");
   if (header.zxid > 0) last_zxid_ = header.zxid;
   const Step& step = answered.step;
   context_.recorder.report(step);
   context_.count(step.type);
   note_watch(step);
-  if (step.function == Function::kClose) stage_ = Stage::kOver;
+  if (step.function == StepFunction::kClose) stage_ = Stage::kOver;
   if (answered.on_answer) answered.on_answer(step);
 }
 
 void Session::note_watch(const Step& answered) {
   if (answered.watch != 1) return;
   const bool found = answered.type == EventType::kOk;
-  if (answered.function == Function::kChildren) {
+  if (answered.function == StepFunction::kChildren) {
     if (found) watched_.children.insert(answered.path);
   } else if (found) {
     watched_.data.insert(answered.path);
-  } else if (answered.function == Function::kExists && answered.error == kNoNode) {
+  } else if (answered.function == StepFunction::kExists && answered.error == kNoNode) {
     watched_.missing.insert(answered.path);
   }
 }
 
-void Session::malformed(const std::string& what) {
+void Session::reject_malformed(const std::string& what) {
   context_.malformed_answers.push_back(what);
-  drop(what);
+  close_connection(what);
 }
 
 // --- Requests ------------------------------------------------------------------------------------
@@ -273,12 +275,12 @@ void Session::send(Step request, OnAnswer on_answer) {
   }
   request.type = EventType::kInvoke;
   context_.recorder.report(request);
-  const bool again = request.function == Function::kWatchAgain;
+  const bool again = request.function == StepFunction::kWatchAgain;
   const std::int32_t xid = again ? client::kSetWatchesXid : ++last_xid_;
   const std::string bytes =
       client::message(xid, again ? watch_again(watched_, last_zxid_) : tree::request(request));
-  open_.push_back({xid, std::move(request), std::move(on_answer)});
-  put(bytes);
+  pending_.push_back({xid, std::move(request), std::move(on_answer)});
+  write(bytes);
 }
 
 asio::awaitable<Step> Session::ask(Step request) {
@@ -308,18 +310,18 @@ void Session::end_trust() {
 
 void Session::cut() {
   if (stream_) stream_->cut();
-  drop("cut by the client");
+  close_connection("cut by the client");
 }
 
 void Session::leave() {
   if (stage_ == Stage::kOver) return;
-  report(Function::kLeft);
+  report(StepFunction::kLeft);
   abandon();
 }
 
 void Session::abandon() {
   stage_ = Stage::kOver;
-  drop("");
+  close_connection("");
   wake();
 }
 
@@ -327,13 +329,13 @@ asio::awaitable<void> Session::close() {
   const auto self = shared_from_this();
   while (co_await ready()) {
     Step request;
-    request.function = Function::kClose;
+    request.function = StepFunction::kClose;
     co_await ask(request);
   }
   abandon();
 }
 
-void Session::report(Function function, const std::string& error, std::int64_t server) {
+void Session::report(StepFunction function, const std::string& error, std::int64_t server) {
   Step step;
   step.process = process_;
   step.function = function;

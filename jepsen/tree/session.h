@@ -35,7 +35,7 @@ struct ClientContext {
   asio::io_context& loop;
   /// IP addresses and ports of the servers.
   const std::vector<Address>& servers;
-  Recorder& recorder;
+  StepRecorder& recorder;
   Random random;
   /// Called for each request that was answered or lost.
   std::function<void(EventType)> count = [](EventType) {};
@@ -55,11 +55,11 @@ asio::awaitable<void> pause(ClientContext& context, std::chrono::milliseconds le
 
 class Session : public std::enable_shared_from_this<Session> {
  public:
-  using Clock = Recorder::Clock;
+  using Clock = StepRecorder::Clock;
   using OnAnswer = std::function<void(const Step&)>;
 
   /// A client relies on its session for this long after receiving something from the server.
-  static constexpr std::chrono::milliseconds kTrustTime = kTimeout * 2 / 3;
+  static constexpr std::chrono::milliseconds kTrustTime = kSessionTimeout * 2 / 3;
 
   /// Starts to connect. The session keeps itself alive until it is over.
   static std::shared_ptr<Session> begin(ClientContext& context);
@@ -106,8 +106,8 @@ class Session : public std::enable_shared_from_this<Session> {
   void wake() { changed_.cancel(); }
 
  private:
-  enum class Stage { kConnecting, kGreeting, kConnected, kOver };
-  struct Open {
+  enum class Stage { kConnecting, kHandshake, kConnected, kOver };
+  struct PendingRequest {
     std::int32_t xid = 0;
     Step step;
     OnAnswer on_answer;
@@ -117,25 +117,25 @@ class Session : public std::enable_shared_from_this<Session> {
   asio::awaitable<void> run();
   /// Connects to the server. Returns when the connection has ended.
   asio::awaitable<void> connect(Address server, std::int64_t number);
-  void greet();
+  void send_handshake();
   void receive(std::int64_t server);
   /// Handles all complete frames.
   void take_frames(std::int64_t server);
   void check_timeouts();
   void take_frame(std::string_view frame, std::int64_t server);
-  void take_greeting(std::string_view frame, std::int64_t server);
+  void take_handshake(std::string_view frame, std::int64_t server);
   void take_event(const client::Header& header);
   void take_answer(const client::Header& header);
   void note_watch(const Step& answered);
-  void put(const std::string& bytes);
-  void lose_stream(const std::string& why);
+  void write(const std::string& bytes);
+  void on_stream_error(const std::string& why);
   /// Closes the connection.
-  void drop(const std::string& why);
-  void lose();
-  void report(Function function, const std::string& error = {}, std::int64_t server = kNone);
+  void close_connection(const std::string& why);
+  void on_connection_lost();
+  void report(StepFunction function, const std::string& error = {}, std::int64_t server = kMissing);
   void extend_trust();
   void end_trust();
-  void malformed(const std::string& what);
+  void reject_malformed(const std::string& what);
 
   ClientContext& context_;
   const std::uint32_t process_;
@@ -144,15 +144,15 @@ class Session : public std::enable_shared_from_this<Session> {
   std::shared_ptr<Stream> stream_;
   /// A timer that never expires. Canceling it wakes the coroutines that wait on it.
   asio::steady_timer changed_;
-  asio::steady_timer clock_;
+  asio::steady_timer timeout_timer_;
   /// Counts connections, so that handlers left over from an earlier connection can be ignored.
-  std::uint64_t round_ = 0;
-  std::string why_lost_;
+  std::uint64_t connection_number_ = 0;
+  std::string close_reason_;
 
   client::SessionKey key_;
   std::int64_t last_zxid_ = 0;
   std::int32_t last_xid_ = 0;
-  std::deque<Open> open_;
+  std::deque<PendingRequest> pending_;
   Watched watched_;
   std::vector<Step> events_;
 

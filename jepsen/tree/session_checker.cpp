@@ -13,20 +13,20 @@ namespace {
 /// Minimum time that a session must stay alive after its client receives an answer. An answer
 /// implies that the leader heard from the client recently. Clients ping every quarter of the
 /// session timeout, and a server answers only if it reached the leader within the last quarter.
-constexpr std::int64_t kAliveNs = kTimeoutNs / 3;
-constexpr std::int64_t kExpiryNs = kTimeoutNs * 3 / 2;
+constexpr std::int64_t kAliveNs = kSessionTimeoutNs / 3;
+constexpr std::int64_t kExpiryNs = kSessionTimeoutNs * 3 / 2;
 /// Electing a new leader after a fault takes a while. The new leader then gives each session its
 /// full timeout.
 constexpr std::int64_t kElectionNs = 1'000'000'000;
 
 struct Client {
-  std::int64_t session = kNone;
+  std::int64_t session = kMissing;
   std::int64_t last_answer_ns = 0;
   std::uint32_t last_answer_step = 0;
   /// True if the client has requested the end of its session. The answer may have been lost.
-  bool closes = false;
+  bool close_requested = false;
   /// Send time of the last successful sync on this connection.
-  std::int64_t synced_ns = kNone;
+  std::int64_t synced_ns = kMissing;
 };
 
 /// Sessions that have ended, and their znodes.
@@ -60,56 +60,58 @@ class EndedSessions {
 
 }  // namespace
 
-void check_sessions(const History& history, std::vector<Finding>& findings) {
-  const FaultTimes timing_faults(history, FaultTimes::Which::kTiming, kTimeoutNs);
-  const FaultTimes faults(history, FaultTimes::Which::kAll, kElectionNs);
+void check_sessions(const StepHistory& history, std::vector<Finding>& findings) {
+  const FaultTimes timing_faults(history, FaultTimes::Filter::kTiming, kSessionTimeoutNs);
+  const FaultTimes faults(history, FaultTimes::Filter::kAll, kElectionNs);
   std::map<std::uint32_t, Client> clients;
   EndedSessions ended;
   for (std::uint32_t at = 0; at < history.steps.size(); ++at) {
     const Step& step = history.steps[at];
     Client& client = clients[step.process];
     switch (step.function) {
-      case Function::kConnected:
-        if (client.session != kNone && client.session != step.session) {
+      case StepFunction::kConnected:
+        if (client.session != kMissing && client.session != step.session) {
           findings.push_back({"a client got a different session instead of its own",
                               {client.last_answer_step, at}});
         }
         client.session = step.session;
-        client.closes = false;  // a close sent before the reconnect can no longer take effect
+        client.close_requested =
+            false;  // a close sent before the reconnect can no longer take effect
         break;
-      case Function::kExpired:
-        if (!client.closes && step.time_ns - client.last_answer_ns < kAliveNs &&
+      case StepFunction::kExpired:
+        if (!client.close_requested && step.time_ns - client.last_answer_ns < kAliveNs &&
             !timing_faults.overlaps(client.last_answer_ns, step.time_ns)) {
           findings.push_back(
               {"a session expired while its client was active", {client.last_answer_step, at}});
         }
         ended.end(step.session, step.time_ns, at);
-        client.session = client.synced_ns = kNone;
-        client.closes = false;
+        client.session = client.synced_ns = kMissing;
+        client.close_requested = false;
         break;
-      case Function::kClose:
-        client.closes = true;
+      case StepFunction::kClose:
+        client.close_requested = true;
         break;
-      case Function::kLeft:
-        if (step.session != kNone) {
-          ended.end(step.session, faults.calm_until(step.time_ns, kExpiryNs), at);
+      case StepFunction::kLeft:
+        if (step.session != kMissing) {
+          ended.end(step.session, faults.end_of_fault_free(step.time_ns, kExpiryNs), at);
         }
         break;
-      case Function::kDisconnected:
-        client.synced_ns = kNone;
+      case StepFunction::kDisconnected:
+        client.synced_ns = kMissing;
         break;
       default:
         break;
     }
-    if (step.ephemeral == 1 && client.session != kNone) ended.add_node(step.path, client.session);
-    if (step.function == Function::kConnected || step.zxid != kNone) {
+    if (step.ephemeral == 1 && client.session != kMissing)
+      ended.add_node(step.path, client.session);
+    if (step.function == StepFunction::kConnected || step.zxid != kMissing) {
       client.last_answer_ns = step.time_ns;
       client.last_answer_step = at;
     }
     if (step.type != EventType::kOk) continue;
-    if (step.function == Function::kSync) client.synced_ns = step.invoked_ns;
-    if (step.function == Function::kClose) ended.end(client.session, step.time_ns, at);
-    if (step.function == Function::kChildren && client.synced_ns != kNone) {
+    if (step.function == StepFunction::kSync) client.synced_ns = step.invoked_ns;
+    if (step.function == StepFunction::kClose) ended.end(client.session, step.time_ns, at);
+    if (step.function == StepFunction::kChildren && client.synced_ns != kMissing) {
       ended.check_list(step, at, client.synced_ns, findings);
     }
   }

@@ -14,18 +14,18 @@ namespace {
 /// zxids of all known changes, by path and kind of watch.
 class Changes {
  public:
-  explicit Changes(const History& history) {
+  explicit Changes(const StepHistory& history) {
     for (const Step& step : history.steps) {
       if (step.type != EventType::kOk) continue;
-      if (step.created != kNone) {
+      if (step.created != kMissing) {
         data_[step.path].push_back(step.created);
         data_[step.path].push_back(step.modified);
-        children_[folder_of(step.path)].push_back(step.created);
+        children_[parent_of(step.path)].push_back(step.created);
       }
-      if (step.function == Function::kDelete) {
+      if (step.function == StepFunction::kDelete) {
         data_[step.path].push_back(step.zxid);
         children_[step.path].push_back(step.zxid);
-        children_[folder_of(step.path)].push_back(step.zxid);
+        children_[parent_of(step.path)].push_back(step.zxid);
       }
     }
     for (ByPath* const all : {&data_, &children_}) {
@@ -33,13 +33,13 @@ class Changes {
     }
   }
 
-  /// Returns the first change after `zxid`, or kNone.
+  /// Returns the first change after `zxid`, or kMissing.
   std::int64_t next(bool children, const std::string& path, std::int64_t zxid) const {
     const ByPath& all = children ? children_ : data_;
     const auto found = all.find(path);
-    if (found == all.end()) return kNone;
+    if (found == all.end()) return kMissing;
     const auto next = std::ranges::upper_bound(found->second, zxid);
-    return next == found->second.end() ? kNone : *next;
+    return next == found->second.end() ? kMissing : *next;
   }
 
  private:
@@ -52,14 +52,15 @@ class Watcher {
  public:
   void watch(bool children, const Step& step, std::uint32_t at, std::int64_t due) {
     forget(children, step.path);
-    if (due == kNone) return;
+    if (due == kMissing) return;
     watches_[{children, step.path}] = {due, at, step.type == EventType::kFail};
     due_.emplace(due, children, step.path);
   }
 
   void on_event(const Step& event) {
-    if (event.function != Function::kChildrenChanged) forget(false, event.path);
-    if (event.function == Function::kChildrenChanged || event.function == Function::kNodeDeleted) {
+    if (event.function != StepFunction::kChildrenChanged) forget(false, event.path);
+    if (event.function == StepFunction::kChildrenChanged ||
+        event.function == StepFunction::kNodeDeleted) {
       forget(true, event.path);
     }
   }
@@ -107,34 +108,35 @@ class Watcher {
   std::set<std::tuple<std::int64_t, bool, std::string>> due_;
 };
 
-void check_events(const History& history, std::vector<Finding>& findings) {
+void check_events(const StepHistory& history, std::vector<Finding>& findings) {
   const Changes changes(history);
   std::map<std::uint32_t, Watcher> clients;
   for (std::uint32_t at = 0; at < history.steps.size(); ++at) {
     const Step& step = history.steps[at];
     Watcher& client = clients[step.process];
-    if (step.function == Function::kDisconnected) client.disconnect();
-    if (step.function == Function::kExpired) client.expire();
-    if (step.function >= Function::kNodeCreated && step.function <= Function::kChildrenChanged) {
+    if (step.function == StepFunction::kDisconnected) client.disconnect();
+    if (step.function == StepFunction::kExpired) client.expire();
+    if (step.function >= StepFunction::kNodeCreated &&
+        step.function <= StepFunction::kChildrenChanged) {
       client.on_event(step);
     }
-    if (!is_request(step.function) || step.zxid == kNone) continue;
+    if (!is_request(step.function) || step.zxid == kMissing) continue;
     client.on_answer(step, at, findings);
-    const bool misses = step.function == Function::kExists && step.error == kNoNode;
+    const bool misses = step.function == StepFunction::kExists && step.error == kNoNode;
     if (step.watch != 1 || (step.type != EventType::kOk && !misses)) continue;
-    const bool children = step.function == Function::kChildren;
+    const bool children = step.function == StepFunction::kChildren;
     client.watch(children, step, at, changes.next(children, step.path, step.zxid));
   }
 }
 
-void check_copies(const History& history, std::vector<Finding>& findings) {
+void check_copies(const StepHistory& history, std::vector<Finding>& findings) {
   using Nodes = std::map<std::string, std::uint32_t>;
   std::map<std::uint32_t, Nodes> copies;
   Nodes found;
   for (std::uint32_t at = 0; at < history.steps.size(); ++at) {
     const Step& step = history.steps[at];
-    if (step.function == Function::kCopied) copies[step.process][step.path] = at;
-    if (step.function == Function::kFound) found[step.path] = at;
+    if (step.function == StepFunction::kCopied) copies[step.process][step.path] = at;
+    if (step.function == StepFunction::kFound) found[step.path] = at;
   }
   if (found.empty()) return;
   for (const auto& [process, copy] : copies) {
@@ -155,7 +157,7 @@ void check_copies(const History& history, std::vector<Finding>& findings) {
 
 }  // namespace
 
-void check_watches(const History& history, std::vector<Finding>& findings) {
+void check_watches(const StepHistory& history, std::vector<Finding>& findings) {
   check_events(history, findings);
   check_copies(history, findings);
 }

@@ -18,13 +18,13 @@ constexpr std::pair<std::string_view, Kind> kNamed[] = {
 };
 
 /// Returns the znodes that must exist before the clients start, parents first.
-std::vector<std::string> first_nodes() {
-  std::vector<std::string> paths = {kOrderFolder, kLocksFolder, kCopiedFolder, kSessionsFolder};
+std::vector<std::string> initial_znodes() {
+  std::vector<std::string> paths = {kOrderParent, kLocksParent, kCopiedParent, kSessionsParent};
   for (std::uint32_t client = 0; client < kOrderClients; ++client) {
-    paths.push_back(own_register(client));
+    paths.push_back(own_znode(client));
   }
-  for (std::uint64_t at = 0; at < kSharedRegisters; ++at) paths.push_back(shared_register(at));
-  for (std::uint32_t lock = 0; lock < kLockCount; ++lock) paths.push_back(lock_folder(lock));
+  for (std::uint64_t at = 0; at < kSharedZnodes; ++at) paths.push_back(shared_znode(at));
+  for (std::uint32_t lock = 0; lock < kLockCount; ++lock) paths.push_back(lock_parent(lock));
   return paths;
 }
 
@@ -38,7 +38,7 @@ std::optional<Kind> kind_named(std::string_view name) {
 }
 
 Workload::Workload(std::vector<Kind> kinds, std::vector<Address> servers, Credentials credentials,
-                   std::uint64_t seed, std::function<Status()> prepare, Recorder& recorder)
+                   std::uint64_t seed, std::function<Status()> prepare, StepRecorder& recorder)
     : kinds_(std::move(kinds)),
       servers_(std::move(servers)),
       prepare_(std::move(prepare)),
@@ -78,7 +78,7 @@ void Workload::run(std::promise<Status> prepared) {
 
 asio::awaitable<void> Workload::begin(std::promise<void> begun) {
   const auto creator = Session::begin(context_);
-  for (const std::string& path : first_nodes()) {
+  for (const std::string& path : initial_znodes()) {
     const bool made = co_await ensure_exists(context_, *creator, path);
     if (!made) co_return;
   }
@@ -129,14 +129,14 @@ std::vector<std::string> Workload::finish(std::chrono::milliseconds timeout) {
   });
   work_.reset();
   thread_.join();
-  std::vector<std::string> wrong;
+  std::vector<std::string> failures;
   if (!ended) {
-    wrong.push_back(std::to_string(left) + " tree clients did not finish in time");
+    failures.push_back(std::to_string(left) + " tree clients did not finish in time");
   }
   for (const std::string& answer : context_.malformed_answers) {
-    wrong.push_back("ticketd never gives this answer: " + answer);
+    failures.push_back("ticketd never gives this answer: " + answer);
   }
-  return wrong;
+  return failures;
 }
 
 /// Ends all sessions, which wakes all waiting clients.

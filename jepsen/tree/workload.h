@@ -32,7 +32,7 @@ class Workload {
   /// `servers` are the IP addresses and ZooKeeper ports of the nodes, starting with node 1. First
   /// calls `prepare` on the clients' thread, so that `prepare` can choose the thread's network.
   Workload(std::vector<Kind> kinds, std::vector<Address> servers, Credentials credentials,
-           std::uint64_t seed, std::function<Status()> prepare, Recorder& recorder);
+           std::uint64_t seed, std::function<Status()> prepare, StepRecorder& recorder);
   ~Workload();
 
   /// Creates the parent znodes, and starts the clients.

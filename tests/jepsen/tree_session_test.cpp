@@ -88,15 +88,15 @@ class Server {
   std::thread thread_;
 };
 
-/// Runs a client against the server. Returns the `Function` of each recorded step.
-std::vector<Function> run_against(
+/// Runs a client against the server. Returns the function of each recorded step.
+std::vector<StepFunction> run_against(
     Server& server, std::vector<std::string>& malformed_answers,
     const std::function<asio::awaitable<void>(ClientContext&)>& client) {
   const std::filesystem::path file = std::filesystem::temp_directory_path() /
                                      ("ticketd-tree-" + std::to_string(::getpid()) + ".edn");
   const std::vector<Address> servers = {server.address()};
   {
-    Recorder recorder(file, Recorder::Clock::now());
+    StepRecorder recorder(file, StepRecorder::Clock::now(), kFormat.title);
     asio::io_context loop;
     ClientContext context{loop, servers, recorder, Random(1)};
     asio::co_spawn(loop, client(context), asio::detached);
@@ -104,10 +104,10 @@ std::vector<Function> run_against(
     malformed_answers = context.malformed_answers;
     REQUIRE(recorder.close().ok());
   }
-  const auto history = read_history(file);
+  const auto history = read_step_history(file, kFormat);
   std::filesystem::remove(file);
   REQUIRE_MESSAGE(history.ok(), history.error().message);
-  std::vector<Function> functions;
+  std::vector<StepFunction> functions;
   for (const Step& step : history->steps) functions.push_back(step.function);
   return functions;
 }
@@ -125,14 +125,14 @@ asio::awaitable<void> read_until_expired(ClientContext& context) {
   const auto session = Session::begin(context);
   co_await session->ready();
   CHECK(session->id() == 7);
-  Step get = request(context, Function::kGet, "/a");
+  Step get = request(context, StepFunction::kGet, "/a");
   get.watch = 1;
   const Step read = co_await session->ask(get);
   CHECK(read.data == 42);
   CHECK(read.created == 5);
-  const Step lost = co_await session->ask(request(context, Function::kSync, "/a"));
+  const Step lost = co_await session->ask(request(context, StepFunction::kSync, "/a"));
   CHECK(lost.type == EventType::kInfo);
-  const Step unsent = co_await session->ask(request(context, Function::kSync, "/a"));
+  const Step unsent = co_await session->ask(request(context, StepFunction::kSync, "/a"));
   CHECK(unsent.type == EventType::kFail);
   while (session->id() != 8) co_await session->wait_for_change();
   CHECK(session->watched().empty());
@@ -176,7 +176,7 @@ TEST_CASE("a ZooKeeper session and its watches survive reconnects, until the ser
   std::vector<std::string> malformed_answers;
   const auto functions = run_against(server, malformed_answers, read_until_expired);
   CHECK(malformed_answers.empty());
-  using enum Function;
+  using enum StepFunction;
   CHECK(functions == std::vector{kConnected, kGet, kSync, kDisconnected, kConnected, kWatchAgain,
                                  kDisconnected, kExpired, kConnected, kClose});
 }
@@ -184,7 +184,7 @@ TEST_CASE("a ZooKeeper session and its watches survive reconnects, until the ser
 asio::awaitable<void> leave_after_loss(ClientContext& context) {
   const auto session = Session::begin(context);
   co_await session->ready();
-  co_await session->ask(request(context, Function::kSync, "/a"));
+  co_await session->ask(request(context, StepFunction::kSync, "/a"));
   session->leave();
 }
 
@@ -204,7 +204,7 @@ TEST_CASE("a ZooKeeper answer that belongs to no request is malformed") {
   std::vector<std::string> malformed_answers;
   const auto functions = run_against(server, malformed_answers, leave_after_loss);
   CHECK(malformed_answers == std::vector<std::string>{"an answer with the wrong xid 99"});
-  CHECK(functions.back() == Function::kLeft);
+  CHECK(functions.back() == StepFunction::kLeft);
 }
 
 }  // namespace

@@ -18,7 +18,8 @@ constexpr std::uint32_t kAlice = 0, kBob = 1;
 class LockHistory {
  public:
   /// Adds a successful request. Returns it, so that tests can change it.
-  Step& add(std::uint32_t process, Function function, std::int64_t number, std::int64_t sent_ms) {
+  Step& add(std::uint32_t process, StepFunction function, std::int64_t number,
+            std::int64_t sent_ms) {
     Step& step = history_.steps.emplace_back();
     step.process = process;
     step.type = EventType::kOk;
@@ -30,13 +31,13 @@ class LockHistory {
     return step;
   }
   Step& take(std::uint32_t process, std::int64_t number, std::int64_t sent_ms) {
-    return add(process, Function::kTake, number, sent_ms);
+    return add(process, StepFunction::kTake, number, sent_ms);
   }
   Step& renew(std::uint32_t process, std::int64_t number, std::int64_t sent_ms) {
-    return add(process, Function::kRenew, number, sent_ms);
+    return add(process, StepFunction::kRenew, number, sent_ms);
   }
   Step& release(std::uint32_t process, std::int64_t number, std::int64_t sent_ms) {
-    return add(process, Function::kRelease, number, sent_ms);
+    return add(process, StepFunction::kRelease, number, sent_ms);
   }
 
   void fault(const std::string& name, std::int64_t from_ms, std::int64_t to_ms) {
@@ -58,7 +59,7 @@ class LockHistory {
   }
 
  private:
-  History history_;
+  StepHistory history_;
 };
 
 void fail(Step& step, std::string_view error) {
@@ -72,8 +73,8 @@ TEST_CASE("the lock checker accepts clients that hold a lock one after the other
   LockHistory history;
   history.take(kAlice, 5, 0);
   history.take(kAlice, 5, 20);  // a retry gets the same number
-  fail(history.take(kBob, tree::kNone, 40), kRefused);
-  fail(history.take(kBob, tree::kNone, 60), "503 no leader");
+  fail(history.take(kBob, kMissing, 40), kRefused);
+  fail(history.take(kBob, kMissing, 60), "503 no leader");
   history.take(kBob, 7, 80).time_ns = 305 * kMs;  // arrives before Alice's release is answered
   history.renew(kAlice, 5, 100).type = EventType::kInfo;
   history.release(kAlice, 5, 300);
@@ -202,10 +203,10 @@ TEST_CASE("the lock checker catches a resource that rejects a write from the val
   LockHistory history;
   history.take(kAlice, 5, 0);
   history.take(kBob, 7, 3000);
-  fail(history.add(kAlice, Function::kUses, 5, 3100), "");
+  fail(history.add(kAlice, StepFunction::kUses, 5, 3100), "");
   CHECK(history.findings() == "");
   CHECK(history.verdict().rejected == 1);
-  fail(history.add(kBob, Function::kUses, 7, 3200), "");
+  fail(history.add(kBob, StepFunction::kUses, 7, 3200), "");
   CHECK(history.findings() == "the resource rejects a write from a valid holder");
 }
 
@@ -232,7 +233,7 @@ TEST_CASE("the lock checker rejects a run in which no lock changed hands") {
 
 TEST_CASE("the lock checker skips a run only if the cluster never supported locks") {
   LockHistory history;
-  fail(history.take(kAlice, tree::kNone, 0), kUnsupported);
+  fail(history.take(kAlice, kMissing, 0), kUnsupported);
   CHECK(history.findings() == "");
   CHECK_FALSE(history.verdict().is_supported);
   history.take(kAlice, 7, 1000);
@@ -243,7 +244,7 @@ TEST_CASE("the lock checker skips a run only if the cluster never supported lock
 // --- Answers -------------------------------------------------------------------------------------
 
 /// Interprets a response to a request with fencing number 5. Returns text such as "fail refused".
-std::string outcome(Function function, unsigned status, std::string_view body) {
+std::string outcome(StepFunction function, unsigned status, std::string_view body) {
   Step step;
   step.function = function;
   step.number = 5;
@@ -253,27 +254,27 @@ std::string outcome(Function function, unsigned status, std::string_view body) {
 }
 
 TEST_CASE("a lock client maps each HTTP status to the outcome of its request") {
-  CHECK(outcome(Function::kTake, 200, "1798224000123001") == "ok 1798224000123001");
-  CHECK(outcome(Function::kRenew, 200, "5") == "ok 5");
-  CHECK(outcome(Function::kRelease, 200, "Done: lock is free\n") == "ok 5");
-  CHECK(outcome(Function::kRenew, 409, "Not renewed") == "fail refused");
-  CHECK(outcome(Function::kTake, 503, "no leader") == "fail 503 no leader");
-  CHECK(outcome(Function::kTake, 507, "full") == "fail 507 full");
-  CHECK(outcome(Function::kTake, 504, "late") == "unknown 504 late");
+  CHECK(outcome(StepFunction::kTake, 200, "1798224000123001") == "ok 1798224000123001");
+  CHECK(outcome(StepFunction::kRenew, 200, "5") == "ok 5");
+  CHECK(outcome(StepFunction::kRelease, 200, "Done: lock is free\n") == "ok 5");
+  CHECK(outcome(StepFunction::kRenew, 409, "Not renewed") == "fail refused");
+  CHECK(outcome(StepFunction::kTake, 503, "no leader") == "fail 503 no leader");
+  CHECK(outcome(StepFunction::kTake, 507, "full") == "fail 507 full");
+  CHECK(outcome(StepFunction::kTake, 504, "late") == "unknown 504 late");
 }
 
 TEST_CASE("a lock client recognizes a server that does not support locks") {
-  CHECK(outcome(Function::kTake, 404, "") == "fail unsupported");
-  CHECK(outcome(Function::kTake, 503, "this feature needs a newer log format") ==
+  CHECK(outcome(StepFunction::kTake, 404, "") == "fail unsupported");
+  CHECK(outcome(StepFunction::kTake, 503, "this feature needs a newer log format") ==
         "fail unsupported");
 }
 
 TEST_CASE("a lock client reports answers that ticketd never gives") {
-  CHECK(outcome(Function::kTake, 200, "yes") == "malformed");
-  CHECK(outcome(Function::kTake, 200, "0") == "malformed");
-  CHECK(outcome(Function::kRenew, 200, "6") == "malformed");
-  CHECK(outcome(Function::kTake, 403, "") == "malformed");
-  CHECK(outcome(Function::kTake, 307, "") == "malformed");
+  CHECK(outcome(StepFunction::kTake, 200, "yes") == "malformed");
+  CHECK(outcome(StepFunction::kTake, 200, "0") == "malformed");
+  CHECK(outcome(StepFunction::kRenew, 200, "6") == "malformed");
+  CHECK(outcome(StepFunction::kTake, 403, "") == "malformed");
+  CHECK(outcome(StepFunction::kTake, 307, "") == "malformed");
 }
 
 }  // namespace

@@ -1,15 +1,18 @@
-// Histories of tree clients.
+// Writes and reads histories of steps.
+#include "jepsen/history/step_history.h"
+
 #include <doctest/doctest.h>
 
 #include <string>
 
-#include "jepsen/history/step_history.h"
+#include "jepsen/tree/history.h"
 
-namespace ticketd::jepsen::tree {
+namespace ticketd::jepsen {
 namespace {
 
 std::string error_in_lines(const std::string& lines) {
-  const auto read = parse_history(std::string(kTitle) + "\n" + lines, "file");
+  const auto read =
+      parse_step_history(std::string(tree::kFormat.title) + "\n" + lines, "file", tree::kFormat);
   return read.ok() ? "" : read.error().message;
 }
 
@@ -17,7 +20,7 @@ TEST_CASE("a step of a tree client can be written and read back") {
   Step step;
   step.process = 4;
   step.type = EventType::kOk;
-  step.function = Function::kChildren;
+  step.function = StepFunction::kChildren;
   step.time_ns = 12;
   step.path = "/a \"b\"";
   step.names = {"x", "y\n"};
@@ -34,18 +37,18 @@ TEST_CASE("a step of a tree client can be written and read back") {
   CHECK(read->path == step.path);
   CHECK(read->names == step.names);
   CHECK(read->zxid == 3);
-  CHECK(read->created == kNone);
+  CHECK(read->created == kMissing);
   CHECK(describe(*read).starts_with("process 4: children"));
 }
 
 TEST_CASE("an answer in a tree history belongs to the oldest pending request of its process") {
-  const auto read =
-      parse_history(std::string(kTitle) +
-                        "\n{:process 1, :type :invoke, :f :get, :path \"/a\", :time 1}\n"
-                        "{:process 1, :type :invoke, :f :get, :path \"/b\", :time 2}\n"
-                        "{:process :nemesis, :type :info, :f :kill, :value \"node 1\", :time 3}\n"
-                        "{:process 1, :type :ok, :f :get, :path \"/a\", :zxid 1, :time 4}\n",
-                    "file");
+  const auto read = parse_step_history(
+      std::string(tree::kFormat.title) +
+          "\n{:process 1, :type :invoke, :f :get, :path \"/a\", :time 1}\n"
+          "{:process 1, :type :invoke, :f :get, :path \"/b\", :time 2}\n"
+          "{:process :nemesis, :type :info, :f :kill, :value \"node 1\", :time 3}\n"
+          "{:process 1, :type :ok, :f :get, :path \"/a\", :zxid 1, :time 4}\n",
+      "file", tree::kFormat);
   REQUIRE_MESSAGE(read.ok(), read.error().message);
   REQUIRE(read->steps.size() == 2);
   CHECK(read->steps[0].invoked_ns == 1);
@@ -56,7 +59,7 @@ TEST_CASE("an answer in a tree history belongs to the oldest pending request of 
 }
 
 TEST_CASE("a malformed history of tree clients is rejected with its line number") {
-  CHECK(parse_history("{:process 1}\n", "file").error().message ==
+  CHECK(parse_step_history("{:process 1}\n", "file", tree::kFormat).error().message ==
         "file:1: not a history of tree clients");
   CHECK(error_in_lines("{:process 1, :type :ok, :f :get, :time 1}\n") ==
         "file:2: an answer without a request");
@@ -74,4 +77,4 @@ TEST_CASE("a malformed history of tree clients is rejected with its line number"
 }
 
 }  // namespace
-}  // namespace ticketd::jepsen::tree
+}  // namespace ticketd::jepsen

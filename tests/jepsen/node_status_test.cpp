@@ -1,7 +1,7 @@
 // Compares the members of a cluster with its processes.
-#include <doctest/doctest.h>
-
 #include "jepsen/cluster/node_status.h"
+
+#include <doctest/doctest.h>
 
 namespace ticketd::jepsen {
 namespace {
