@@ -1,56 +1,83 @@
-// Runs the clients, and records their operations and the injected faults.
+// The clients of one service during a run.
 #pragma once
 
+#include <atomic>
 #include <chrono>
+#include <cstdint>
+#include <filesystem>
 #include <functional>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
 #include "jepsen/cluster/cluster.h"
-#include "jepsen/history/recorder.h"
 #include "jepsen/history/step_recorder.h"
-#include "jepsen/lock/workload.h"
+#include "jepsen/history/tally.h"
 #include "jepsen/run.h"
-#include "jepsen/ticket/workload.h"
-#include "jepsen/tree/workload.h"
 
 namespace ticketd::jepsen {
 
+/// What clients need to know about their run. The options and the cluster outlive the clients.
+struct ClientSetup {
+  const RunOptions& options;
+  const Cluster& cluster;
+  /// Moves the calling thread into the clients' network namespace. Call this first on each thread
+  /// of the clients.
+  std::function<Status()> enter_network;
+  /// The times in all histories are relative to this.
+  std::chrono::steady_clock::time_point begin;
+};
+
+/// Runs clients on threads of their own, and records their operations and the injected faults. The
+/// run owns this object, and calls it on the main thread.
 class Clients {
  public:
-  /// `enter` is a callback that moves its thread into the clients' network namespace. `cluster`
-  /// must outlive this object.
-  Clients(const RunOptions& options, const Cluster& cluster, std::function<Status()> enter);
+  virtual ~Clients() = default;
 
-  Status start(std::chrono::milliseconds timeout);
+  virtual Status start(std::chrono::milliseconds timeout) = 0;
 
-  /// Returns the number of operations by outcome, for all clients together.
-  Tally tally() const;
+  virtual Tally tally() const = 0;
   /// Breaks the connections of randomly chosen clients. `share` is the probability that a client is
   /// chosen.
-  void cut(double share);
+  virtual void cut(double share) = 0;
+  /// Records a fault. `name` may contain only letters, digits and dashes.
+  virtual void fault(const std::string& name, const std::string& what) = 0;
+  /// Writes buffered events to the file, so that a crash of the harness does not lose them.
+  virtual void flush() = 0;
 
-  /// Records a fault in all histories. `name` may contain only letters, digits and dashes.
-  void fault(const std::string& name, const std::string& what);
-  /// Writes buffered events to the files, so that a crash of the harness does not lose them.
-  void flush();
+  /// Announces the end of the run, without waiting. The clients of all services get this call
+  /// before the first finish(), so that they can finish in parallel.
+  virtual void wind_down() {}
+  /// Lets the clients finish. Returns a message for each problem, such as a malformed answer.
+  virtual std::vector<std::string> finish(std::chrono::milliseconds timeout) = 0;
+  /// Closes and checks the history, and adds the verdict to `result`. Call this after finish().
+  virtual Status check_history(RunResult& result) = 0;
+};
 
-  /// Lets the clients finish. Returns a description of each failure.
-  std::vector<std::string> finish(std::chrono::milliseconds timeout);
+/// Base class of clients that record a StepHistory, which their plug-in then checks.
+class StepClients : public Clients {
+ public:
+  StepClients(const Plugin& plugin, const ClientSetup& setup);
 
-  /// Stores the histories and their verdicts in `result`. Call this after finish().
-  Status check_histories(RunResult& result);
+  Tally tally() const override { return {ok_, failed_, unknown_}; }
+  void fault(const std::string& name, const std::string& what) override {
+    recorder_.fault(name, what);
+  }
+  void flush() override { recorder_.flush(); }
+  Status check_history(RunResult& result) override;
+
+ protected:
+  StepRecorder& recorder() { return recorder_; }
+  /// Counts the outcome of a request. Thread-safe.
+  void count(EventType outcome) {
+    ++(outcome == EventType::kOk ? ok_ : outcome == EventType::kFail ? failed_ : unknown_);
+  }
 
  private:
-  const std::filesystem::path directory_;
-  Recorder recorder_;
-  Workload tickets_;
-  std::optional<StepRecorder> tree_recorder_;
-  std::optional<tree::Workload> tree_;
-  std::optional<StepRecorder> lock_recorder_;
-  std::optional<lock::Workload> locks_;
+  const Plugin& plugin_;
+  const std::filesystem::path file_;
+  StepRecorder recorder_;
+  std::atomic<std::uint64_t> ok_ = 0, failed_ = 0, unknown_ = 0;
 };
 
 }  // namespace ticketd::jepsen

@@ -3,43 +3,33 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <chrono>
-#include <cstdint>
+#include <cstddef>
 #include <cstdio>
 #include <ctime>
 #include <filesystem>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/escaped.h"
-#include "jepsen/history/fault_window.h"
-#include "jepsen/history/history_file.h"
+#include "jepsen/history/step_history.h"
 #include "jepsen/nemesis/nemesis.h"
-#include "jepsen/report/report_data.h"
-#include "jepsen/report/report_page.h"
+#include "jepsen/plugin.h"
 #include "jepsen/report/run_facts.h"
 #include "jepsen/run.h"
-#include "jepsen/ticket/check.h"
-#include "jepsen/ticket/cross_check.h"
 
 namespace ticketd::jepsen {
 
 namespace {
 
-using SteadyClock = std::chrono::steady_clock;
-
-constexpr int kPassed = 0, kFailed = 1, kUsage = 2;
 /// Maximum number of failures in a report.
 constexpr std::size_t kFailuresMax = 50;
 
-constexpr const char* kAllWorkloads =
-    "tickets,sequences,ranges,retries,pipelines,tree-order,tree-locks,tree-watches,tree-sessions,"
-    "locks";
-
 struct RunArguments {
   RunOptions options;
-  std::string nemeses, workloads = kAllWorkloads;
-  std::string protocol = "both";
+  std::string nemeses, workloads;
   std::string network = "hosts";
   std::string results = "results";
   /// The command line that repeats the run, including the seed.
@@ -47,95 +37,18 @@ struct RunArguments {
   unsigned seconds = 30, election_timeout_ms = 500;
 };
 
-struct Arguments {
-  RunArguments run;
-  std::string file;
-  std::filesystem::path out;
-  CheckOptions check;
-  std::uint64_t seed = 1;
-  std::uint64_t sequences = 1'000'000;
-};
-
-double since(SteadyClock::time_point start) {
-  return std::chrono::duration<double>(SteadyClock::now() - start).count();
-}
-
-double share(std::uint64_t part, std::uint64_t all) {
-  return all == 0 ? 0 : static_cast<double>(part) / static_cast<double>(all);
-}
-
-void print_tree_result(const StepHistory& history, const tree::Verdict& verdict) {
-  std::printf("%llu tree requests in %llu sessions: %llu failed, %llu unknown (%.2f %%)\n",
-              static_cast<unsigned long long>(verdict.requests),
-              static_cast<unsigned long long>(verdict.sessions),
-              static_cast<unsigned long long>(verdict.failed),
-              static_cast<unsigned long long>(verdict.unknown),
-              100 * share(verdict.unknown, verdict.requests));
-  std::printf("%s", describe(history, verdict).c_str());
-}
-
-/// Checks a history of tree clients or of lock clients.
-int run_step_check(const Arguments& arguments, const HistoryFormat& format) {
-  const auto history = read_step_history(arguments.file, format);
-  if (!history.ok()) {
-    std::fprintf(stderr, "%s\n", history.error().message.c_str());
+int run_check(const std::string& file, const Plugins& plugins) {
+  const Plugin* checker = plugins.front().get();
+  for (const auto& plugin : plugins) {
+    if (has_format(file, plugin->format())) checker = plugin.get();
+  }
+  RunResult result;
+  if (const Status checked = checker->check_file(file, result); !checked.ok()) {
+    std::fprintf(stderr, "%s\n", checked.error().message.c_str());
     return kUsage;
   }
-  if (format.title == lock::kFormat.title) {
-    const lock::Verdict verdict = lock::check(*history);
-    std::printf("%s", describe(*history, verdict).c_str());
-    return verdict.good() ? kPassed : kFailed;
-  }
-  const tree::Verdict verdict = tree::check(*history);
-  print_tree_result(*history, verdict);
-  return verdict.good() ? kPassed : kFailed;
-}
-
-int run_check(const Arguments& arguments) {
-  for (const HistoryFormat& format : {tree::kFormat, lock::kFormat}) {
-    if (has_format(arguments.file, format)) return run_step_check(arguments, format);
-  }
-  const auto began = SteadyClock::now();
-  const auto history = read_history(arguments.file);
-  if (!history.ok()) {
-    std::fprintf(stderr, "%s\n", history.error().message.c_str());
-    return kUsage;
-  }
-  const double read_s = since(began);
-  const auto read = SteadyClock::now();
-  const Verdict verdict = check(*history, arguments.check);
-  const double check_s = since(read);
-  const auto operations = static_cast<double>(verdict.operations);
-  std::printf(
-      "%llu operations on %llu sequences: %llu failed, %llu unknown (%.2f %%); %zu faults\n",
-      static_cast<unsigned long long>(verdict.operations),
-      static_cast<unsigned long long>(verdict.sequences),
-      static_cast<unsigned long long>(verdict.failed),
-      static_cast<unsigned long long>(verdict.unknown),
-      100 * share(verdict.unknown, verdict.operations), history->faults.size());
-  std::printf("read in %.3f s (%.0f operations/s), checked in %.3f s (%.0f operations/s)", read_s,
-              operations / read_s, check_s, operations / check_s);
-  std::printf(verdict.searched == 0 ? "\n" : "; %llu sequences needed the general checker\n",
-              static_cast<unsigned long long>(verdict.searched));
-  std::printf("%s", describe(*history, verdict).c_str());
-  return verdict.decision == Decision::kValid ? kPassed : kFailed;
-}
-
-int run_cross_check(const Arguments& arguments) {
-  const auto began = SteadyClock::now();
-  const CrossCheck result = cross_check(arguments.seed, arguments.sequences);
-  std::printf(
-      "%llu random histories from seed %llu: %llu valid, %llu violated; %llu needed the"
-      " general checker; %.0f histories per second\n",
-      static_cast<unsigned long long>(result.sequences),
-      static_cast<unsigned long long>(arguments.seed),
-      static_cast<unsigned long long>(result.valid),
-      static_cast<unsigned long long>(result.violated),
-      static_cast<unsigned long long>(result.left_open),
-      static_cast<double>(result.sequences) / since(began));
-  if (result.difference.empty()) return kPassed;
-  std::printf("%s", result.difference.c_str());
-  return kFailed;
+  std::printf("%s", result.summary.c_str());
+  return result.good() ? kPassed : kFailed;
 }
 
 std::vector<std::string> split(const std::string& names) {
@@ -158,25 +71,35 @@ std::string nemesis_names() {
   return names;
 }
 
-Status choose_workloads(RunArguments& arguments) {
-  for (const std::string& name : split(arguments.workloads)) {
-    if (const auto kind = workload_named(name)) {
-      arguments.options.workload.kinds.push_back(*kind);
-    } else if (const auto of_tree = tree::kind_named(name)) {
-      arguments.options.tree.push_back(*of_tree);
-    } else if (name == "locks") {
-      arguments.options.locks = true;
-    } else {
-      return Error{"unknown workload " + name + "; choose from: " + kAllWorkloads};
+std::string workload_names(const Plugins& plugins) {
+  std::string names;
+  for (const auto& plugin : plugins) {
+    for (const std::string_view name : plugin->workloads()) {
+      names += (names.empty() ? "" : ",") + std::string(name);
     }
   }
-  if (arguments.protocol != "http" && arguments.protocol != "redis" &&
-      arguments.protocol != "both") {
-    return Error{"--protocol must be http, redis or both"};
+  return names;
+}
+
+/// Returns text such as "a.edn, b.edn or c.edn".
+std::string history_names(const Plugins& plugins) {
+  std::string names;
+  for (const auto& plugin : plugins) {
+    if (!names.empty()) names += plugin == plugins.back() ? " or " : ", ";
+    names += plugin->format().file;
   }
-  arguments.options.protocol = arguments.protocol == "http"    ? ClientProtocol::kHttp
-                               : arguments.protocol == "redis" ? ClientProtocol::kRedis
-                                                               : ClientProtocol::kBoth;
+  return names;
+}
+
+Status choose_workloads(const RunArguments& arguments, const Plugins& plugins) {
+  for (const std::string& name : split(arguments.workloads)) {
+    if (std::ranges::none_of(plugins, [&](const auto& plugin) { return plugin->choose(name); })) {
+      return Error{"unknown workload " + name + "; choose from: " + workload_names(plugins)};
+    }
+  }
+  for (const auto& plugin : plugins) {
+    if (Status valid = plugin->validate_options(); !valid.ok()) return valid;
+  }
   return {};
 }
 
@@ -204,13 +127,13 @@ Status choose_nemeses(RunArguments& arguments) {
 }
 
 /// Fills in `arguments.options` from the other arguments. Returns an error if they are invalid.
-Status complete(RunArguments& arguments) {
+Status complete(RunArguments& arguments, const Plugins& plugins) {
   RunOptions& options = arguments.options;
   if (arguments.network != "hosts" && arguments.network != "loopback") {
     return Error{"--network must be hosts or loopback"};
   }
   options.loopback = arguments.network == "loopback";
-  if (Status chosen = choose_workloads(arguments); !chosen.ok()) return chosen;
+  if (Status chosen = choose_workloads(arguments, plugins); !chosen.ok()) return chosen;
   if (Status chosen = choose_nemeses(arguments); !chosen.ok()) return chosen;
   const auto program_directory = std::filesystem::read_symlink("/proc/self/exe").parent_path();
   if (options.program.empty()) options.program = program_directory / "ticketd";
@@ -222,31 +145,10 @@ Status complete(RunArguments& arguments) {
                       (std::string(name) + "-" + std::to_string(::getpid()));
   options.time = std::chrono::seconds(arguments.seconds);
   options.election_timeout = std::chrono::milliseconds(arguments.election_timeout_ms);
-  options.workload.seed = options.seed;
   return {};
 }
 
-void print_result(const RunResult& result) {
-  const Verdict& verdict = result.verdict;
-  std::printf("%llu operations: %llu failed, %llu unknown (%.2f %%)\n",
-              static_cast<unsigned long long>(verdict.operations),
-              static_cast<unsigned long long>(verdict.failed),
-              static_cast<unsigned long long>(verdict.unknown),
-              100 * share(verdict.unknown, verdict.operations));
-  const auto recoveries = recoveries_ms(fault_windows(result.history));
-  if (!recoveries.empty()) {
-    std::printf("%zu faults; service recovered after %.0f ms (p50), %.0f ms (p99), %.0f ms (max)\n",
-                recoveries.size(), quantile(recoveries, 0.5), quantile(recoveries, 0.99),
-                recoveries.back());
-  }
-  std::printf("%s", describe(result.history, verdict).c_str());
-  if (result.tree_verdict.requests > 0) print_tree_result(result.tree, result.tree_verdict);
-  const lock::Verdict& locks = result.lock_verdict;
-  if (locks.requests > 0) std::printf("%s", describe(result.locks, locks).c_str());
-  for (const std::string& failure : result.failures) std::printf("FAILED: %s\n", failure.c_str());
-}
-
-RunFacts facts_of(const RunArguments& arguments, const RunResult& result) {
+RunFacts facts_of(const RunArguments& arguments, const Plugins& plugins, const RunResult& result) {
   const RunOptions& options = arguments.options;
   RunFacts facts;
   std::string nemeses;
@@ -259,86 +161,54 @@ RunFacts facts_of(const RunArguments& arguments, const RunResult& result) {
       {"Nemeses", nemeses.empty() ? "none" : nemeses},
       {"Order", options.in_turn ? "as listed" : "random"},
       {"Workloads", arguments.workloads},
-      {"Protocol", arguments.protocol},
-      {"Time with faults", std::to_string(options.time.count()) + " s"},
-      {"Clients", std::to_string(options.workload.clients)},
-      {"Requests per second", std::to_string(static_cast<long>(options.workload.rate))},
-      {"Election timeout", std::to_string(options.election_timeout.count()) + " ms"},
-      {"Network", arguments.network},
-      {"TLS", options.tls ? "yes" : "no"},
-      {"Access file", options.access ? "yes" : "no"},
-      {"Program", options.program.string()},
-      {"Results", options.directory.string()},
   };
+  for (const auto& plugin : plugins) plugin->add_parameters(facts, OptionGroup::kRequests);
+  facts.parameters.emplace_back("Time with faults", std::to_string(options.time.count()) + " s");
+  for (const auto& plugin : plugins) plugin->add_parameters(facts, OptionGroup::kLoad);
+  facts.parameters.insert(
+      facts.parameters.end(),
+      {{"Election timeout", std::to_string(options.election_timeout.count()) + " ms"},
+       {"Network", arguments.network},
+       {"TLS", options.tls ? "yes" : "no"},
+       {"Access file", options.access ? "yes" : "no"},
+       {"Program", options.program.string()},
+       {"Results", options.directory.string()}});
   facts.command = arguments.command;
   facts.election_timeout = options.election_timeout;
   facts.failures = result.failures;
-  const auto add = [&facts](const std::string& failure) {
-    if (facts.failures.size() < kFailuresMax) facts.failures.push_back(failure);
-  };
-  for (const Finding& finding : result.tree_verdict.findings) add("the tree: " + finding.what);
-  for (const Finding& finding : result.lock_verdict.findings) add("the locks: " + finding.what);
+  for (const std::string& finding : result.findings) {
+    if (facts.failures.size() < kFailuresMax) facts.failures.push_back(finding);
+  }
   return facts;
 }
 
-/// Writes report.html and run.json next to the history.
-Status write_results(const RunArguments& arguments, const RunResult& result) {
-  const RunFacts facts = facts_of(arguments, result);
-  const auto& directory = arguments.options.directory;
-  const auto faults = summarize_faults(result.history, fault_windows(result.history));
-  const std::string verdict = name_of(result.verdict.decision);
-  if (Status done = write_run_facts(directory / "run.json", facts, verdict, faults); !done.ok()) {
-    return done;
-  }
-  return write_report(directory / "report.html", result.history, result.verdict, facts);
-}
-
-/// Writes the report of a recorded history, with the parameters from run.json next to it.
-int run_report(const Arguments& arguments) {
-  const auto history = read_history(arguments.file);
-  if (!history.ok()) {
-    std::fprintf(stderr, "%s\n", history.error().message.c_str());
-    return kUsage;
-  }
-  const auto directory = std::filesystem::path(arguments.file).parent_path();
-  auto facts = read_run_facts(directory / "run.json");
-  if (!facts.ok()) {
-    std::printf("without the run's parameters: %s\n", facts.error().message.c_str());
-    facts = RunFacts{};
-  }
-  const auto out = arguments.out.empty() ? directory / "report.html" : arguments.out;
-  const Verdict verdict = check(*history);
-  if (Status done = write_report(out, *history, verdict, *facts); !done.ok()) {
-    std::fprintf(stderr, "%s\n", done.error().message.c_str());
-    return kUsage;
-  }
-  std::printf("%s\n", out.c_str());
-  return verdict.decision == Decision::kValid && facts->failures.empty() ? kPassed : kFailed;
-}
-
-int execute_run(RunArguments& arguments) {
-  if (const Status done = complete(arguments); !done.ok()) {
+int execute_run(RunArguments& arguments, const Plugins& plugins) {
+  if (const Status done = complete(arguments, plugins); !done.ok()) {
     std::fprintf(stderr, "%s\n", done.error().message.c_str());
     return kUsage;
   }
   std::printf("seed %llu, results in %s\n", static_cast<unsigned long long>(arguments.options.seed),
               arguments.options.directory.c_str());
-  const auto result = run(arguments.options);
+  const auto result = run(arguments.options, plugins);
   if (!result.ok()) {
     std::fprintf(stderr, "%s\n", result.error().message.c_str());
     return kFailed;
   }
-  print_result(*result);
-  if (Status left = write_results(arguments, *result); !left.ok()) {
-    std::fprintf(stderr, "%s\n", left.error().message.c_str());
-    return kFailed;
+  std::printf("%s", result->summary.c_str());
+  for (const std::string& failure : result->failures) std::printf("FAILED: %s\n", failure.c_str());
+  const RunFacts facts = facts_of(arguments, plugins, *result);
+  for (const auto& plugin : plugins) {
+    if (Status written = plugin->write_results(arguments.options.directory, facts); !written.ok()) {
+      std::fprintf(stderr, "%s\n", written.error().message.c_str());
+      return kFailed;
+    }
   }
   std::printf("%s: %s\n", result->good() ? "VALID" : "FAILED",
               (arguments.options.directory / "report.html").c_str());
   return result->good() ? kPassed : kFailed;
 }
 
-void describe_run(CLI::App& command, RunArguments& arguments) {
+void describe_run(CLI::App& command, RunArguments& arguments, const Plugins& plugins) {
   command.add_option(
       "--nemesis", arguments.nemeses,
       "Faults to inject, separated by commas; also accepts all or none. The default is "
@@ -347,25 +217,16 @@ void describe_run(CLI::App& command, RunArguments& arguments) {
   command.add_flag("--in-turn", arguments.options.in_turn,
                    "Inject the faults in the given order instead of at random. The run continues "
                    "until each fault has been injected, even if that exceeds --time");
-  command.add_option(
-      "--workload", arguments.workloads,
-      std::string("Workloads, separated by commas (default all: ") + kAllWorkloads + ")");
-  command.add_option(
-      "--protocol", arguments.protocol,
-      "Protocol of the ticket clients: http, redis, or an even mix of both (default both)");
+  arguments.workloads = workload_names(plugins);
+  command.add_option("--workload", arguments.workloads,
+                     "Workloads, separated by commas (default all: " + arguments.workloads + ")");
+  for (const auto& plugin : plugins) plugin->add_run_options(command, OptionGroup::kRequests);
   command
       .add_option("--time", arguments.seconds, "How long to inject faults, in seconds (default 30)")
       ->check(CLI::PositiveNumber);
   command.add_option("--nodes", arguments.options.nodes, "Number of nodes (default 3)")
       ->check(CLI::Range(1, 9));
-  command
-      .add_option("--clients", arguments.options.workload.clients,
-                  "Number of ticket clients (default 10)")
-      ->check(CLI::Range(1, 10'000));
-  command
-      .add_option("--rate", arguments.options.workload.rate,
-                  "Requests per second, for all ticket clients together (default 500)")
-      ->check(CLI::PositiveNumber);
+  for (const auto& plugin : plugins) plugin->add_run_options(command, OptionGroup::kLoad);
   command.add_option("--seed", arguments.options.seed, "Seed for faults and requests (default 1)");
   command
       .add_option("--election-timeout", arguments.election_timeout_ms,
@@ -385,23 +246,6 @@ void describe_run(CLI::App& command, RunArguments& arguments) {
                      "Parent directory for the output of each run (default results)");
 }
 
-void describe_check(CLI::App& command, Arguments& arguments) {
-  command.add_option("FILE", arguments.file, "The history: history.edn, tree.edn or locks.edn")
-      ->required();
-  command.add_flag("--both", arguments.check.both,
-                   "Also run the general checker on every sequence");
-  command
-      .add_option("--budget", arguments.check.budget.states,
-                  "Maximum number of states to search before reporting a history as undecided")
-      ->check(CLI::PositiveNumber);
-}
-
-void describe_cross_check(CLI::App& command, Arguments& arguments) {
-  command.add_option("--histories", arguments.sequences, "Number of histories (default 1000000)")
-      ->check(CLI::PositiveNumber);
-  command.add_option("--seed", arguments.seed, "Random seed (default 1)");
-}
-
 }  // namespace
 
 int run_command(int argc, char** argv) {
@@ -410,39 +254,32 @@ int run_command(int argc, char** argv) {
       "history is linearizable. Exit codes: 0 = linearizable, 1 = violated or undecided, "
       "2 = invalid options or files.",
       "ticketd-jepsen");
-  Arguments arguments;
+  const Plugins plugins = make_plugins();
+  RunArguments arguments;
+  std::string file;
+  int exit_code = kPassed;
   auto* run =
       app.add_subcommand("run", "Inject faults into a cluster, and check what its clients saw");
+  describe_run(*run, arguments, plugins);
   auto* check = app.add_subcommand("check", "Check a recorded history");
-  auto* report = app.add_subcommand("report", "Write report.html again from a recorded history");
-  report
-      ->add_option("HISTORY", arguments.file,
-                   "The history.edn of a run; its parameters are read from run.json next to it")
-      ->required();
-  report->add_option("--out", arguments.out,
-                     "Path of the report (default: report.html next to the history)");
-  auto* cross = app.add_subcommand(
-      "cross-check", "Compare the fast checker with the general one on random histories");
-  describe_run(*run, arguments.run);
-  describe_check(*check, arguments);
-  describe_cross_check(*cross, arguments);
+  check->add_option("FILE", file, "The history: " + history_names(plugins))->required();
+  for (const auto& plugin : plugins) plugin->add_commands(app, *check, exit_code);
   app.require_subcommand(1);
+  std::setvbuf(stdout, nullptr, _IOLBF, 0);
   try {
-    app.parse(argc, argv);
+    app.parse(argc, argv);  // also runs a command of a plug-in
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? kPassed : kUsage;
   }
-  std::setvbuf(stdout, nullptr, _IOLBF, 0);
   if (run->parsed()) {
-    arguments.run.command = "ticketd-jepsen";
-    for (int at = 1; at < argc; ++at) arguments.run.command += " " + shell_quoted(argv[at]);
+    arguments.command = "ticketd-jepsen";
+    for (int at = 1; at < argc; ++at) arguments.command += " " + shell_quoted(argv[at]);
     if (run->count("--seed") == 0) {
-      arguments.run.command += " --seed " + std::to_string(arguments.run.options.seed);
+      arguments.command += " --seed " + std::to_string(arguments.options.seed);
     }
-    return execute_run(arguments.run);
+    return execute_run(arguments, plugins);
   }
-  if (report->parsed()) return run_report(arguments);
-  return check->parsed() ? run_check(arguments) : run_cross_check(arguments);
+  return check->parsed() ? run_check(file, plugins) : exit_code;
 }
 
 }  // namespace ticketd::jepsen

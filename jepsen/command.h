@@ -3,8 +3,10 @@
 
 namespace ticketd::jepsen {
 
-/// Returns the exit code: 0 for success, 1 if a check failed or could not be decided, 2 for wrong
-/// options or files.
+/// Exit codes: success; a check failed or could not be decided; wrong options or files.
+inline constexpr int kPassed = 0, kFailed = 1, kUsage = 2;
+
+/// Returns the exit code.
 int run_command(int argc, char** argv);
 
 }  // namespace ticketd::jepsen

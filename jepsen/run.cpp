@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "jepsen/clients.h"
 #include "jepsen/history/fault_window.h"
+#include "jepsen/plugin.h"
 
 namespace ticketd::jepsen {
 
@@ -20,10 +21,24 @@ using std::chrono::milliseconds;
 
 constexpr std::chrono::seconds kPatience(30);
 
+/// The clients of each service that takes part in the run.
+using AllClients = std::vector<std::unique_ptr<Clients>>;
+
+Tally total_tally(const AllClients& clients) {
+  Tally total;
+  for (const auto& each : clients) {
+    const Tally more = each->tally();
+    total.ok += more.ok;
+    total.failed += more.failed;
+    total.unknown += more.unknown;
+  }
+  return total;
+}
+
 /// Prints a progress line every second.
 class Progress {
  public:
-  Progress(Clients& clients, Clock::time_point end) : clients_(clients), end_(end) {}
+  Progress(const AllClients& clients, Clock::time_point end) : clients_(clients), end_(end) {}
 
   /// Sleeps until `moment`, and prints progress lines in the meantime.
   void wait_until(Clock::time_point moment, const std::string& fault) {
@@ -33,13 +48,13 @@ class Progress {
       if (now < next_) continue;
       print(fault, now);
       next_ = now + std::chrono::seconds(1);
-      clients_.flush();
+      for (const auto& each : clients_) each->flush();
     }
   }
 
  private:
   void print(const std::string& fault, Clock::time_point moment) {
-    const Tally now = clients_.tally();
+    const Tally now = total_tally(clients_);
     // More than a second may have passed, because injecting and healing a fault can take a while.
     const double passed_s = std::chrono::duration<double>(moment - printed_).count();
     const auto rate = [&](std::uint64_t before, std::uint64_t after) {
@@ -53,7 +68,7 @@ class Progress {
     printed_ = moment;
   }
 
-  Clients& clients_;
+  const AllClients& clients_;
   const Clock::time_point end_;
   Clock::time_point printed_ = Clock::now(), next_ = printed_ + std::chrono::seconds(1);
   Tally before_;
@@ -67,7 +82,7 @@ const Nemesis& next_nemesis(const RunOptions& options, std::size_t injected, Ran
 
 /// Injects and heals one fault after another. After each fault, pauses long enough for the cluster
 /// to recover. RunOptions::in_turn shortens faults and pauses, so that every fault gets its turn.
-Status inject_faults(const RunOptions& options, FaultContext& context, Clients& clients,
+Status inject_faults(const RunOptions& options, FaultContext& context, const AllClients& clients,
                      std::vector<std::string>& failures) {
   const Clock::time_point end = Clock::now() + options.time;
   Progress progress(clients, end);
@@ -75,22 +90,25 @@ Status inject_faults(const RunOptions& options, FaultContext& context, Clients& 
     return Clock::now() +
            options.election_timeout * static_cast<int>(context.random.between(low, high));
   };
+  const auto record = [&](const std::string& event, const std::string& what) {
+    for (const auto& each : clients) each->fault(event, what);
+  };
   progress.wait_until(timeouts(2, 4), "calm");
   const std::size_t due = options.in_turn ? options.nemeses.size() : 0;
   for (std::size_t injected = 0; !options.nemeses.empty() && (injected < due || Clock::now() < end);
        ++injected) {
     const Nemesis& nemesis = next_nemesis(options, injected, context.random);
     const std::string name(nemesis.name);
-    clients.fault(std::string(kBeginFault) + name, "");
+    record(std::string(kBeginFault) + name, "");
     const std::string what = nemesis.inject(context);
-    clients.fault(name, what);
+    record(name, what);
     const std::string turn =
         options.in_turn ? " (" + std::to_string(injected + 1) + " of " + std::to_string(due) + ")"
                         : "";
     progress.wait_until(timeouts(1, options.in_turn ? 4 : 8), name + ": " + what + turn);
-    const auto healed = [&] { clients.fault(std::string(kHealedFault) + name, what); };
+    const auto healed = [&] { record(std::string(kHealedFault) + name, what); };
     if (Status done = heal(context, failures, healed); !done.ok()) return done;
-    clients.fault(std::string(kEndFault) + name, what);
+    record(std::string(kEndFault) + name, what);
     progress.wait_until(options.in_turn ? timeouts(2, 3) : timeouts(4, 10), "calm");
   }
   progress.wait_until(end, "calm");
@@ -108,42 +126,37 @@ Result<std::unique_ptr<Network>> make_network(const RunOptions& options) {
                "\n--network loopback runs without virtual hosts, but cannot inject network faults"};
 }
 
-/// Returns the smallest database size that is enough for the run. With a small database, nodes
-/// compact their logs early, so a node that falls behind needs a snapshot.
-std::uint64_t database_megabytes(const RunOptions& options) {
-  constexpr double kMinimum = 32, kSecondsPerFault = 10;
-  // Megabytes per request. Each request adds about 100 bytes to the state, mostly for its
-  // idempotency key, and the state may use only a quarter of the database.
-  constexpr double kPerRequest = 4 * 100e-6;
-  double seconds = static_cast<double>(options.time.count());
-  if (options.in_turn) {
-    seconds = std::max(seconds, kSecondsPerFault * static_cast<double>(options.nemeses.size()));
-  }
-  return static_cast<std::uint64_t>(kMinimum + kPerRequest * options.workload.rate * seconds);
-}
-
-ClusterOptions cluster_options(const RunOptions& options) {
+ClusterOptions cluster_options(const RunOptions& options, const Plugins& plugins) {
   ClusterOptions result;
   result.program = options.program;
   result.directory = options.directory;
   result.nodes = options.nodes;
-  result.zookeeper = !options.tree.empty();
   result.tls = options.tls;
   result.access = options.access;
-  result.locks = options.locks;
   const auto timeout_ms = options.election_timeout.count();
-  result.options = {
-      "--election-timeout", std::to_string(timeout_ms), "--heartbeat",
-      std::to_string(std::max<long>(1, timeout_ms / 10)),
-      // Clients retry at the end of the run, so keys must not expire even if clocks run fast.
-      "--idempotency-age", "30d", "--db-size", std::to_string(database_megabytes(options))};
+  result.options = {"--election-timeout", std::to_string(timeout_ms), "--heartbeat",
+                    std::to_string(std::max<long>(1, timeout_ms / 10))};
+  for (const auto& plugin : plugins) plugin->configure(options, result);
   if (std::ranges::any_of(options.nemeses, &Nemesis::needs_shim)) result.shim = options.shim;
   return result;
 }
 
+/// Starts the first plug-in's clients last, so that their load does not delay the setup of the
+/// others.
+Result<AllClients> start_clients(const Plugins& plugins, const ClientSetup& setup) {
+  AllClients clients;
+  for (const auto& plugin : plugins) {
+    if (auto made = plugin->make_clients(setup)) clients.push_back(std::move(made));
+  }
+  for (auto each = clients.rbegin(); each != clients.rend(); ++each) {
+    if (Status started = (*each)->start(kPatience); !started.ok()) return started.error();
+  }
+  return clients;
+}
+
 }  // namespace
 
-Result<RunResult> run(const RunOptions& options) {
+Result<RunResult> run(const RunOptions& options, const Plugins& plugins) {
   auto network = make_network(options);
   if (!network.ok()) return network.error();
   std::error_code error;
@@ -151,30 +164,36 @@ Result<RunResult> run(const RunOptions& options) {
     return Error{"cannot create " + options.directory.string() + ": " +
                  (error ? error.message() : "it already exists")};
   }
-  Cluster cluster(cluster_options(options), network->get());
+  Cluster cluster(cluster_options(options, plugins), network->get());
   if (Status begun = cluster.bootstrap(kPatience); !begun.ok()) return begun.error();
 
-  Clients clients(options, cluster, [&network] {
+  const auto enter_network = [&network] {
     return *network ? (*network)->enter(Cluster::kClientHost) : Status();
-  });
-  if (Status started = clients.start(kPatience); !started.ok()) return started.error();
+  };
+  const auto started = start_clients(plugins, {options, cluster, enter_network, Clock::now()});
+  if (!started.ok()) return started.error();
+  const AllClients& clients = *started;
+  const auto cut_clients = [&clients](double share) {
+    for (const auto& each : clients) each->cut(share);
+  };
   Random random(options.seed);
-  FaultContext context{cluster, network->get(), [&clients](double share) { clients.cut(share); },
-                       random};
+  FaultContext context{cluster, network->get(), cut_clients, random};
   context.election_timeout = options.election_timeout;
   RunResult result;
   if (Status done = inject_faults(options, context, clients, result.failures); !done.ok()) {
     return done.error();
   }
 
-  for (std::string& wrong : clients.finish(kPatience)) result.failures.push_back(std::move(wrong));
+  for (const auto& each : clients) each->wind_down();
+  for (const auto& each : clients) {
+    for (std::string& wrong : each->finish(kPatience)) result.failures.push_back(std::move(wrong));
+  }
   if (Status healed = heal(context, result.failures, [] {}); !healed.ok()) return healed.error();
   if (Status equal = cluster.wait_converged(kPatience); !equal.ok()) {
     result.failures.push_back(equal.error().message);
   }
-  if (Status checked = clients.check_histories(result); !checked.ok()) return checked.error();
-  if (auto slow = slow_recovery(fault_windows(result.history), options.election_timeout)) {
-    result.failures.push_back(*std::move(slow));
+  for (const auto& each : clients) {
+    if (Status checked = each->check_history(result); !checked.ok()) return checked.error();
   }
   return result;
 }

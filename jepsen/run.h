@@ -4,22 +4,18 @@
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
-#include "jepsen/history/history.h"
-#include "jepsen/lock/check.h"
+#include "jepsen/history/verdict.h"
 #include "jepsen/nemesis/nemesis.h"
-#include "jepsen/ticket/check.h"
-#include "jepsen/ticket/workload.h"
-#include "jepsen/tree/check.h"
-#include "jepsen/tree/kind.h"
 
 namespace ticketd::jepsen {
 
-/// Protocol of the ticket clients. With kBoth, every second client uses the Redis protocol.
-enum class ClientProtocol : std::uint8_t { kHttp, kRedis, kBoth };
+class Plugin;
+using Plugins = std::vector<std::unique_ptr<Plugin>>;
 
 struct RunOptions {
   std::filesystem::path program;
@@ -28,12 +24,6 @@ struct RunOptions {
   /// Directory for the histories, and for the nodes' data and logs. Must not exist.
   std::filesystem::path directory;
   std::uint32_t nodes = 3;
-  WorkloadOptions workload;
-  ClientProtocol protocol = ClientProtocol::kBoth;
-  /// Workloads of the tree clients, in addition to `workload`. Empty for none.
-  std::vector<tree::Kind> tree;
-  /// True if lock clients run as well.
-  bool locks = false;
   /// Faults to inject. Empty for a run without faults.
   std::vector<const Nemesis*> nemeses;
   /// If true, the faults are injected in the given order instead of at random. Each fault is
@@ -49,26 +39,28 @@ struct RunOptions {
   bool access = false;
 };
 
+/// The result of a run, or of checking a saved history.
 struct RunResult {
-  History history;
-  Verdict verdict;
-  /// Empty without tree clients.
-  StepHistory tree;
-  tree::Verdict tree_verdict;
-  /// Empty without lock clients.
-  StepHistory locks;
-  lock::Verdict lock_verdict;
+  /// True if all histories are valid.
+  bool valid = true;
+  /// Totals, decision and findings of each history, as lines to print.
+  std::string summary;
+  /// One line for each finding that the report lists next to the failures.
+  std::vector<std::string> findings;
   /// Failures that the verdicts do not cover, such as a slow recovery.
   std::vector<std::string> failures;
 
-  bool good() const {
-    return verdict.decision == Decision::kValid && tree_verdict.good() && lock_verdict.good() &&
-           failures.empty();
+  /// Adds the findings of one history. `subject` is text such as "the tree".
+  void add_findings(const std::string& subject, const std::vector<Finding>& found) {
+    valid = valid && found.empty();
+    for (const Finding& finding : found) findings.push_back(subject + ": " + finding.what);
   }
+
+  bool good() const { return valid && failures.empty(); }
 };
 
 /// Performs a run, and prints a progress line every second. Returns an error if the run could not
 /// be completed. Call this on the main thread, before starting other threads.
-Result<RunResult> run(const RunOptions& options);
+Result<RunResult> run(const RunOptions& options, const Plugins& plugins);
 
 }  // namespace ticketd::jepsen

@@ -139,7 +139,9 @@ Status Cluster::make_access() {
   words >> token_ >> name >> digest;
   const std::filesystem::path file = options_.directory / "access";
   std::ofstream out(file);
-  out << name << " " << digest << " take read tree" << (options_.locks ? " lock\n" : "\n");
+  out << name << " " << digest;
+  for (const std::string& permission : options_.permissions) out << " " << permission;
+  out << "\n";
   out.close();
   if (!out || digest.empty()) return Error{"cannot create " + file.string() + ": " + made->output};
   options_.options.insert(options_.options.end(), {"--access", file.string()});

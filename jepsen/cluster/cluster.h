@@ -34,9 +34,8 @@ struct ClusterOptions {
   bool tls = false;
   /// True if nodes have an access file, so that clients need a token.
   bool access = false;
-  /// True if the access file lets clients use locks. Versions of ticketd that predate locks reject
-  /// such a file.
-  bool locks = false;
+  /// Permissions of the clients in the access file, such as "take".
+  std::vector<std::string> permissions;
   /// Options of every node, such as {"--election-timeout", "500"}.
   std::vector<std::string> options;
   /// Environment variables of every node, as NAME=VALUE.

@@ -4,7 +4,8 @@
 
 namespace ticketd::jepsen {
 
-Recorder::Recorder(const std::filesystem::path& file) : writer_(file) {}
+Recorder::Recorder(const std::filesystem::path& file, std::chrono::steady_clock::time_point begin)
+    : begin_(begin), writer_(file) {}
 
 void Recorder::report(Event event) {
   const std::lock_guard lock(mutex_);

@@ -18,16 +18,15 @@ namespace ticketd::jepsen {
 /// interval covers the whole operation.
 class Recorder {
  public:
-  explicit Recorder(const std::filesystem::path& file);
+  /// The times of events are relative to `begin`.
+  explicit Recorder(const std::filesystem::path& file,
+                    std::chrono::steady_clock::time_point begin = std::chrono::steady_clock::now());
 
   /// Timestamps and records the event. Has the same requirements as HistoryBuilder::add().
   void report(Event event);
 
   /// Records a fault. `name` may contain only letters, digits and dashes.
   void fault(const std::string& name, const std::string& what);
-
-  /// The times of events are relative to this.
-  std::chrono::steady_clock::time_point begin() const { return begin_; }
 
   /// Writes buffered events to the file, so that a crash does not lose them.
   void flush();
@@ -37,7 +36,7 @@ class Recorder {
 
  private:
   std::mutex mutex_;
-  const std::chrono::steady_clock::time_point begin_ = std::chrono::steady_clock::now();
+  const std::chrono::steady_clock::time_point begin_;
   HistoryWriter writer_;
   HistoryBuilder builder_;
 };

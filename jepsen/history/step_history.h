@@ -13,7 +13,7 @@
 
 namespace ticketd::jepsen {
 
-/// Tells the history of one service from those of the others.
+/// Identifies the history file of one service.
 struct HistoryFormat {
   /// Name of the file in the results of a run.
   std::string_view file;

@@ -33,14 +33,13 @@ constexpr std::size_t kMalformedMax = 10;
 /// lock, and sometimes sends an old fencing number.
 class Workload::Client {
  public:
-  Client(Workload& all, std::uint32_t process, const Usage& usage,
-         const std::vector<Address>& nodes, const Credentials& credentials)
+  Client(Workload& all, std::uint32_t process, const Usage& usage, const Cluster& cluster)
       : all_(all),
         process_(process),
         usage_(usage),
-        nodes_(nodes.size()),
+        nodes_(cluster.size()),
         random_(all.random_.next()),
-        http_(nodes, credentials) {}
+        http_(cluster.http_addresses(), cluster.credentials()) {}
 
   void run() {
     while (all_.stage_ != Stage::kAbandoned) {
@@ -107,7 +106,7 @@ class Workload::Client {
     Step step = make_step(StepFunction::kUses, number_);
     const std::lock_guard guard(all_.mutex_);
     step.type = all_.resources_.use(step.path, number_) ? EventType::kOk : EventType::kFail;
-    all_.recorder_.report(std::move(step));
+    all_.recorder().report(std::move(step));
   }
 
   /// Sends a request to a random node, records it, and returns its outcome.
@@ -121,15 +120,13 @@ class Workload::Client {
     step.type = EventType::kInvoke;
     step.node = static_cast<std::int64_t>(random_.between(1, nodes_));
     const auto sent = Clock::now();
-    all_.recorder_.report(step);
+    all_.recorder().report(step);
     const Status understood = http_.ask(step, wait, sent + wait + timeout);
-    all_.recorder_.report(step);
+    all_.recorder().report(step);
 
     const bool is_ok = step.type == EventType::kOk;
     if (is_ok && function != StepFunction::kRelease) trusted_until_ = sent + kTrustTime;
-    ++(is_ok || step.error == kRefused ? all_.ok_
-       : step.type == EventType::kFail ? all_.failed_
-                                       : all_.unknown_);
+    all_.count(step.error == kRefused ? EventType::kOk : step.type);
     if (!understood) {
       const std::lock_guard guard(all_.mutex_);
       if (all_.malformed_.size() < kMalformedMax) {
@@ -163,26 +160,25 @@ class Workload::Client {
   Clock::time_point trusted_until_;
 };
 
-Workload::Workload(const std::vector<Address>& nodes, const Credentials& credentials,
-                   std::uint64_t seed, std::function<Status()> prepare, StepRecorder& recorder)
-    : prepare_(std::move(prepare)), recorder_(recorder), random_(seed) {
+Workload::Workload(const Plugin& plugin, const ClientSetup& setup)
+    : StepClients(plugin, setup), enter_network_(setup.enter_network), random_(setup.options.seed) {
   for (const Usage& usage : kUsages) {
-    for (std::uint32_t count = 0; count < kClientsPerLock; ++count) {
+    for (std::uint32_t at = 0; at < kClientsPerLock; ++at) {
       const auto process = static_cast<std::uint32_t>(clients_.size());
-      clients_.push_back(std::make_unique<Client>(*this, process, usage, nodes, credentials));
+      clients_.push_back(std::make_unique<Client>(*this, process, usage, setup.cluster));
     }
   }
 }
 
 Workload::~Workload() { abandon(); }
 
-Status Workload::start() {
+Status Workload::start(std::chrono::milliseconds /*timeout*/) {
   for (const auto& client : clients_) {
     std::promise<Status> prepared;
     auto result = prepared.get_future();
     threads_.push_back(
         std::async(std::launch::async, [this, &client, prepared = std::move(prepared)]() mutable {
-          const Status done = prepare_();
+          const Status done = enter_network_();
           prepared.set_value(done);
           if (done) client->run();
         }));

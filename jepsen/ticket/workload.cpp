@@ -73,20 +73,7 @@ std::vector<TicketRequest> random_requests(WorkloadKind kind, Random& random, st
   return requests;
 }
 
-constexpr std::pair<std::string_view, WorkloadKind> kNamed[] = {
-    {"tickets", WorkloadKind::kTickets},     {"sequences", WorkloadKind::kSequences},
-    {"ranges", WorkloadKind::kRanges},       {"retries", WorkloadKind::kRetries},
-    {"pipelines", WorkloadKind::kPipelines},
-};
-
 }  // namespace
-
-std::optional<WorkloadKind> workload_named(std::string_view name) {
-  for (const auto& [known, kind] : kNamed) {
-    if (known == name) return kind;
-  }
-  return std::nullopt;
-}
 
 /// One client. The history shows it as several processes, one per pipelined request. An operation
 /// with an unknown outcome never ends, so its process is retired and replaced by a new one.

@@ -14,13 +14,13 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <thread>
 #include <vector>
 
 #include "base/random.h"
 #include "base/result.h"
 #include "jepsen/history/recorder.h"
+#include "jepsen/history/tally.h"
 #include "jepsen/ticket/ticket_client.h"
 
 namespace ticketd::jepsen {
@@ -35,8 +35,6 @@ enum class WorkloadKind : std::uint8_t {
   kPipelines,
 };
 
-std::optional<WorkloadKind> workload_named(std::string_view name);
-
 struct WorkloadOptions {
   /// The workloads of the clients. If empty, there are no clients.
   std::vector<WorkloadKind> kinds;
@@ -46,11 +44,6 @@ struct WorkloadOptions {
   /// Timeout of a request.
   std::chrono::milliseconds timeout{3000};
   std::uint64_t seed = 1;
-};
-
-/// Number of operations by outcome.
-struct Tally {
-  std::uint64_t ok = 0, failed = 0, unknown = 0;
 };
 
 /// Runs all clients in one thread. Call the public functions from other threads.

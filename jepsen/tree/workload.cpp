@@ -3,19 +3,11 @@
 #include <asio/co_spawn.hpp>
 #include <asio/detached.hpp>
 #include <asio/post.hpp>
-#include <string_view>
 #include <utility>
 
 namespace ticketd::jepsen::tree {
 
 namespace {
-
-constexpr std::pair<std::string_view, Kind> kNamed[] = {
-    {"tree-order", Kind::kOrder},
-    {"tree-locks", Kind::kLocks},
-    {"tree-watches", Kind::kWatches},
-    {"tree-sessions", Kind::kSessions},
-};
 
 /// Returns the znodes that must exist before the clients start, parents first.
 std::vector<std::string> initial_znodes() {
@@ -30,23 +22,14 @@ std::vector<std::string> initial_znodes() {
 
 }  // namespace
 
-std::optional<Kind> kind_named(std::string_view name) {
-  for (const auto& [known, kind] : kNamed) {
-    if (known == name) return kind;
-  }
-  return std::nullopt;
-}
-
-Workload::Workload(std::vector<Kind> kinds, std::vector<Address> servers, Credentials credentials,
-                   std::uint64_t seed, std::function<Status()> prepare, StepRecorder& recorder)
-    : kinds_(std::move(kinds)),
-      servers_(std::move(servers)),
-      prepare_(std::move(prepare)),
-      context_{loop_, servers_, recorder, Random(seed)} {
-  context_.credentials = std::move(credentials);
-  context_.count = [this](EventType type) {
-    ++(type == EventType::kOk ? ok_ : type == EventType::kFail ? failed_ : unknown_);
-  };
+Workload::Workload(const Plugin& plugin, const ClientSetup& setup, std::vector<Kind> kinds)
+    : StepClients(plugin, setup),
+      kinds_(std::move(kinds)),
+      servers_(setup.cluster.zookeeper_addresses()),
+      enter_network_(setup.enter_network),
+      context_{loop_, servers_, recorder(), Random(setup.options.seed)} {
+  context_.credentials = setup.cluster.credentials();
+  context_.count = [this](EventType outcome) { count(outcome); };
 }
 
 Workload::~Workload() {
@@ -70,7 +53,7 @@ Status Workload::start(std::chrono::milliseconds timeout) {
 }
 
 void Workload::run(std::promise<Status> prepared) {
-  const Status done = prepare_();
+  const Status done = enter_network_();
   if (!done.ok()) loop_.stop();
   prepared.set_value(done);
   loop_.run();

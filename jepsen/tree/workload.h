@@ -4,7 +4,6 @@
 #include <asio/awaitable.hpp>
 #include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
-#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -18,35 +17,24 @@
 
 #include "base/address.h"
 #include "base/result.h"
-#include "jepsen/history/step_recorder.h"
-#include "jepsen/ticket/workload.h"
+#include "jepsen/clients.h"
 #include "jepsen/tree/clients.h"
-#include "jepsen/tree/kind.h"
 #include "jepsen/tree/session.h"
 
 namespace ticketd::jepsen::tree {
 
-/// Runs all clients in one thread. Call the public functions from other threads.
-class Workload {
+enum class Kind : std::uint8_t { kOrder, kLocks, kWatches, kSessions };
+
+/// Runs all clients in one thread.
+class Workload : public StepClients {
  public:
-  /// `servers` are the IP addresses and ZooKeeper ports of the nodes, starting with node 1. First
-  /// calls `prepare` on the clients' thread, so that `prepare` can choose the thread's network.
-  Workload(std::vector<Kind> kinds, std::vector<Address> servers, Credentials credentials,
-           std::uint64_t seed, std::function<Status()> prepare, StepRecorder& recorder);
-  ~Workload();
+  Workload(const Plugin& plugin, const ClientSetup& setup, std::vector<Kind> kinds);
+  ~Workload() override;
 
   /// Creates the parent znodes, and starts the clients.
-  Status start(std::chrono::milliseconds timeout);
-
-  /// Lets all clients finish. Returns a message for each problem: clients that did not finish in
-  /// time, and malformed answers.
-  std::vector<std::string> finish(std::chrono::milliseconds timeout);
-
-  Tally tally() const { return {ok_, failed_, unknown_}; }
-
-  /// Breaks the connections of randomly chosen clients. `share` is the probability that a client is
-  /// chosen.
-  void cut(double share);
+  Status start(std::chrono::milliseconds timeout) override;
+  void cut(double share) override;
+  std::vector<std::string> finish(std::chrono::milliseconds timeout) override;
 
  private:
   void run(std::promise<Status> prepared);
@@ -57,8 +45,7 @@ class Workload {
 
   const std::vector<Kind> kinds_;
   const std::vector<Address> servers_;
-  const std::function<Status()> prepare_;
-  std::atomic<std::uint64_t> ok_ = 0, failed_ = 0, unknown_ = 0;
+  const std::function<Status()> enter_network_;
 
   asio::io_context loop_;
   std::optional<asio::executor_work_guard<asio::io_context::executor_type>> work_;

@@ -119,6 +119,7 @@ TEST_CASE("on virtual hosts, a cluster with an access file recovers from the los
   const Scratch scratch;
   ClusterOptions options = options_in(scratch);
   options.access = true;
+  options.permissions = {"take", "read"};
   Cluster cluster(options, network.get());
   require(cluster.bootstrap(kTimeout));
   {

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "jepsen/nemesis/nemesis.h"
-#include "jepsen/run.h"
+#include "jepsen/ticket/plugin.h"
 #include "tests/jepsen/histories.h"
 
 namespace ticketd::jepsen {
@@ -187,8 +187,10 @@ TEST_CASE("nemeses and workloads are found by name") {
   CHECK(nemesis_named("kill") != nullptr);
   CHECK(nemesis_named("partition-ring")->needs_network);
   CHECK(nemesis_named("") == nullptr);
-  CHECK(workload_named("ranges") == WorkloadKind::kRanges);
-  CHECK_FALSE(workload_named("range").has_value());
+  const auto tickets = make_ticket_plugin();
+  CHECK(tickets->workloads().at(static_cast<std::size_t>(WorkloadKind::kRanges)) == "ranges");
+  CHECK(tickets->choose("ranges"));
+  CHECK_FALSE(tickets->choose("range"));
 }
 
 }  // namespace

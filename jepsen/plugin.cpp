@@ -1,0 +1,26 @@
+#include "jepsen/plugin.h"
+
+#include <algorithm>
+
+#include "jepsen/lock/plugin.h"
+#include "jepsen/ticket/plugin.h"
+#include "jepsen/tree/plugin.h"
+
+namespace ticketd::jepsen {
+
+Plugins make_plugins() {
+  Plugins plugins;
+  plugins.push_back(make_ticket_plugin());
+  plugins.push_back(tree::make_plugin());
+  plugins.push_back(lock::make_plugin());
+  return plugins;
+}
+
+bool Plugin::choose(std::string_view workload) {
+  const auto found = std::ranges::find(workloads_, workload);
+  if (found == workloads_.end()) return false;
+  chosen_.push_back(found - workloads_.begin());
+  return true;
+}
+
+}  // namespace ticketd::jepsen

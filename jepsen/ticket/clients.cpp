@@ -1,0 +1,76 @@
+#include "jepsen/ticket/clients.h"
+
+#include <cstddef>
+#include <cstdio>
+#include <memory>
+#include <utility>
+
+#include "jepsen/history/fault_window.h"
+#include "jepsen/ticket/node_client.h"
+
+namespace ticketd::jepsen {
+
+namespace {
+
+Workload::MakeClient node_client_factory(const Cluster& cluster, const std::string& protocol) {
+  return [&cluster, protocol](asio::io_context& loop, std::size_t number) {
+    const bool redis = protocol == "redis" || (protocol == "both" && number % 2 == 1);
+    return std::make_unique<NodeClient>(
+        loop, redis ? kRedis : kHttp, redis ? cluster.redis_addresses() : cluster.http_addresses(),
+        cluster.credentials());
+  };
+}
+
+/// Returns one line, or "" if there were no faults.
+std::string describe_recoveries(const std::vector<FaultWindow>& windows) {
+  const auto recoveries = recoveries_ms(windows);
+  if (recoveries.empty()) return "";
+  char line[200];
+  std::snprintf(line, sizeof line,
+                "%zu faults; service recovered after %.0f ms (p50), %.0f ms (p99), %.0f ms (max)\n",
+                recoveries.size(), quantile(recoveries, 0.5), quantile(recoveries, 0.99),
+                recoveries.back());
+  return line;
+}
+
+}  // namespace
+
+TicketClients::TicketClients(const ClientSetup& setup, const std::filesystem::path& file,
+                             WorkloadOptions options, const std::string& protocol,
+                             CheckedHistory& checked)
+    : election_timeout_(setup.options.election_timeout),
+      checked_(checked),
+      recorder_(file, setup.begin),
+      workload_(std::move(options), setup.cluster.size(),
+                node_client_factory(setup.cluster, protocol), setup.enter_network, recorder_) {}
+
+std::vector<std::string> TicketClients::finish(std::chrono::milliseconds timeout) {
+  std::vector<std::string> failures;
+  if (const std::size_t left = workload_.finish(timeout); left > 0) {
+    failures.push_back(std::to_string(left) +
+                       " requests with a key still have an unknown outcome at the end");
+  }
+  for (const std::string& answer : workload_.malformed()) {
+    failures.push_back("ticketd never gives this answer: " + answer);
+  }
+  return failures;
+}
+
+Status TicketClients::check_history(RunResult& result) {
+  auto history = recorder_.finish();
+  if (!history.ok()) return history.error();
+  checked_.history = std::move(*history);
+  checked_.verdict = check(checked_.history);
+  const Verdict& verdict = checked_.verdict;
+  const auto windows = fault_windows(checked_.history);
+  result.summary += std::to_string(verdict.operations) + " operations: " +
+                    describe_outcomes(verdict.operations, verdict.failed, verdict.unknown) + "\n" +
+                    describe_recoveries(windows) + describe(checked_.history, verdict);
+  // The report draws the findings of this history, so they are not added to the list.
+  if (verdict.decision != Decision::kValid) result.valid = false;
+  if (auto slow = slow_recovery(windows, election_timeout_))
+    result.failures.push_back(*std::move(slow));
+  return {};
+}
+
+}  // namespace ticketd::jepsen
