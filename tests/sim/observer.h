@@ -26,7 +26,7 @@ class Observer {
   /// Called when the save is about to become durable.
   virtual void on_save(std::uint32_t process, const raft::Save& save) = 0;
   /// Called when the snapshot is about to be installed.
-  virtual void on_install(std::uint32_t process, raft::SnapshotId mark) = 0;
+  virtual void on_install(std::uint32_t process, raft::SnapshotId snapshot_id) = 0;
   /// Called for every frame that is sent. To hold the frame back, return true, and later pass its
   /// slot to Network::release() or drop(). If `cut` is set, the frame is lost anyway, and the
   /// result is ignored.

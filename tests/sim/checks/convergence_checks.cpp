@@ -103,8 +103,8 @@ void ConvergenceChecks::await_answers() {
   clients.stop_new_requests();
   require(simulation_.run_until([&] { return !clients.has_pending(); }, kAnswerTimeout),
           "a request was not answered after the end of the faults");
-  simulation_.lock_clients.go_silent();
-  simulation_.tree_clients.go_silent();
+  simulation_.lock_clients.stop();
+  simulation_.tree_clients.stop();
   const TreeAudit& tree = simulation_.oracle.tree;
   require(simulation_.run_until([&] { return tree.sessions() == 0; },
                                 kElectionTimeouts * simulation_.knobs.raft.election_timeout_max +

@@ -22,7 +22,7 @@ constexpr Micros kSpaceReportTimeout = 11'000'000;
 /// Maximum message loss, in permille, at which the liveness checks still run.
 constexpr unsigned kMaxLoss = 20;
 
-bool is_usable(const Knobs& knobs) {
+bool has_little_loss(const Knobs& knobs) {
   return knobs.loss_permille + knobs.break_permille + knobs.damage_permille +
              knobs.long_delay_permille <=
          kMaxLoss;
@@ -40,9 +40,9 @@ LivenessChecks::~LivenessChecks() = default;
 void LivenessChecks::begin() {
   // With tiny limits, the requests of other clients may leave no room for a probe.
   const bool has_room = !simulation_.plan.faults.has(Fault::kTinyLimits);
-  if (!has_room || !is_usable(simulation_.knobs)) return;
+  if (!has_room || !has_little_loss(simulation_.knobs)) return;
   simulation_.events.after(simulation_.knobs.raft.election_timeout_max, [this] {
-    if (simulation_.healed()) return give_up();
+    if (simulation_.healed()) return cancel_probes();
     check();
     begin();
   });
@@ -61,7 +61,7 @@ void LivenessChecks::check() {
   const Micros now = simulation_.events.now();
   const Micros timeout = simulation_.knobs.raft.election_timeout_max;
   if (!healthy || std::max(*healthy, leads_since_) + kSettleTimeouts * timeout > now) {
-    return give_up();
+    return cancel_probes();
   }
   if (!probes_) {
     ++simulation_.statistics.liveness_checks;
@@ -75,7 +75,7 @@ void LivenessChecks::check() {
 }
 
 /// Cancels the pending probes.
-void LivenessChecks::give_up() {
+void LivenessChecks::cancel_probes() {
   if (probes_) probes_->give_up();
   probes_.reset();
 }

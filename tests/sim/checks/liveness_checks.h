@@ -44,7 +44,7 @@ class LivenessChecks {
   void check();
   void note_leader(const Process* leader);
   void note_laggards();
-  void give_up();
+  void cancel_probes();
   std::optional<Micros> healthy_since(const Process& process) const;
   std::optional<Micros> majority_healthy_since(const Process& leader) const;
 

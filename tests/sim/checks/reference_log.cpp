@@ -121,7 +121,7 @@ void ReferenceLog::apply(const raft::Entry& entry) {
   written_stamp_us_ = command_->time_us();
   state_store_.apply(entry.index, entry.term, command_.get());
   if (const auto* tickets = dynamic_cast<const ticket::BatchCommand*>(command_.get())) {
-    check(entry, *tickets);
+    check_tickets(entry, *tickets);
   } else {
     model_.advance_time(written_stamp_us_);
   }
@@ -157,7 +157,7 @@ void ReferenceLog::check_locks(const raft::Entry& entry,
 }
 
 /// Compares the state machine's outcomes with the model's.
-void ReferenceLog::check(const raft::Entry& entry, const ticket::BatchCommand& command) {
+void ReferenceLog::check_tickets(const raft::Entry& entry, const ticket::BatchCommand& command) {
   const std::vector<ticket::Outcome>& outcomes = command.outcomes();
   const ticket::Batch& batch = command.batch();
   model_.begin_entry(entry.index, batch.stamp_us, batch.limits);
@@ -172,8 +172,8 @@ void ReferenceLog::check(const raft::Entry& entry, const ticket::BatchCommand& c
               ", expected ", text_of(expected), " (kind ", static_cast<int>(operation.kind),
               ", value ", value, ", sequence \"", operation.sequence, "\", key \"", operation.key,
               "\")");
-      executed_.push_back({entry.index, operation.kind, model_.kept(operation.sequence), value,
-                           operation.key, outcome});
+      executed_.push_back({entry.index, operation.kind, model_.stored_name(operation.sequence),
+                           value, operation.key, outcome});
     }
   }
   require(next == outcomes.size(), "entry ", entry.index, " has too many outcomes");

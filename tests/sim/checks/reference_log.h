@@ -96,7 +96,7 @@ class ReferenceLog {
   };
 
   void apply(const raft::Entry& entry);
-  void check(const raft::Entry& entry, const ticket::BatchCommand& command);
+  void check_tickets(const raft::Entry& entry, const ticket::BatchCommand& command);
   void check_locks(const raft::Entry& entry, const std::vector<lock::Outcome>& outcomes);
   void check_configuration_step(const raft::ConfigurationAt& next) const;
 

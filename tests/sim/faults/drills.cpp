@@ -17,8 +17,8 @@ Drills::Drills(Simulation& simulation, std::function<void()> await_convergence)
 void Drills::run() {
   const Plan& plan = simulation_.plan;
   Knobs& knobs = simulation_.knobs;
-  const auto whole = [this] { return is_whole(); };
-  if (plan.calm || !simulation_.run_until(whole, knobs.raft.election_timeout_max)) return;
+  const auto converged = [this] { return is_converged(); };
+  if (plan.calm || !simulation_.run_until(converged, knobs.raft.election_timeout_max)) return;
   // Make the network and the disks so fast that only timers take noticeable time.
   knobs.delay_min = knobs.write_min = 10;
   knobs.delay_max = knobs.write_max = 20;
@@ -34,8 +34,8 @@ void Drills::run() {
   drill(plan.tree_clients > 0 && knobs.tree_records_at_once, &Drills::await_sweep);
   // With Fault::kTinyLimits, a drill's request may be refused just because another one is pending.
   const bool has_room = !plan.faults.has(Fault::kTinyLimits);
-  drill(plan.tree_clients > 0 && has_room, &Drills::time_session);
-  drill(plan.lock_clients > 0 && has_room, &Drills::time_lock);
+  drill(plan.tree_clients > 0 && has_room, &Drills::check_session_timing);
+  drill(plan.lock_clients > 0 && has_room, &Drills::check_lock_timing);
   drill(can_survive(Fault::kTransfers), &Drills::transfer_leadership);
   drill(can_survive(Fault::kStops), &Drills::stop_leader);
   drill(can_survive(Fault::kCrashes), &Drills::kill_leader);
@@ -44,7 +44,7 @@ void Drills::run() {
   drill(can_survive(Fault::kHungDisk) && voters >= 5, &Drills::hang_successor);
   drill(can_survive(Fault::kFullDisk) && plan.faults.has(Fault::kCrashes),
         &Drills::kill_full_leader);
-  drill(can_survive(Fault::kPartitions), &Drills::isolate_everybody);
+  drill(can_survive(Fault::kPartitions), &Drills::cut_all_links);
   drill(plan.faults.has(Fault::kMembership), &Drills::request_impossible_join);
   // Run this drill last, because it may leave behind nodes that the cluster refused to admit.
   drill(plan.faults.has(Fault::kMembership), &Drills::request_conflicting_changes);
@@ -60,7 +60,7 @@ void Drills::drill(bool is_enabled, void (Drills::*action)()) {
 
 /// Returns true if there is a leader, the running nodes are exactly the members, and each has
 /// applied the whole log. Returns false while another node is about to join.
-bool Drills::is_whole() const {
+bool Drills::is_converged() const {
   const Process* leader = simulation_.leader();
   const raft::Index last = simulation_.oracle.reference.last();
   const auto is_ready = [&](const auto& process) {
@@ -78,30 +78,30 @@ bool Drills::is_whole() const {
          running().size() == configuration().members().size();
 }
 
-/// Waits until is_whole() holds and all members have had time to connect. A connection attempt
+/// Waits until is_converged() holds and all members have had time to connect. A connection attempt
 /// times out after one election timeout, and is retried within half an election timeout.
 bool Drills::settle() {
-  const auto whole = [this] { return is_whole(); };
-  if (!simulation_.run_until(whole, kPatience)) return false;
+  const auto converged = [this] { return is_converged(); };
+  if (!simulation_.run_until(converged, kDefaultTimeout)) return false;
   simulation_.run_for(2 * simulation_.knobs.raft.election_timeout_max);
-  return simulation_.run_until(whole, kPatience);
+  return simulation_.run_until(converged, kDefaultTimeout);
 }
 
 void Drills::await(std::string_view event, Window window,
                    const std::function<bool()>& has_happened) {
   const Micros began = simulation_.events.now();
-  require(simulation_.run_until(has_happened, kPatience, 1), "drill: timed out waiting until ",
-          event);
+  require(simulation_.run_until(has_happened, kDefaultTimeout, 1),
+          "drill: timed out waiting until ", event);
   const Micros took = simulation_.events.now() - began;
   require(window.earliest <= took && took <= window.latest, "drill: ", event, " after ", took,
           " us, expected ", window.earliest, " to ", window.latest, " us");
 }
 
-void Drills::demand_service(std::string_view trouble, const std::vector<Process*>& healthy,
-                            Probes::Kinds kinds) {
+void Drills::require_service(std::string_view fault, const std::vector<Process*>& healthy,
+                             Probes::Kinds kinds) {
   Probes probes(simulation_, healthy, kinds);
-  if (simulation_.run_until([&probes] { return probes.all_done(); }, kPatience)) return;
-  fail("drill: requests do not succeed while ", trouble, ":", probes.refusals());
+  if (simulation_.run_until([&probes] { return probes.all_done(); }, kDefaultTimeout)) return;
+  fail("drill: requests do not succeed while ", fault, ":", probes.refusals());
 }
 
 // --- Nodes and links -----------------------------------------------------------------------------
@@ -120,7 +120,7 @@ std::vector<Process*> Drills::running(const std::vector<Process*>& without) cons
   return found;
 }
 
-Process& Drills::pick() {
+Process& Drills::random_process() {
   const std::vector<Process*> all = running();
   return *all[random_.below(all.size())];
 }

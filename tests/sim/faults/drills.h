@@ -41,7 +41,7 @@ class Drills {
   /// Time limit for steps that have no guaranteed duration. It covers the worst case: a hung
   /// request (6 s), a lost request (6 s), elections (8 s), and a lost snapshot chunk (20 s). A
   /// generous limit is safe, because the fault stays active until the drill ends.
-  static constexpr Micros kPatience = 60'000'000;
+  static constexpr Micros kDefaultTimeout = 60'000'000;
 
   /// The shortest and the longest real time in which a node's clock advances by `span`. Clocks
   /// drift by up to 5%.
@@ -55,16 +55,16 @@ class Drills {
   };
 
   // Defined in drills.cpp.
-  bool is_whole() const;
+  bool is_converged() const;
   bool settle();
   void drill(bool is_enabled, void (Drills::*action)());
   void await(std::string_view event, Window window, const std::function<bool()>& has_happened);
-  void demand_service(std::string_view trouble, const std::vector<Process*>& healthy,
-                      Probes::Kinds kinds = Probes::Kinds::kAll);
+  void require_service(std::string_view fault, const std::vector<Process*>& healthy,
+                       Probes::Kinds kinds = Probes::Kinds::kAll);
   const raft::Configuration& configuration() const;
   /// Returns the running processes, except for those in `without`.
   std::vector<Process*> running(const std::vector<Process*>& without = {}) const;
-  Process& pick();
+  Process& random_process();
   /// Returns the links from and to these processes.
   Cuts links_of(const std::vector<Process*>& processes) const;
   void cut(const Cuts& cuts);
@@ -73,7 +73,7 @@ class Drills {
   // Defined in drills_leader.cpp.
   void await_successor(raft::Term term, Window window);
   void replace_leader(Micros latest, const std::function<void(Process&)>& cause);
-  Micros elections() const;
+  Micros election_time_limit() const;
   void transfer_leadership();
   void stop_leader();
   void kill_leader();
@@ -83,10 +83,10 @@ class Drills {
   void kill_full_leader();
 
   // Defined in drills_clients.cpp.
-  void time_lock();
-  void time_session();
+  void check_lock_timing();
+  void check_session_timing();
   void await_sweep();
-  void isolate_everybody();
+  void cut_all_links();
 
   // Defined in drills_operators.cpp.
   void request_impossible_join();

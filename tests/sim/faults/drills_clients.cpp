@@ -47,7 +47,7 @@ class IdleClient final : public tree::Client {
 
 /// Checks the timing of a lock whose holder never releases it. The first waiter must time out
 /// before the lock expires, and the second waiter must get the lock when it expires.
-void Drills::time_lock() {
+void Drills::check_lock_timing() {
   // Skip the drill if other clients are waiting, because the leader limits the number of waiters.
   if (simulation_.leader()->locks().table().waiting() > 0) return;
   const std::uint64_t ttl_ms = random_.between(100, 200);
@@ -56,7 +56,7 @@ void Drills::time_lock() {
                         lock::Verdict expected) {
     const auto call = std::make_shared<LockCall>();
     call->request = lock::Take{"drill", owner, ttl_ms, wait};
-    simulation_.lock_clients.calls.send(pick(), call);
+    simulation_.lock_clients.calls.send(random_process(), call);
     // A member refuses the wait immediately if other clients have used up its limit of long polls.
     if (wait > 0 && call->answer && std::holds_alternative<services::Refusal>(*call->answer)) {
       return;
@@ -80,8 +80,8 @@ void Drills::time_lock() {
 /// Checks that a session expires 1.25 to 1.5 session timeouts after its client's last message. The
 /// range allows for clock drift, for up to 100 ms of rounding, and for the leader checking only
 /// every 200 ms.
-void Drills::time_session() {
-  Process& member = pick();
+void Drills::check_session_timing() {
+  Process& member = random_process();
   IdleClient client(member);
   await("a session is opened", {0, kAtOnce}, [&client] { return client.is_attached; });
   simulation_.run_for(random_.below(kSessionTimeout / 2));
@@ -95,7 +95,7 @@ void Drills::time_session() {
 void Drills::await_sweep() {
   constexpr Micros kSweepInterval = 60'000'000;
   constexpr Micros kTicks = 1'000'000;
-  const Process& member = pick();
+  const Process& member = random_process();
   const auto are_deleted = [&member] {
     return member.replica().state().list({std::string(tree::kUnusedPrefix), "", 1}).empty();
   };
@@ -107,7 +107,7 @@ void Drills::await_sweep() {
 /// Cuts all links for the maximum duration of a fault. Checks that a member disconnects its client
 /// after half the session timeout. Also checks that a leader is elected promptly once the links are
 /// restored.
-void Drills::isolate_everybody() {
+void Drills::cut_all_links() {
   const raft::Term term = simulation_.leader()->replica().node().current_term();
   const Micros end =
       simulation_.events.now() + Faults::longest(simulation_.plan, simulation_.knobs);
@@ -115,7 +115,7 @@ void Drills::isolate_everybody() {
   // With Fault::kTinyLimits, test without a client. The leader might refuse the member's requests,
   // and the member would then disconnect the client too early.
   if (simulation_.plan.tree_clients > 0 && !simulation_.plan.faults.has(Fault::kTinyLimits)) {
-    client.emplace(pick());
+    client.emplace(random_process());
     await("a session is opened", {0, kAtOnce}, [&client] { return client->is_attached; });
   }
   cut(links_of(running()));
@@ -128,7 +128,7 @@ void Drills::isolate_everybody() {
   }
   simulation_.run_for(end - simulation_.events.now());
   heal(links_of(running()));
-  await_successor(term, {0, elections()});
+  await_successor(term, {0, election_time_limit()});
 }
 
 }  // namespace ticketd::sim

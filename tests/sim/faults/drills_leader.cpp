@@ -53,7 +53,7 @@ void Drills::kill_leader() {
   Process& leader = *simulation_.leader();
   const Micros turns = configuration().voter_count() * simulation_.knobs.raft.heartbeat_interval;
   replace_leader(longest(turns / 16) + kAtOnce, [](Process& killed) { killed.crash(); });
-  demand_service("the former leader is down", running());
+  require_service("the former leader is down", running());
   simulation_.operators.restart(leader);
 }
 
@@ -63,7 +63,7 @@ void Drills::kill_leader() {
 /// election timeouts: two for the old leader to step down or for nodes to reconnect, and six for
 /// election attempts. Six are enough, because only about 1% of attempts end in a split vote. (Two
 /// timeouts must expire within 100 us of each other, and they are spread over at least 80 ms.)
-Micros Drills::elections() const {
+Micros Drills::election_time_limit() const {
   return longest((2 + 6) * simulation_.knobs.raft.election_timeout_max);
 }
 
@@ -73,15 +73,16 @@ void Drills::cut_off_leader() {
   Process& leader = *simulation_.leader();
   Cuts cuts = links_of({&leader});
   if (random_.chance(2, 3)) {
-    std::erase_if(cuts, [&leader, is_deaf = random_.chance(1, 2)](const Cut& each) {
-      return (is_deaf ? each.from : each.to) == leader.index();
+    std::erase_if(cuts, [&leader, drops_incoming = random_.chance(1, 2)](const Cut& each) {
+      return (drops_incoming ? each.from : each.to) == leader.index();
     });
   }
   cut(cuts);
   // The followers' election timeouts began with the last heartbeat, up to one interval ago.
   const Micros earliest = shortest(raft.election_timeout_min) - longest(raft.heartbeat_interval);
-  await_successor(leader.replica().node().current_term(), {earliest - kAtOnce, elections()});
-  demand_service("the former leader is cut off", running({&leader}));
+  await_successor(leader.replica().node().current_term(),
+                  {earliest - kAtOnce, election_time_limit()});
+  require_service("the former leader is cut off", running({&leader}));
   heal(cuts);
 }
 
@@ -90,8 +91,8 @@ void Drills::cut_off_leader() {
 void Drills::hang_leader() {
   Process& leader = *simulation_.leader();
   leader.disk().hang_until(simulation_.events.now() + kUntilHealed);
-  demand_service("the leader's disk hangs", running({&leader}),
-                 random_.chance(1, 2) ? Probes::Kinds::kAll : Probes::Kinds::kOnlyReads);
+  require_service("the leader's disk hangs", running({&leader}),
+                  random_.chance(1, 2) ? Probes::Kinds::kAll : Probes::Kinds::kOnlyReads);
   leader.disk().heal();
 }
 
@@ -113,20 +114,20 @@ void Drills::hang_successor() {
   // Compaction takes two checkpoints: the first stores the entries, and the second discards them.
   const std::uint64_t log_tail = std::exchange(simulation_.knobs.log_tail, 0);
   for (int checkpoints = 0; checkpoints < 2; ++checkpoints) {
-    demand_service("a minority is cut off", {&leader});
+    require_service("a minority is cut off", {&leader});
     simulation_.run_for(simulation_.knobs.checkpoint_interval + kAtOnce);
   }
   simulation_.knobs.log_tail = log_tail;
   heal(links_of(laggards));
   cut(links_of({&leader}));
-  await("a new leader saves its first entry", {0, kPatience}, [this, term] {
+  await("a new leader saves its first entry", {0, kDefaultTimeout}, [this, term] {
     const Process* next = simulation_.leader();
     return next != nullptr && next->replica().node().current_term() > term &&
            !next->disk().writing();
   });
   Process& successor = *simulation_.leader();
   successor.disk().hang_until(simulation_.events.now() + kUntilHealed);
-  demand_service("the new leader's disk hangs", running({&leader, &successor}));
+  require_service("the new leader's disk hangs", running({&leader, &successor}));
   successor.disk().heal();
   heal(links_of({&leader}));
 }
@@ -135,17 +136,17 @@ void Drills::hang_successor() {
 void Drills::kill_full_leader() {
   // Time until low disk space is reported. A node measures its free space at each checkpoint, at
   // most a second after a change, and reports it every five heartbeats.
-  constexpr Micros kReported = 2'000'000;
+  constexpr Micros kReportDelay = 2'000'000;
   // The cluster refuses changes for 10 s after a report of low disk space. The drill waits this
   // long before it sends requests.
-  constexpr Micros kOutdated = 10'000'000;
+  constexpr Micros kReportLifetime = 10'000'000;
   Process& leader = *simulation_.leader();
-  demand_service("all nodes are healthy", {&leader});
+  require_service("all nodes are healthy", {&leader});
   leader.disk().set_space(true, false);
-  simulation_.run_for(kReported);
+  simulation_.run_for(kReportDelay);
   leader.crash();
-  simulation_.run_for(kOutdated);
-  demand_service("a voter that was low on space is down", running());
+  simulation_.run_for(kReportLifetime);
+  require_service("a voter that was low on space is down", running());
   simulation_.operators.restart(leader);
 }
 

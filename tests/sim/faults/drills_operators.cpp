@@ -13,7 +13,7 @@ namespace ticketd::sim {
 namespace {
 
 /// An id that no node has yet.
-constexpr raft::NodeId kStranger(1'000'000);
+constexpr raft::NodeId kUnusedId(1'000'000);
 
 }  // namespace
 
@@ -21,7 +21,7 @@ constexpr raft::NodeId kStranger(1'000'000);
 /// convergence check would find a member without a process.
 void Drills::request_impossible_join() {
   net::JoinCall call;
-  call.node = kStranger;
+  call.node = kUnusedId;
   call.join_token = 1;
   call.replace = random_.chance(1, 2);
   call.learner = random_.chance(1, 2);
@@ -29,7 +29,7 @@ void Drills::request_impossible_join() {
   call.newest_format = raft::kNewestLogFormat;
   switch (random_.below(4)) {
     case 0:
-      call.addresses.peer = pick().address();
+      call.addresses.peer = random_process().address();
       break;
     case 1:
       call.addresses.peer = "10.9.9.9:port";
@@ -49,14 +49,14 @@ void Drills::request_impossible_join() {
 /// transfers leadership to it, or adds a new voter or learner with that id. Most join requests ask
 /// to replace the existing node, although it is still running.
 void Drills::request_conflicting_changes() {
-  const raft::NodeId node = random_.chance(1, 4) ? kStranger : pick().node_id();
+  const raft::NodeId node = random_.chance(1, 4) ? kUnusedId : random_process().node_id();
   std::set<raft::NodeId> voters;
   for (const raft::Member& member : configuration().members()) {
     if (member.voter) voters.insert(member.id.node);
   }
   Operators& operators = simulation_.operators;
   for (std::uint64_t left = random_.between(2, 5); left > 0; --left) {
-    Process& asked = simulation_.leader() != nullptr ? *simulation_.leader() : pick();
+    Process& asked = simulation_.leader() != nullptr ? *simulation_.leader() : random_process();
     const std::uint64_t request = random_.below(6);
     if (request == 0) {
       const auto oldest = std::ranges::find(configuration().members(), node,
@@ -77,15 +77,16 @@ void Drills::request_conflicting_changes() {
   }
   simulation_.run_for(kAtOnce);
   await_convergence_();
-  await("each node is listed only once, and all expected voters are present", {0, kPatience}, [&] {
-    std::set<raft::NodeId> nodes;
-    std::set<raft::NodeId> lost = voters;
-    for (const raft::Member& member : configuration().members()) {
-      if (!nodes.insert(member.id.node).second) return false;
-      if (member.voter) lost.erase(member.id.node);
-    }
-    return lost.empty();
-  });
+  await("each node is listed only once, and all expected voters are present", {0, kDefaultTimeout},
+        [&] {
+          std::set<raft::NodeId> nodes;
+          std::set<raft::NodeId> lost = voters;
+          for (const raft::Member& member : configuration().members()) {
+            if (!nodes.insert(member.id.node).second) return false;
+            if (member.voter) lost.erase(member.id.node);
+          }
+          return lost.empty();
+        });
 }
 
 }  // namespace ticketd::sim

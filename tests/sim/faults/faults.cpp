@@ -368,7 +368,7 @@ void Faults::replace(Process& process) {
 /// Flips a bit in the journal of a stopped node.
 void Faults::rot() {
   Process& victim = pick();
-  if (victim.durable().rotten || !may_lose_disk(victim)) return;
+  if (victim.durable().has_bit_rot || !may_lose_disk(victim)) return;
   simulation_.record_fault(Fault::kBitRot, victim);
   if (victim.up()) crash_for_a_while(victim);
   DurableState& durable = victim.durable();
@@ -376,8 +376,8 @@ void Faults::rot() {
   ++simulation_.statistics.rot;
   durable.rot(position, static_cast<unsigned>(random_.below(8)));
   simulation_.log(victim, "has a flipped bit at byte ", position.offset, " of its journal",
-                  position.promised ? ", in acknowledged data" : "");
-  if (!position.promised) return;
+                  position.acknowledged ? ", in acknowledged data" : "");
+  if (!position.acknowledged) return;
   ++simulation_.statistics.rot_in_promises;
   simulation_.operators.mark_lost(durable.member());
 }

@@ -12,8 +12,8 @@ namespace ticketd::sim {
 namespace {
 
 /// Members abandon a cluster that is not yet open to clients if it has no leader for this long.
-constexpr Micros kLeaderless = 5 * kSecond;
-constexpr Micros kAskFor = 2 * kSecond;
+constexpr Micros kLeaderlessTimeout = 5 * kSecond;
+constexpr Micros kJoinInterval = 2 * kSecond;
 constexpr unsigned kMaxHops = 3;
 constexpr unsigned kMaxTries = 100;
 
@@ -26,7 +26,7 @@ void Founding::start(Host& host) {
   host.up = true;
   ++host.life;
   host.process = random_.next();
-  host.list = healed_ || random_.chance(7, 8) ? list_ : other_list();
+  host.list = healed_ || random_.chance(7, 8) ? list_ : shuffled_list();
   host.leader_seen_at = events_.now();
   log(host, "starts");
   const bool is_member =
@@ -39,7 +39,7 @@ void Founding::stop(Host& host) {
   host.up = false;
   ++host.life;
   host.node.reset();
-  host.armed.reset();
+  host.alarm_at.reset();
 }
 
 void Founding::run_member(Host& host) {
@@ -58,7 +58,7 @@ void Founding::run_member(Host& host) {
     restored.configurations.push_back(
         {entry.index, raft::Configuration::decode(entry.payload.view()).value()});
   }
-  host.numbers = 0;
+  host.numbers_issued = 0;
   host.node = std::make_unique<raft::Node>(options, std::move(restored), now());
   log(host, "runs as ", host.disk.member, " of cluster ", host.disk.cluster);
   process_ready(host);
@@ -85,11 +85,11 @@ void Founding::process_ready(Host& host) {
   }
   const std::uint64_t due = host.node->next_deadline().value - now().value;
   const Micros at = events_.now() + (host.node->next_deadline() > now() ? due : 0);
-  if (host.armed && *host.armed <= at) return;
-  host.armed = at;
-  in_life(host, at - events_.now(), [this, &host, at] {
-    if (!host.node || host.armed != at) return;
-    host.armed.reset();
+  if (host.alarm_at && *host.alarm_at <= at) return;
+  host.alarm_at = at;
+  schedule(host, at - events_.now(), [this, &host, at] {
+    if (!host.node || host.alarm_at != at) return;
+    host.alarm_at.reset();
     host.node->tick(now());
     process_ready(host);
   });
@@ -97,7 +97,7 @@ void Founding::process_ready(Host& host) {
 
 void Founding::save(Host& host, raft::Save save) {
   const Micros flush = random_.between(100, random_.chance(1, 20) ? 200 * kMillisecond : 5'000);
-  in_life(host, flush, [this, &host, save = std::move(save)] {
+  schedule(host, flush, [this, &host, save = std::move(save)] {
     if (save.hard_state) host.disk.hard_state = *save.hard_state;
     if (!save.entries.empty()) {
       host.disk.log.resize(save.entries.front().index.value - 1);
@@ -111,14 +111,14 @@ void Founding::save(Host& host, raft::Save save) {
 void Founding::apply(Host& host, const raft::Entries& entries) {
   for (const raft::Entry& entry : entries) {
     if (entry.type != raft::EntryType::kCommand) continue;
-    ++host.numbers;
+    ++host.numbers_issued;
     issued(host, entry.index);
   }
 }
 
 /// Periodically proposes a log entry that issues a number, like Replica::propose().
 void Founding::take_number(Host& host) {
-  in_life(host, random_.between(50, 500) * kMillisecond, [this, &host] {
+  schedule(host, random_.between(50, 500) * kMillisecond, [this, &host] {
     if (!host.node) return;
     const raft::Configuration& newest = host.node->configuration().configuration;
     if (newest.is_open() && host.node->propose(now(), "take")) process_ready(host);
@@ -169,7 +169,7 @@ void Founding::arrive(Host& from, Host& to, std::uint64_t cluster, const raft::E
   // This node was replaced by a newer member, so discard its data. A real node discards the data
   // itself. If its cluster may already serve clients, an operator must run `ticketd drop` instead.
   log(from, "was removed");
-  forget(from);
+  discard_data(from);
 }
 
 // --- Founding ------------------------------------------------------------------------------------
@@ -192,14 +192,14 @@ void Founding::probe_list(Host& host) {
   const auto results = std::make_shared<std::vector<replica::ProbeResult>>(self.founders.size());
   const Micros timeout = 400 * kMillisecond;
   for (std::size_t i = 0; i < results->size(); ++i) {
-    in_life(host, random_.below(timeout), [this, &host, results, i, address = self.founders[i]] {
+    schedule(host, random_.below(timeout), [this, &host, results, i, address = self.founders[i]] {
       const Host* other = reach(host, address);
       (*results)[i] = other != nullptr && other->up
                           ? replica::ProbeResult{probed(*other)}
                           : replica::ProbeResult{std::nullopt, "no answer"};
     });
   }
-  in_life(host, timeout, [this, &host, results] {
+  schedule(host, timeout, [this, &host, results] {
     act(host, *results);
     if (host.up) probe_list(host);
   });
@@ -214,7 +214,7 @@ void Founding::act(Host& host, const std::vector<replica::ProbeResult>& results)
                      (host.node->leader() && now() < host.node->leader_heard_at() + kSecond);
     if (led) host.leader_seen_at = events_.now();
     node.has_new_list = node.self.founders != host.list;
-    node.has_leader_contact = events_.now() < host.leader_seen_at + kLeaderless;
+    node.has_leader_contact = events_.now() < host.leader_seen_at + kLeaderlessTimeout;
   }
   const replica::Verdict verdict = replica::decide_by_list(node, results);
   switch (verdict.act) {
@@ -225,10 +225,10 @@ void Founding::act(Host& host, const std::vector<replica::ProbeResult>& results)
       return bootstrap(host, verdict.place);
     case replica::Verdict::Act::kJoin:
       if (events_.now() < host.next_join_at) return;
-      host.next_join_at = events_.now() + kAskFor;
+      host.next_join_at = events_.now() + kJoinInterval;
       return join(host, verdict.place, verdict.contacts[random_.below(verdict.contacts.size())], 0);
     case replica::Verdict::Act::kForget:
-      return forget(host);
+      return discard_data(host);
   }
 }
 
@@ -285,7 +285,7 @@ void Founding::join(Host& host, std::size_t entry, const std::string& contact, u
 }
 
 void Founding::await_admission(Host& host, Host& leader, raft::MemberId joiner, unsigned tries) {
-  in_life(host, 20 * kMillisecond, [this, &host, &leader, joiner, tries, life = leader.life] {
+  schedule(host, 20 * kMillisecond, [this, &host, &leader, joiner, tries, life = leader.life] {
     if (host.node || leader.life != life || !leader.node || tries > kMaxTries) return;
     const raft::Configuration& committed = leader.node->committed_configuration().configuration;
     if (committed.find(joiner) == nullptr) {
@@ -300,7 +300,7 @@ void Founding::await_admission(Host& host, Host& leader, raft::MemberId joiner, 
   });
 }
 
-void Founding::forget(Host& host) {
+void Founding::discard_data(Host& host) {
   log(host, "forgets cluster ", host.disk.cluster);
   stop(host);
   host.disk = {};

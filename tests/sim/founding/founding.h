@@ -54,14 +54,14 @@ class Founding {
     std::uint64_t process = 0;
     /// Null until the process has founded or joined a cluster.
     std::unique_ptr<raft::Node> node;
-    std::optional<Micros> armed;
+    std::optional<Micros> alarm_at;
     Micros leader_seen_at = 0;
     Micros next_join_at = 0;
     /// How many numbers the cluster has issued, according to the entries that this node has
     /// applied.
-    std::uint64_t numbers = 0;
+    std::uint64_t numbers_issued = 0;
     /// For each name on the --cluster list: the host that the name resolves to here, if any.
-    std::vector<std::optional<std::uint32_t>> names;
+    std::vector<std::optional<std::uint32_t>> resolved_hosts;
   };
 
   // The behavior of nodes. Defined in founding.cpp.
@@ -78,29 +78,29 @@ class Founding {
   void bootstrap(Host& host, std::size_t entry);
   void join(Host& host, std::size_t entry, const std::string& contact, unsigned hops);
   void await_admission(Host& host, Host& leader, raft::MemberId joiner, unsigned tries);
-  void forget(Host& host);
+  void discard_data(Host& host);
   void take_number(Host& host);
   net::Probed probed(const Host& host) const;
 
   // Faults and checks. Defined in founding_world.cpp.
   Host* reach(const Host& from, const std::string& address);
-  void in_life(const Host& host, Micros delay, std::function<void()> action);
+  void schedule(const Host& host, Micros delay, std::function<void()> action);
   void step();
   void fault();
   void crash(Host& host);
   void lose_disks();
   void cut();
   void misdirect_name(Host& host);
-  List other_list();
+  List shuffled_list();
   void heal();
   void check_nothing_was_open() const;
   void opened(const Host& host);
   void issued(const Host& host, raft::Index at);
-  bool holds(const Host& host, std::uint64_t cluster) const;
+  bool may_have_opened(const Host& host, std::uint64_t cluster) const;
   bool is_required_for_safety(const Host& host, std::uint64_t cluster) const;
   bool has_lost_quorum() const;
   bool is_healthy() const;
-  raft::Configuration on_disk(const Disk& disk) const;
+  raft::Configuration newest_configuration(const Disk& disk) const;
   raft::Time now() const { return raft::Time(1'000'000 + events_.now()); }
 
   template <class... Parts>

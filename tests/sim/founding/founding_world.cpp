@@ -28,7 +28,7 @@ Founding::Founding(std::uint64_t seed, bool logs) : logs_(logs), random_(seed) {
     hosts_.back()->index = i;
   }
   for (const auto& host : hosts_) {
-    for (std::uint32_t i = 0; i < size; ++i) host->names.emplace_back(i);
+    for (std::uint32_t i = 0; i < size; ++i) host->resolved_hosts.emplace_back(i);
   }
 }
 
@@ -60,14 +60,14 @@ void Founding::step() {
   if (event.process == kNoProcess || hosts_[event.process]->life == event.life) action();
 }
 
-void Founding::in_life(const Host& host, Micros delay, std::function<void()> action) {
+void Founding::schedule(const Host& host, Micros delay, std::function<void()> action) {
   events_.push_action(events_.now() + delay, host.index, host.life, std::move(action));
 }
 
 Founding::Host* Founding::reach(const Host& from, const std::string& address) {
   const auto entry = std::find(list_.begin(), list_.end(), address);
   if (entry == list_.end()) return nullptr;
-  const auto to = from.names[static_cast<std::size_t>(entry - list_.begin())];
+  const auto to = from.resolved_hosts[static_cast<std::size_t>(entry - list_.begin())];
   if (!to) return nullptr;
   const auto cut = cut_until_.find({std::min(from.index, *to), std::max(from.index, *to)});
   const bool is_cut = cut != cut_until_.end() && events_.now() < cut->second;
@@ -95,8 +95,9 @@ void Founding::crash(Host& host) {
   if (!host.up) return;
   log(host, "crashes");
   stop(host);
-  const Micros away = random_.chance(1, 2) ? random_.below(kSecond) : random_.below(20 * kSecond);
-  events_.after(away, [this, &host] { start(host); });
+  const Micros downtime =
+      random_.chance(1, 2) ? random_.below(kSecond) : random_.below(20 * kSecond);
+  events_.after(downtime, [this, &host] { start(host); });
 }
 
 /// Erases one disk, or about half of the disks. If a cluster has ever been open to clients, at
@@ -129,8 +130,8 @@ void Founding::cut() {
 
 /// Makes a name resolve to nothing, or to a random host, for a while.
 void Founding::misdirect_name(Host& host) {
-  auto& name = host.names[random_.below(host.names.size())];
-  const auto right = static_cast<std::uint32_t>(&name - host.names.data());
+  auto& name = host.resolved_hosts[random_.below(host.resolved_hosts.size())];
+  const auto right = static_cast<std::uint32_t>(&name - host.resolved_hosts.data());
   name = random_.chance(1, 2)
              ? std::nullopt
              : std::optional(static_cast<std::uint32_t>(random_.below(hosts_.size())));
@@ -139,7 +140,7 @@ void Founding::misdirect_name(Host& host) {
 }
 
 /// Returns the list in a different order, sometimes with a wrong entry.
-Founding::List Founding::other_list() {
+Founding::List Founding::shuffled_list() {
   List other = list_;
   std::swap(other[random_.below(other.size())], other[random_.below(other.size())]);
   if (random_.chance(1, 2)) other[random_.below(other.size())] = kUnusedAddress;
@@ -150,7 +151,7 @@ void Founding::heal() {
   healed_ = true;
   cut_until_.clear();
   for (const auto& host : hosts_) {
-    for (std::uint32_t i = 0; i < hosts_.size(); ++i) host->names[i] = i;
+    for (std::uint32_t i = 0; i < hosts_.size(); ++i) host->resolved_hosts[i] = i;
     const bool wrong_list = host->list != list_;
     if (host->up && wrong_list) stop(*host);
     events_.after(random_.below(kSecond), [this, &host = *host] { start(host); });
@@ -159,7 +160,7 @@ void Founding::heal() {
 
 // --- Checks --------------------------------------------------------------------------------------
 
-raft::Configuration Founding::on_disk(const Disk& disk) const {
+raft::Configuration Founding::newest_configuration(const Disk& disk) const {
   for (auto entry = disk.log.rbegin(); entry != disk.log.rend(); ++entry) {
     if (entry->type == raft::EntryType::kConfiguration) {
       return raft::Configuration::decode(entry->payload.view()).value();
@@ -169,8 +170,8 @@ raft::Configuration Founding::on_disk(const Disk& disk) const {
 }
 
 /// Returns true if, judging by the host's disk, the cluster may have opened to clients.
-bool Founding::holds(const Host& host, std::uint64_t cluster) const {
-  const raft::Configuration newest = on_disk(host.disk);
+bool Founding::may_have_opened(const Host& host, std::uint64_t cluster) const {
+  const raft::Configuration newest = newest_configuration(host.disk);
   return cluster != 0 && host.disk.cluster == cluster && !newest.empty() &&
          (newest.is_open() || newest.is_full());
 }
@@ -186,7 +187,8 @@ bool Founding::is_required_for_safety(const Host& host, std::uint64_t cluster) c
 void Founding::check_nothing_was_open() const {
   for (const auto& [cluster, list] : open_) {
     for (const auto& other : hosts_) {
-      require(!holds(*other, cluster), "a cluster was founded although ", list_[other->index],
+      require(!may_have_opened(*other, cluster), "a cluster was founded although ",
+              list_[other->index],
               " still has data of an earlier cluster that was open to clients");
     }
   }
@@ -207,8 +209,8 @@ void Founding::opened(const Host& host) {
 
 void Founding::issued(const Host& host, raft::Index at) {
   const std::pair by{host.disk.cluster, at.value};
-  const auto& before = issued_.emplace(host.numbers, by).first->second;
-  require(before == by, "number ", host.numbers, " was issued twice: at index ", by.second,
+  const auto& before = issued_.emplace(host.numbers_issued, by).first->second;
+  require(before == by, "number ", host.numbers_issued, " was issued twice: at index ", by.second,
           " of cluster ", by.first, ", and at index ", before.second, " of cluster ", before.first);
 }
 
@@ -227,7 +229,7 @@ bool Founding::has_lost_quorum() const {
         longest = other.get();
       }
     }
-    const raft::Configuration newest = on_disk(longest->disk);
+    const raft::Configuration newest = newest_configuration(longest->disk);
     const auto left = std::count_if(hosts_.begin(), hosts_.end(), [&](const auto& other) {
       return is_here(other) && newest.is_voter(other->disk.member);
     });
@@ -240,7 +242,7 @@ bool Founding::is_healthy() const {
   return std::all_of(hosts_.begin(), hosts_.end(), [this](const auto& host) {
     if (!host->node || host->disk.cluster != hosts_.front()->disk.cluster) return false;
     const raft::Configuration& committed = host->node->committed_configuration().configuration;
-    return committed.is_open() && committed.is_voter(host->disk.member) && host->numbers > 0;
+    return committed.is_open() && committed.is_voter(host->disk.member) && host->numbers_issued > 0;
   });
 }
 

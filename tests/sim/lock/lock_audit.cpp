@@ -25,9 +25,9 @@ bool is_from_client(const lock::Request& request) {
 void LockAudit::committed() {
   for (const auto& [request, outcome] : reference_.lock_requests()) {
     // Skip a refused Commit: it has no effect, and the transaction is attempted again.
-    const bool is_void =
+    const bool is_refused_commit =
         std::holds_alternative<lock::Commit>(request) && outcome.verdict != Verdict::kDone;
-    if (is_void || !is_from_client(request)) continue;
+    if (is_refused_commit || !is_from_client(request)) continue;
     Change& change = changes_[lock::encode(request)];
     change.outcomes.push_back(outcome);
     check_count(request, change);
@@ -35,13 +35,13 @@ void LockAudit::committed() {
 }
 
 void LockAudit::sent(const lock::Request& request) {
-  if (lock::is_change(request)) ++changes_[lock::encode(request)].possible;
+  if (lock::is_change(request)) ++changes_[lock::encode(request)].times_sent;
 }
 
 void LockAudit::not_done(const lock::Request& request) {
   if (!lock::is_change(request)) return;
   Change& change = changes_.at(lock::encode(request));
-  --change.possible;
+  --change.times_sent;
   check_count(request, change);
 }
 
@@ -50,10 +50,10 @@ void LockAudit::not_done(const lock::Request& request) {
 void LockAudit::check_count(const lock::Request& request, const Change& change) {
   if (change.outcomes.empty()) return;
   const lock::Outcome& last = change.outcomes.back();
-  require(change.possible > 0, "entry ", last.index, " has a request of kind ", request.index(),
+  require(change.times_sent > 0, "entry ", last.index, " has a request of kind ", request.index(),
           " for ", last.locks.at(0).name, ", but its client was told that nothing was done");
   require(
-      !std::holds_alternative<lock::Commit>(request) || change.outcomes.size() <= change.possible,
+      !std::holds_alternative<lock::Commit>(request) || change.outcomes.size() <= change.times_sent,
       "entry ", last.index, " executes a transaction a second time");
 }
 

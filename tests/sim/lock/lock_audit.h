@@ -33,7 +33,7 @@ class LockAudit {
   struct Change {
     /// How often clients sent this request, not counting sends that are known to have had no
     /// effect.
-    std::uint64_t possible = 0;
+    std::uint64_t times_sent = 0;
     /// One outcome for each time that the request was executed.
     std::vector<lock::Outcome> outcomes;
   };

@@ -104,11 +104,10 @@ void LockCalls::check_answer(const LockCall& call) const {
   }
   ++simulation_.statistics.lock_outcomes;
   simulation_.oracle.locks.answered(call.request, call.committed, *outcome);
-  const bool is_unfulfilled = call.watch_ms != 0
-                                  ? outcome->locks.at(0).number == call.watched_number
-                                  : outcome->verdict == lock::Verdict::kRefused;
+  const bool has_timed_out = call.watch_ms != 0 ? outcome->locks.at(0).number == call.watched_number
+                                                : outcome->verdict == lock::Verdict::kRefused;
   const Micros waited = call.process->local_now() - call.received_local;
-  require(!is_unfulfilled || waited >= wait_of(call), "a lock request asked to wait for ",
+  require(!has_timed_out || waited >= wait_of(call), "a lock request asked to wait for ",
           wait_of(call), " us, but timed out after only ", waited, " us");
 }
 

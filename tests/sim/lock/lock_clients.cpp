@@ -60,24 +60,24 @@ void LockClients::begin() {
   clients_.resize(simulation_.plan.lock_clients);
   if (clients_.empty()) return;
   is_active_ = true;
-  contended_ = random_.between(1, 3);
+  contended_locks_ = random_.between(1, 3);
   // Run at about the pace of the ticket clients, because their progress decides when the run ends.
   think_time_max_ = 2'000 + 4 * simulation_.knobs.think_time_max / simulation_.plan.clients;
   for (Client& client : clients_) sleep(client, random_.below(kRetryDelayMax));
 }
 
-Micros LockClients::now() const { return simulation_.events.now() + jumped_; }
+Micros LockClients::now() const { return simulation_.events.now() + clock_jumps_; }
 
 void LockClients::sleep(Client& client, Micros span) {
   simulation_.events.after(1 + span, [this, &client] { step(client); });
 }
 
 void LockClients::step(Client& client) {
-  if (is_silent_) return;
+  if (is_stopped_) return;
   switch (client.state) {
     case Client::State::kIdle:
       if (random_.chance(1, 4)) return read(client);
-      if (random_.chance(1, 8)) return shuffle_keys(client);
+      if (random_.chance(1, 8)) return move_value(client);
       choose_lock(client);
       return take(client);
     case Client::State::kTaking:
@@ -120,7 +120,7 @@ void LockClients::send(Client& client, LockCall call, Answered answered) {
 
 std::string LockClients::draw_name() {
   if (random_.chance(1, 8)) return "rare-" + std::to_string(random_.below(kRareLocks));
-  return "job-" + std::to_string(random_.below(contended_));
+  return "job-" + std::to_string(random_.below(contended_locks_));
 }
 
 void LockClients::choose_lock(Client& client) {
@@ -256,7 +256,7 @@ void LockClients::read(Client& client) {
 
 /// Uses locks that never expire as a key-value store, with the owner as the value. Moves a value
 /// from one random key to another. If the source key is empty, stores a new value.
-void LockClients::shuffle_keys(Client& client) {
+void LockClients::move_value(Client& client) {
   const std::string from = "key-" + std::to_string(random_.below(kKeys));
   const std::string to = "key-" + std::to_string(random_.below(kKeys));
   LockCall call;
@@ -290,13 +290,13 @@ void LockClients::write(const Client& client) {
 void LockClients::check_holders() {
   const ReferenceLog& reference = simulation_.oracle.reference;
   const bool has_answers = calls.deliver_answers();
-  if (std::exchange(checked_, reference.last()) == reference.last() && !has_answers) return;
+  if (std::exchange(checked_index_, reference.last()) == reference.last() && !has_answers) return;
   for (const Client& client : clients_) {
     if (client.state != Client::State::kHolding || now() >= client.holds_until) continue;
-    const lock::View view = reference.locks().view(client.name, checked_.value);
+    const lock::View view = reference.locks().view(client.name, checked_index_.value);
     if (view.number == client.number) continue;
     fail(client.owner, " lost its lock (number ", client.number, ") ", client.holds_until - now(),
-         " us too early; the lock after entry ", checked_, " is ", text_of(view));
+         " us too early; the lock after entry ", checked_index_, " is ", text_of(view));
   }
 }
 

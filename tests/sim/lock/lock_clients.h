@@ -30,9 +30,9 @@ class LockClients {
   }
   /// Call this when the clock of a process jumps. Moves the clients' clocks ahead too, because
   /// locks are safe only if clients and leader measure about the same elapsed time.
-  void clock_jumped(Micros ahead) { jumped_ += ahead; }
+  void clock_jumped(Micros ahead) { clock_jumps_ += ahead; }
   /// Stops all clients. They keep their locks, which then expire.
-  void go_silent() { is_silent_ = true; }
+  void stop() { is_stopped_ = true; }
 
   LockCalls calls;
 
@@ -53,7 +53,7 @@ class LockClients {
   void renew(Client& client);
   void release(Client& client);
   void read(Client& client);
-  void shuffle_keys(Client& client);
+  void move_value(Client& client);
   void ask_to_hold(Client& client, LockCall call, std::uint64_t ttl_ms);
   void write(const Client& client);
   void check_holders();
@@ -64,17 +64,17 @@ class LockClients {
   /// For each lock, the largest lock number in any write to the resource that the lock protects.
   std::map<std::string, std::uint64_t> fences_;
   /// Number of locks that the clients compete for.
-  std::uint64_t contended_ = 1;
+  std::uint64_t contended_locks_ = 1;
   /// Maximum time between an answer and the client's next request.
   Micros think_time_max_ = 0;
   /// Sum of all clock jumps.
-  Micros jumped_ = 0;
+  Micros clock_jumps_ = 0;
   /// Counter for generating unique owner names and lock texts.
   std::uint64_t last_id_ = 0;
   /// The last committed index at the previous check_holders().
-  raft::Index checked_;
+  raft::Index checked_index_;
   bool is_active_ = false;
-  bool is_silent_ = false;
+  bool is_stopped_ = false;
 };
 
 }  // namespace ticketd::sim

@@ -188,7 +188,7 @@ DurableState::RotPosition DurableState::draw_rot(Random& random) const {
       position.offset = random.below(journal.size());
     } while (position.offset >= last.begin && position.offset < last.end);
   }
-  position.promised = position.offset < kFileHeaderBytes ||
+  position.acknowledged = position.offset < kFileHeaderBytes ||
                       std::any_of(live.begin(), live.end(), [&](const Extent& record) {
                         return position.offset >= record.begin && position.offset < record.end;
                       });
@@ -197,7 +197,7 @@ DurableState::RotPosition DurableState::draw_rot(Random& random) const {
 
 void DurableState::rot(const RotPosition& position, unsigned bit) {
   journal.flip_bit(position.offset, bit);
-  rotten |= position.promised;
+  has_bit_rot |= position.acknowledged;
   recovered_.reset();
 }
 

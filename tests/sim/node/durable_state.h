@@ -55,7 +55,7 @@ struct DurableState {
   bool lost = false;
   /// True if a bit has flipped in an acknowledged record of the journal, so that recovery must
   /// fail.
-  bool rotten = false;
+  bool has_bit_rot = false;
 
   // The state that the oracle knows to be durable.
   raft::HardState hard_state;
@@ -117,7 +117,7 @@ struct DurableState {
   struct RotPosition {
     std::uint64_t offset = 0;
     /// True if the byte belongs to acknowledged data, so that recovery must detect the damage.
-    bool promised = false;
+    bool acknowledged = false;
   };
   RotPosition draw_rot(Random& random) const;
   void rot(const RotPosition& position, unsigned bit);

@@ -139,7 +139,7 @@ bool Process::recover() {
   if (recovered) {
     require(durable_->matches(recovered->batch), durable_->member(),
             " did not restart with exactly what it saved");
-    require(!durable_->rotten, durable_->member(), " accepted a damaged journal");
+    require(!durable_->has_bit_rot, durable_->member(), " accepted a damaged journal");
     durable_->store(recovered->batch);
     if (life_ % kLivesPerRecoveryCheck == 1) {
       simulation_.statistics.recoveries += check_recovery(*durable_, simulation_.oracle.reference);
@@ -147,7 +147,7 @@ bool Process::recover() {
     return true;
   }
   simulation_.log(*this, "cannot start from its disk: ", recovered.error().message);
-  require(durable_->rotten, durable_->member(),
+  require(durable_->has_bit_rot, durable_->member(),
           " considers its intact journal corrupt: ", recovered.error().message);
   ++simulation_.statistics.rot_found;
   state_ = State::kDown;

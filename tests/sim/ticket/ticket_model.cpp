@@ -28,7 +28,7 @@ Outcome TicketModel::apply(Kind kind, std::string_view sequence, std::uint64_t v
   if (history == histories_.end()) history = histories_.try_emplace(std::string(sequence)).first;
   if (key.empty()) return change(kind, *history, value);
   if (const auto position = key_positions_.find(key); position != key_positions_.end()) {
-    const Remembered& before = remembered_[position->second - forgotten_];
+    const KeyRecord& before = keys_[position->second - keys_dropped_];
     const bool same = before.kind == kind && before.sequence == sequence && before.value == value;
     if (!same) return {.result = Outcome::Result::kKeyReused};
     Outcome again = before.outcome;
@@ -36,10 +36,10 @@ Outcome TicketModel::apply(Kind kind, std::string_view sequence, std::uint64_t v
     return again;
   }
   expire_two();
-  if (remembered_.size() >= limits_.keys) return {.result = Outcome::Result::kKeysFull};
+  if (keys_.size() >= limits_.keys) return {.result = Outcome::Result::kKeysFull};
   const Outcome outcome = change(kind, *history, value);
-  key_positions_.emplace(key, forgotten_ + remembered_.size());
-  remembered_.push_back({kind, history->first, value, std::string(key),
+  key_positions_.emplace(key, keys_dropped_ + keys_.size());
+  keys_.push_back({kind, history->first, value, std::string(key),
                          stamp_us_ + std::min(limits_.age_us, kMax - stamp_us_), outcome});
   return outcome;
 }
@@ -47,10 +47,10 @@ Outcome TicketModel::apply(Kind kind, std::string_view sequence, std::uint64_t v
 /// Forgets up to two expired idempotency keys. Called for each new key.
 void TicketModel::expire_two() {
   for (int i = 0; i < 2; ++i) {
-    if (remembered_.empty() || remembered_.front().expires_us > stamp_us_) return;
-    key_positions_.erase(key_positions_.find(remembered_.front().key));
-    remembered_.pop_front();
-    ++forgotten_;
+    if (keys_.empty() || keys_.front().expires_us > stamp_us_) return;
+    key_positions_.erase(key_positions_.find(keys_.front().key));
+    keys_.pop_front();
+    ++keys_dropped_;
   }
 }
 

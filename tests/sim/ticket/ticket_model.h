@@ -33,7 +33,7 @@ class TicketModel {
 
   std::uint64_t stamp_us() const { return stamp_us_; }
   /// Number of idempotency keys that are remembered.
-  std::size_t keys() const { return remembered_.size(); }
+  std::size_t keys() const { return keys_.size(); }
   /// Returns the last number that the sequence has issued in the log up to and including `index`.
   std::optional<std::uint64_t> value(std::string_view sequence, raft::Index index) const;
   std::optional<std::uint64_t> value(std::string_view sequence) const;
@@ -41,14 +41,14 @@ class TicketModel {
   /// long as the model exists.
   std::vector<std::string_view> sequences() const;
   /// Returns the model's own copy of the name. Requires that a request has used this sequence.
-  std::string_view kept(std::string_view sequence) const {
+  std::string_view stored_name(std::string_view sequence) const {
     return histories_.find(sequence)->first;
   }
 
  private:
   using History = std::vector<std::pair<raft::Index, std::optional<std::uint64_t>>>;
   using Histories = std::map<std::string, History, std::less<>>;
-  struct Remembered {
+  struct KeyRecord {
     ticket::Kind kind = ticket::Kind::kTake;
     std::string_view sequence;
     std::uint64_t value = 0;
@@ -67,8 +67,8 @@ class TicketModel {
   /// The first number of each new named sequence.
   std::uint64_t beginning_ = 0;
   /// The current idempotency keys, oldest first, and the number of keys that have been dropped.
-  std::deque<Remembered> remembered_;
-  std::uint64_t forgotten_ = 0;
+  std::deque<KeyRecord> keys_;
+  std::uint64_t keys_dropped_ = 0;
   KeyMap<std::uint64_t> key_positions_;  // position of each key in order of arrival
 };
 

@@ -50,7 +50,7 @@ TreeAudit::Fate TreeAudit::fate_of(const tree::Attach& attach, const tree::Outco
   return Fate::kDone;
 }
 
-TreeAudit::Fate TreeAudit::take_write(const WriteId& id) {
+TreeAudit::Fate TreeAudit::advance_ordinal(const WriteId& id) {
   const auto found = sessions_.find(id.session);
   if (found == sessions_.end()) return Fate::kNoSession;
   Session& session = found->second;
@@ -65,17 +65,17 @@ TreeAudit::Fate TreeAudit::take_write(const WriteId& id) {
 
 TreeAudit::Fate TreeAudit::fate_of(const tree::Write& write, const tree::Outcome& outcome) {
   const WriteId id{write.session, write.epoch, write.ordinal};
-  const Fate fate = take_write(id);
-  if (fate == Fate::kDone) done_.emplace(id, outcome);
+  const Fate fate = advance_ordinal(id);
+  if (fate == Fate::kDone) outcomes_.emplace(id, outcome);
   return fate;
 }
 
 TreeAudit::Fate TreeAudit::fate_of(const tree::Close& close, const tree::Outcome& outcome) {
   const WriteId id{close.session, close.epoch, close.ordinal};
   if (close.ordinal > 0) {
-    const Fate fate = take_write(id);
+    const Fate fate = advance_ordinal(id);
     if (fate != Fate::kDone) return fate;
-    done_.emplace(id, outcome);
+    outcomes_.emplace(id, outcome);
     sessions_.erase(close.session);
     return fate;
   }
@@ -88,8 +88,8 @@ TreeAudit::Fate TreeAudit::fate_of(const tree::Close& close, const tree::Outcome
 }
 
 void TreeAudit::answered(const WriteId& id, const tree::Outcome& reported) const {
-  const auto found = done_.find(id);
-  require(found != done_.end(), "session ", id.session, " got an answer to write ", id.ordinal,
+  const auto found = outcomes_.find(id);
+  require(found != outcomes_.end(), "session ", id.session, " got an answer to write ", id.ordinal,
           " of epoch ", id.epoch, ", but that write was never executed");
   require(found->second == reported, "session ", id.session, " got a wrong answer to write ",
           id.ordinal, " of epoch ", id.epoch);

@@ -49,13 +49,13 @@ class TreeAudit {
   Fate fate_of(const tree::Sweep&, const tree::Outcome&) { return Fate::kDone; }
   Fate fate_of(const tree::Skip&, const tree::Outcome&) { return Fate::kDone; }
   /// Returns whether a write or a request to close the session should be executed or ignored.
-  Fate take_write(const WriteId& id);
+  Fate advance_ordinal(const WriteId& id);
 
   std::map<std::uint64_t, Session> sessions_;
   std::uint64_t last_session_ = 0;
   tree::Zxid zxid_ = 0;
   /// Outcomes of successful writes.
-  std::map<WriteId, tree::Outcome> done_;
+  std::map<WriteId, tree::Outcome> outcomes_;
   std::vector<std::uint64_t> expired_;
   std::uint64_t ignored_ = 0;
 };

@@ -19,7 +19,7 @@ constexpr std::uint32_t kMinTimeoutMs = 4'000, kMaxTimeoutMs = 10'000;
 constexpr std::uint64_t kPaths = 4;
 constexpr Micros kMaxPause = 500'000;
 /// Maximum time until a node notices that a client's machine is gone.
-constexpr Micros kMaxUnnoticed = 30'000'000;
+constexpr Micros kMaxDetectionDelay = 30'000'000;
 
 }  // namespace
 
@@ -33,14 +33,14 @@ class TreeClients::Connection final : public tree::Client {
   void on_written(const tree::Outcome& outcome) override;
   void on_event(const tree::Event& event, tree::Zxid zxid) override;
   void on_settled() override { settled = true; }
-  void on_contact() override { all_.heard(*this); }
-  void on_lost(std::string_view /*why*/) override { over = true; }
+  void on_contact() override { all_.on_received(*this); }
+  void on_lost(std::string_view /*why*/) override { is_closed = true; }
   const tree::Identities& identities() const override { return identities_; }
 
   /// Tells the client that its session is alive. Like the real front end, delays this while the
   /// node has no contact with the leader.
   void report_contact() {
-    if (tree()->may_send_to(*this)) all_.heard(*this);
+    if (tree()->may_send_to(*this)) all_.on_received(*this);
   }
   /// Returns the tree on the connected node, or nullptr if that node's process has ended.
   tree::Tree* tree() const {
@@ -50,15 +50,15 @@ class TreeClients::Connection final : public tree::Client {
   const std::uint32_t client;
   Process& process;
   const std::uint32_t life;
-  bool entered = false;
+  bool is_attached = false;
   /// True once the node has closed the connection.
-  bool over = false;
+  bool is_closed = false;
   /// True while all previous writes are visible to reads.
   bool settled = true;
   /// How many writes were sent, and how many were answered.
-  std::uint64_t asked = 0, answered = 0;
+  std::uint64_t writes_sent = 0, writes_answered = 0;
   /// True if the client has asked to close the session.
-  bool closes = false;
+  bool is_closing = false;
   Micros began = 0;
   std::optional<tree::Reader> reader;
   /// A watch that has not fired. `modified` identifies the znode's last change before the watch was
@@ -78,12 +78,12 @@ void TreeClients::Connection::on_attached(const std::optional<tree::Attached>& a
   TreeClients::Client& client_here = all_.clients_[client];
   const bool is_current = client_here.connection.get() == this;
   if (!attached) {
-    over = true;
+    is_closed = true;
     // The session has expired, so the client will open a new one.
     if (is_current) client_here.session = 0;
     return;
   }
-  entered = true;
+  is_attached = true;
   settled = false;
   if (!is_current) return;
   client_here.session = attached->session;
@@ -94,11 +94,11 @@ void TreeClients::Connection::on_attached(const std::optional<tree::Attached>& a
 
 void TreeClients::Connection::on_written(const tree::Outcome& outcome) {
   settled = false;
-  const TreeAudit::WriteId id{outcome.session, outcome.epoch, ++answered};
+  const TreeAudit::WriteId id{outcome.session, outcome.epoch, ++writes_answered};
   all_.answers_.push_back({id, outcome});
   report_contact();
-  if (!closes || answered < asked) return;
-  over = true;
+  if (!is_closing || writes_answered < writes_sent) return;
+  is_closed = true;
   tree()->leave(*this);
   TreeClients::Client& client_here = all_.clients_[client];
   if (client_here.connection.get() == this) client_here.session = 0;
@@ -130,10 +130,10 @@ void TreeClients::sleep(std::uint32_t client, Micros span) {
 
 Micros TreeClients::longest_session() { return kMaxTimeoutMs * kMillisecond * 3 / 2; }
 
-void TreeClients::go_silent() {
-  silent_ = true;
+void TreeClients::stop() {
+  is_stopped_ = true;
   for (Client& client : clients_) {
-    if (client.connection != nullptr) lose(client);
+    if (client.connection != nullptr) abandon_connection(client);
   }
 }
 
@@ -142,11 +142,11 @@ void TreeClients::process_died(std::uint32_t process, std::uint32_t life) {
     return connection != nullptr && connection->process.index() == process &&
            connection->life == life;
   };
-  std::erase_if(lost_, is_there);
+  std::erase_if(abandoned_, is_there);
   for (Client& client : clients_) {
     // The client notices the process's death only if the machine stays up and closes the socket.
     if (is_there(client.connection) && simulation_.knobs.reports_disconnects) {
-      client.connection->over = true;
+      client.connection->is_closed = true;
     }
   }
 }
@@ -154,23 +154,23 @@ void TreeClients::process_died(std::uint32_t process, std::uint32_t life) {
 // --- Requests ------------------------------------------------------------------------------------
 
 void TreeClients::step(std::uint32_t number) {
-  if (silent_) return;
+  if (is_stopped_) return;
   Client& client = clients_[number];
   const Micros now = simulation_.events.now();
   const Micros timeout = client.timeout_ms * kMillisecond;
-  if (client.connection != nullptr && client.connection->over) {
+  if (client.connection != nullptr && client.connection->is_closed) {
     client.connection.reset();
   } else if (client.connection != nullptr) {
-    const Micros since = client.connection->entered ? client.session_valid_until
-                                                    : client.connection->began + timeout;
-    if (now >= since || random_.chance(1, 100)) lose(client);
+    const Micros since = client.connection->is_attached ? client.session_valid_until
+                                                        : client.connection->began + timeout;
+    if (now >= since || random_.chance(1, 100)) abandon_connection(client);
   }
   if (client.connection == nullptr) {
     connect(number);
     return sleep(number, random_.below(kMaxPause));
   }
   const std::shared_ptr<Connection> connection = client.connection;
-  if (!connection->entered) return sleep(number, random_.below(kMaxPause));
+  if (!connection->is_attached) return sleep(number, random_.below(kMaxPause));
   switch (random_.below(5)) {
     case 0:
       ping(connection);
@@ -193,13 +193,13 @@ void TreeClients::connect(std::uint32_t number) {
   const auto& processes = simulation_.processes();
   Process& process = *processes[random_.below(processes.size())];
   if (!process.up() || process.newest_format() < tree::kSinceLogFormat) return;
-  client.connection = std::make_shared<Connection>(++last_number_, number, process, *this);
+  client.connection = std::make_shared<Connection>(++last_connection_id_, number, process, *this);
   client.connection->began = simulation_.events.now();
   run_on_node(client.connection, [this, number](Connection& connection, tree::Tree& tree) {
     const Client& arriving = clients_[number];
     // Like the front end, refuse the client if it has seen a newer state than this node.
-    if (arriving.seen > tree.zxid() || !tree.is_serving()) {
-      connection.over = true;
+    if (arriving.newest_seen > tree.zxid() || !tree.is_serving()) {
+      connection.is_closed = true;
       return;
     }
     connection.reader.emplace(tree.host(), tree.listings());
@@ -208,18 +208,18 @@ void TreeClients::connect(std::uint32_t number) {
   });
 }
 
-void TreeClients::lose(Client& client) {
+void TreeClients::abandon_connection(Client& client) {
   const std::shared_ptr<Connection> connection = std::exchange(client.connection, nullptr);
   client.session_valid_until = 0;
-  if (connection->over) return;
-  lost_.push_back(connection);
+  if (connection->is_closed) return;
+  abandoned_.push_back(connection);
   const bool ends_soon = random_.chance(1, 4);
-  simulation_.events.after(random_.below(kMaxUnnoticed), [this, connection, ends_soon] {
+  simulation_.events.after(random_.below(kMaxDetectionDelay), [this, connection, ends_soon] {
     run_on_node(connection, [ends_soon](Connection& lost, tree::Tree& tree) {
-      lost.over = true;
+      lost.is_closed = true;
       tree.leave(lost, ends_soon);
     });
-    std::erase(lost_, connection);
+    std::erase(abandoned_, connection);
   });
 }
 
@@ -228,7 +228,7 @@ void TreeClients::run_on_node(const std::shared_ptr<Connection>& connection, Act
   if (connection->tree() == nullptr) return;
   connection->process.on_loop([connection, action = std::move(action)] {
     tree::Tree* tree = connection->tree();
-    if (tree != nullptr && !connection->over) action(*connection, *tree);
+    if (tree != nullptr && !connection->is_closed) action(*connection, *tree);
   });
 }
 
@@ -274,7 +274,7 @@ tree::Change TreeClients::draw_change(Client& client) {
       return tree::Create{brief, "brief", {}, tree::Node::Kind::kTtl, false, ttl_ms};
     }
     default:
-      return tree::SetData{path, std::to_string(++client.names), tree::kAnyVersion};
+      return tree::SetData{path, std::to_string(++client.values_written), tree::kAnyVersion};
   }
 }
 
@@ -283,16 +283,16 @@ void TreeClients::write(const std::shared_ptr<Connection>& connection) {
   for (std::uint64_t left = 1 + random_.below(3); left > 0; --left) {
     std::vector<tree::Change> changes{draw_change(clients_[connection->client])};
     if (random_.chance(1, 4)) changes.push_back(draw_change(clients_[connection->client]));
-    const bool ends = random_.chance(1, 100);
-    run_on_node(connection, [changes, ends](Connection& here, tree::Tree& tree) {
+    const bool closes_session = random_.chance(1, 100);
+    run_on_node(connection, [changes, closes_session](Connection& here, tree::Tree& tree) {
       tree.heard(here);
-      if (here.closes) return;
-      ++here.asked;
-      here.closes = ends;
-      if (ends) return tree.close_session(here);
+      if (here.is_closing) return;
+      ++here.writes_sent;
+      here.is_closing = closes_session;
+      if (closes_session) return tree.close_session(here);
       require(tree.write(here, changes), "a short write does not fit into a log entry");
     });
-    if (ends) return;
+    if (closes_session) return;
   }
 }
 
@@ -304,7 +304,7 @@ void TreeClients::read_and_watch(const std::shared_ptr<Connection>& connection) 
     if (!here.settled) return;
     const std::string path = here.watch ? here.watch->path : drawn;
     here.reader->node(path, [connection, path](const tree::Found& found) {
-      if (connection->over || !connection->settled) return;
+      if (connection->is_closed || !connection->settled) return;
       const tree::Zxid modified = found.node ? found.node->modified : 0;
       if (connection->watch && connection->watch->path == path) {
         require(connection->watch->modified == modified, "a client watches ", path, " at zxid ",
@@ -327,7 +327,7 @@ void TreeClients::list(const std::shared_ptr<Connection>& connection) {
   run_on_node(connection, [path](Connection& here, tree::Tree& tree) {
     tree.heard(here);
     here.reader->children(path, [&here, &tree, path](const tree::Found& found) {
-      if (here.over) return;
+      if (here.is_closed) return;
       const services::Range all{tree::children_prefix(path), "",
                                 std::numeric_limits<std::size_t>::max()};
       tree::Listings::Names expected;
@@ -348,8 +348,8 @@ void TreeClients::count(const std::shared_ptr<Connection>& connection) {
     tree.heard(here);
     const tree::Totals totals = tree.totals();
     const auto compare = [&here, &tree, totals](std::uint64_t counted, std::uint64_t expected) {
-      require(here.over || tree.zxid() != totals.zxid || counted == expected, "a client counts ",
-              counted, " znodes, expected ", expected);
+      require(here.is_closed || tree.zxid() != totals.zxid || counted == expected,
+              "a client counts ", counted, " znodes, expected ", expected);
     };
     here.reader->count("/", [compare, totals](std::optional<std::uint64_t> below) {
       compare(1 + below.value_or(0), totals.nodes);
@@ -364,12 +364,12 @@ void TreeClients::count(const std::shared_ptr<Connection>& connection) {
 
 // --- Answers -------------------------------------------------------------------------------------
 
-void TreeClients::heard(Connection& connection) {
+void TreeClients::on_received(Connection& connection) {
   Client& client = clients_[connection.client];
   if (client.connection.get() != &connection) return;  // an abandoned connection
   const tree::Zxid now = connection.tree()->zxid();
-  require(now >= client.seen, "a client sees change ", now, " after ", client.seen);
-  client.seen = now;
+  require(now >= client.newest_seen, "a client sees change ", now, " after ", client.newest_seen);
+  client.newest_seen = now;
   client.session_valid_until = simulation_.events.now() + client.timeout_ms * kMillisecond * 2 / 3;
 }
 
@@ -384,7 +384,7 @@ void TreeClients::process_answers() {
       const Micros now = simulation_.events.now();
       // take_expired() also returns sessions that their clients have closed. Ignore those sessions.
       const bool relies = client.session == session && client.connection != nullptr &&
-                          !client.connection->over && !client.connection->closes &&
+                          !client.connection->is_closed && !client.connection->is_closing &&
                           client.session_valid_until > now;
       // With Fault::kClocks, client and cluster disagree on how much time has passed.
       require(!relies || simulation_.plan.faults.has(Fault::kClocks), "session ", session,

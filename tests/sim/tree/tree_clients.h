@@ -29,7 +29,7 @@ class TreeClients {
     if (!clients_.empty()) process_answers();
   }
   /// Stops all clients without closing their sessions, which then expire.
-  void go_silent();
+  void stop();
   /// Maximum time until a silent client's session expires, provided that there is a leader.
   static Micros longest_session();
   /// The longest time to live of the clients' znodes.
@@ -42,13 +42,13 @@ class TreeClients {
     std::string password;
     std::uint32_t timeout_ms = 0;
     /// The newest change that the client has seen. Must never decrease.
-    tree::Zxid seen = 0;
+    tree::Zxid newest_seen = 0;
     std::shared_ptr<Connection> connection;
     /// Until this moment, the client may rely on its session even if it hears nothing from the
     /// node.
     Micros session_valid_until = 0;
     /// Number of unique values that the client has written.
-    std::uint64_t names = 0;
+    std::uint64_t values_written = 0;
   };
   struct Answer {
     TreeAudit::WriteId id;
@@ -59,7 +59,7 @@ class TreeClients {
   void step(std::uint32_t client);
   void connect(std::uint32_t client);
   /// Makes the client abandon its connection. The node may notice this much later.
-  void lose(Client& client);
+  void abandon_connection(Client& client);
   /// Runs the action on the node's event loop, if the connection still exists by then.
   template <class Action>
   void run_on_node(const std::shared_ptr<Connection>& connection, Action action);
@@ -71,17 +71,17 @@ class TreeClients {
   tree::Change draw_change(Client& client);
   std::string draw_path();
   /// Call this when the client has received something on this connection.
-  void heard(Connection& connection);
+  void on_received(Connection& connection);
   void process_answers();
 
   Simulation& simulation_;
   Random random_;
   std::vector<Client> clients_;
   /// Connections that clients have abandoned, but that their nodes still consider open.
-  std::vector<std::shared_ptr<Connection>> lost_;
-  std::uint64_t last_number_ = 0;
+  std::vector<std::shared_ptr<Connection>> abandoned_;
+  std::uint64_t last_connection_id_ = 0;
   std::vector<Answer> answers_;
-  bool silent_ = false;
+  bool is_stopped_ = false;
 };
 
 }  // namespace ticketd::sim

@@ -104,7 +104,7 @@ TEST_CASE_FIXTURE(Fixture, "recovery fails only if a flipped bit damages acknowl
     durable.rot(position, bit);
     const auto recovered = durable.recover();
     CAPTURE(position.offset);
-    CHECK(recovered.ok() == !position.promised);
+    CHECK(recovered.ok() == !position.acknowledged);
     if (recovered) CHECK(durable.matches(recovered->batch));
     refused += !recovered.ok();
     durable.journal.flip_bit(position.offset, bit);

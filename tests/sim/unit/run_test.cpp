@@ -324,10 +324,11 @@ TEST_CASE("a node with a corrupt journal rejoins with an empty disk") {
 TEST_CASE("a node must reject its journal if and only if the journal is corrupt") {
   CHECK_THROWS_AS(crashed([](DurableState& durable) {
                     durable.rot(kFileHeader, 3);
-                    durable.rotten = false;
+                    durable.has_bit_rot = false;
                   })->run(),
                   Violation);
-  CHECK_THROWS_AS(crashed([](DurableState& durable) { durable.rotten = true; })->run(), Violation);
+  CHECK_THROWS_AS(crashed([](DurableState& durable) { durable.has_bit_rot = true; })->run(),
+                  Violation);
 }
 
 TEST_CASE("losing acknowledged data is a violation") {
