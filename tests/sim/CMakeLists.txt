@@ -3,21 +3,20 @@ ticketd_library(sim
   SOURCES checks/convergence_checks.cpp checks/election_checks.cpp checks/liveness_checks.cpp
           checks/oracle.cpp checks/oracle_disk.cpp checks/probes.cpp checks/recovery_check.cpp
           checks/reference_log.cpp
-          faults/drills.cpp faults/drills_clients.cpp faults/drills_leader.cpp
-          faults/drills_operators.cpp faults/faults.cpp faults/minority.cpp faults/operators.cpp
-          faults/partition.cpp
+          faults/drills.cpp faults/drills_leader.cpp faults/drills_operators.cpp faults/faults.cpp
+          faults/minority.cpp faults/operators.cpp faults/partition.cpp
           founding/founding.cpp founding/founding_world.cpp
           lock/lock_audit.cpp lock/lock_calls.cpp lock/lock_checks.cpp lock/lock_clients.cpp
-          lock/lock_model.cpp
+          lock/lock_model.cpp lock/lock_workload.cpp
           node/disk.cpp node/durable_state.cpp node/engine.cpp node/executor.cpp node/file.cpp
           node/network.cpp node/process.cpp node/snapshots.cpp node/transport.cpp
           script/scenario.cpp script/scenario_expect.cpp script/scenario_messages.cpp
           script/scenario_nodes.cpp script/scenario_requests.cpp script/scenario_run.cpp
           script/scenario_script.cpp script/scenario_text.cpp
           ticket/audit.cpp ticket/clients.cpp ticket/clients_requests.cpp ticket/ticket_model.cpp
-          tree/tree_audit.cpp tree/tree_clients.cpp
-          command.cpp events.cpp parallel.cpp plan.cpp run.cpp shrink.cpp simulation.cpp
-          statistics.cpp
+          tree/tree_audit.cpp tree/tree_clients.cpp tree/tree_drills.cpp tree/tree_workload.cpp
+          calls.cpp command.cpp events.cpp parallel.cpp plan.cpp run.cpp shrink.cpp simulation.cpp
+          statistics.cpp workload.cpp
   LINKS replica net store ticket tree lock services raft base CLI11::CLI11 spdlog::spdlog)
 
 ticketd_executable(ticketd-sim SOURCES main.cpp LINKS sim)

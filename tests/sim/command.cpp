@@ -16,6 +16,7 @@
 #include "tests/sim/script/scenario.h"
 #include "tests/sim/script/scenario_run.h"
 #include "tests/sim/shrink.h"
+#include "tests/sim/workload.h"
 
 namespace ticketd::sim {
 
@@ -115,12 +116,12 @@ void describe_options(CLI::App& app, Given& given) {
       ->check(CLI::Range(1, 1'000));
   app.add_option("--sequences", given.overrides.sequences, "Number of sequences")
       ->check(CLI::Range(1, 8));
-  app.add_option("--tree-clients", given.overrides.tree_clients,
-                 "Number of clients of the tree service")
-      ->check(CLI::Range(0, 100));
-  app.add_option("--lock-clients", given.overrides.lock_clients,
-                 "Number of clients of the lock service")
-      ->check(CLI::Range(0, 100));
+  for (std::size_t i = 0; i < workload_types().size(); ++i) {
+    const WorkloadType& type = workload_types()[i];
+    app.add_option(type.option(), given.overrides.workload_clients[i],
+                   "Number of clients of the " + std::string(type.name) + " service")
+        ->check(CLI::Range(0, 100));
+  }
   app.add_option("--operations,--steps", given.overrides.operations,
                  "End the faults after this many successful requests");
   app.add_option("--time-ms", given.overrides.time_ms,

@@ -6,6 +6,7 @@
 
 #include "base/hash.h"
 #include "store/journal/journal_format.h"
+#include "tests/sim/workload.h"
 
 namespace ticketd::sim {
 
@@ -100,10 +101,6 @@ Plan draw_plan(std::uint64_t seed, const Overrides& overrides) {
   plan.clients = static_cast<unsigned>(log_uniform(random, 1, 32));
   plan.sequences = static_cast<unsigned>(random.between(1, 8));
   plan.operations = log_uniform(random, 2'000, 8'000);
-  Random tree = stream(seed, "tree");
-  plan.tree_clients = static_cast<unsigned>(tree.chance(1, 2) ? tree.between(1, 6) : 0);
-  Random locks = stream(seed, "locks");
-  plan.lock_clients = static_cast<unsigned>(locks.chance(1, 4) ? locks.between(2, 6) : 0);
   Random group = stream(seed, "company");
   if (group.chance(1, 3)) plan.faults = draw_fault_group(group);
   plan.calm = overrides.calm;
@@ -113,8 +110,6 @@ Plan draw_plan(std::uint64_t seed, const Overrides& overrides) {
     plan.learners = 0;
     plan.clients = 1;
     plan.sequences = 1;
-    plan.tree_clients = 0;
-    plan.lock_clients = 0;
   }
   if (overrides.faults) plan.faults = *overrides.faults;
   for (std::size_t i = 0; i < kFaults; ++i) {
@@ -126,8 +121,11 @@ Plan draw_plan(std::uint64_t seed, const Overrides& overrides) {
   plan.learners = overrides.learners.value_or(plan.learners);
   plan.clients = overrides.clients.value_or(plan.clients);
   plan.sequences = overrides.sequences.value_or(plan.sequences);
-  plan.tree_clients = overrides.tree_clients.value_or(plan.tree_clients);
-  plan.lock_clients = overrides.lock_clients.value_or(plan.lock_clients);
+  for (std::size_t i = 0; i < workload_types().size(); ++i) {
+    const auto draw_clients = workload_types()[i].draw_clients;
+    const unsigned drawn = draw_clients != nullptr && !plan.calm ? draw_clients(seed) : 0;
+    plan.workload_clients[i] = overrides.workload_clients[i].value_or(drawn);
+  }
   plan.operations = overrides.operations.value_or(plan.operations);
   plan.time_ms = overrides.time_ms.value_or(plan.time_ms);
   return plan;
@@ -139,11 +137,15 @@ std::string command_line(const Plan& plan) {
   };
   std::string line = "ticketd-sim" + option("seed", plan.seed);
   if (plan.calm) line += " --calm";
-  return line + " --faults " + plan.faults.names() + option("nodes", plan.voters) +
-         option("learners", plan.learners) + option("clients", plan.clients) +
-         option("sequences", plan.sequences) +
-         option("tree-clients", plan.tree_clients) + option("lock-clients", plan.lock_clients) +
-         option("operations", plan.operations) + option("time-ms", plan.time_ms);
+  line += " --faults " + plan.faults.names() + option("nodes", plan.voters) +
+          option("learners", plan.learners) + option("clients", plan.clients) +
+          option("sequences", plan.sequences);
+  for (std::size_t i = 0; i < workload_types().size(); ++i) {
+    const WorkloadType& type = workload_types()[i];
+    if (type.draw_clients == nullptr && plan.workload_clients[i] == 0) continue;
+    line += " " + type.option() + " " + std::to_string(plan.workload_clients[i]);
+  }
+  return line + option("operations", plan.operations) + option("time-ms", plan.time_ms);
 }
 
 // --- Knobs: one random stream per fault, so that disabling one does not change the others -------
@@ -258,8 +260,6 @@ void draw_limits(const Plan& plan, Knobs& knobs) {
     raft.max_snapshot_chunk_bytes = raft.snapshot_window_bytes = raft.snapshot_chunk_bytes;
     knobs.stage_delay_max = log_uniform(pieces, 500, 20'000);
   }
-  Random pages = stream(plan.seed, "pages of the tree");
-  if (pages.chance(1, 3)) knobs.tree_records_at_once = pages.between(1, 3);
   if (!plan.faults.has(Fault::kTinyLimits)) return;
   Random random = stream(plan.seed, "tiny-limits");
   raft.max_append_bytes = log_uniform(random, 1, 2'000);

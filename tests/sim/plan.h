@@ -2,6 +2,7 @@
 // The Knobs are all other parameters, drawn from the plan's seed.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -79,6 +80,11 @@ class FaultSet {
   std::uint64_t bits_ = 0;
 };
 
+inline constexpr std::size_t kMaxWorkloads = 8;
+/// One value for each of workload_types(), in the same order.
+template <class T>
+using PerWorkload = std::array<T, kMaxWorkloads>;
+
 struct Plan {
   std::uint64_t seed = 0;
   FaultSet faults;
@@ -86,8 +92,7 @@ struct Plan {
   unsigned learners = 0;
   unsigned clients = 4;
   unsigned sequences = 4;
-  unsigned tree_clients = 0;
-  unsigned lock_clients = 0;
+  PerWorkload<unsigned> workload_clients{};
   /// The faults end after this many successful requests, or after time_ms.
   std::uint64_t operations = 2'000;
   /// Time limit for reaching `operations`, in virtual time. A run hits this limit only if almost
@@ -101,7 +106,8 @@ struct Plan {
 struct Overrides {
   std::optional<FaultSet> faults;
   FaultSet without;
-  std::optional<unsigned> voters, learners, clients, sequences, tree_clients, lock_clients;
+  std::optional<unsigned> voters, learners, clients, sequences;
+  PerWorkload<std::optional<unsigned>> workload_clients{};
   std::optional<std::uint64_t> operations, time_ms;
   bool calm = false;
 };
@@ -189,9 +195,6 @@ struct Knobs {
   bool restarts_crashed = true;
   /// Delay before the leader activates a new log format. If unset, only operators activate it.
   std::optional<Micros> upgrade_after;
-  /// Overrides tree::Options::records_at_once. The default is so large that all records of a run
-  /// fit into one read.
-  std::optional<std::size_t> tree_records_at_once;
 };
 
 Knobs draw_knobs(const Plan& plan);

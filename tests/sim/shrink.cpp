@@ -1,5 +1,6 @@
 #include "tests/sim/shrink.h"
 
+#include <functional>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -84,13 +85,14 @@ class Shrinker {
     return any;
   }
 
-  template <class Number>
-  bool reduce(Number Plan::*number, Number least) {
-    for (Number value = least; value < plan_.*number;) {
+  /// `number` is a member of Plan, or a function that returns a reference into a plan.
+  template <class Field, class Number>
+  bool reduce(Field number, Number least) {
+    for (Number value = least; value < std::invoke(number, plan_);) {
       Plan changed = plan_;
-      changed.*number = value;
+      std::invoke(number, changed) = value;
       if (try_plan(changed)) return true;
-      value = value + std::max<Number>(1, (plan_.*number - value) / 2);
+      value = value + std::max<Number>(1, (std::invoke(number, plan_) - value) / 2);
     }
     return false;
   }
@@ -99,7 +101,9 @@ class Shrinker {
     bool any = reduce(&Plan::learners, 0U);
     any = reduce(&Plan::voters, 1U) || any;
     any = reduce(&Plan::clients, 1U) || any;
-    any = reduce(&Plan::lock_clients, 0U) || any;
+    for (std::size_t i = 0; i < kMaxWorkloads; ++i) {
+      any = reduce([i](Plan& plan) -> unsigned& { return plan.workload_clients[i]; }, 0U) || any;
+    }
     any = reduce(&Plan::sequences, 1U) || any;
     return reduce(&Plan::operations, std::uint64_t{10}) || any;
   }

@@ -9,7 +9,6 @@
 #include "replica/replica.h"
 #include "store/files/durable.h"
 #include "tests/sim/checks/convergence_checks.h"
-#include "tests/sim/lock/lock_checks.h"
 #include "tests/sim/violation.h"
 
 namespace ticketd::sim {
@@ -49,8 +48,7 @@ Simulation::Simulation(const Plan& the_plan, const Knobs& the_knobs, Observer* t
       load_random(stream(the_plan.seed, "load events")),
       network(*this),
       clients(*this),
-      tree_clients(*this),
-      lock_clients(*this),
+      calls(*this),
       operators(*this),
       faults(*this),
       minority(*this),
@@ -59,6 +57,12 @@ Simulation::Simulation(const Plan& the_plan, const Knobs& the_knobs, Observer* t
   store::set_fatal_handler([](const std::string& message) { throw DiskFailed(message); });
   // Turn off the log of the replicas, because its lines do not say which node they come from.
   spdlog::set_level(spdlog::level::off);
+  for (std::size_t i = 0; i < workload_types().size(); ++i) {
+    workloads.push_back(workload_types()[i].make(*this, plan.workload_clients[i]));
+  }
+  oracle.on_command = [this](const services::Command& command) {
+    for (const auto& workload : workloads) workload->committed(command);
+  };
   bootstrap();
 }
 
@@ -131,11 +135,13 @@ void Simulation::step() {
   ++steps_;
   if (steps_ % kCheckEvery == 0) {
     clients.check_deadlines();
-    lock_clients.calls.check_deadlines();
+    calls.check_deadlines();
     const auto& process = processes_[(steps_ / kCheckEvery) % processes_.size()];
-    if (process->up()) process->replica().check_invariants();
-    if (process->up()) check_leader(*process);
-    if (process->up()) check_lock_table(*this, *process);
+    if (process->up()) {
+      process->replica().check_invariants();
+      check_leader(*process);
+      for (const auto& workload : workloads) workload->check_process(*process);
+    }
     check_hung_leader(*process);
   }
   if (steps_ % kScanEvery == 0) oracle.scan();
@@ -240,8 +246,7 @@ bool Simulation::run_until(const std::function<bool()>& condition, Micros span,
 
 void Simulation::run() {
   clients.begin();
-  tree_clients.begin();
-  lock_clients.begin();
+  for (const auto& workload : workloads) workload->begin();
   faults.begin();
   operators.begin();
   liveness.begin();
@@ -270,9 +275,9 @@ void Simulation::run() {
   statistics.simulated += events.now();
   statistics.elections += oracle.elections;
   statistics.commits += oracle.reference.last().value;
-  statistics.locks_granted += oracle.reference.locks().granted;
-  statistics.locks_served += oracle.reference.locks().served;
-  statistics.locks_expired += oracle.reference.locks().expired;
+  for (std::size_t i = 0; i < workloads.size(); ++i) {
+    statistics.workloads[i] = workloads[i]->counts();
+  }
   statistics.truncations += oracle.truncations;
   statistics.branches_replaced += oracle.branches_replaced;
   statistics.overlaps[static_cast<std::size_t>(Overlap::kProposedTwice)] += oracle.proposed_twice;
@@ -362,7 +367,7 @@ bool knows_address_of(const Process& process, const Process& other) {
 
 namespace {
 
-std::string text_of(const raft::ConfigurationAt& at) {
+std::string members_of(const raft::ConfigurationAt& at) {
   std::ostringstream out;
   out << at.index << " {";
   for (const raft::Member& member : at.configuration.members()) {
@@ -379,7 +384,7 @@ std::string text_of(const raft::ConfigurationAt& at) {
 std::string Simulation::describe() const {
   std::ostringstream out;
   out << "at " << events.now() << " us, reference log up to " << oracle.reference.last()
-      << ", configuration " << text_of(oracle.reference.configuration(oracle.reference.last()))
+      << ", configuration " << members_of(oracle.reference.configuration(oracle.reference.last()))
       << '\n';
   if (healed_ && !minority.describe().empty()) out << " " << minority.describe() << '\n';
   for (const auto& process : processes_) {
@@ -390,7 +395,7 @@ std::string Simulation::describe() const {
       out << ' ' << to_string(node.role()) << " term " << node.current_term() << " log ("
           << node.compacted_snapshot().index << ", " << node.last_index() << "] commit "
           << node.commit_index() << (process->paused() ? " paused" : "") << " configuration "
-          << text_of(node.configuration());
+          << members_of(node.configuration());
       for (const raft::FollowerStatus& follower : node.followers(process->local_now())) {
         out << "\n    follower " << follower.id << ' ' << to_string(follower.state) << " match "
             << follower.match_index << " next " << follower.next_index << " heard "

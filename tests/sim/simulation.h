@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/calls.h"
 #include "tests/sim/checks/election_checks.h"
 #include "tests/sim/checks/liveness_checks.h"
 #include "tests/sim/checks/oracle.h"
@@ -16,14 +17,13 @@
 #include "tests/sim/faults/faults.h"
 #include "tests/sim/faults/minority.h"
 #include "tests/sim/faults/operators.h"
-#include "tests/sim/lock/lock_clients.h"
 #include "tests/sim/node/network.h"
 #include "tests/sim/node/process.h"
 #include "tests/sim/observer.h"
 #include "tests/sim/plan.h"
 #include "tests/sim/statistics.h"
 #include "tests/sim/ticket/clients.h"
-#include "tests/sim/tree/tree_clients.h"
+#include "tests/sim/workload.h"
 
 namespace ticketd::sim {
 
@@ -95,8 +95,9 @@ class Simulation {
   Random network_random, disk_random, node_random, fault_random, load_random;
   Network network;
   Clients clients;
-  TreeClients tree_clients;
-  LockClients lock_clients;
+  Calls calls;
+  /// In the order of workload_types().
+  std::vector<std::unique_ptr<Workload>> workloads;
   Operators operators;
   Faults faults;
   Minority minority;

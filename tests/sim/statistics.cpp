@@ -4,6 +4,8 @@
 #include <cstdio>
 #include <iterator>
 
+#include "tests/sim/workload.h"
+
 namespace ticketd::sim {
 
 Statistics& Statistics::operator+=(const Statistics& other) {
@@ -34,6 +36,15 @@ class Text {
 };
 
 unsigned long long number(std::uint64_t value) { return value; }
+
+std::string report_of(const WorkloadType& type, const WorkloadCounts& counts) {
+  std::string report(type.report);
+  for (const std::uint64_t count : counts) {
+    const std::size_t at = report.find("{}");
+    if (at != std::string::npos) report.replace(at, 2, std::to_string(count));
+  }
+  return report;
+}
 
 /// Descriptions of the overlaps, in the order of enum Overlap.
 constexpr const char* kOverlapNames[] = {
@@ -114,15 +125,11 @@ std::string Statistics::describe(double seconds, double processor) const {
       "%llu nodes removed (%llu never notified), %llu moves, %llu leadership transfers",
       number(joins), number(learners), number(promotions), number(removals), number(removed),
       number(unaware_of_removal), number(moves), number(transfers));
-  text.line("tree: %llu writes, %llu expired sessions", number(tree_writes),
-            number(tree_expired));
-  text.line("lock requests: %llu answered, %llu refused, %llu unknown", number(lock_outcomes),
-            number(lock_refused), number(lock_unknown));
-  text.line(
-      "  %llu locks granted (%llu to waiters), %llu expired; "
-      "writes by lock holders: %llu accepted, %llu rejected",
-      number(locks_granted), number(locks_served), number(locks_expired), number(lock_writes),
-      number(lock_writes_fenced));
+  for (std::size_t i = 0; i < workload_types().size(); ++i) {
+    const WorkloadType& type = workload_types()[i];
+    if (type.draw_clients == nullptr && workloads[i] == WorkloadCounts()) continue;
+    text.line("%s", report_of(type, workloads[i]).c_str());
+  }
   text.line("%llu log format upgrades, %llu nodes too old for the new format", number(upgrades),
             number(outdated_nodes));
   text.line("%llu liveness checks, %llu recovery checks", number(liveness_checks),

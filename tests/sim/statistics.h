@@ -24,6 +24,9 @@ enum class Overlap : unsigned {
   kCount
 };
 
+/// The statistics of one workload. See WorkloadType::report.
+using WorkloadCounts = std::array<std::uint64_t, 12>;
+
 struct Statistics {
   std::uint64_t seeds = 0;
   /// Number of successful requests that a run should reach during its faults. A run that hits its
@@ -64,14 +67,7 @@ struct Statistics {
   std::uint64_t joins = 0, removals = 0, removed = 0, moves = 0, transfers = 0;
   /// How many nodes joined as permanent learners, and how many of them were promoted.
   std::uint64_t learners = 0, promotions = 0;
-  /// Answered writes to the tree, and expired sessions.
-  std::uint64_t tree_writes = 0, tree_expired = 0;
-  /// Answers to lock requests, by kind.
-  std::uint64_t lock_outcomes = 0, lock_refused = 0, lock_unknown = 0;
-  /// Locks granted, locks granted to a queued waiter, and locks expired.
-  std::uint64_t locks_granted = 0, locks_served = 0, locks_expired = 0;
-  /// Writes by lock holders: those accepted, and those rejected for an outdated lock number.
-  std::uint64_t lock_writes = 0, lock_writes_fenced = 0;
+  PerWorkload<WorkloadCounts> workloads{};
   /// Number of log format upgrades, and number of downgraded members that could not read the new
   /// format.
   std::uint64_t upgrades = 0, outdated_nodes = 0;

@@ -5,7 +5,6 @@
 #include "replica/replica.h"
 #include "tests/sim/checks/probes.h"
 #include "tests/sim/faults/drills.h"
-#include "tests/sim/lock/lock_checks.h"
 #include "tests/sim/simulation.h"
 #include "tests/sim/violation.h"
 
@@ -38,9 +37,10 @@ ConvergenceChecks::ConvergenceChecks(Simulation& simulation)
 void ConvergenceChecks::run() {
   await_leader();
   await_answers();
+  stop_workloads();
   await_convergence();
   Probes(simulation_).run();
-  check_locks_after_faults(simulation_);
+  for (const auto& workload : simulation_.workloads) workload->check_after_faults();
   await_stable_leader();
   check_isolated_successor();
   Drills(simulation_, [this] { await_convergence(); }).run();
@@ -103,15 +103,19 @@ void ConvergenceChecks::await_answers() {
   clients.stop_new_requests();
   require(simulation_.run_until([&] { return !clients.has_pending(); }, kAnswerTimeout),
           "a request was not answered after the end of the faults");
-  simulation_.lock_clients.stop();
-  simulation_.tree_clients.stop();
-  const TreeAudit& tree = simulation_.oracle.tree;
-  require(simulation_.run_until([&] { return tree.sessions() == 0; },
-                                kElectionTimeouts * simulation_.knobs.raft.election_timeout_max +
-                                    TreeClients::longest_session()),
-          tree.sessions(),
-          " sessions of silent clients did not expire after the end of the faults:",
-          describe_problems());
+}
+
+/// Stops the clients of all workloads, and waits until the cluster has cleaned up after them.
+void ConvergenceChecks::stop_workloads() {
+  const Knobs& knobs = simulation_.knobs;
+  for (const auto& workload : simulation_.workloads) workload->stop();
+  for (std::size_t i = 0; i < simulation_.workloads.size(); ++i) {
+    const Workload& workload = *simulation_.workloads[i];
+    const Micros bound =
+        kElectionTimeouts * knobs.raft.election_timeout_max + workload_types()[i].timeout(knobs);
+    if (simulation_.run_until([&] { return workload.leftovers().empty(); }, bound)) continue;
+    fail(workload.leftovers(), " after the end of the faults:", describe_problems());
+  }
 }
 
 /// Returns the extra time that a new node needs to receive the whole log. With Fault::kTinyLimits,

@@ -29,6 +29,7 @@ class ConvergenceChecks {
   void await_leader();
   bool is_sending_snapshot() const;
   void await_answers();
+  void stop_workloads();
   Micros catch_up_time() const;
   Micros convergence_timeout() const;
   void await_convergence();

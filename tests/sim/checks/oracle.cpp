@@ -38,8 +38,7 @@ const DurableState* Oracle::durable_state_of(MemberId member) const {
 
 void Oracle::append(const StoredEntry& stored, Term committed_in) {
   audit.committed(reference.append(stored.entry, stored.chain, committed_in));
-  if (reference.tree_entry() != nullptr) tree.committed(*reference.tree_entry());
-  locks.committed();
+  if (on_command && reference.command() != nullptr) on_command(*reference.command());
 }
 
 void Oracle::bootstrapped(const DurableState& durable) {

@@ -12,11 +12,9 @@
 #include "raft/node.h"
 #include "store/disk.h"
 #include "tests/sim/checks/reference_log.h"
-#include "tests/sim/lock/lock_audit.h"
 #include "tests/sim/node/durable_state.h"
 #include "tests/sim/observer.h"
 #include "tests/sim/ticket/audit.h"
-#include "tests/sim/tree/tree_audit.h"
 #include "tests/sim/violation.h"
 
 namespace ticketd::sim {
@@ -50,7 +48,6 @@ class Oracle {
   /// and snapshots.
   Oracle(raft::Options limits, ElapsedTime elapsed, Observer* observer = nullptr)
       : audit(reference),
-        locks(reference),
         limits_(std::move(limits)),
         elapsed_(std::move(elapsed)),
         observer_(observer) {}
@@ -99,8 +96,8 @@ class Oracle {
 
   ReferenceLog reference;
   Audit audit;
-  TreeAudit tree;
-  LockAudit locks;
+  /// If set, receives each committed command after the reference log has applied it.
+  std::function<void(const services::Command&)> on_command;
   std::uint64_t elections = 0;
   std::uint64_t truncations = 0;
   /// How often Overlap::kProposedTwice and Overlap::kElectedInChange occurred.

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "replica/recovery.h"
-#include "tests/sim/lock/lock_checks.h"
+#include "tests/sim/simulation.h"
 #include "tests/sim/violation.h"
 
 namespace ticketd::sim {
@@ -55,7 +55,8 @@ std::vector<ticket::Found> sequences_at(const TicketModel& model, raft::Index in
 
 }  // namespace
 
-bool check_recovery(const DurableState& durable, const ReferenceLog& reference) {
+bool check_recovery(const DurableState& durable, const Simulation& simulation) {
+  const ReferenceLog& reference = simulation.oracle.reference;
   const raft::Index last = durable.last_index();
   const bool shared = last <= reference.last() && durable.chain_at(last) == reference.chain(last);
   const raft::Index known =
@@ -69,8 +70,10 @@ bool check_recovery(const DurableState& durable, const ReferenceLog& reference) 
           " could not be recovered: ", plan.ok() ? "" : plan.error().message);
   require(plan->sequences == sequences_at(reference.model(), last), durable.member(),
           ": `ticketd recover` would produce wrong sequences from a log that ends at index ", last);
-  services::StateStore recovered(records, {last, plan->last_term, plan->stamp_us});
-  check_lock_recovery(recovered, reference.locks());
+  for (const auto& workload : simulation.workloads) {
+    services::StateStore recovered(records, {last, plan->last_term, plan->stamp_us});
+    workload->check_recovery(recovered);
+  }
   return true;
 }
 

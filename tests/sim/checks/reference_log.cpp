@@ -3,23 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "replica/services.h"
 #include "tests/sim/violation.h"
+#include "tests/sim/workload.h"
 
 namespace ticketd::sim {
-
-namespace {
-
-/// Unlike recount(), skips the records of other services, and so is fast enough for each entry.
-void check_tree_totals(const KeyMap<std::string>& records, raft::Index index) {
-  const tree::StateMachine machine;
-  services::Census census;
-  for (const auto& [key, value] : records) machine.count(key, value, census.sums);
-  const Status matches = machine.matches(census, {});
-  if (!matches) fail("the tree after entry ", index, " is wrong: ", matches.error().message);
-}
-
-}  // namespace
 
 std::optional<std::string> ReferenceLog::Records::find(std::string_view key) {
   const auto found = records_.find(key);
@@ -69,7 +56,6 @@ const std::vector<ExecutedRequest>& ReferenceLog::append(const raft::Entry& entr
                                                          std::uint64_t chain,
                                                          raft::Term committed_in) {
   executed_.clear();
-  lock_requests_.clear();
   require(entry.index == last() + 1, "cannot append entry ", entry.index,
           " to the reference log, which ends at ", last());
   require(entry.term >= entries_.back().term, "entry ", entry.index, " is committed with term ",
@@ -115,8 +101,10 @@ void ReferenceLog::check_configuration_step(const raft::ConfigurationAt& next) c
 }
 
 void ReferenceLog::apply(const raft::Entry& entry) {
-  auto decoded = replica::machines().decode(entry.payload.view());
+  auto decoded = machines().decode(entry.payload.view());
   require(decoded.ok(), "entry ", entry.index, " is committed but cannot be decoded");
+  check_log_format(entry);
+  payload_ = entry.payload;
   command_ = *std::move(decoded);
   written_stamp_us_ = command_->time_us();
   state_store_.apply(entry.index, entry.term, command_.get());
@@ -125,34 +113,22 @@ void ReferenceLog::apply(const raft::Entry& entry) {
   } else {
     model_.advance_time(written_stamp_us_);
   }
-  if (const auto* locks = dynamic_cast<const lock::BatchCommand*>(command_.get())) {
-    check_locks(entry, locks->effects().outcomes);
-  }
-  if (tree_entry() != nullptr) check_tree_totals(state_.all(), entry.index);
 }
 
 void ReferenceLog::recount() const {
   services::Census census;
-  for (const auto& [key, value] : state_.all()) replica::machines().count(key, value, census);
-  const Status matches = replica::machines().match(census, position());
+  for (const auto& [key, value] : state_.all()) machines().count(key, value, census);
+  const Status matches = machines().match(census, position());
   if (!matches) fail("the state after entry ", last(), " is wrong: ", matches.error().message);
 }
 
-void ReferenceLog::check_locks(const raft::Entry& entry,
-                               const std::vector<lock::Outcome>& outcomes) {
+void ReferenceLog::check_log_format(const raft::Entry& entry) const {
   const raft::LogFormat log_format = configurations_.back().configuration.log_format();
-  require(log_format >= lock::StateMachine().first_log_format(), "entry ", entry.index,
-          " belongs to the lock service, but log format ", log_format, " does not support locks");
-  lock::Batch batch = lock::decode_batch(entry.payload.view()).value();
-  require(outcomes.size() == batch.requests.size(), "entry ", entry.index, " has ",
-          batch.requests.size(), " lock requests, but ", outcomes.size(), " outcomes");
-  for (std::size_t i = 0; i < outcomes.size(); ++i) {
-    const lock::Outcome& outcome = outcomes[i];
-    require(outcome.index == entry.index.value && outcome.time_us == model_.stamp_us(),
-            "a lock outcome has index ", outcome.index, " and time ", outcome.time_us,
-            " us, expected index ", entry.index, " and time ", model_.stamp_us(), " us");
-    locks_.apply(batch.requests[i], outcome);
-    lock_requests_.emplace_back(std::move(batch.requests[i]), outcome);
+  for (const services::StateMachine* machine : machines().all()) {
+    if (!services::StateMachines::owns(*machine, entry.payload.view())) continue;
+    require(log_format >= machine->first_log_format(), "entry ", entry.index,
+            " belongs to service ", unsigned{machine->number()}, ", but log format ", log_format,
+            " does not support that service");
   }
 }
 

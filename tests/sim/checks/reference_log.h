@@ -6,14 +6,11 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "raft/configuration.h"
 #include "raft/entry.h"
 #include "services/ticket/state_machine.h"
-#include "services/tree/state_machine.h"
-#include "tests/sim/lock/lock_model.h"
 #include "tests/sim/node/records.h"
 #include "tests/sim/ticket/ticket_model.h"
 
@@ -30,7 +27,7 @@ struct ExecutedRequest {
 };
 
 /// Applies every committed entry to its own copy of the replicated state, and compares the outcomes
-/// with TicketModel and LockModel. All replicas must have the same entries and the same state.
+/// with TicketModel. All replicas must have the same entries and the same state.
 class ReferenceLog {
  public:
   ReferenceLog();
@@ -61,18 +58,13 @@ class ReferenceLog {
 
   /// The newest timestamp in the log.
   std::uint64_t written_stamp_us() const { return written_stamp_us_; }
-  /// Returns the newest entry if it belongs to the tree service, or nullptr.
-  const tree::BatchCommand* tree_entry() const {
-    return dynamic_cast<const tree::BatchCommand*>(command_.get());
-  }
+  /// Returns the command of the newest entry, already applied, or nullptr if the entry has none.
+  const services::Command* command() const { return command_.get(); }
+  /// Returns the bytes from which command() was decoded.
+  std::string_view payload() const { return payload_.view(); }
+  const KeyMap<std::string>& records() const { return state_.all(); }
   /// The history of every sequence, according to the model.
   const TicketModel& model() const { return model_; }
-  /// The history of every lock, according to the model.
-  const LockModel& locks() const { return locks_; }
-  /// Returns the lock requests of the newest entry, each with its outcome.
-  const std::vector<std::pair<lock::Request, lock::Outcome>>& lock_requests() const {
-    return lock_requests_;
-  }
 
  private:
   struct EntryInfo {
@@ -97,7 +89,7 @@ class ReferenceLog {
 
   void apply(const raft::Entry& entry);
   void check_tickets(const raft::Entry& entry, const ticket::BatchCommand& command);
-  void check_locks(const raft::Entry& entry, const std::vector<lock::Outcome>& outcomes);
+  void check_log_format(const raft::Entry& entry) const;
   void check_configuration_step(const raft::ConfigurationAt& next) const;
 
   Records state_;
@@ -105,12 +97,10 @@ class ReferenceLog {
   std::vector<EntryInfo> entries_;  // by index; [0] is the empty log
   std::vector<raft::ConfigurationAt> configurations_;
   TicketModel model_;
-  LockModel locks_;
   std::uint64_t written_stamp_us_ = 0;
-  /// The command of the newest entry, already applied. Null if the entry has no command.
+  raft::Payload payload_;
   std::unique_ptr<services::Command> command_;
   std::vector<ExecutedRequest> executed_;
-  std::vector<std::pair<lock::Request, lock::Outcome>> lock_requests_;
 };
 
 }  // namespace ticketd::sim

@@ -31,32 +31,30 @@ void Drills::run() {
 
   const std::size_t voters = configuration().voter_count();
   const auto can_survive = [&](Fault fault) { return voters >= 3 && plan.faults.has(fault); };
-  drill(plan.tree_clients > 0 && knobs.tree_records_at_once, &Drills::await_sweep);
-  // With Fault::kTinyLimits, a drill's request may be refused just because another one is pending.
-  const bool has_room = !plan.faults.has(Fault::kTinyLimits);
-  drill(plan.tree_clients > 0 && has_room, &Drills::check_session_timing);
-  drill(plan.lock_clients > 0 && has_room, &Drills::check_lock_timing);
-  drill(can_survive(Fault::kTransfers), &Drills::transfer_leadership);
-  drill(can_survive(Fault::kStops), &Drills::stop_leader);
-  drill(can_survive(Fault::kCrashes), &Drills::kill_leader);
-  drill(can_survive(Fault::kPartitions), &Drills::cut_off_leader);
-  drill(can_survive(Fault::kHungDisk), &Drills::hang_leader);
-  drill(can_survive(Fault::kHungDisk) && voters >= 5, &Drills::hang_successor);
+  for (const auto& workload : simulation_.workloads) workload->run_drills(*this);
+  drill(can_survive(Fault::kTransfers), [this] { transfer_leadership(); });
+  drill(can_survive(Fault::kStops), [this] { stop_leader(); });
+  drill(can_survive(Fault::kCrashes), [this] { kill_leader(); });
+  drill(can_survive(Fault::kPartitions), [this] { cut_off_leader(); });
+  drill(can_survive(Fault::kHungDisk), [this] { hang_leader(); });
+  drill(can_survive(Fault::kHungDisk) && voters >= 5, [this] { hang_successor(); });
   drill(can_survive(Fault::kFullDisk) && plan.faults.has(Fault::kCrashes),
-        &Drills::kill_full_leader);
-  drill(can_survive(Fault::kPartitions), &Drills::cut_all_links);
-  drill(plan.faults.has(Fault::kMembership), &Drills::request_impossible_join);
+        [this] { kill_full_leader(); });
+  drill(can_survive(Fault::kPartitions), [this] { cut_all_links(); });
+  drill(plan.faults.has(Fault::kMembership), [this] { request_impossible_join(); });
   // Run this drill last, because it may leave behind nodes that the cluster refused to admit.
-  drill(plan.faults.has(Fault::kMembership), &Drills::request_conflicting_changes);
+  drill(plan.faults.has(Fault::kMembership), [this] { request_conflicting_changes(); });
 }
 
-void Drills::drill(bool is_enabled, void (Drills::*action)()) {
+void Drills::drill(bool is_enabled, const std::function<void()>& action) {
   if (!is_enabled) return;
   require(simulation_.statistics.drills == 0 || settle(),
           "the cluster did not recover from the previous drill");
   ++simulation_.statistics.drills;
-  (this->*action)();
+  action();
 }
+
+bool Drills::has_room() const { return !simulation_.plan.faults.has(Fault::kTinyLimits); }
 
 /// Returns true if there is a leader, the running nodes are exactly the members, and each has
 /// applied the whole log. Returns false while another node is about to join.

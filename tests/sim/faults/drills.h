@@ -33,15 +33,11 @@ class Drills {
   /// a drill fails.
   void run();
 
- private:
+  // --- For the drills of workloads ---------------------------------------------------------------
   /// Time limit for steps that must not wait for a timer. It allows for 250 messages or disk
   /// operations of 40 us each. It is shorter than any heartbeat interval, so a node that waits for
   /// the next heartbeat fails the drill.
   static constexpr Micros kAtOnce = 10'000;
-  /// Time limit for steps that have no guaranteed duration. It covers the worst case: a hung
-  /// request (6 s), a lost request (6 s), elections (8 s), and a lost snapshot chunk (20 s). A
-  /// generous limit is safe, because the fault stays active until the drill ends.
-  static constexpr Micros kDefaultTimeout = 60'000'000;
 
   /// The shortest and the longest real time in which a node's clock advances by `span`. Clocks
   /// drift by up to 5%.
@@ -54,17 +50,29 @@ class Drills {
     Micros latest = 0;
   };
 
+  /// If `is_enabled`, waits until the cluster has recovered from the last drill, and runs `action`.
+  void drill(bool is_enabled, const std::function<void()>& action);
+  /// Runs the simulation until the event has happened, and checks that it falls into the window.
+  void await(std::string_view event, Window window, const std::function<bool()>& has_happened);
+  /// Returns false if a request may be refused just because another one is pending.
+  bool has_room() const;
+  Process& random_process();
+  Random& random() { return random_; }
+
+ private:
+  /// Time limit for steps that have no guaranteed duration. It covers the worst case: a hung
+  /// request (6 s), a lost request (6 s), elections (8 s), and a lost snapshot chunk (20 s). A
+  /// generous limit is safe, because the fault stays active until the drill ends.
+  static constexpr Micros kDefaultTimeout = 60'000'000;
+
   // Defined in drills.cpp.
   bool is_converged() const;
   bool settle();
-  void drill(bool is_enabled, void (Drills::*action)());
-  void await(std::string_view event, Window window, const std::function<bool()>& has_happened);
   void require_service(std::string_view fault, const std::vector<Process*>& healthy,
                        Probes::Kinds kinds = Probes::Kinds::kAll);
   const raft::Configuration& configuration() const;
   /// Returns the running processes, except for those in `without`.
   std::vector<Process*> running(const std::vector<Process*>& without = {}) const;
-  Process& random_process();
   /// Returns the links from and to these processes.
   Cuts links_of(const std::vector<Process*>& processes) const;
   void cut(const Cuts& cuts);
@@ -81,11 +89,6 @@ class Drills {
   void hang_leader();
   void hang_successor();
   void kill_full_leader();
-
-  // Defined in drills_clients.cpp.
-  void check_lock_timing();
-  void check_session_timing();
-  void await_sweep();
   void cut_all_links();
 
   // Defined in drills_operators.cpp.

@@ -1,5 +1,7 @@
 // Drills in which the leader stops, dies or becomes faulty. All require at least three voters.
+#include <functional>
 #include <utility>
+#include <vector>
 
 #include "replica/replica.h"
 #include "tests/sim/faults/drills.h"
@@ -148,6 +150,23 @@ void Drills::kill_full_leader() {
   simulation_.run_for(kReportLifetime);
   require_service("a voter that was low on space is down", running());
   simulation_.operators.restart(leader);
+}
+
+/// Cuts all links for the maximum duration of a fault. Checks that a leader is elected promptly
+/// once the links are restored.
+void Drills::cut_all_links() {
+  const raft::Term term = simulation_.leader()->replica().node().current_term();
+  const Micros end =
+      simulation_.events.now() + Faults::longest(simulation_.plan, simulation_.knobs);
+  std::vector<std::function<void()>> checks;
+  for (const auto& workload : simulation_.workloads) {
+    if (auto check = workload->prepare_isolation(*this)) checks.push_back(std::move(check));
+  }
+  cut(links_of(running()));
+  for (const auto& check : checks) check();
+  simulation_.run_for(end - simulation_.events.now());
+  heal(links_of(running()));
+  await_successor(term, {0, election_time_limit()});
 }
 
 }  // namespace ticketd::sim

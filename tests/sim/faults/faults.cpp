@@ -47,9 +47,11 @@ void Faults::strike() {
 }
 
 Micros Faults::longest(const Plan& plan, const Knobs& knobs) {
-  const Micros locks = plan.lock_clients > 0 ? LockCalls::timeout(knobs, 0) : 0;
-  const Micros sessions = plan.tree_clients > 0 ? TreeClients::longest_session() : 0;
-  const Micros clients = std::max({knobs.request_timeout, locks, sessions});
+  Micros clients = knobs.request_timeout;
+  for (std::size_t i = 0; i < workload_types().size(); ++i) {
+    if (plan.workload_clients[i] == 0) continue;
+    clients = std::max(clients, workload_types()[i].timeout(knobs));
+  }
   return std::max(2 * LivenessChecks::timeout(knobs),
                   clients + 2 * knobs.raft.election_timeout_max);
 }

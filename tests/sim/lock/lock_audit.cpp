@@ -5,6 +5,7 @@
 
 #include "services/lock/draft.h"
 #include "services/lock/encoding.h"
+#include "services/lock/state_machine.h"
 #include "tests/sim/violation.h"
 
 namespace ticketd::sim {
@@ -22,16 +23,34 @@ bool is_from_client(const lock::Request& request) {
 
 }  // namespace
 
-void LockAudit::committed() {
-  for (const auto& [request, outcome] : reference_.lock_requests()) {
-    // Skip a refused Commit: it has no effect, and the transaction is attempted again.
-    const bool is_refused_commit =
-        std::holds_alternative<lock::Commit>(request) && outcome.verdict != Verdict::kDone;
-    if (is_refused_commit || !is_from_client(request)) continue;
-    Change& change = changes_[lock::encode(request)];
-    change.outcomes.push_back(outcome);
-    check_count(request, change);
+void LockAudit::committed(const services::Command& command) {
+  const auto* batch = dynamic_cast<const lock::BatchCommand*>(&command);
+  if (batch == nullptr) return;
+  const raft::Index index = reference_.last();
+  const std::uint64_t time_us = reference_.model().stamp_us();
+  const std::vector<lock::Request> requests =
+      lock::decode_batch(reference_.payload()).value().requests;
+  const std::vector<lock::Outcome>& outcomes = batch->effects().outcomes;
+  require(outcomes.size() == requests.size(), "entry ", index, " has ", requests.size(),
+          " lock requests, but ", outcomes.size(), " outcomes");
+  for (std::size_t i = 0; i < outcomes.size(); ++i) {
+    const lock::Outcome& outcome = outcomes[i];
+    require(outcome.index == index.value && outcome.time_us == time_us, "a lock outcome has index ",
+            outcome.index, " and time ", outcome.time_us, " us, expected index ", index,
+            " and time ", time_us, " us");
+    model_.apply(requests[i], outcome);
+    record(requests[i], outcome);
   }
+}
+
+void LockAudit::record(const lock::Request& request, const lock::Outcome& outcome) {
+  // Skip a refused Commit: it has no effect, and the transaction is attempted again.
+  const bool is_refused_commit =
+      std::holds_alternative<lock::Commit>(request) && outcome.verdict != Verdict::kDone;
+  if (is_refused_commit || !is_from_client(request)) return;
+  Change& change = changes_[lock::encode(request)];
+  change.outcomes.push_back(outcome);
+  check_count(request, change);
 }
 
 void LockAudit::sent(const lock::Request& request) {
@@ -63,9 +82,8 @@ void LockAudit::answered(const lock::Request& request, std::uint64_t committed,
           "the answer to a lock request of kind ", request.index(), " reflects entry ",
           outcome.index, ", expected an entry from ", committed, " to ", reference_.last());
   for (const lock::View& view : outcome.locks) {
-    require(reference_.locks().had(view, outcome.index), "a client sees ", text_of(view),
-            " as of entry ", outcome.index, ", expected ",
-            text_of(reference_.locks().view(view.name, outcome.index)));
+    require(model_.had(view, outcome.index), "a client sees ", text_of(view), " as of entry ",
+            outcome.index, ", expected ", text_of(model_.view(view.name, outcome.index)));
   }
   if (lock::is_change(request)) return check_change(request, committed, outcome);
   check_read(request, outcome);
@@ -90,9 +108,8 @@ void LockAudit::check_change(const lock::Request& request, std::uint64_t committ
 }
 
 void LockAudit::check_read(const lock::Request& request, const lock::Outcome& outcome) const {
-  const LockModel& model = reference_.locks();
   if (const auto* list = std::get_if<lock::List>(&request)) {
-    std::vector<lock::View> expected = model.held(outcome.index);
+    std::vector<lock::View> expected = model_.held(outcome.index);
     std::erase_if(expected, [list](const lock::View& view) {
       return !view.name.starts_with(list->prefix) || view.name <= list->after;
     });
@@ -103,7 +120,7 @@ void LockAudit::check_read(const lock::Request& request, const lock::Outcome& ou
             outcome.locks.size(), " locks listed, ", expected.size(), " expected)");
   } else if (const auto* commit = std::get_if<lock::Commit>(&request)) {
     for (const lock::Step& step : commit->steps) {
-      const lock::View view = model.view(step.name, outcome.index);
+      const lock::View view = model_.view(step.name, outcome.index);
       require(view.number == step.number && view.expires_us == step.expires_us,
               "a transaction read a wrong lock state at entry ", outcome.index, ": number ",
               step.number, " until ", step.expires_us, " us, expected ", text_of(view));

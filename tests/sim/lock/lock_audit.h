@@ -6,20 +6,22 @@
 #include <vector>
 
 #include "services/lock/request.h"
+#include "services/state_machine.h"
 #include "tests/sim/checks/reference_log.h"
+#include "tests/sim/lock/lock_model.h"
 #include "tests/sim/node/records.h"
 
 namespace ticketd::sim {
 
 /// Every function throws a Violation if a check fails. Identical requests cannot be told apart in
-/// the log, so the audit checks them as a group. Owned by the Oracle.
+/// the log, so the audit checks them as a group. Owned by the lock workload.
 class LockAudit {
  public:
   explicit LockAudit(const ReferenceLog& reference) : reference_(reference) {}
 
-  /// Checks the lock requests in the newest committed entry. Each must match a request that a
-  /// client sent. Requests that were passed to not_done() do not count.
-  void committed();
+  /// Applies the lock requests in the newest committed command to the model. Each must match a
+  /// request that a client sent. Requests that were passed to not_done() do not count.
+  void committed(const services::Command& command);
   /// Call this when a member receives the request.
   void sent(const lock::Request& request);
   /// Call this when a request that was passed to sent() is known to have no effect.
@@ -28,6 +30,8 @@ class LockAudit {
   /// member received the request.
   void answered(const lock::Request& request, std::uint64_t committed,
                 const lock::Outcome& outcome) const;
+  /// The history of every lock.
+  const LockModel& model() const { return model_; }
 
  private:
   struct Change {
@@ -38,12 +42,14 @@ class LockAudit {
     std::vector<lock::Outcome> outcomes;
   };
 
+  void record(const lock::Request& request, const lock::Outcome& outcome);
   static void check_count(const lock::Request& request, const Change& change);
   void check_change(const lock::Request& request, std::uint64_t committed,
                     const lock::Outcome& outcome) const;
   void check_read(const lock::Request& request, const lock::Outcome& outcome) const;
 
   const ReferenceLog& reference_;
+  LockModel model_;
   /// The key is the encoded request.
   KeyMap<Change> changes_;
 };

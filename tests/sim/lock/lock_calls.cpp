@@ -1,6 +1,6 @@
 #include "tests/sim/lock/lock_calls.h"
 
-#include <algorithm>
+#include <string>
 #include <utility>
 #include <variant>
 
@@ -31,33 +31,36 @@ Micros LockCalls::timeout(const Knobs& knobs, Micros wait) {
 }
 
 void LockCalls::send(Process& process, const std::shared_ptr<LockCall>& call) {
-  ++simulation_.statistics.requests;
   call->process = &process;
-  open_.push_back(call);
-  process.on_loop([this, call] { receive(call); });
+  if (call->attempt) call->request = lock::Commit{};
+  simulation_.calls.send<lock::Outcome>(
+      process, "a lock request of kind " + std::to_string(call->request.index()),
+      timeout(simulation_.knobs, wait_of(*call)),
+      [this, call](const lock::Done& reply) { receive(call, reply); },
+      [this, call](lock::Answer answer) {
+        call->answer = std::move(answer);
+        check_answer(*call);
+        if (const lock::Done done = std::exchange(call->done, nullptr)) done(*call->answer);
+      });
 }
 
-void LockCalls::receive(const std::shared_ptr<LockCall>& call) {
-  call->received_at = simulation_.events.now();
+void LockCalls::receive(const std::shared_ptr<LockCall>& call, const lock::Done& reply) {
   call->received_local = call->process->local_now();
   call->committed = simulation_.oracle.reference.last().value;
-  const auto done = [this, call](lock::Answer answer) {
-    require(!call->answer, "a lock request is answered twice");
-    call->answer = std::move(answer);
-    std::erase(open_, call);
-    answered_.push_back(call);
+  const auto done = [call, reply](lock::Answer answer) {
+    call->answer = answer;
+    reply(std::move(answer));
   };
   const auto has_left = [call] {
     require(!call->answer, "a member uses a client's connection after answering its lock request");
     return call->has_left;
   };
-  lock::Locks& locks = call->process->locks();
+  lock::Locks& locks = call->process->service<lock::Locks>();
   if (call->attempt) {
-    call->request = lock::Commit{};
     locks.transact([this, call](lock::Draft& draft) { return run_attempt(*call, draft); }, done);
     return;
   }
-  simulation_.oracle.locks.sent(call->request);
+  audit_.sent(call->request);
   if (const auto* take = std::get_if<lock::Take>(&call->request)) {
     locks.take(*take, has_left, done);
   } else if (call->watch_ms != 0) {
@@ -72,66 +75,34 @@ void LockCalls::receive(const std::shared_ptr<LockCall>& call) {
 /// the audit is told that. An attempt that returns false must not change any lock.
 bool LockCalls::run_attempt(LockCall& call, lock::Draft& draft) {
   require(!call.answer, "a transaction is attempted again after it was answered");
-  simulation_.oracle.locks.not_done(call.request);
+  audit_.not_done(call.request);
   const bool succeeded = call.attempt(draft);
   lock::Commit commit = draft.commit();
   if (!succeeded) {
     for (lock::Step& step : commit.steps) step.action = lock::Step::Action::kKeep;
   }
   call.request = std::move(commit);
-  simulation_.oracle.locks.sent(call.request);
+  audit_.sent(call.request);
   return succeeded;
 }
 
-bool LockCalls::deliver_answers() {
-  if (answered_.empty()) return false;
-  for (const auto& call : std::exchange(answered_, {})) {
-    check_answer(*call);
-    if (const lock::Done done = std::exchange(call->done, nullptr)) done(*call->answer);
-  }
-  return true;
-}
-
-void LockCalls::check_answer(const LockCall& call) const {
+void LockCalls::check_answer(const LockCall& call) {
   if (std::holds_alternative<services::Refusal>(*call.answer)) {
-    ++simulation_.statistics.lock_refused;
-    return simulation_.oracle.locks.not_done(call.request);
+    ++refused;
+    return audit_.not_done(call.request);
   }
   const auto* outcome = std::get_if<lock::Outcome>(&*call.answer);
   if (outcome == nullptr) {
-    ++simulation_.statistics.lock_unknown;
+    ++unknown;
     return;
   }
-  ++simulation_.statistics.lock_outcomes;
-  simulation_.oracle.locks.answered(call.request, call.committed, *outcome);
+  ++outcomes;
+  audit_.answered(call.request, call.committed, *outcome);
   const bool has_timed_out = call.watch_ms != 0 ? outcome->locks.at(0).number == call.watched_number
                                                 : outcome->verdict == lock::Verdict::kRefused;
   const Micros waited = call.process->local_now() - call.received_local;
   require(!has_timed_out || waited >= wait_of(call), "a lock request asked to wait for ",
           wait_of(call), " us, but timed out after only ", waited, " us");
-}
-
-void LockCalls::check_deadlines() const {
-  const Micros now = simulation_.events.now();
-  for (const auto& call : open_) {
-    if (!call->received_at || call->process->paused()) continue;
-    const Micros since = std::max(*call->received_at, call->process->resumed_at());
-    require(now - since <= timeout(simulation_.knobs, wait_of(*call)), "process ",
-            call->process->index(), " has not answered a lock request of kind ",
-            call->request.index(), " for ", now - since, " us");
-  }
-}
-
-void LockCalls::process_ended(const Process& process, bool is_clean) {
-  std::erase_if(open_, [&](const auto& call) {
-    if (call->process != &process) return false;
-    require(!is_clean || !call->received_at, "process ", process.index(),
-            " shuts down without answering a lock request of kind ", call->request.index());
-    call->answer = services::Unknown{"the connection broke"};
-    answered_.push_back(call);
-    return true;
-  });
-  deliver_answers();
 }
 
 }  // namespace ticketd::sim

@@ -5,10 +5,10 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <vector>
 
 #include "services/lock/draft.h"
 #include "services/lock/request.h"
+#include "tests/sim/lock/lock_audit.h"
 #include "tests/sim/plan.h"
 
 namespace ticketd::sim {
@@ -33,41 +33,34 @@ struct LockCall {
 
   // Set by LockCalls.
   Process* process = nullptr;
-  /// When the member received the request. A paused member receives it late.
-  std::optional<Micros> received_at{};
   /// The member's clock and the last committed index when the member received the request.
   raft::Time received_local{};
   std::uint64_t committed = 0;
   std::optional<lock::Answer> answer{};
 };
 
-/// Plays the part of a front end. Checks that each call is answered exactly once and in time, and
-/// passes the answers to the LockAudit. Owned by LockClients.
+/// Sends lock requests through Calls, and passes them and their answers to the LockAudit. Owned by
+/// the lock workload.
 class LockCalls {
  public:
-  explicit LockCalls(Simulation& simulation) : simulation_(simulation) {}
+  LockCalls(Simulation& simulation, LockAudit& audit) : simulation_(simulation), audit_(audit) {}
 
   /// Returns the time limit for answering a call. `wait` is how long the call may wait for a lock.
   static Micros timeout(const Knobs& knobs, Micros wait);
 
   /// Requires a running process.
   void send(Process& process, const std::shared_ptr<LockCall>& call);
-  /// Checks and delivers the answers that were given during the event that just ended. Returns
-  /// false if there were none.
-  bool deliver_answers();
-  void check_deadlines() const;
-  /// Ends the calls at this process with an unknown outcome. If the process was shut down cleanly,
-  /// checks that it has answered all calls that it received.
-  void process_ended(const Process& process, bool is_clean);
+
+  /// Number of answers, by kind.
+  std::uint64_t outcomes = 0, refused = 0, unknown = 0;
 
  private:
-  void receive(const std::shared_ptr<LockCall>& call);
+  void receive(const std::shared_ptr<LockCall>& call, const lock::Done& reply);
   bool run_attempt(LockCall& call, lock::Draft& draft);
-  void check_answer(const LockCall& call) const;
+  void check_answer(const LockCall& call);
 
   Simulation& simulation_;
-  /// Calls that are waiting for an answer, and answered calls that are waiting for delivery.
-  std::vector<std::shared_ptr<LockCall>> open_, answered_;
+  LockAudit& audit_;
 };
 
 }  // namespace ticketd::sim

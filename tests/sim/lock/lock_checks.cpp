@@ -10,6 +10,9 @@
 
 #include "replica/replica.h"
 #include "services/lock/locks.h"
+#include "tests/sim/faults/drills.h"
+#include "tests/sim/lock/lock_calls.h"
+#include "tests/sim/lock/lock_model.h"
 #include "tests/sim/simulation.h"
 #include "tests/sim/violation.h"
 
@@ -44,7 +47,8 @@ bool is_healthy(Simulation& simulation, const Process& process) {
 /// Waits for a contended lock at one member, and then releases it. The timeout is practically
 /// infinite, so the probe hangs if the member misses the grant.
 struct Probe : std::enable_shared_from_this<Probe> {
-  Probe(Simulation& of, Process& at) : simulation(of), process(at) {}
+  Probe(Simulation& the_simulation, LockCalls& the_calls, Process& the_process)
+      : simulation(the_simulation), calls(the_calls), process(the_process) {}
 
   void ask() {
     if (!process.up()) return ask_after(kRetryDelay);
@@ -59,23 +63,24 @@ struct Probe : std::enable_shared_from_this<Probe> {
       self->number = outcome->locks.at(0).number;
       if (!self->is_done) self->ask_after(0);
     };
-    simulation.lock_clients.calls.send(process, call);
+    calls.send(process, call);
   }
   void ask_after(Micros delay) {
     simulation.events.after(delay, [self = shared_from_this()] { self->ask(); });
   }
 
   Simulation& simulation;
+  LockCalls& calls;
   Process& process;
   std::uint64_t number = 0;
   bool is_done = false;
 };
 
-void await_probes(Simulation& simulation) {
+void await_probes(Simulation& simulation, LockCalls& calls, const LockModel& model) {
   std::vector<std::shared_ptr<Probe>> probes;
   for (const auto& process : simulation.processes()) {
     if (!is_healthy(simulation, *process)) continue;
-    probes.emplace_back(std::make_shared<Probe>(simulation, *process))->ask_after(0);
+    probes.emplace_back(std::make_shared<Probe>(simulation, calls, *process))->ask_after(0);
   }
   const auto all_served = [&] {
     std::erase_if(probes, [&simulation](const auto& probe) {
@@ -87,14 +92,14 @@ void await_probes(Simulation& simulation) {
   const ReferenceLog& reference = simulation.oracle.reference;
   fail("a waiter at process ", probes.front()->process.index(),
        " is not served after the end of the faults: ",
-       text_of(reference.locks().view("job-0", reference.last().value)));
+       text_of(model.view("job-0", reference.last().value)));
 }
 
-void await_expiry(Simulation& simulation) {
+void await_expiry(Simulation& simulation, const LockModel& model) {
   const ReferenceLog& reference = simulation.oracle.reference;
   std::vector<lock::View> expiring;
   const auto all_expired = [&] {
-    expiring = reference.locks().held(reference.last().value);
+    expiring = model.held(reference.last().value);
     std::erase_if(expiring, [](const lock::View& view) { return view.expires_us == 0; });
     return expiring.empty();
   };
@@ -111,7 +116,7 @@ bool table_equals_records(Process& process) {
   // Also compare the locks that each table would clean up in the far future. These are all locks
   // that are free or have an expiry time.
   constexpr std::uint64_t kNever = std::numeric_limits<std::int64_t>::max();
-  const lock::Table& table = process.locks().table();
+  const lock::Table& table = process.service<lock::Locks>().table();
   return table.list({}).locks == expected.list({}).locks && table.waiting() == expected.waiting() &&
          table.sweep(kNever, 0).names == expected.sweep(kNever, 0).names;
 }
@@ -127,13 +132,13 @@ lock::Outcome apply_entry(services::StateStore& state, const std::string& entry)
 
 }  // namespace
 
-void check_lock_table(const Simulation& simulation, Process& process) {
+void check_lock_table(Process& process, const LockModel& model) {
   const std::uint64_t applied = process.replica().position().index.value;
-  const lock::Table& table = process.locks().table();
+  const lock::Table& table = process.service<lock::Locks>().table();
   std::size_t waiting = 0;
   for (const lock::View& view : table.list({}).locks) {
     waiting += view.waiting;
-    const lock::View expected = simulation.oracle.reference.locks().view(view.name, applied);
+    const lock::View expected = model.view(view.name, applied);
     if (view == expected) continue;
     fail("process ", process.index(), " has ", text_of(view), " in its table after entry ", applied,
          ", expected ", text_of(expected));
@@ -142,11 +147,11 @@ void check_lock_table(const Simulation& simulation, Process& process) {
           " waiters, but its locks have ", waiting);
 }
 
-void check_locks_after_faults(Simulation& simulation) {
+void check_locks_after_faults(Simulation& simulation, LockCalls& calls, const LockModel& model) {
   // Skip the checks if no lock was ever granted, for example because the log format is too old.
-  if (simulation.oracle.reference.locks().last_number() == 0) return;
-  await_probes(simulation);
-  await_expiry(simulation);
+  if (model.last_number() == 0) return;
+  await_probes(simulation, calls, model);
+  await_expiry(simulation, model);
   for (const auto& process : simulation.processes()) {
     const auto is_loaded = [&] {
       return !is_healthy(simulation, *process) || table_equals_records(*process);
@@ -182,6 +187,38 @@ void check_lock_recovery(services::StateStore& state, const LockModel& model) {
   const std::uint64_t next = ask(lock::Take{"recovered", "owner", 1}).locks.at(0).number;
   require(next > model.last_number(), "after recovery at index ", before.index,
           ", the next lock number would be ", next, ", but it must be above ", model.last_number());
+}
+
+void check_lock_timing(Simulation& simulation, Drills& drills, LockCalls& calls) {
+  // Skip the drill if other clients are waiting, because the leader limits the number of waiters.
+  if (simulation.leader()->service<lock::Locks>().table().waiting() > 0) return;
+  const std::uint64_t ttl_ms = drills.random().between(100, 200);
+  const std::uint64_t wait_ms = ttl_ms / 4;
+  const auto take = [&](const char* owner, std::uint64_t wait, Drills::Window window,
+                        lock::Verdict expected) {
+    const auto call = std::make_shared<LockCall>();
+    call->request = lock::Take{"drill", owner, ttl_ms, wait};
+    calls.send(drills.random_process(), call);
+    // A member refuses the wait immediately if other clients have used up its limit of long polls.
+    if (wait > 0 && call->answer && std::holds_alternative<services::Refusal>(*call->answer)) {
+      return;
+    }
+    drills.await(std::string("lock client \"") + owner + "\" is answered", window,
+                 [&call] { return call->answer.has_value(); });
+    const auto* outcome = std::get_if<lock::Outcome>(&*call->answer);
+    require(outcome != nullptr && outcome->verdict == expected, "drill: lock client \"", owner,
+            "\" got a wrong answer");
+  };
+  const Micros taken = simulation.events.now();
+  take("holder", 0, {0, Drills::kAtOnce}, lock::Verdict::kDone);
+  take("first-waiter", wait_ms,
+       {Drills::shortest(wait_ms * 1'000), Drills::longest(wait_ms * 1'000) + Drills::kAtOnce},
+       lock::Verdict::kRefused);
+  const Micros passed = simulation.events.now() - taken;
+  const Micros ttl = ttl_ms * 1'000;
+  take("second-waiter", 10 * ttl_ms,
+       {Drills::shortest(ttl) - passed, Drills::longest(ttl) + Drills::kAtOnce - passed},
+       lock::Verdict::kDone);
 }
 
 }  // namespace ticketd::sim

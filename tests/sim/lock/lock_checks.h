@@ -5,6 +5,8 @@
 
 namespace ticketd::sim {
 
+class Drills;
+class LockCalls;
 class LockModel;
 class Process;
 class Simulation;
@@ -13,15 +15,19 @@ class Simulation;
 
 /// Checks that each lock in the member's table matches the log at its applied index. The table
 /// may lack locks, because the member may still be loading it.
-void check_lock_table(const Simulation& simulation, Process& process);
+void check_lock_table(Process& process, const LockModel& model);
 
 /// Checks that each member serves a waiter, that all locks with a time to live expire, and that
 /// each member's lock table matches its records. Call this after the faults, once the cluster has
 /// converged and the clients have stopped.
-void check_locks_after_faults(Simulation& simulation);
+void check_locks_after_faults(Simulation& simulation, LockCalls& calls, const LockModel& model);
 
 /// Simulates `ticketd recover` for the locks in `state`, which may lag behind `model`. Checks that
 /// the recovered cluster never confirms or reissues an old lock number, and has no old waiters.
 void check_lock_recovery(services::StateStore& state, const LockModel& model);
+
+/// Checks the timing of a lock whose holder never releases it. The first waiter must time out
+/// before the lock expires, and the second waiter must get the lock when it expires.
+void check_lock_timing(Simulation& simulation, Drills& drills, LockCalls& calls);
 
 }  // namespace ticketd::sim

@@ -19,8 +19,8 @@ constexpr std::uint64_t kTtlMsMin = 20, kTtlMsMax = 4'000;
 constexpr std::uint64_t kWaitMsMax = 4'000;
 /// Number of locks that are rarely taken, so that their records stay unchanged for a long time.
 constexpr std::uint64_t kRareLocks = 16;
-/// Number of locks that never expire. Only transactions use them. See lock_options() in
-/// process.cpp.
+/// Number of locks that never expire. Only transactions use them. See configure() in
+/// lock_workload.cpp.
 constexpr std::uint64_t kKeys = 4;
 constexpr Micros kRetryDelayMax = 500'000;
 /// Maximum time for which a client pauses while it holds a lock. Most locks expire in less time.
@@ -49,17 +49,18 @@ struct LockClients::Client {
   lock::View seen;
 };
 
-LockClients::LockClients(Simulation& simulation)
-    : calls(simulation),
-      simulation_(simulation),
-      random_(stream(simulation.plan.seed, "clients of locks")) {}
+LockClients::LockClients(Simulation& simulation, unsigned clients, LockCalls& calls,
+                         const LockModel& model)
+    : simulation_(simulation),
+      calls_(calls),
+      model_(model),
+      random_(stream(simulation.plan.seed, "clients of locks")),
+      clients_(clients) {}
 
 LockClients::~LockClients() = default;
 
 void LockClients::begin() {
-  clients_.resize(simulation_.plan.lock_clients);
   if (clients_.empty()) return;
-  is_active_ = true;
   contended_locks_ = random_.between(1, 3);
   // Run at about the pace of the ticket clients, because their progress decides when the run ends.
   think_time_max_ = 2'000 + 4 * simulation_.knobs.think_time_max / simulation_.plan.clients;
@@ -100,6 +101,7 @@ void LockClients::send(Client& client, LockCall call, Answered answered) {
   }
   call.done = [this, &client, answered](const lock::Answer& answer) {
     const auto* outcome = std::get_if<lock::Outcome>(&answer);
+    has_answers_ = true;
     answered(outcome);
     sleep(client, random_.below(outcome != nullptr ? think_time_max_ : kRetryDelayMax));
   };
@@ -113,7 +115,7 @@ void LockClients::send(Client& client, LockCall call, Answered answered) {
     };
     simulation_.events.after(log_uniform(random_, 100, 1'000'000), give_up);
   }
-  calls.send(process, sent);
+  calls_.send(process, sent);
 }
 
 // --- Holding a lock ------------------------------------------------------------------------------
@@ -275,11 +277,11 @@ void LockClients::move_value(Client& client) {
 void LockClients::write(const Client& client) {
   std::uint64_t& fence = fences_[client.name];
   if (client.number >= fence) {
-    ++simulation_.statistics.lock_writes;
+    ++writes;
     fence = client.number;
     return;
   }
-  ++simulation_.statistics.lock_writes_fenced;
+  ++fenced_writes;
   require(now() >= client.holds_until, "a holder of lock ", client.name, " was fenced off ",
           client.holds_until - now(), " us too early (it has number ", client.number,
           ", and the resource has seen number ", fence, ")");
@@ -289,11 +291,11 @@ void LockClients::write(const Client& client) {
 /// Another client may use the lock as soon as its grant is committed.
 void LockClients::check_holders() {
   const ReferenceLog& reference = simulation_.oracle.reference;
-  const bool has_answers = calls.deliver_answers();
+  const bool has_answers = std::exchange(has_answers_, false);
   if (std::exchange(checked_index_, reference.last()) == reference.last() && !has_answers) return;
   for (const Client& client : clients_) {
     if (client.state != Client::State::kHolding || now() >= client.holds_until) continue;
-    const lock::View view = reference.locks().view(client.name, checked_index_.value);
+    const lock::View view = model_.view(client.name, checked_index_.value);
     if (view.number == client.number) continue;
     fail(client.owner, " lost its lock (number ", client.number, ") ", client.holds_until - now(),
          " us too early; the lock after entry ", checked_index_, " is ", text_of(view));

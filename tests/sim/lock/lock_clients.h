@@ -9,6 +9,7 @@
 
 #include "base/random.h"
 #include "tests/sim/lock/lock_calls.h"
+#include "tests/sim/lock/lock_model.h"
 #include "tests/sim/plan.h"
 
 namespace ticketd::sim {
@@ -17,24 +18,23 @@ namespace ticketd::sim {
 /// requests and with transactions. Each client computes how long it holds a lock as described in
 /// docs/locks.md, and no other client may get the lock during that time. Holders write to a
 /// resource that is fenced by lock numbers. Like paused processes, they sometimes keep writing
-/// after their lock has expired. Owned by the Simulation.
+/// after their lock has expired. Owned by the lock workload.
 class LockClients {
  public:
-  explicit LockClients(Simulation& simulation);
+  LockClients(Simulation& simulation, unsigned clients, LockCalls& calls, const LockModel& model);
   ~LockClients();
 
   void begin();
   /// Call this after every event of a process.
-  void check_answers() {
-    if (is_active_) check_holders();
-  }
+  void check_holders();
   /// Call this when the clock of a process jumps. Moves the clients' clocks ahead too, because
   /// locks are safe only if clients and leader measure about the same elapsed time.
   void clock_jumped(Micros ahead) { clock_jumps_ += ahead; }
   /// Stops all clients. They keep their locks, which then expire.
   void stop() { is_stopped_ = true; }
 
-  LockCalls calls;
+  /// Writes by lock holders: those accepted, and those rejected for an outdated lock number.
+  std::uint64_t writes = 0, fenced_writes = 0;
 
  private:
   struct Client;
@@ -56,9 +56,10 @@ class LockClients {
   void move_value(Client& client);
   void ask_to_hold(Client& client, LockCall call, std::uint64_t ttl_ms);
   void write(const Client& client);
-  void check_holders();
 
   Simulation& simulation_;
+  LockCalls& calls_;
+  const LockModel& model_;
   Random random_;
   std::vector<Client> clients_;
   /// For each lock, the largest lock number in any write to the resource that the lock protects.
@@ -73,7 +74,8 @@ class LockClients {
   std::uint64_t last_id_ = 0;
   /// The last committed index at the previous check_holders().
   raft::Index checked_index_;
-  bool is_active_ = false;
+  /// True if a client has been answered since the previous check_holders().
+  bool has_answers_ = false;
   bool is_stopped_ = false;
 };
 

@@ -38,17 +38,6 @@ std::uint64_t draw_origin(Random& random) {
   }
 }
 
-/// Draws limits that are small enough to be reached in some runs.
-lock::Options lock_options(std::uint64_t seed) {
-  Random random = stream(seed, "limits of locks");
-  lock::Options options;
-  if (random.chance(1, 2)) options.records_at_once = random.between(1, 4);
-  // Keep the limit above four, because clients may hold four locks that never expire.
-  if (random.chance(1, 4)) options.locks_max = random.between(6, 12);
-  if (random.chance(1, 8)) options.waits_max = random.between(1, 3);
-  return options;
-}
-
 }  // namespace
 
 // --- Clock ---------------------------------------------------------------------------------------
@@ -142,7 +131,7 @@ bool Process::recover() {
     require(!durable_->has_bit_rot, durable_->member(), " accepted a damaged journal");
     durable_->store(recovered->batch);
     if (life_ % kLivesPerRecoveryCheck == 1) {
-      simulation_.statistics.recoveries += check_recovery(*durable_, simulation_.oracle.reference);
+      simulation_.statistics.recoveries += check_recovery(*durable_, simulation_);
     }
     return true;
   }
@@ -159,9 +148,7 @@ replica::Replica& Process::replica() { return member_->replica(); }
 const replica::Replica& Process::replica() const { return member_->replica(); }
 ticket::Api& Process::tickets() { return member_->tickets(); }
 ticket::Issuer& Process::issuer() { return services_->tickets; }
-
-tree::Tree& Process::tree() { return services_->tree; }
-lock::Locks& Process::locks() { return services_->locks; }
+const std::vector<services::Service*>& Process::all_services() const { return services_->all; }
 
 void Process::make_member() {
   replica::ReplicaOptions options;
@@ -175,26 +162,25 @@ void Process::make_member() {
   options.version = "simulated";
   options.newest_format = newest_format_;
   options.upgrade_after = simulation_.knobs.upgrade_after;
-  replica::ServiceOptions service_options;
-  service_options.tickets.key_limits = {simulation_.knobs.key_age_us, simulation_.knobs.keys_max};
-  service_options.tickets.allow_delete = simulation_.knobs.allow_delete;
-  service_options.tree.serves =
-      simulation_.plan.tree_clients > 0 && newest_format_ >= tree::kSinceLogFormat;
-  service_options.tree.random = [random = stream(options.raft.seed, "tree")]() mutable {
-    return random.next();
-  };
-  service_options.tree.wall_clock_ms = [this] { return 1 + local_now().value / 1'000; };
-  if (const auto records = simulation_.knobs.tree_records_at_once) {
-    service_options.tree.records_at_once = *records;
-  }
-  service_options.locks = lock_options(simulation_.plan.seed);
-  service_options.locks.wall_clock_ms = service_options.tree.wall_clock_ms;
   replica::ReplicaCallbacks callbacks;
   callbacks.ended = [this](replica::End why, const std::string& message) { ended(why, message); };
-  services_ = std::make_unique<replica::Services>(service_options);
+  make_services(options.raft.seed);
   member_ =
       std::make_unique<replica::LocalMember>(std::move(options), *services_, durable_->open(),
                                              *this, *disk_, *transport_, std::move(callbacks));
+}
+
+void Process::make_services(std::uint64_t seed) {
+  replica::ServiceOptions options;
+  options.tickets.key_limits = {simulation_.knobs.key_age_us, simulation_.knobs.keys_max};
+  options.tickets.allow_delete = simulation_.knobs.allow_delete;
+  for (const auto& workload : simulation_.workloads) workload->configure(*this, seed, options);
+  services_ = std::make_unique<replica::Services>(options);
+  for (std::size_t i = 0; i < workload_types().size(); ++i) {
+    const auto make_service = workload_types()[i].make_service;
+    if (make_service == nullptr || simulation_.plan.workload_clients[i] == 0) continue;
+    services_->all.push_back(added_services_.emplace_back(make_service()).get());
+  }
 }
 
 void Process::take_down() {
@@ -205,14 +191,15 @@ void Process::take_down() {
   state_ = State::kDown;
   member_.reset();
   services_.reset();
+  added_services_.clear();
   transport_.reset();
   disk_.reset();
   deferred_.clear();
   turn_handler_ = nullptr;
   alarm_handler_ = nullptr;
   simulation_.clients.process_died(index_, life);
-  simulation_.tree_clients.process_died(index_, life);
-  simulation_.lock_clients.calls.process_ended(*this, false);
+  for (const auto& workload : simulation_.workloads) workload->process_ended(*this);
+  simulation_.calls.process_ended(*this, false);
   if (simulation_.observer != nullptr) simulation_.observer->on_down(*this, life);
 }
 
@@ -250,7 +237,7 @@ void Process::stop() {
         transport_->close();
         disk_->close();
         simulation_.clients.check_answers();
-        simulation_.lock_clients.calls.process_ended(*this, true);
+        simulation_.calls.process_ended(*this, true);
         simulation_.log(*this, "stops");
         take_down();
         if (simulation_.healed()) {
@@ -273,7 +260,7 @@ void Process::ended(replica::End why, const std::string& message) {
     replica().close();
     transport_->close();
     simulation_.clients.check_answers();
-    simulation_.lock_clients.calls.process_ended(*this, true);
+    simulation_.calls.process_ended(*this, true);
     ++simulation_.statistics.removed;
     removed_ = true;
     take_down();
@@ -293,7 +280,7 @@ void Process::jump_clock(Micros ahead) {
   if (!up()) return;
   simulation_.log(*this, "sees its clock jump ahead by ", ahead, " us");
   clock_.jump(ahead);
-  simulation_.lock_clients.clock_jumped(ahead);
+  for (const auto& workload : simulation_.workloads) workload->clock_jumped(ahead);
   // Treat the clock jump like a pause. Timeouts that were due during the jump fire late, and the
   // checks must not blame the node for that.
   resumed_at_ = std::max(resumed_at_, simulation_.events.now());
@@ -340,8 +327,8 @@ void Process::turn() {
 void Process::after_event() {
   simulation_.oracle.observed(index_, replica().node());
   simulation_.clients.check_answers();
-  simulation_.tree_clients.check_answers();
-  simulation_.lock_clients.check_answers();
+  simulation_.calls.deliver_answers();
+  for (const auto& workload : simulation_.workloads) workload->after_event();
   if (simulation_.observer != nullptr) simulation_.observer->after_event(*this);
 }
 

@@ -10,12 +10,10 @@
 #include <vector>
 
 #include "replica/loop.h"
+#include "services/service.h"
 #include "tests/sim/node/disk.h"
 #include "tests/sim/node/durable_state.h"
-
-namespace ticketd::lock {
-class Locks;
-}  // namespace ticketd::lock
+#include "tests/sim/violation.h"
 
 namespace ticketd::replica {
 class LocalMember;
@@ -28,10 +26,6 @@ namespace ticketd::ticket {
 class Api;
 class Issuer;
 }  // namespace ticketd::ticket
-
-namespace ticketd::tree {
-class Tree;
-}  // namespace ticketd::tree
 
 namespace ticketd::sim {
 
@@ -102,8 +96,14 @@ class Process : public replica::Loop {
   ticket::Api& tickets();
   /// Answers requests on this node only, without forwarding them.
   ticket::Issuer& issuer();
-  tree::Tree& tree();
-  lock::Locks& locks();
+  /// Returns the service of this type, such as lock::Locks. Requires a running process.
+  template <class Wanted>
+  Wanted& service() {
+    for (services::Service* each : all_services()) {
+      if (auto* found = dynamic_cast<Wanted*>(each)) return *found;
+    }
+    fail("process ", index_, " lacks a service that a workload needs");
+  }
 
   // --- Start and stop ----------------------------------------------------------------------------
   /// Starts from the disk, unless recovery finds it damaged. Requires a stopped process with an
@@ -130,6 +130,7 @@ class Process : public replica::Loop {
   /// Returns the moment at which the node's clock will have advanced by `span`.
   Micros moment_after(Micros span) const;
   raft::Time local_now() const;
+  std::uint64_t wall_clock_ms() const { return 1 + local_now().value / 1'000; }
   /// Returns how far the node's clock has advanced in total while its process was running,
   /// including jumps.
   Micros elapsed() const;
@@ -161,6 +162,8 @@ class Process : public replica::Loop {
  private:
   bool recover();
   void make_member();
+  void make_services(std::uint64_t seed);
+  const std::vector<services::Service*>& all_services() const;
   void run_deferred();
   void after_event();
   void ended(replica::End why, const std::string& message);
@@ -201,6 +204,8 @@ class Process : public replica::Loop {
   std::vector<std::unique_ptr<DurableState>> lost_durable_states_;
   std::unique_ptr<SimulatedDisk> disk_;
   std::unique_ptr<SimulatedTransport> transport_;
+  /// See WorkloadType::make_service.
+  std::vector<std::unique_ptr<services::Service>> added_services_;
   std::unique_ptr<replica::Services> services_;
   std::unique_ptr<replica::LocalMember> member_;
 };

@@ -58,7 +58,6 @@ TreeAudit::Fate TreeAudit::advance_ordinal(const WriteId& id) {
     ++session.ordinal;
     return Fate::kDone;
   }
-  ++ignored_;
   if (session.epoch != id.epoch) return Fate::kFenced;
   return id.ordinal <= session.ordinal ? Fate::kRepeated : Fate::kAhead;
 }

@@ -31,9 +31,6 @@ class TreeAudit {
   std::size_t sessions() const { return sessions_.size(); }
   /// Returns the sessions that have expired or were closed since the last call.
   std::vector<std::uint64_t> take_expired() { return std::exchange(expired_, {}); }
-  /// Number of writes that had no effect because they were duplicates, or because their connection
-  /// no longer owned the session.
-  std::uint64_t ignored() const { return ignored_; }
 
  private:
   using Fate = tree::Outcome::Fate;
@@ -57,7 +54,6 @@ class TreeAudit {
   /// Outcomes of successful writes.
   std::map<WriteId, tree::Outcome> outcomes_;
   std::vector<std::uint64_t> expired_;
-  std::uint64_t ignored_ = 0;
 };
 
 }  // namespace ticketd::sim

@@ -44,7 +44,7 @@ class TreeClients::Connection final : public tree::Client {
   }
   /// Returns the tree on the connected node, or nullptr if that node's process has ended.
   tree::Tree* tree() const {
-    return process.up() && process.life() == life ? &process.tree() : nullptr;
+    return process.up() && process.life() == life ? &process.service<tree::Tree>() : nullptr;
   }
 
   const std::uint32_t client;
@@ -110,13 +110,15 @@ void TreeClients::Connection::on_event(const tree::Event& event, tree::Zxid /*zx
   report_contact();
 }
 
-TreeClients::TreeClients(Simulation& simulation)
-    : simulation_(simulation), random_(stream(simulation.plan.seed, "clients of the tree")) {}
+TreeClients::TreeClients(Simulation& simulation, unsigned clients, TreeAudit& audit)
+    : simulation_(simulation),
+      audit_(audit),
+      random_(stream(simulation.plan.seed, "clients of the tree")),
+      clients_(clients) {}
 
 TreeClients::~TreeClients() = default;
 
 void TreeClients::begin() {
-  clients_.resize(simulation_.plan.tree_clients);
   for (std::uint32_t client = 0; client < clients_.size(); ++client) {
     clients_[client].timeout_ms =
         static_cast<std::uint32_t>(random_.between(kMinTimeoutMs, kMaxTimeoutMs));
@@ -137,10 +139,9 @@ void TreeClients::stop() {
   }
 }
 
-void TreeClients::process_died(std::uint32_t process, std::uint32_t life) {
+void TreeClients::process_ended(const Process& process) {
   const auto is_there = [&](const std::shared_ptr<Connection>& connection) {
-    return connection != nullptr && connection->process.index() == process &&
-           connection->life == life;
+    return connection != nullptr && &connection->process == &process;
   };
   std::erase_if(abandoned_, is_there);
   for (Client& client : clients_) {
@@ -373,13 +374,13 @@ void TreeClients::on_received(Connection& connection) {
   client.session_valid_until = simulation_.events.now() + client.timeout_ms * kMillisecond * 2 / 3;
 }
 
-void TreeClients::process_answers() {
+void TreeClients::check_answers() {
   for (const Answer& answer : std::exchange(answers_, {})) {
-    simulation_.oracle.tree.answered(answer.id, answer.outcome);
-    ++simulation_.statistics.tree_writes;
+    audit_.answered(answer.id, answer.outcome);
+    ++writes;
   }
-  for (const std::uint64_t session : simulation_.oracle.tree.take_expired()) {
-    ++simulation_.statistics.tree_expired;
+  for (const std::uint64_t session : audit_.take_expired()) {
+    ++expired_sessions;
     for (const Client& client : clients_) {
       const Micros now = simulation_.events.now();
       // take_expired() also returns sessions that their clients have closed. Ignore those sessions.

@@ -18,22 +18,23 @@ class Simulation;
 
 class TreeClients {
  public:
-  explicit TreeClients(Simulation& simulation);
+  TreeClients(Simulation& simulation, unsigned clients, TreeAudit& audit);
   ~TreeClients();
 
   void begin();
   /// Closes the connections to that process.
-  void process_died(std::uint32_t process, std::uint32_t life);
+  void process_ended(const Process& process);
   /// Checks the answers that arrived during the event that just ended.
-  void check_answers() {
-    if (!clients_.empty()) process_answers();
-  }
+  void check_answers();
   /// Stops all clients without closing their sessions, which then expire.
   void stop();
   /// Maximum time until a silent client's session expires, provided that there is a leader.
   static Micros longest_session();
   /// The longest time to live of the clients' znodes.
   static constexpr std::uint64_t kMaxTtlMs = 2'000;
+
+  /// Number of answered writes, and number of sessions that have expired.
+  std::uint64_t writes = 0, expired_sessions = 0;
 
  private:
   class Connection;
@@ -72,9 +73,9 @@ class TreeClients {
   std::string draw_path();
   /// Call this when the client has received something on this connection.
   void on_received(Connection& connection);
-  void process_answers();
 
   Simulation& simulation_;
+  TreeAudit& audit_;
   Random random_;
   std::vector<Client> clients_;
   /// Connections that clients have abandoned, but that their nodes still consider open.

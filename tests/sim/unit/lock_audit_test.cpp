@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 
 #include "services/lock/encoding.h"
+#include "services/lock/state_machine.h"
 #include "tests/sim/node/durable_state.h"
 #include "tests/sim/violation.h"
 
@@ -60,11 +61,11 @@ struct LockHistory {
     const raft::Entry entry{reference.last() + 1, raft::Term(1), type,
                             raft::Payload(std::move(payload))};
     reference.append(entry, chain_of(0, entry), raft::Term(1));
-    audit.committed();
   }
   lock::Outcome commit(const lock::Request& request) {
     append(raft::EntryType::kCommand, lock::encode(lock::Batch{1'000, 1, {request}}));
-    return reference.lock_requests().at(0).second;
+    audit.committed(*reference.command());
+    return dynamic_cast<const lock::BatchCommand&>(*reference.command()).effects().outcomes.at(0);
   }
 
   ReferenceLog reference;

@@ -106,8 +106,9 @@ TEST_CASE("the longest fault outlasts the time limits of the checks") {
     CAPTURE(seed);
     CHECK(observed > LivenessChecks::timeout(knobs));
     CHECK(observed > knobs.request_timeout);
-    if (plan.lock_clients > 0) CHECK(observed > LockCalls::timeout(knobs, 0));
-    if (plan.tree_clients > 0) CHECK(observed > TreeClients::longest_session());
+    for (std::size_t i = 0; i < workload_types().size(); ++i) {
+      if (plan.workload_clients[i] > 0) CHECK(observed > workload_types()[i].timeout(knobs));
+    }
   }
 }
 
@@ -116,7 +117,8 @@ TEST_CASE("a drill fails if a leadership transfer takes too long") {
   overrides.faults.emplace().set(Fault::kTransfers, true);
   overrides.voters = 3;
   overrides.operations = 50;
-  overrides.learners = overrides.tree_clients = overrides.lock_clients = 0;
+  overrides.learners = 0;
+  overrides.workload_clients.fill(0U);
   for (const bool slow : {false, true}) {
     Simulation simulation(draw_plan(1, overrides));
     std::function<void()> slow_down = [&] {
@@ -205,9 +207,9 @@ TEST_CASE("the recovery check detects wrong sequence numbers on a disk") {
   process.crash();
   DurableState& durable = process.durable();
   durable.store(durable.recover().value().batch);
-  CHECK(check_recovery(durable, simulation.oracle.reference));
+  CHECK(check_recovery(durable, simulation));
   durable.records[ticket::sequence_key("more")] = ticket::encode_last(7);
-  CHECK_THROWS_AS(check_recovery(durable, simulation.oracle.reference), Violation);
+  CHECK_THROWS_AS(check_recovery(durable, simulation), Violation);
 }
 
 // --- Processes that die, and connections that break ----------------------------------------------
@@ -392,6 +394,7 @@ TEST_CASE("shrinking a plan keeps only what is needed to reproduce the failure")
   plan.voters = 7;
   plan.learners = 2;
   plan.clients = 20;
+  plan.workload_clients[1] = 5;
   plan.operations = 5'000;
   const Attempt attempt = [](const Plan& tried) -> std::optional<Failure> {
     if (!tried.faults.has(Fault::kCrashes) || tried.voters < 3 || tried.operations < 100) {
@@ -405,6 +408,7 @@ TEST_CASE("shrinking a plan keeps only what is needed to reproduce the failure")
   CHECK(least.voters == 3);
   CHECK(least.learners == 0);
   CHECK(least.clients == 1);
+  CHECK(least.workload_clients[1] == 0);
   CHECK(least.sequences == 1);
   CHECK(least.operations == 100);
   CHECK(least.time_ms == 7'501);

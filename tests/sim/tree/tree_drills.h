@@ -1,0 +1,24 @@
+// Drills that check the timing guarantees of sessions and znodes.
+#pragma once
+
+#include <functional>
+
+namespace ticketd::sim {
+
+class Drills;
+class Simulation;
+
+/// Checks that a session expires 1.25 to 1.5 session timeouts after its client's last message. The
+/// range allows for clock drift, for up to 100 ms of rounding, and for the leader checking only
+/// every 200 ms.
+void check_session_timing(Simulation& simulation, Drills& drills);
+
+/// Checks that the leader deletes all expired znodes, even if they fill several pages. The leader
+/// sweeps once a minute, so a znode may remain for up to a minute after it expires.
+void await_sweep(Simulation& simulation, Drills& drills);
+
+/// Opens a session. Call the result once all links are cut. It checks that the member disconnects
+/// its client after half the session timeout.
+std::function<void()> prepare_isolated_session(Drills& drills);
+
+}  // namespace ticketd::sim
