@@ -33,12 +33,13 @@ std::optional<std::uint64_t> last_of_unknown(const RecoveryPlan& plan) {
 
 /// Applies the rest of the log, because even an entry that looks uncommitted here may have been
 /// acknowledged to a client.
-Status apply_rest(const store::Opened& opened, services::StateStore& state_store) {
+Status apply_rest(const store::Opened& opened, services::StateStore& state_store,
+                  const services::StateMachines& state_machines) {
   for (const raft::Entry& entry : opened.restored.entries) {
     if (entry.index <= state_store.position().index) continue;
     std::unique_ptr<services::Command> command;
     if (entry.type == raft::EntryType::kCommand) {
-      auto decoded = machines().decode(entry.payload.view());
+      auto decoded = state_machines.decode(entry.payload.view());
       if (!decoded) return decoded.error();
       command = *std::move(decoded);
     }
@@ -218,7 +219,8 @@ Result<RecoveryPlan> plan_recovery(store::LmdbDisk& disk, std::uint64_t forward)
 }
 
 Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Records& records,
-                                   std::uint64_t forward) {
+                                   std::uint64_t forward,
+                                   const services::StateMachines& state_machines) {
   if (!opened.identity || opened.identity->incarnation.value == 0) {
     return Error{"the node in this directory never joined a cluster: there is nothing to recover"};
   }
@@ -241,10 +243,11 @@ Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Record
     plan.old_addresses.insert(std::move(address));
   }
   services::StateStore state_store(records, opened.applied.position);
-  if (auto applied = apply_rest(opened, state_store); !applied) return applied.error();
+  const Status applied = apply_rest(opened, state_store, state_machines);
+  if (!applied) return applied.error();
   plan.stamp_us = state_store.position().time_us;
   plan.sequences = all_sequences(state_store);
-  for (const services::StateMachine* machine : machines().all()) {
+  for (const services::StateMachine* machine : state_machines.all()) {
     if (machine->recovery_prefix().empty()) continue;
     std::ranges::move(records_with(machine->recovery_prefix(), state_store),
                       std::back_inserter(plan.records));

@@ -14,6 +14,7 @@
 #include "base/result.h"
 #include "raft/configuration.h"
 #include "raft/types.h"
+#include "replica/services.h"
 #include "services/records.h"
 #include "services/ticket/query.h"
 #include "store/lmdb_disk.h"
@@ -83,7 +84,8 @@ store::Founding new_cluster(const RecoveryPlan& plan, raft::Member self, raft::T
 /// `records`, even those that may be uncommitted. Fails if the directory belongs to no node, or if
 /// earlier recoveries have left too few unused numbers to move by `forward`.
 Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Records& records,
-                                   std::uint64_t forward);
+                                   std::uint64_t forward,
+                                   const services::StateMachines& state_machines = machines());
 /// Like the function above, but reads the node's data from the disk. Does not change the disk.
 Result<RecoveryPlan> plan_recovery(store::LmdbDisk& disk, std::uint64_t forward);
 

@@ -45,6 +45,8 @@ ALLOWED = {
     "tests/sim": {"base", "raft", "services", *SERVICES, "store", "net", "replica"},
     "jepsen": {"base", "client", "net/tls", "zookeeper/jute"},
 }
+# The simulator also runs the example service, which is no part of the product.
+EXAMPLE = ("tests/sim", "tests/counter/counter.h")
 # A library is named after the last part of its folder.
 LIBRARIES = {folder.rsplit("/", 1)[-1]: folder for folder in ALLOWED}
 
@@ -84,6 +86,8 @@ def include_violations(root, folder, path):
             yield f"{place}: an include must name its file"
             continue
         quote, header = included.groups()
+        if (folder, header) == EXAMPLE:
+            continue
         other = folder_of(header)
         # <net/if.h> is a system header, unless the tree has such a file.
         ours = quote == '"' or (other is not None and (root / header).exists())

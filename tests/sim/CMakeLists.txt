@@ -3,6 +3,7 @@ ticketd_library(sim
   SOURCES checks/convergence_checks.cpp checks/election_checks.cpp checks/liveness_checks.cpp
           checks/oracle.cpp checks/oracle_disk.cpp checks/probes.cpp checks/recovery_check.cpp
           checks/reference_log.cpp
+          counter/counter_audit.cpp counter/counter_workload.cpp
           faults/drills.cpp faults/drills_leader.cpp faults/drills_operators.cpp faults/faults.cpp
           faults/minority.cpp faults/operators.cpp faults/partition.cpp
           founding/founding.cpp founding/founding_world.cpp
@@ -17,7 +18,7 @@ ticketd_library(sim
           tree/tree_audit.cpp tree/tree_clients.cpp tree/tree_drills.cpp tree/tree_workload.cpp
           calls.cpp command.cpp events.cpp parallel.cpp plan.cpp run.cpp shrink.cpp simulation.cpp
           statistics.cpp workload.cpp
-  LINKS replica net store ticket tree lock services raft base CLI11::CLI11 spdlog::spdlog)
+  LINKS replica net store ticket tree lock counter services raft base CLI11::CLI11 spdlog::spdlog)
 
 ticketd_executable(ticketd-sim SOURCES main.cpp LINKS sim)
 # The simulator allocates constantly, so it uses jemalloc like ticketd. The sanitizers have their own
@@ -27,8 +28,9 @@ if(NOT TICKETD_SANITIZE)
 endif()
 
 ticketd_test(sim
-  SOURCES unit/audit_test.cpp unit/durable_state_test.cpp unit/election_checks_test.cpp
-          unit/file_test.cpp unit/lock_audit_test.cpp unit/oracle_test.cpp unit/parallel_test.cpp
+  SOURCES unit/audit_test.cpp unit/calls_test.cpp unit/counter_audit_test.cpp
+          unit/durable_state_test.cpp unit/election_checks_test.cpp unit/file_test.cpp
+          unit/lock_audit_test.cpp unit/oracle_test.cpp unit/parallel_test.cpp
           unit/partition_test.cpp unit/run_test.cpp unit/scenario_test.cpp
   LINKS sim replica net store ticket lock raft base
   LABELS harness)
@@ -50,6 +52,10 @@ if(NOT TICKETD_SANITIZE)
             $<TARGET_FILE:ticketd-sim> regression ${CMAKE_CURRENT_SOURCE_DIR}/regression_seeds
     DEPENDS ticketd-sim LABELS sim long TIMEOUT 400)
 endif()
+ticketd_script_test(sim_counter
+  COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py $<TARGET_FILE:ticketd-sim>
+          counter
+  DEPENDS ticketd-sim LABELS sim)
 ticketd_script_test(sim_usage
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py $<TARGET_FILE:ticketd-sim>
           usage

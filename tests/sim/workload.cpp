@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "replica/services.h"
+#include "tests/sim/counter/counter_workload.h"
 #include "tests/sim/lock/lock_workload.h"
 #include "tests/sim/tree/tree_workload.h"
 
@@ -15,6 +16,7 @@ std::span<const WorkloadType> workload_types() {
   static const WorkloadType types[] = {
       tree_workload(),
       lock_workload(),
+      counter_workload(),
   };
   static_assert(std::size(types) <= kMaxWorkloads);
   return types;
