@@ -3,7 +3,6 @@
 #include <utility>
 #include <variant>
 
-#include "base/check.h"
 #include "redis/connection.h"
 #include "redis/lock_commands.h"
 #include "redis/replies/replies.h"

@@ -75,7 +75,7 @@ ParseCommand read_each;      // TICKET.MGET KEY [KEY ...]
 ParseCommand add_voter;      // RAFT.ADDVOTER ID ADDRESS [PREVINDEX]
 ParseCommand remove_server;  // RAFT.REMOVESERVER ID [ADDRESS [PREVINDEX]]
 
-/// Returns kNone if the request does not concern sequences.
+/// Returns null if the request does not concern sequences.
 const metrics::Operation* operation_of(const ParsedCommand& asked);
 
 /// Returns true if the request changes nothing, so that it can run in parallel with other reads.

@@ -21,8 +21,7 @@ Server::Server(asio::io_context& loop, std::shared_ptr<Impl> impl, Options optio
     : serve::Server(std::move(impl)),
       loop_(loop),
       options_(std::move(options)) {
-  count({&metrics::kTake, &metrics::kRead,
-                                        &lock::kChangeOperation, &lock::kReadOperation});
+  count({&metrics::kTake, &metrics::kRead, &lock::kChangeOperation, &lock::kReadOperation});
 }
 
 void Server::start(ticket::Api& service, Operations& operations, Transact transact) {

@@ -26,7 +26,7 @@ class Reads {
 
   explicit Reads(raft::Node& node) : node_(node) {}
 
-  /// `deadline` must not be earlier than that of the previous call.
+  /// Deadlines must not decrease from call to call.
   void add(raft::Time deadline, Done done) {
     if (callers_.size() >= kMax) return done(false);
     callers_.push_back({std::move(done), deadline});
@@ -85,7 +85,7 @@ class Reads {
     return {std::ranges::lower_bound(callers_, read, {}, &Caller::read),
             std::ranges::upper_bound(callers_, read, {}, &Caller::read)};
   }
-  // These two remove callers before they call them, because a callback may add more.
+  // A caller is removed before its callback runs, because the callback may add more.
   void finish_first(bool confirmed) {
     const Done done = std::move(callers_.front().done);
     callers_.pop_front();

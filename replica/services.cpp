@@ -1,5 +1,8 @@
 #include "replica/services.h"
 
+#include "base/check.h"
+#include "services/limits.h"
+
 namespace ticketd::replica {
 
 void Services::describe(net::StatusReply& status) const {
@@ -22,6 +25,7 @@ void Services::describe(net::StatusReply& status) const {
   }
   for (const services::Service* service : all) {
     std::string bytes = service->status();
+    ENSURE_LE(bytes.size(), services::kMaxStatusBytes);
     if (!bytes.empty()) status.services.push_back({service->machine().number(), std::move(bytes)});
   }
 }

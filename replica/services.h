@@ -19,8 +19,7 @@ struct ServiceOptions {
   lock::Options locks{};
 };
 
-/// The services on one member. To add a service, add a field and list it in `all`. No other code
-/// depends on the list of services.
+/// The services on one member. To add a service, add a field and list it in `all`.
 struct Services {
   explicit Services(const ServiceOptions& options = {})
       : tickets(options.tickets), tree(options.tree), locks(options.locks) {}

@@ -19,11 +19,15 @@ namespace ticketd::services {
 enum class Effect {
   /// No entry. Repeated.
   kRead,
+  /// Like kRead, but it takes long to answer, so fewer may be pending.
+  kLongRead,
   /// A change that does no harm if it is carried out twice. Repeated.
   kIdempotent,
   /// Any other change. Not repeated: its client gets Unknown.
   kNotIdempotent,
 };
+
+constexpr bool is_read(Effect effect) { return effect <= Effect::kLongRead; }
 
 /// Carries each request from its client's member to the leader, and the answer back. The leader
 /// writes a change into the log (see Proposer), and answers a read once it has confirmed that it
@@ -54,7 +58,7 @@ class LeaderService : public Proposer<Request, Outcome> {
     };
     if (auto refusal = this->closed()) {
       done(*std::move(refusal));
-    } else if (effect_of(*request) == Effect::kRead) {
+    } else if (is_read(effect_of(*request))) {
       serve_read(*std::move(request), std::move(done));
     } else {
       serve_change(*std::move(request), bytes.size(), timeout, std::move(done));
@@ -98,13 +102,13 @@ class LeaderService : public Proposer<Request, Outcome> {
     }
     std::string bytes = requests_.encode(request);
     const Effect effect = effect_of(request);
-    auto answered = [this, alive = lifetime_.token(), codec = outcomes_, effect, deadline,
+    auto answered = [this, exists = existence_.token(), codec = outcomes_, effect, deadline,
                      may_be_done, request = std::move(request),
                      done = std::move(done)](const LeaderReply& reply) {
       Answer answer = decode_answer(reply, codec);
       const auto* outcome = std::get_if<Outcome>(&answer);
-      if (outcome != nullptr && (!alive || !is_complete(request, *outcome))) {
-        answer = Unknown{alive ? kUndecodableReply : "this node shut down"};
+      if (outcome != nullptr && (!exists || !is_complete(request, *outcome))) {
+        answer = Unknown{exists ? kUndecodableReply : "this node shut down"};
       }
       const auto* unknown = std::get_if<Unknown>(&answer);
       if (unknown == nullptr) {
@@ -113,10 +117,11 @@ class LeaderService : public Proposer<Request, Outcome> {
         }
         return done(std::move(answer));
       }
-      if (effect != Effect::kNotIdempotent && alive && host().now() < deadline) {
-        return send(request, deadline, done, effect != Effect::kRead);
+      const bool is_open = exists && !lifetime_.has_ended();
+      if (effect != Effect::kNotIdempotent && is_open && host().now() < deadline) {
+        return send(request, deadline, done, !is_read(effect));
       }
-      done(effect == Effect::kRead ? Refusal{Reason::kNoLeader, unknown->message} : answer);
+      done(is_read(effect) ? Refusal{Reason::kNoLeader, unknown->message} : answer);
     };
     const raft::Time now = host().now();
     // The host must not repeat the request itself, because it cannot judge the outcome.
@@ -129,14 +134,21 @@ class LeaderService : public Proposer<Request, Outcome> {
   static constexpr std::size_t kPendingBytesMax = 4 << 20;
   /// Maximum number of reads that wait for a confirmation.
   static constexpr std::size_t kPendingReadsMax = 16'384;
+  /// Kept low, because all of them are answered in the same turn of the event loop.
+  static constexpr std::size_t kPendingLongReadsMax = 256;
 
   void serve_read(Request request, Done done) {
-    if (pending_reads_ >= kPendingReadsMax) {
+    const std::size_t is_long = effect_of(request) == Effect::kLongRead ? 1 : 0;
+    if (pending_reads_ >= kPendingReadsMax ||
+        pending_long_reads_ + is_long > kPendingLongReadsMax) {
       return done(Refusal{Reason::kBusy, "too many pending reads; try again"});
     }
     ++pending_reads_;
-    host().confirm_read([this, asked = std::move(request), done = std::move(done)](bool confirmed) {
+    pending_long_reads_ += is_long;
+    host().confirm_read([this, is_long, asked = std::move(request),
+                         done = std::move(done)](bool confirmed) {
       --pending_reads_;
+      pending_long_reads_ -= is_long;
       done(confirmed ? read(asked) : Refusal{Reason::kNoLeader, "leadership was lost; try again"});
     });
   }
@@ -158,7 +170,10 @@ class LeaderService : public Proposer<Request, Outcome> {
   const Codec<Outcome> outcomes_;
   std::size_t pending_bytes_ = 0;
   std::size_t pending_reads_ = 0;
+  std::size_t pending_long_reads_ = 0;
   Lifetime lifetime_;
+  /// Unlike lifetime_, lasts beyond close(), so that a late outcome still reaches its client.
+  Lifetime existence_;
 };
 
 }  // namespace ticketd::services

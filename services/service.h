@@ -77,8 +77,8 @@ class Host {
   virtual void announce(raft::Index index) = 0;
   /// Starts a linearizable read. Calls `done(true)` once this member has confirmed that it still
   /// leads, and state() contains everything that was acknowledged before the call. Calls
-  /// `done(false)` if this member does not lead, or after timeout(). All callers of one turn share
-  /// a round of heartbeats. The service must limit the number of its pending reads.
+  /// `done(false)` if this member does not lead, if too many reads are pending, or after timeout().
+  /// All callers of one turn share a round of heartbeats.
   virtual void confirm_read(std::function<void(bool confirmed)> done) = 0;
 
   // --- Records -----------------------------------------------------------------------------------

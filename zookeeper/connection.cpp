@@ -28,7 +28,7 @@ asio::ip::address plain(const asio::ip::address& address) {
   return address;
 }
 
-/// Returns the operation to count in the metrics, or kNone for a request about the session.
+/// Returns the operation to count in the metrics, or null for a request about the session.
 const metrics::Operation* operation_of(Op op) {
   if (writes(op)) return &metrics::kWrite;
   switch (op) {

@@ -22,12 +22,6 @@ std::string_view name_of(Outcome outcome) {
   UNREACHABLE("unknown outcome");
 }
 
-const Requests::Row& Requests::of(const Operation& operation) const {
-  const auto row = std::ranges::find(rows_, &operation, &Row::operation);
-  ENSURE(row != rows_.end());
-  return *row;
-}
-
 std::uint64_t Requests::redirects() const {
   std::uint64_t all = 0;
   for (const Row& row : rows_) all += row.count(Outcome::kRedirected);

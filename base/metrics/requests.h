@@ -80,20 +80,18 @@ class Requests {
 
   void answered(const Request& request, Clock::time_point now, std::uint64_t times = 1) {
     if (request.operation == nullptr) return;
-    Row& row = add(request.operation);
+    Row& row = of(request.operation);
     row.counts[static_cast<std::size_t>(request.outcome)] += times;
     if (request.outcome != Outcome::kRedirected) row.durations.add(now - request.came, times);
   }
   /// Returns the operation's row, after adding it if necessary. Call this at the start for each
   /// operation, so that the metrics include it even while its count is 0.
-  Row& add(const Operation* operation) {
+  Row& of(const Operation* operation) {
     const auto row = std::ranges::find(rows_, operation, &Row::operation);
     return row != rows_.end() ? *row : rows_.emplace_back(Row{operation});
   }
 
   const std::vector<Row>& rows() const { return rows_; }
-  /// Requires that the operation was added.
-  const Row& of(const Operation& operation) const;
   std::uint64_t redirects() const;
 
  private:

@@ -374,7 +374,7 @@ Server::Server(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 void Server::count(const std::vector<const metrics::Operation*>& operations) {
   for (metrics::Requests& each : requests_) {
-    for (const metrics::Operation* operation : operations) each.add(operation);
+    for (const metrics::Operation* operation : operations) each.of(operation);
   }
 }
 

@@ -57,7 +57,7 @@ Locks::Locks(Options options)
 /// because of its own changes.
 services::Effect Locks::effect_of(const Request& request) const {
   using enum services::Effect;
-  if (!is_change(request)) return kRead;
+  if (!is_change(request)) return std::holds_alternative<List>(request) ? kLongRead : kRead;
   return std::holds_alternative<Commit>(request) ? kNotIdempotent : kIdempotent;
 }
 
@@ -223,7 +223,7 @@ void Locks::replaced(raft::Index index) {
 }
 
 /// Loads the lock records into table_, one page at a time. Entries may be applied between pages.
-/// applied() updates table_ as usual, so the table is up to date after the last page.
+/// on_applied() updates table_ as usual, so the table is up to date after the last page.
 void Locks::load(std::string after) {
   const services::Range range{std::string(kLockPrefix), std::move(after), options_.records_at_once};
   host().cache(range, [this, range, load_id = loads_] {

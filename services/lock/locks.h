@@ -113,8 +113,6 @@ class Locks final : public services::LeaderService<Request, Outcome> {
   std::uint64_t expired_ = 0;
 
   // The following fields are used only while this member is the leader.
-  /// Number of List requests that were answered in this turn of the event loop.
-  std::size_t lists_in_turn_ = 0;
   bool is_sweeping_ = false;
   std::optional<raft::Time> sweep_at_;
   /// After a Sweep has failed, the next one waits until this time.

@@ -14,8 +14,6 @@ using services::Refusal;
 
 namespace {
 
-/// Maximum number of List requests to answer in one turn of the event loop, because they take long.
-constexpr std::size_t kListsMax = 256;
 /// Time to wait before retrying a failed Sweep.
 constexpr raft::Micros kSweepAgain = 100'000;
 /// Maximum time between two log entries while a lock can expire. A new leader continues from the
@@ -56,7 +54,6 @@ std::optional<Refusal> Locks::refuse(const Request& change) const {
 // --- Changes -------------------------------------------------------------------------------------
 
 void Locks::propose() {
-  lists_in_turn_ = 0;
   sweep();
   LeaderService::propose();
 }
@@ -93,7 +90,6 @@ void Locks::sweep() {
 
 void Locks::hold_back() {
   sweep_at_.reset();
-  lists_in_turn_ = 0;
   LeaderService::hold_back();
 }
 
@@ -105,8 +101,6 @@ Answer Locks::read(const Request& request) {
   if (!is_loaded_) return Refusal{Reason::kNoLeader, "the leader is not ready yet; try again"};
   Outcome outcome;
   if (const auto* list = std::get_if<List>(&request)) {
-    if (++lists_in_turn_ > kListsMax)
-      return Refusal{Reason::kBusy, "too many pending reads; try again"};
     outcome = table_.list(*list);
   } else if (const auto* show = std::get_if<Show>(&request)) {
     outcome.locks.push_back(table_.view(show->name));

@@ -1,7 +1,7 @@
 // The ticket service on one member of the cluster.
 //
-// Its base class writes changes to the log, after to_batch() has combined them. The class Queries
-// answers reads, which need no log entry.
+// A services::Proposer writes changes to the log, after to_batch() has combined them. The class
+// Queries answers reads, which need no log entry.
 #pragma once
 
 #include <functional>

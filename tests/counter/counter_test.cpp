@@ -3,6 +3,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "base/metrics/page.h"
@@ -148,7 +149,10 @@ struct Web {
     return http::status_of(client.received).substr(0, 4) + http::body_of(client.received);
   }
   std::uint64_t counted(const metrics::Operation& operation, metrics::Outcome outcome) const {
-    return std::as_const(*server).requests(serve::Transport::kPlain).of(operation).count(outcome);
+    const auto& rows = std::as_const(*server).requests(serve::Transport::kPlain).rows();
+    const auto row = std::ranges::find(rows, &operation, &metrics::Requests::Row::operation);
+    REQUIRE((row != rows.end()));
+    return row->count(outcome);
   }
 
   Counting& cluster;

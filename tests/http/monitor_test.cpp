@@ -121,26 +121,26 @@ TEST_CASE_FIXTURE(ServerFixture, "monitoring works when the connection limit is 
 
 TEST_CASE_FIXTURE(ServerFixture, "requests for sequences are counted by outcome") {
   start();
-  const metrics::Requests& requests = std::as_const(*server).requests(serve::Transport::kPlain);
+  const auto requests = [&] { return std::as_const(*server).requests(serve::Transport::kPlain); };
   exchange(kPostAndClose);
   exchange(last_request("POST /?count=0"));
   exchange(get("/seq/a"));
   exchange(get("/seq"));
   exchange(get("/metrics"));
   exchange(get("/nowhere"));
-  CHECK(requests.of(metrics::kTake).count(Outcome::kDone) == 1);
-  CHECK(requests.of(metrics::kTake).count(Outcome::kRefused) == 1);
-  CHECK(requests.of(metrics::kRead).count(Outcome::kDone) == 1);
-  CHECK(requests.of(metrics::kList).count(Outcome::kDone) == 1);
+  CHECK(requests().of(&metrics::kTake).count(Outcome::kDone) == 1);
+  CHECK(requests().of(&metrics::kTake).count(Outcome::kRefused) == 1);
+  CHECK(requests().of(&metrics::kRead).count(Outcome::kDone) == 1);
+  CHECK(requests().of(&metrics::kList).count(Outcome::kDone) == 1);
   service.leader = services::NoLeader{};
   exchange(kPostAndClose);
-  CHECK(requests.of(metrics::kTake).count(Outcome::kNotDone) == 1);
+  CHECK(requests().of(&metrics::kTake).count(Outcome::kNotDone) == 1);
   services::LeaderThere there;
   there.addresses.set("http", "127.0.0.1:1");
   service.leader = there;
   exchange(kPostAndClose);
-  CHECK(requests.redirects() == 1);
-  CHECK(requests.of(metrics::kTake).durations.count() == 3);
+  CHECK(requests().redirects() == 1);
+  CHECK(requests().of(&metrics::kTake).durations.count() == 3);
 }
 
 TEST_CASE_FIXTURE(ServerFixture, "a request's duration is measured until its response is written") {
@@ -153,10 +153,8 @@ TEST_CASE_FIXTURE(ServerFixture, "a request's duration is measured until its res
   service.waiting.front()(ticket::Done{.first = 1, .count = 1});
   service.waiting.clear();
   REQUIRE(client->wait_for("\r\n\r\n1"));
-  CHECK(std::as_const(*server)
-            .requests(serve::Transport::kPlain)
-            .of(metrics::kTake)
-            .durations.sum() >= 20ms);
+  metrics::Requests requests = std::as_const(*server).requests(serve::Transport::kPlain);
+  CHECK(requests.of(&metrics::kTake).durations.sum() >= 20ms);
 }
 
 }  // namespace

@@ -10,7 +10,6 @@ namespace ticketd::http {
 namespace {
 
 using services::Reason;
-using services::Refusal;
 
 constexpr std::uint64_t kMost = 18446744073709551615u;
 

@@ -35,13 +35,13 @@ TEST_CASE_FIXTURE(
     "the metrics count each ticket request, even if it was combined with identical ones") {
   using metrics::Outcome;
   start();
-  const metrics::Requests& requests = std::as_const(*server).requests(serve::Transport::kPlain);
-  const auto takes = [&](Outcome outcome) { return requests.of(metrics::kTake).count(outcome); };
+  const auto requests = [&] { return std::as_const(*server).requests(serve::Transport::kPlain); };
+  const auto takes = [&](Outcome outcome) { return requests().of(&metrics::kTake).count(outcome); };
   exchange(repeated(kTicket, 5) + "PING\r\nTICKET.GET a\r\nTICKET a COUNT x\r\n");
   CHECK(takes(Outcome::kDone) == 5);
   CHECK(takes(Outcome::kRefused) == 1);
-  CHECK(requests.of(metrics::kRead).count(Outcome::kDone) == 1);
-  CHECK(requests.of(metrics::kTake).durations.count() == 6);
+  CHECK(requests().of(&metrics::kRead).count(Outcome::kDone) == 1);
+  CHECK(requests().of(&metrics::kTake).durations.count() == 6);
   // The sequence has only two numbers left for five requests.
   service.answer = ticket::Done{.first = 1, .count = 1, .times = 2};
   exchange(repeated(kTicket, 5));

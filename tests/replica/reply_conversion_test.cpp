@@ -53,7 +53,8 @@ TEST_CASE("a refusal or an unexpected reply from the leader is converted to the 
 
 TEST_CASE("a reply with the wrong number of results is not passed on") {
   CHECK(std::holds_alternative<services::Refusal>(to_query_answer(net::QueryReply{}, 1)));
-  const std::vector<ticket::Answer> answers = to_answers(net::ForwardReply{{net::ChangeReply{}}}, 2);
+  const std::vector<ticket::Answer> answers =
+      to_answers(net::ForwardReply{{net::ChangeReply{}}}, 2);
   REQUIRE(answers.size() == 2);
   CHECK(std::holds_alternative<services::Unknown>(answers.front()));
 }

@@ -55,5 +55,34 @@ TEST_CASE("a change that may have taken effect is never refused, whatever stops 
   }
 }
 
+TEST_CASE("an outcome that arrives after the member was closed still reaches its client") {
+  Member member;
+  std::optional<Answer> answer;
+  member.locks.ask(Take{"a", "ann", 1'000}, [&](Answer given) { answer = std::move(given); });
+  member.locks.close();
+  member.reply(encode_answer(Answer(Outcome{Verdict::kDone, {{"a", 7, "ann"}}}), kOutcomeCodec));
+  CHECK((answer && std::holds_alternative<Outcome>(*answer)));
+}
+
+TEST_CASE("pending lists are limited, and leave room for other reads") {
+  struct Leader : tree::Alone {
+    void confirm_read(std::function<void(bool)> done) override { reads.push_back(std::move(done)); }
+    std::vector<std::function<void(bool)>> reads;
+  };
+  Leader leader;
+  Locks locks{Options{}};
+  locks.start(leader);
+  const auto serve = [&](const Request& request) {
+    REQUIRE(locks.serve(encode(request), 1, [](const services::LeaderReply& /*reply*/) {}));
+  };
+  for (int round = 0; round < 2; ++round) {
+    for (int i = 0; i < 20'000; ++i) serve(List{});
+    CHECK(leader.reads.size() == 256);
+    serve(Show{"a"});
+    CHECK(leader.reads.size() == 257);
+    for (const auto& done : std::exchange(leader.reads, {})) done(round == 0);
+  }
+}
+
 }  // namespace
 }  // namespace ticketd::lock
