@@ -13,8 +13,8 @@ from pathlib import Path
 
 import psycopg2
 
-from support import isolation
 from ensemble import running
+from support import isolation
 from support.pace import wait_until
 
 # TTL_S is Patroni's session timeout. A primary demotes itself if it cannot reach ticketd for

@@ -14,8 +14,8 @@ import time
 import traceback
 from collections import namedtuple
 
-from support import isolation
 from ensemble import Ensemble
+from support import isolation
 from support.node import TICKETD
 from support.pace import SLOWDOWN
 

@@ -6,8 +6,8 @@ import shutil
 import signal
 import ssl
 
-from support.certificates import Authority, Certificate, replace_file
 from client_tls_test import TlsConnection, speaks_tls
+from support.certificates import Authority, Certificate, replace_file
 from support.harness import Cluster, ProcessTest, close_cleanly, main, wait_until
 from support.http_client import NoAnswer, NotConnected
 from support.node import ticketd

@@ -11,11 +11,11 @@ import threading
 import unittest
 from contextlib import suppress
 
+from http_test import need_descriptors
+from metrics_test import value
 from support.certificates import Certificate
 from support.harness import Cluster, ProcessTest, absent, close_cleanly, main, scaled, wait_until
 from support.http_client import Connection, NoAnswer, NotConnected, curl, request_bytes, ticket
-from http_test import need_descriptors
-from metrics_test import value
 from support.redis_client import redis_cli
 
 try:

@@ -7,8 +7,8 @@ import re
 import shutil
 import unittest
 
-from support import isolation
 import releases
+from support import isolation
 from support.certificates import Certificate
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import NotConnected, curl, ticket

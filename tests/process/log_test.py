@@ -11,11 +11,11 @@ import socket
 import unittest
 from pathlib import Path
 
+from metrics_test import value
 from support import isolation
 from support import redis_client
 from support.harness import ProcessTest, absent, main, wait_until
 from support.http_client import Connection, NotConnected, curl, request_bytes, ticket
-from metrics_test import value
 from support.node import spawn, ticketd
 
 try:

@@ -24,8 +24,8 @@ from support.harness import (TIMING, Cluster, ProcessTest, absent, close_cleanly
 from support.node import ROOT, ticketd
 
 try:
-    from kazoo.client import KazooClient
     from support.zookeeper_locks import Lockers
+    from kazoo.client import KazooClient
     NO_KAZOO = None
 except ImportError:
     NO_KAZOO = absent("python3-kazoo")
