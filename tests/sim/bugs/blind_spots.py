@@ -10,7 +10,8 @@ OPERATORS = ("--faults", "membership", "--operations", "100")
 BUGS = (
     # --- Sick leaders that have nothing to do -----------------------------------------------------
     Bug("client-reads-not-timed", "a leader whose clients only read ignores its hung disk", (
-        Edit("replica/replica_host.cpp", "  if (context.members().voter_count() == 1) return done;\n",
+        Edit("replica/replica_host.cpp",
+             "  if (context.members().voter_count() == 1) return done;\n",
              "  return done;\n"),)),
     Bug("disk-tested-only-when-ready", "a leader tests its disk only after its first commit", (
         Edit("raft/state.cpp", "  return leading && commit_index() < log.last_index() &&",
@@ -59,7 +60,8 @@ BUGS = (
         Edit("raft/membership.cpp", "      member.replaces = existing->replaces;\n", ""),),
         OPERATORS),
     Bug("address-shared-with-a-learner", "a learner may join at the address of a member", (
-        Edit("replica/members/membership.cpp", "call.addresses.peer && member.id.node != call.node) {",
+        Edit("replica/members/membership.cpp",
+             "call.addresses.peer && member.id.node != call.node) {",
              "call.addresses.peer && member.id.node != call.node &&\n"
              "        !call.learner) {"),), OPERATORS),
     # --- Second pages -----------------------------------------------------------------------------

@@ -66,7 +66,8 @@ BUGS = (
         Edit("replica/tickets/duplicate_filter.cpp",
              "call->second.reply = reply;", "asker->calls.erase(call);"),)),
     Bug("forwarded-run-shared", "clients whose requests were forwarded as one run get one number", (
-        Edit("replica/tickets/forwarder.cpp", "done->first + offset * done->count", "done->first"),)),
+        Edit("replica/tickets/forwarder.cpp",
+             "done->first + offset * done->count", "done->first"),)),
     Bug("repeated-key-not-done",
         "a request with a key is reported as failed, although its first attempt may have succeeded",
         (Edit("replica/tickets/forwarder.cpp", "!may_be_done || net::is_verdict(reply)", "true"),)),

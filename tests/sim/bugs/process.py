@@ -29,7 +29,8 @@ BUGS = (
     # Totals.
     Bug("deleted-data-kept", "long data stays in the state when its node is deleted", (
         Edit("services/tree/execution.cpp",
-             "  if (removed.external_data_bytes > 0) draft_.put(data_key(path), std::nullopt);\n", ""),),
+             "  if (removed.external_data_bytes > 0) draft_.put(data_key(path), std::nullopt);\n",
+             ""),),
         test="test_tree"),
 
     # Second pages.

@@ -5,7 +5,8 @@ from .bug import Bug, Edit
 BUGS = (
     Bug("signs-through-followers-ignored",
         "the leader ignores signs of life of clients at other nodes", (
-        Edit("services/tree/tree_leader.cpp", "    case kReport:\n      on_activity_report(rest);\n",
+        Edit("services/tree/tree_leader.cpp",
+             "    case kReport:\n      on_activity_report(rest);\n",
              "    case kReport:\n"),)),
     Bug("contact-before-signs",
         "a node relies on its contact with the leader before the leader knows its clients", (
