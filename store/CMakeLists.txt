@@ -4,8 +4,8 @@ ticketd_library(store
           restoration.cpp worker.cpp
           files/durable.cpp files/file.cpp files/file_system.cpp files/mapping_faults.cpp
           files/permissions.cpp files/rlimits.cpp files/seal.cpp files/subprocess.cpp
-          journal/journal.cpp journal/journal_file.cpp journal/journal_format.cpp
-          journal/journal_replay.cpp journal/recovery.cpp
+          journaling/journal.cpp journaling/journal_file.cpp journaling/journal_format.cpp
+          journaling/journal_replay.cpp journaling/recovery.cpp
           lmdb/checkpoint.cpp lmdb/database.cpp lmdb/lmdb_engine.cpp lmdb/log_table.cpp
           lmdb/pages.cpp lmdb/record_walk.cpp lmdb/schema.cpp lmdb/verify.cpp
           lmdb/verify_records.cpp

@@ -15,7 +15,7 @@
 #include "store/files/file.h"
 #include "store/files/file_system.h"
 #include "store/files/layout.h"
-#include "store/journal/journal_format.h"
+#include "store/journaling/journal_format.h"
 #include "store/lmdb/verify.h"
 
 namespace ticketd::store {

@@ -12,7 +12,7 @@
 #include "store/disk.h"
 #include "store/engine.h"
 #include "store/executor.h"
-#include "store/journal/journal.h"
+#include "store/journaling/journal.h"
 #include "store/overlay.h"
 #include "store/snapshot_files.h"
 

@@ -4,7 +4,7 @@
 
 #include "raft/snapshot.h"
 #include "services/position.h"
-#include "store/journal/journal.h"
+#include "store/journaling/journal.h"
 
 namespace ticketd::store {
 

@@ -13,8 +13,8 @@
 #include "store/files/layout.h"
 #include "store/files/rlimits.h"
 #include "store/files/seal.h"
-#include "store/journal/journal_file.h"
-#include "store/journal/recovery.h"
+#include "store/journaling/journal_file.h"
+#include "store/journaling/recovery.h"
 #include "store/lmdb/log_table.h"
 #include "store/lmdb/verify.h"
 

@@ -5,8 +5,8 @@
 
 #include "base/result.h"
 #include "store/disk.h"
-#include "store/journal/journal.h"
-#include "store/journal/journal_file.h"
+#include "store/journaling/journal.h"
+#include "store/journaling/journal_file.h"
 #include "store/lmdb/checkpoint.h"
 #include "store/lmdb/database.h"
 #include "store/lmdb/schema.h"

@@ -19,7 +19,7 @@
 #include "store/files/file.h"
 #include "store/files/layout.h"
 #include "store/files/permissions.h"
-#include "store/journal/journal_format.h"
+#include "store/journaling/journal_format.h"
 #include "store/lmdb/verify.h"
 
 namespace ticketd::cli {

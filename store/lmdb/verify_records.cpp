@@ -6,8 +6,8 @@
 #include "store/files/file.h"
 #include "store/files/layout.h"
 #include "store/files/seal.h"
-#include "store/journal/journal_format.h"
-#include "store/journal/recovery.h"
+#include "store/journaling/journal_format.h"
+#include "store/journaling/recovery.h"
 #include "store/lmdb/log_table.h"
 #include "store/lmdb/schema.h"
 

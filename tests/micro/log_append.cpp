@@ -8,7 +8,7 @@
 
 #include "base/check.h"
 #include "raft/log.h"
-#include "store/journal/journal.h"
+#include "store/journaling/journal.h"
 #include "tests/micro/entries.h"
 
 namespace ticketd {

@@ -5,7 +5,7 @@
 #include <iterator>
 
 #include "base/hash.h"
-#include "store/journal/journal_format.h"
+#include "store/journaling/journal_format.h"
 #include "tests/sim/workload.h"
 
 namespace ticketd::sim {

@@ -7,7 +7,7 @@
 #include "base/random.h"
 #include "services/ticket/records.h"
 #include "store/files/layout.h"
-#include "store/journal/journal_format.h"
+#include "store/journaling/journal_format.h"
 #include "store/lmdb/schema.h"
 #include "store/lmdb/verify.h"
 #include "store/worker.h"

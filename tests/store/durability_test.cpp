@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "store/journal/journal_format.h"
+#include "store/journaling/journal_format.h"
 #include "store/worker.h"
 #include "tests/store/fixture.h"
 

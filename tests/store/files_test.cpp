@@ -7,7 +7,7 @@
 
 #include "store/files/durable.h"
 #include "store/files/file_system.h"
-#include "store/journal/journal_file.h"
+#include "store/journaling/journal_file.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::store::testing {

@@ -1,5 +1,5 @@
 // The journal on a simulated file that loses unsynced data.
-#include "store/journal/journal.h"
+#include "store/journaling/journal.h"
 
 #include <doctest/doctest.h>
 #include <rapidcheck.h>

@@ -6,7 +6,7 @@
 
 #include "services/ticket/records.h"
 #include "store/files/layout.h"
-#include "store/journal/journal_format.h"
+#include "store/journaling/journal_format.h"
 #include "store/lmdb/log_table.h"
 #include "store/lmdb/schema.h"
 #include "store/snapshot/backup_format.h"

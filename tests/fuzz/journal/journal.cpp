@@ -12,7 +12,7 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "store/journal/journal.h"
+#include "store/journaling/journal.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/text_file.h"
 

@@ -140,7 +140,7 @@ BUGS = (
              "  if (before && after) {\n    position_.digest -="),)),
     # --- The journal ------------------------------------------------------------------------------
     Bug("journal-not-flushed", "a save is acknowledged before it is flushed", (
-        Edit("store/journal/journal.cpp",
+        Edit("store/journaling/journal.cpp",
              "  durable_step(\"journal: flush\");\n"
              "  if (Status synced = file_.sync(); !synced) {\n"
              "    fatal(synced.error().message);\n  }\n", ""),)),
@@ -150,13 +150,13 @@ BUGS = (
              "promises(waiting.save);\n",
              "  const bool flush = promises(waiting.save);\n"),)),
     Bug("failed-flush-tried-again", "a failed flush is repeated and then trusted", (
-        Edit("store/journal/journal.cpp",
+        Edit("store/journaling/journal.cpp",
              "  if (Status synced = file_.sync(); !synced) {\n"
              "    fatal(synced.error().message);\n",
              "  if (Status synced = file_.sync(); !synced) {\n"
              "    (void)file_.sync();\n"),)),
     Bug("journal-checksum-ignored", "recovery accepts records with wrong checksums", (
-        Edit("store/journal/journal_format.cpp",
+        Edit("store/journaling/journal_format.cpp",
              "  if (sealed->checksum != record_hash64(bytes, payload, journal_id)) {\n",
              "  if (sealed->checksum == 0 && journal_id == 0) {\n"),)),
     Bug("journal-half-given-back-early",
@@ -168,7 +168,7 @@ BUGS = (
              "  if (!journal_.fits(waiting_save_->save)) {\n"),)),
     Bug("journal-replay-stops-at-damage",
         "recovery silently drops a damaged record and all records after it", (
-        Edit("store/journal/journal_replay.cpp",
+        Edit("store/journaling/journal_replay.cpp",
              "        return taken.error();\n",
              "        break;\n"),)),
     # --- Checkpoints ------------------------------------------------------------------------------
@@ -198,7 +198,7 @@ BUGS = (
              "    return entry.type == raft::EntryType::kConfiguration;\n  });",
              "    return entry.type == raft::EntryType::kConfiguration && false;\n  });"),)),
     Bug("power-cut-taken-for-damage", "recovery considers a record lost in a power cut as damage", (
-        Edit("store/journal/journal_replay.cpp",
+        Edit("store/journaling/journal_replay.cpp",
              "    if (record.header.sequence > next && next > flushed) {\n",
              "    if (record.header.sequence > next && next > flushed + (1 << 20)) {\n"),)),
     Bug("cache-outlives-the-state", "cached records survive the installation of a snapshot", (

@@ -89,7 +89,7 @@ BUGS = (
              "    journal.note_intact(false);\n    (void)File::open(failed, File::Mode::kCreate);",
              ""),), test=WRITEBACK),
     Bug("failed-flush-not-recorded", "a failed flush ends the node, but leaves no mark", (
-        Edit("store/journal/journal_file.cpp", 'lost(system_error("sync", name(), error));',
+        Edit("store/journaling/journal_file.cpp", 'lost(system_error("sync", name(), error));',
              'Status(system_error("sync", name(), error));'),), test=WRITEBACK),
 
     # Spells of trouble.

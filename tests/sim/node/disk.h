@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "store/disk.h"
-#include "store/journal/journal.h"
 #include "store/journaled_disk.h"
+#include "store/journaling/journal.h"
 #include "tests/sim/node/durable_state.h"
 #include "tests/sim/node/engine.h"
 #include "tests/sim/node/executor.h"

@@ -11,7 +11,7 @@
 
 #include "base/random.h"
 #include "store/disk.h"
-#include "store/journal/recovery.h"
+#include "store/journaling/recovery.h"
 #include "tests/sim/node/file.h"
 #include "tests/sim/node/records.h"
 

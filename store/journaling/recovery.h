@@ -4,7 +4,7 @@
 
 #include "base/result.h"
 #include "store/batch.h"
-#include "store/journal/journal.h"
+#include "store/journaling/journal.h"
 #include "store/meta_record.h"
 
 namespace ticketd::store {

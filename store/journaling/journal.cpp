@@ -1,4 +1,4 @@
-#include "store/journal/journal.h"
+#include "store/journaling/journal.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "store/journal/journal_format.h"
+#include "store/journaling/journal_format.h"
 
 #include <utility>
 

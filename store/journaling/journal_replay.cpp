@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "store/journal/journal.h"
+#include "store/journaling/journal.h"
 
 namespace ticketd::store {
 namespace {

@@ -15,7 +15,7 @@
 #include "base/result.h"
 #include "raft/storage.h"
 #include "store/files/file.h"
-#include "store/journal/journal_format.h"
+#include "store/journaling/journal_format.h"
 
 namespace ticketd::store {
 

@@ -1,4 +1,4 @@
-#include "store/journal/recovery.h"
+#include "store/journaling/recovery.h"
 
 #include <utility>
 #include <vector>

@@ -1,4 +1,4 @@
-#include "store/journal/journal_file.h"
+#include "store/journaling/journal_file.h"
 
 #include <cerrno>
 #include <chrono>
