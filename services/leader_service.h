@@ -44,7 +44,7 @@ class LeaderService : public Proposer<Request, Outcome> {
       : requests_(requests), outcomes_(outcomes) {}
 
   /// Carries out the request. Works on any member, and reads are linearizable. Calls `done` exactly
-  /// once, within the request timeout, and possibly before it returns.
+  /// once, possibly before it returns. Makes no new attempt after Host::timeout().
   void ask(Request request, Done done) {
     send(std::move(request), host().now() + host().timeout(), std::move(done));
   }
