@@ -1,35 +1,32 @@
 #include "services/lock/encoding.h"
 
 #include <algorithm>
-#include <concepts>
-#include <limits>
-#include <type_traits>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/utf8.h"
+#include "services/fields.h"
 #include "services/request_queue.h"
 
 namespace ticketd::lock {
+
+using services::decoded;
+using services::encoded;
+using services::Is;
 
 namespace {
 
 /// The format version, which is stored in the second byte of a log entry.
 constexpr std::uint8_t kVersion = 1;
-/// Upper bound for fencing numbers and times. It is low enough that adding a time to live cannot
-/// overflow.
-constexpr std::uint64_t kNumberMax = std::numeric_limits<std::int64_t>::max();
+/// Upper bound for fencing numbers and times.
+constexpr std::uint64_t kNumberMax = services::kFieldNumberMax;
+static_assert(kTextBytesMax == services::kFieldBytesMax);
 
-// Each type lists its fields once, in a function that both a Writer and a Reader call.
-
-template <class T, class Type>
-concept Is = std::same_as<std::remove_const_t<T>, Type>;
-
-void fields(auto& io, Is<std::string> auto& name) { io.name(name); }
+}  // namespace
 
 void fields(auto& io, Is<Take> auto& take) {
   io.name(take.name);
-  io.owner(take.owner);
+  io.bytes(take.owner);
   io.number(take.ttl_ms, 1, kTtlMsMax);
   io.number(take.wait_ms, 0, kWaitMsMax);
   io.text(take.text);
@@ -37,14 +34,14 @@ void fields(auto& io, Is<Take> auto& take) {
 
 void fields(auto& io, Is<Renew> auto& renew) {
   io.name(renew.name);
-  io.owner(renew.owner);
+  io.bytes(renew.owner);
   io.number(renew.number);
   io.number(renew.ttl_ms, 1, kTtlMsMax);
 }
 
 void fields(auto& io, Is<Release> auto& release) {
   io.name(release.name);
-  io.owner(release.owner);
+  io.bytes(release.owner);
   io.number(release.number);
 }
 
@@ -52,7 +49,7 @@ template <class T>
 requires Is<T, Leave> || Is<T, Abandon>
 void fields(auto& io, T& request) {
   io.name(request.name);
-  io.owner(request.owner);
+  io.bytes(request.owner);
   io.number(request.take_index);
 }
 
@@ -62,7 +59,7 @@ void fields(auto& io, Is<Step> auto& step) {
   io.number(step.expires_us);
   io.choice(step.action, Step::Action::kRemove);
   if (step.action != Step::Action::kPut) return;
-  io.owner(step.owner);
+  io.bytes(step.owner);
   io.number(step.ttl_ms, 0, kTtlMsMax);
 }
 
@@ -83,11 +80,6 @@ void fields(auto& io, Is<Sweep> auto& sweep) {
 void fields(auto& /*io*/, Is<Resume> auto& /*resume*/) {}
 void fields(auto& io, Is<Revoke> auto& revoke) { io.list(revoke.names, kPageMax); }
 
-void fields(auto& io, Is<Request> auto& request) {
-  io.kind(request);
-  std::visit([&io](auto& typed) { fields(io, typed); }, request);
-}
-
 void fields(auto& io, Is<Batch> auto& batch) {
   io.number(batch.time_us);
   io.number(batch.wall_clock_ms, 0, kNumberMax / 1'000);
@@ -98,7 +90,7 @@ void fields(auto& io, Is<View> auto& view) {
   io.name(view.name);
   io.number(view.number);
   if (!view.is_held()) return;
-  io.owner(view.owner);
+  io.bytes(view.owner);
   io.text(view.text);
   io.number(view.since_ms);
   io.number(view.expires_us);
@@ -108,28 +100,28 @@ void fields(auto& io, Is<View> auto& view) {
 void fields(auto& io, Is<Outcome> auto& outcome) {
   io.choice(outcome.verdict, Verdict::kQueueFull);
   io.list(outcome.locks, kPageMax);
-  io.choice(outcome.more, true);
+  io.flag(outcome.more);
   io.number(outcome.index);
   io.number(outcome.time_us);
 }
 
 void fields(auto& io, Is<Holder> auto& holder) {
-  io.owner(holder.owner);
+  io.bytes(holder.owner);
   io.text(holder.text);
   io.number(holder.number, 1);
   io.number(holder.since_ms);
   io.number(holder.expires_us);
   io.number(holder.only_take);
-  io.choice(holder.is_revoked, true);
+  io.flag(holder.is_revoked);
 }
 
 void fields(auto& io, Is<Waiter> auto& waiter) {
-  io.owner(waiter.owner);
+  io.bytes(waiter.owner);
   io.text(waiter.text);
   io.number(waiter.ttl_ms, 1, kTtlMsMax);
   io.number(waiter.until_us);
   io.number(waiter.take_index);
-  io.choice(waiter.has_repeated, true);
+  io.flag(waiter.has_repeated);
 }
 
 void fields(auto& io, Is<Released> auto& released) {
@@ -146,95 +138,6 @@ void fields(auto& io, Is<Lock> auto& lock) {
   io.number(lock.released_us);
 }
 
-struct Writer {
-  void name(const std::string& name) { out.string(name); }
-  void owner(const std::string& owner) { out.string(owner); }
-  void text(const std::string& text) { out.string(text); }
-  void number(std::uint64_t number, std::uint64_t /*least*/ = 0, std::uint64_t /*most*/ = 0) {
-    out.varint(number);
-  }
-  void hash(std::uint64_t hash) { out.u64(hash); }
-  template <class Choice>
-  void choice(Choice choice, Choice /*last*/) {
-    out.u8(static_cast<std::uint8_t>(choice));
-  }
-  void kind(const Request& request) { out.u8(static_cast<std::uint8_t>(request.index())); }
-  bool present(const std::optional<Holder>& holder) {
-    choice(holder.has_value(), true);
-    return holder.has_value();
-  }
-  template <class T>
-  void list(const std::vector<T>& all, std::size_t /*most*/) {
-    out.varint(all.size());
-    for (const T& each : all) fields(*this, each);
-  }
-
-  ByteWriter out;
-};
-
-struct Reader {
-  void name(std::string& name) {
-    text(name);
-    if (name.empty()) in.fail();
-  }
-  void owner(std::string& owner) {
-    owner = in.string(kTextBytesMax);
-    if (owner.empty()) in.fail();
-  }
-  void text(std::string& text) {
-    text = in.string(kTextBytesMax);
-    if (!is_utf8(text)) in.fail();
-  }
-  void number(std::uint64_t& number, std::uint64_t least = 0, std::uint64_t most = kNumberMax) {
-    number = in.varint();
-    if (number < least || number > most) in.fail();
-  }
-  void hash(std::uint64_t& hash) { hash = in.u64(); }
-  template <class Choice>
-  void choice(Choice& choice, Choice last) {
-    const std::uint8_t code = in.u8();
-    if (code > static_cast<std::uint8_t>(last)) return in.fail();
-    choice = static_cast<Choice>(code);
-  }
-  void kind(Request& request) {
-    const auto emplace =
-        [&request]<std::size_t... Kinds>(std::size_t code, std::index_sequence<Kinds...>) {
-      return ((code == Kinds && (request.emplace<Kinds>(), true)) || ...);
-    };
-    if (!emplace(in.u8(), std::make_index_sequence<std::variant_size_v<Request>>())) in.fail();
-  }
-  bool present(std::optional<Holder>& holder) {
-    bool is_present = false;
-    choice(is_present, true);
-    if (is_present) holder.emplace();
-    return is_present;
-  }
-  template <class T>
-  void list(std::vector<T>& all, std::size_t most) {
-    std::uint64_t size = 0;
-    number(size, 0, most);
-    while (in.ok() && all.size() < size) fields(*this, all.emplace_back());
-  }
-
-  ByteReader in;
-};
-
-template <class T>
-std::string encoded(const T& value, Writer writer = {}) {
-  fields(writer, value);
-  return writer.out.take();
-}
-
-template <class T>
-std::optional<T> decoded(std::string_view bytes) {
-  Reader reader{ByteReader(bytes)};
-  T value;
-  fields(reader, value);
-  return reader.in.at_end() ? std::optional(std::move(value)) : std::nullopt;
-}
-
-}  // namespace
-
 Status check_name(std::string_view name) {
   if (name.empty() || name.size() > kTextBytesMax) {
     return Error{"the name of a lock must be 1 to " + std::to_string(kTextBytesMax) +
@@ -245,10 +148,7 @@ Status check_name(std::string_view name) {
 }
 
 std::string encode(const Batch& batch) {
-  Writer writer;
-  writer.out.u8(kServiceNumber);
-  writer.out.u8(kVersion);
-  return encoded(batch, std::move(writer));
+  return services::encoded_entry(kServiceNumber, kVersion, batch);
 }
 
 std::string encode(const Request& request) { return encoded(request); }

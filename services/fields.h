@@ -1,0 +1,167 @@
+// Encodes the requests, commands and records of a service. Each type lists its fields once, in a
+// function `fields` of its own namespace, which both the writer and the reader call:
+//
+//   void fields(auto& io, services::Is<Take> auto& take) {
+//     io.name(take.name);
+//     io.number(take.ttl_ms, 1, kTtlMsMax);
+//   }
+//
+// The reader gets untrusted bytes, and rejects values outside the limits.
+#pragma once
+
+#include <concepts>
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/utf8.h"
+
+namespace ticketd::services {
+
+/// Maximum length of a string.
+inline constexpr std::size_t kFieldBytesMax = 255;
+/// Default limit of a number. It is low enough that the sum of two cannot overflow.
+inline constexpr std::uint64_t kFieldNumberMax = std::numeric_limits<std::int64_t>::max();
+
+/// Matches `Type`, with or without const.
+template <class T, class Type>
+concept Is = std::same_as<std::remove_const_t<T>, Type>;
+
+struct FieldWriter {
+  /// UTF-8.
+  void text(const std::string& text) { out.string(text); }
+  /// UTF-8, and not empty.
+  void name(const std::string& name) { out.string(name); }
+  /// Any bytes, but at least one.
+  void bytes(const std::string& bytes) { out.string(bytes); }
+  void number(std::uint64_t number, std::uint64_t /*least*/ = 0, std::uint64_t /*most*/ = 0) {
+    out.varint(number);
+  }
+  void hash(std::uint64_t hash) { out.u64(hash); }
+  /// An enum whose values go from 0 to `last`.
+  template <class Choice>
+  void choice(Choice choice, Choice /*last*/) {
+    out.u8(static_cast<std::uint8_t>(choice));
+  }
+  void flag(bool flag) { choice(flag, true); }
+  /// Returns true if there is a value, which the caller must list next.
+  template <class T>
+  bool present(const std::optional<T>& value) {
+    flag(value.has_value());
+    return value.has_value();
+  }
+  /// The elements may be names, variants, or types that have fields().
+  template <class T>
+  void list(const std::vector<T>& all, std::size_t /*most*/) {
+    out.varint(all.size());
+    for (const T& each : all) nested(each);
+  }
+
+  void nested(const std::string& value) { name(value); }
+  /// The position of a type in the variant is its code.
+  template <class... Kinds>
+  void nested(const std::variant<Kinds...>& value) {
+    out.u8(static_cast<std::uint8_t>(value.index()));
+    std::visit([this](const auto& typed) { nested(typed); }, value);
+  }
+  template <class T>
+  void nested(const T& value) {
+    fields(*this, value);
+  }
+
+  ByteWriter out;
+};
+
+struct FieldReader {
+  void text(std::string& text) {
+    text = in.string(kFieldBytesMax);
+    require(is_utf8(text));
+  }
+  void name(std::string& name) {
+    text(name);
+    require(!name.empty());
+  }
+  void bytes(std::string& bytes) {
+    bytes = in.string(kFieldBytesMax);
+    require(!bytes.empty());
+  }
+  void number(std::uint64_t& number, std::uint64_t least = 0,
+              std::uint64_t most = kFieldNumberMax) {
+    number = in.varint();
+    require(number >= least && number <= most);
+  }
+  void hash(std::uint64_t& hash) { hash = in.u64(); }
+  template <class Choice>
+  void choice(Choice& choice, Choice last) {
+    const std::uint8_t code = in.u8();
+    if (code > static_cast<std::uint8_t>(last)) return in.fail();
+    choice = static_cast<Choice>(code);
+  }
+  void flag(bool& flag) { choice(flag, true); }
+  template <class T>
+  bool present(std::optional<T>& value) {
+    bool is_present = false;
+    flag(is_present);
+    if (is_present) value.emplace();
+    return is_present;
+  }
+  template <class T>
+  void list(std::vector<T>& all, std::size_t most) {
+    std::uint64_t size = 0;
+    number(size, 0, most);
+    while (in.ok() && all.size() < size) nested(all.emplace_back());
+  }
+
+  void nested(std::string& value) { name(value); }
+  template <class... Kinds>
+  void nested(std::variant<Kinds...>& value) {
+    const std::size_t code = in.u8();
+    std::size_t position = 0;
+    require(((position++ == code && (nested(value.template emplace<Kinds>()), true)) || ...));
+  }
+  template <class T>
+  void nested(T& value) {
+    fields(*this, value);
+  }
+
+  void require(bool condition) {
+    if (!condition) in.fail();
+  }
+
+  ByteReader in;
+};
+
+template <class T>
+std::string encoded(const T& value) {
+  FieldWriter writer;
+  writer.nested(value);
+  return writer.out.take();
+}
+
+/// Returns a log entry: the number of the service, the version of the format, then the command.
+template <class T>
+std::string encoded_entry(std::uint8_t service, std::uint8_t version, const T& command) {
+  FieldWriter writer;
+  writer.out.u8(service);
+  writer.out.u8(version);
+  writer.nested(command);
+  return writer.out.take();
+}
+
+template <class T>
+std::optional<T> decoded(std::string_view bytes) {
+  FieldReader reader{ByteReader(bytes)};
+  T value;
+  reader.nested(value);
+  return reader.in.at_end() ? std::optional(std::move(value)) : std::nullopt;
+}
+
+}  // namespace ticketd::services
