@@ -2,12 +2,15 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "base/lifetime.h"
 #include "services/call_encoding.h"
@@ -29,6 +32,13 @@ enum class Effect {
 
 constexpr bool is_read(Effect effect) { return effect <= Effect::kLongRead; }
 
+/// What must be loaded from the disk before a read can be answered.
+struct Needs {
+  /// Records that are not cached. They may refer to further ones.
+  std::vector<std::string> keys{};
+  std::optional<Range> range{};
+};
+
 /// Carries each request from its client's member to the leader, and the answer back. The leader
 /// writes a change into the log (see Proposer), and answers a read once it has confirmed that it
 /// still leads. lock::Locks is such a service, and tests/counter is a small example.
@@ -49,6 +59,9 @@ class LeaderService : public Proposer<Request, Outcome> {
     send(std::move(request), host().now() + host().timeout(), std::move(done));
   }
 
+  /// Answers a read from this member's state, which may be old. Needs no leader.
+  void read_here(Request request, Done done) { load_and_read(std::move(request), std::move(done)); }
+
   bool serve(std::string_view bytes, raft::Micros timeout,
              std::function<void(LeaderReply)> reply) final {
     std::optional<Request> request = requests_.decode(bytes);
@@ -67,6 +80,9 @@ class LeaderService : public Proposer<Request, Outcome> {
   }
   void close() override {
     lifetime_.end();
+    for (const auto& [id, waiting] : std::exchange(loading_, {})) {
+      waiting(Refusal{Reason::kNoLeader, "this node is shutting down"});
+    }
     Proposer<Request, Outcome>::close();
   }
 
@@ -74,8 +90,10 @@ class LeaderService : public Proposer<Request, Outcome> {
   // --- For a subclass to implement. A Refusal must be kNoLeader, kBusy or kNoSpace ---------------
   virtual Effect effect_of(const Request& request) const = 0;
   /// Answers a read from the leader's state, which has every change that was acknowledged before.
-  /// Should not wait for the disk.
+  /// Should use only records that are cached, or that needs_of() names.
   virtual Answer read(const Request& request) = 0;
+  /// Called before read(), and again after the keys have been loaded.
+  virtual Needs needs_of(const Request& /*read*/) const { return {}; }
   /// Returns the reason if the leader must not queue this change. An override must end with full().
   virtual std::optional<Refusal> refuse(const Request& /*change*/) const { return this->full(1); }
   /// Returns false if the leader's outcome lacks something that the request's callers rely on.
@@ -136,6 +154,10 @@ class LeaderService : public Proposer<Request, Outcome> {
   static constexpr std::size_t kPendingReadsMax = 16'384;
   /// Kept low, because all of them are answered in the same turn of the event loop.
   static constexpr std::size_t kPendingLongReadsMax = 256;
+  /// Maximum number of records that all reads wait for. Those reads may end in the same turn too.
+  static constexpr std::size_t kLoadingRecordsMax = 65'536;
+  /// After this many rounds of loading, a read waits for the disk. The cache is too small for it.
+  static constexpr int kLoadingRoundsMax = 6;
 
   void serve_read(Request request, Done done) {
     const std::size_t is_long = effect_of(request) == Effect::kLongRead ? 1 : 0;
@@ -146,11 +168,32 @@ class LeaderService : public Proposer<Request, Outcome> {
     ++pending_reads_;
     pending_long_reads_ += is_long;
     host().confirm_read([this, is_long, asked = std::move(request),
-                         done = std::move(done)](bool confirmed) {
+                         done = std::move(done)](bool confirmed) mutable {
       --pending_reads_;
       pending_long_reads_ -= is_long;
-      done(confirmed ? read(asked) : Refusal{Reason::kNoLeader, "leadership was lost; try again"});
+      if (confirmed) return load_and_read(std::move(asked), std::move(done));
+      done(Refusal{Reason::kNoLeader, "leadership was lost; try again"});
     });
+  }
+  /// A confirmed read stays linearizable while it waits, because the state only gets newer.
+  void load_and_read(Request request, Done done, int rounds = 0) {
+    Needs needs = rounds < kLoadingRoundsMax ? needs_of(request) : Needs{};
+    const bool has_keys = !needs.keys.empty();
+    if (!has_keys && !needs.range) return done(read(request));
+    const std::size_t records = has_keys ? needs.keys.size() : needs.range->limit;
+    if (lifetime_.has_ended() || loading_records_ + records > kLoadingRecordsMax) {
+      return done(Refusal{Reason::kBusy, "too many pending reads; try again"});
+    }
+    loading_records_ += records;
+    loading_.emplace(++last_load_, std::move(done));
+    // The range comes last, because it may depend on the other records.
+    auto loaded = [this, id = last_load_, records, asked = std::move(request),
+                   next = has_keys ? rounds + 1 : kLoadingRoundsMax]() mutable {
+      loading_records_ -= records;
+      load_and_read(std::move(asked), std::move(loading_.extract(id).mapped()), next);
+    };
+    if (has_keys) return host().cache(std::move(needs.keys), std::move(loaded));
+    host().cache(*std::move(needs.range), std::move(loaded));
   }
   void serve_change(Request request, std::size_t bytes, raft::Micros timeout, Done done) {
     if (pending_bytes_ + bytes > kPendingBytesMax) {
@@ -171,6 +214,10 @@ class LeaderService : public Proposer<Request, Outcome> {
   std::size_t pending_bytes_ = 0;
   std::size_t pending_reads_ = 0;
   std::size_t pending_long_reads_ = 0;
+  /// The reads that wait for the disk, by the number of their load.
+  std::map<std::uint64_t, Done> loading_;
+  std::uint64_t last_load_ = 0;
+  std::size_t loading_records_ = 0;
   Lifetime lifetime_;
   /// Unlike lifetime_, lasts beyond close(), so that a late outcome still reaches its client.
   Lifetime existence_;

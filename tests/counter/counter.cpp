@@ -73,7 +73,12 @@ bool StateMachine::accepts(std::string_view key, std::string_view value) const {
 Counter::Counter()
     : LeaderService({encode_request, decode_request}, {encode_number, decode_number}) {}
 
-/// A single record is nearly always cached. With many, keep what reads need in memory, as locks do.
+services::Needs Counter::needs_of(const Request& /*read*/) const {
+  if (host().state().is_cached(kKey)) return {};
+  return {.keys = {std::string(kKey)}};
+}
+
+/// The status and the metrics may use a single record, which is nearly always cached.
 std::uint64_t Counter::value() const {
   const std::optional<std::string> stored = host().state().find(kKey);
   return stored ? decode_number(*stored).value() : 0;

@@ -71,6 +71,7 @@ class Counter : public services::LeaderService<Request, std::uint64_t> {
 
  private:
   services::Effect effect_of(const Request& request) const override;
+  services::Needs needs_of(const Request& read) const override;
   Answer read(const Request& /*request*/) override { return value(); }
   Entry make_entry(Group& group, std::uint64_t time_us) override;
   void on_applied(services::LogPosition place, const services::Command& command) override;
