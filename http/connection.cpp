@@ -185,10 +185,12 @@ void Connection::tell_if_slow(std::uint64_t place) {
   const std::string_view target = pipeline_.target(place);
   const std::string_view key =
       key_segment(pipeline_.route(place), target.substr(0, target.find('?')));
+  // The first segment says what the key names.
+  const std::string_view kind = target.substr(1, target.find_first_of("/?", 1) - 1);
   slow->log({.counted = pipeline_.counted(place),
               .protocol = is_secure() ? "https" : "http",
               .client = connection_.client().address(),
-              .subject = {pipeline_.route(place).path.starts_with("/lock") ? "lock" : "sequence",
+              .subject = {kind.empty() || kind == "seq" ? "sequence" : kind,
                           percent_decoded(key, Plus::kPlus).value()}});
 }
 

@@ -48,13 +48,15 @@ bool Exchange::begin_waiting() const {
   return false;
 }
 
+access::Principal& Exchange::principal() const { return connection_.principal_of(request_); }
+
 bool Exchange::may(access::Permission permission, const access::Subject& subject) const {
-  return connection_.principal_of(request_).may(permission, subject);
+  return principal().may(permission, subject);
 }
 
 std::optional<Response> Exchange::refuse(access::Permission permission,
                                          const access::Subject& subject) const {
-  const auto refusal = connection_.principal_of(request_).authorize(permission, subject);
+  const auto refusal = principal().authorize(permission, subject);
   if (!refusal) return std::nullopt;
   return denied(*refusal);
 }

@@ -46,8 +46,10 @@ class Exchange {
       : connection_(connection), request_(request), route_(route), framing_(framing) {}
 
   const Request& request() const { return request_; }
-  /// Returns the path segment at "{key}" in the route, still percent-encoded.
-  std::string_view key() const { return key_segment(route_, request_.path()); }
+  /// Returns the path segment at a placeholder of the route, still percent-encoded.
+  std::string_view key(int skipped = 0) const {
+    return key_segment(route_, request_.path(), skipped);
+  }
   /// Returns true if the client can follow a redirect to another node. Clients on a Unix socket
   /// cannot. Neither can web pages that --web-pages allows, because browsers drop the origin on a
   /// redirect.
@@ -57,6 +59,7 @@ class Exchange {
   /// connections. The request must then not wait, and its response closes the connection.
   bool begin_waiting() const;
 
+  access::Principal& principal() const;
   /// Returns true if the client has the permission.
   bool may(access::Permission permission, const access::Subject& subject = {}) const;
   /// Returns nullopt if the client has the permission. Otherwise counts the refusal, and returns

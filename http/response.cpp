@@ -60,6 +60,10 @@ std::string_view media_type(ContentType type) {
   switch (type) {
     case ContentType::kText:
       return "text/plain";
+    case ContentType::kUtf8:
+      return "text/plain; charset=utf-8";
+    case ContentType::kCsv:
+      return "text/csv; charset=utf-8";
     case ContentType::kJson:
       return "application/json";
     case ContentType::kHtml:
@@ -98,6 +102,8 @@ std::string_view reason_phrase(Status status) {
       return "Request Timeout";
     case Status::kConflict:
       return "Conflict";
+    case Status::kGone:
+      return "Gone";
     case Status::kContentTooLarge:
       return "Content Too Large";
     case Status::kUnsupportedMediaType:

@@ -13,6 +13,9 @@ namespace ticketd::http {
 
 enum class ContentType : std::uint8_t {
   kText,
+  /// Text that may go beyond ASCII. Without a charset, some clients assume Latin-1.
+  kUtf8,
+  kCsv,
   kJson,
   kHtml,
   /// The text format of Prometheus.

@@ -10,21 +10,22 @@ namespace ticketd::http {
 
 namespace {
 
-constexpr std::string_view kKey = "{key}";
-
-/// Returns the route's path up to "{key}".
-std::string_view fixed_part(const Route& route) {
-  return route.path.ends_with(kKey) ? route.path.substr(0, route.path.size() - kKey.size())
-                                    : route.path;
+/// Removes the first segment from `path`, and returns it with the slash before it.
+std::string_view take_segment(std::string_view& path) {
+  const std::string_view segment = path.substr(0, path.find('/', 1));
+  path.remove_prefix(segment.size());
+  return segment;
 }
 
+bool is_placeholder(std::string_view segment) { return segment.starts_with("/{"); }
+
 bool matches(const Route& route, std::string_view path) {
-  if (!route.path.ends_with(kKey)) {
-    return route.path == path;
+  for (std::string_view pattern = route.path; !pattern.empty();) {
+    const std::string_view wanted = take_segment(pattern);
+    const std::string_view given = take_segment(path);
+    if (is_placeholder(wanted) ? given.size() < 2 : given != wanted) return false;
   }
-  const std::string_view fixed = fixed_part(route);
-  return path.size() > fixed.size() && path.starts_with(fixed) &&
-         path.find('/', fixed.size()) == std::string_view::npos;
+  return path.empty();
 }
 
 /// Returns the methods of a path, or of all paths for "*" (RFC 9110, 9.3.7). Returns an empty
@@ -93,8 +94,12 @@ std::variant<const Route*, Response> find_route(std::span<const Route> routes,
   return method_not_allowed(path, std::move(allow), origin(request.host, request.secure));
 }
 
-std::string_view key_segment(const Route& route, std::string_view path) {
-  return route.path.ends_with(kKey) ? path.substr(fixed_part(route).size()) : std::string_view();
+std::string_view key_segment(const Route& route, std::string_view path, int skipped) {
+  for (std::string_view pattern = route.path; !pattern.empty();) {
+    const std::string_view given = take_segment(path);
+    if (is_placeholder(take_segment(pattern)) && skipped-- == 0) return given.substr(1);
+  }
+  return {};
 }
 
 bool wants_body(std::span<const Route> routes, const Request& request) {

@@ -19,8 +19,7 @@ class Exchange;
 
 /// The handler for one method of one path. Each service defines a table of routes (tickets.h).
 struct Route {
-  /// A path template as in OpenAPI. If the last segment is "{key}", it matches any non-empty
-  /// segment.
+  /// A path template as in OpenAPI. A placeholder such as "{key}" matches any non-empty segment.
   std::string_view path;
   /// kGet also handles HEAD.
   Method method = Method::kPost;
@@ -46,9 +45,9 @@ std::string_view method_name(Method method);
 std::variant<const Route*, Response> find_route(std::span<const Route> routes,
                                                 const Request& request);
 
-/// Returns the segment at "{key}", as sent, or an empty string if the route has none. `path` must
-/// match the route.
-std::string_view key_segment(const Route& route, std::string_view path);
+/// Returns the segment at the route's first placeholder, or after skipping `skipped` of them. The
+/// segment is as sent, or empty if there is no such placeholder. `path` must match the route.
+std::string_view key_segment(const Route& route, std::string_view path, int skipped = 0);
 
 /// Returns true if the request's route needs the body.
 bool wants_body(std::span<const Route> routes, const Request& request);

@@ -19,6 +19,7 @@ enum class Status : std::uint16_t {
   kMethodNotAllowed = 405,
   kRequestTimeout = 408,
   kConflict = 409,
+  kGone = 410,
   kContentTooLarge = 413,
   kUnsupportedMediaType = 415,
   kExpectationFailed = 417,
