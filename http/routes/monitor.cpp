@@ -50,7 +50,7 @@ void show_status(const Exchange& exchange, Monitor& monitor) {
   if (!exchange.request().prefers_html) return monitor.status(done);
   // The list is only shown to clients that may read every sequence with this prefix.
   if (!exchange.may(access::Permission::kRead, {sequences.prefix, true})) sequences.limit = 0;
-  monitor.status_page(std::move(sequences), done);
+  monitor.status_page(exchange, std::move(sequences), done);
 }
 
 }  // namespace

@@ -35,8 +35,10 @@ class Monitor {
   /// Passes the status of the node and its cluster to `done`, as JSON.
   virtual void status(std::function<void(Response)> done) = 0;
   /// Like status(), but passes an HTML page that also lists the sequences selected by `sequences`.
-  /// If the limit in `sequences` is 0, the page has no list.
-  virtual void status_page(ticket::Listing sequences, std::function<void(Response)> done) = 0;
+  /// If the limit in `sequences` is 0, the page has no list. Services choose what they show by the
+  /// query and the permissions in `exchange`.
+  virtual void status_page(const Exchange& exchange, ticket::Listing sequences,
+                           std::function<void(Response)> done) = 0;
 };
 
 /// Returns the routes that exist on every node, regardless of its services. `monitor` must outlive

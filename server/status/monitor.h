@@ -47,12 +47,19 @@ class Monitor final : public http::Monitor {
     ticket::Api* tickets = nullptr;
   };
 
+  /// Writes a section of the status page for one client. Unlike a status::ServicePart, it may read
+  /// records and check permissions. Must call `done` once, without waiting for another member. The
+  /// exchange is valid only until the function returns.
+  using Section =
+      std::function<void(const http::Exchange& exchange, std::function<void(status::Html)> done)>;
+
   /// All arguments must outlive this object, and so must everything that is passed to its
   /// functions.
   Monitor(const NodeOptions& options, const StallWatch& stalls, const access::Guard& guard)
       : options_(options), stalls_(stalls), guard_(guard) {}
   void add(FrontEnd front_end) { front_ends_.push_back(std::move(front_end)); }
   void set(Member member) { member_ = member; }
+  void set(Section section) { section_ = std::move(section); }
   /// Call this before the first request.
   void set(Security security) { security_ = security; }
   /// Sets what the node is waiting for before it can join its cluster.
@@ -67,7 +74,8 @@ class Monitor final : public http::Monitor {
   std::vector<http::Check> checks() override;
   std::string metrics() override;
   void status(std::function<void(http::Response)> done) override;
-  void status_page(ticket::Listing sequences, std::function<void(http::Response)> done) override;
+  void status_page(const http::Exchange& exchange, ticket::Listing sequences,
+                   std::function<void(http::Response)> done) override;
 
  private:
   /// The node counts as up to date if fewer than this many committed entries remain to be applied.
@@ -97,6 +105,7 @@ class Monitor final : public http::Monitor {
   const access::Guard& guard_;
   std::vector<FrontEnd> front_ends_;
   Member member_;
+  Section section_ = [](const http::Exchange&, const auto& done) { done({}); };
   Security security_;
   std::string waits_for_ = "to be admitted to its cluster";
   bool leaves_ = false;

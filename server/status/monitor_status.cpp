@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/times.h"
+#include "http/exchange.h"
 #include "server/status/monitor.h"
 #include "server/status/page.h"
 
@@ -91,17 +92,23 @@ void Monitor::status(std::function<void(http::Response)> done) {
   });
 }
 
-void Monitor::status_page(ticket::Listing sequences, std::function<void(http::Response)> done) {
+void Monitor::status_page(const http::Exchange& exchange, ticket::Listing sequences,
+                          std::function<void(http::Response)> done) {
   const auto show = [done = std::move(done)](status::Page page) {
     page.now_s = now_s();
     done({.body = status::html_of(page),
           .type = http::ContentType::kHtml,
           .policy = status::page_policy()});
   };
-  probe_all([this, show, sequences = std::move(sequences)](status::Page page) {
-    page.listing = sequences;
-    if (sequences.limit == 0) return show(std::move(page));
-    look_up_sequences(std::move(page), show);
+  const bool has_query = !exchange.request().query().empty();
+  section_(exchange, [this, show, has_query, sequences = std::move(sequences)](status::Html html) {
+    probe_all([this, show, has_query, sequences, section = std::move(html)](status::Page page) {
+      page.listing = sequences;
+      page.section = section;
+      page.has_query = has_query;
+      if (sequences.limit == 0) return show(std::move(page));
+      look_up_sequences(std::move(page), show);
+    });
   });
 }
 

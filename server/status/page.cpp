@@ -55,7 +55,7 @@ std::string as_sentence(std::string text) {
   return text + ".";
 }
 
-Html head(const Banner& banner, const ticket::Listing& listing) {
+Html head(const Banner& banner, const Page& page) {
   Html out;
   out << "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\">"
          "<meta name=\"viewport\" content=\"width=device-width\"><title>"
@@ -66,7 +66,7 @@ Html head(const Banner& banner, const ticket::Listing& listing) {
       << banner.colour << "'/%3E%3C/svg%3E\"><style>";
   out.raw(page_style()) << "</style>";
   // No auto-refresh on search results: it would discard what the user is typing.
-  if (listing.prefix.empty() && listing.after.empty()) {
+  if (!page.has_query) {
     out << "<noscript><meta http-equiv=\"refresh\" content=\"15\"></noscript>";
   }
   out << "</head>";
@@ -268,7 +268,7 @@ std::string html_of(const Page& page) {
   const Health health = health_of(page.view);
   const Banner banner = banner_of(health.level);
   Html out;
-  out << head(banner, page.listing) << "<body>" << sentence(banner, health)
+  out << head(banner, page) << "<body>" << sentence(banner, health)
       << "<section id=\"lost\" role=\"status\" hidden></section><main>"
       << node_line(page.view, page.now_s) << notes(page.view, page.now_s) << members(page.view)
       << "<section id=\"traffic\" data-live><h2>The last 15 minutes</h2>"
@@ -276,7 +276,7 @@ std::string html_of(const Page& page) {
   for (const ServicePart& part : page.view.parts) {
     if (part.html != nullptr) out << part.html(page.view.node, page.now_s);
   }
-  out << (page.listing.limit == 0 ? Html() : sequences(page))
+  out << page.section << (page.listing.limit == 0 ? Html() : sequences(page))
       << "</main><footer id=\"time\" data-live>As of " << time_of_day(page.now_s)
       << ". For programs: <a href=\"metrics\">metrics</a>, <a href=\"openapi.json\">API "
          "description</a>.</footer><script>";

@@ -24,6 +24,10 @@ struct Page {
   bool more = false;
   /// The last number that the unnamed sequence has issued, if any. Shown only on the first page.
   std::optional<std::uint64_t> unnamed;
+  /// The section of a service whose data needs a permission (server::Monitor::Section).
+  Html section;
+  /// True if the URL has a query, such as a search.
+  bool has_query = false;
   /// The current Unix time.
   std::uint64_t now_s = 0;
 };

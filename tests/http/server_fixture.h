@@ -44,7 +44,8 @@ struct FakeMonitor final : Monitor {
   void status(std::function<void(Response)> done) override {
     done({.body = "{}", .type = ContentType::kJson});
   }
-  void status_page(ticket::Listing sequences, std::function<void(Response)> done) override {
+  void status_page(const Exchange& /*exchange*/, ticket::Listing sequences,
+                   std::function<void(Response)> done) override {
     listing = std::move(sequences);
     waiting = std::move(done);
   }
