@@ -116,6 +116,7 @@ bool is_for_clients(const Command& command, Arguments arguments) {
 }
 
 const metrics::Operation* operation_of(const Command& command) {
+  if (command.counted != nullptr) return command.counted;
   if (command.needs == access::Permission::kTake) return &metrics::kTake;
   if (command.needs == access::Permission::kRead) return &metrics::kRead;
   if (command.needs != kLock) return nullptr;

@@ -61,6 +61,8 @@ enum class CommandId : std::uint8_t {
   kRaftAddVoter,
   kRaftRemoveServer,
   kRaftSnapshot,
+  /// Any command that a service brings along (service_call.h).
+  kOfService,
 };
 
 struct Command {
@@ -81,6 +83,8 @@ struct Command {
   enum class Keys : std::uint8_t { kNone, kFirst, kAll, kCounted };
   /// Specifies which of the command's arguments are keys.
   Keys keys = Keys::kNone;
+  /// How the metrics count a command of a service.
+  const metrics::Operation* counted = nullptr;
 };
 
 /// All commands. The most frequent ones are first, because the table is searched linearly.

@@ -82,6 +82,12 @@ void Connection::carry_out(const Command& command, Arguments arguments, std::str
     }
     return ask(std::move(*asked));
   }
+  if (command.id == CommandId::kOfService) {
+    auto call = owner_.service_commands().at(command.name)(arguments, principal_);
+    if (!call) return refuse_asked(command, call.error().message);
+    call->operation = command.counted;
+    return ask(ParsedCommand{*std::move(call)});
+  }
   if (is_lock_command(command)) return ask_locks(command, arguments);
   if (command.keys == Command::Keys::kCounted) return ask_script(command, arguments);
   reply_at_once(command, arguments);

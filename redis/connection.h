@@ -32,9 +32,9 @@ namespace ticketd::redis {
 ///
 /// Commands take effect in the order in which they were sent. Consecutive writes run in parallel,
 /// and so do consecutive reads. But a read waits for all earlier writes, and a write waits for all
-/// earlier reads. A lock command runs alone. When forwarding to the leader, the connection sends
-/// consecutive writes as one group, one group at a time. Separate writes could be reordered when
-/// they are retried after a change of leader.
+/// earlier reads. Commands of other services run alone. When forwarding to the leader, the
+/// connection sends consecutive writes as one group, one group at a time. Separate writes could be
+/// reordered when they are retried after a change of leader.
 class Connection final : public serve::Protocol, private Clients {
  public:
   /// The interface that a connection uses to call its server.
@@ -43,6 +43,7 @@ class Connection final : public serve::Protocol, private Clients {
     virtual ticket::Api& service() = 0;
     /// See lock::Locks::transact().
     virtual void transact(std::function<bool(lock::Draft&)> attempt, lock::Done done) = 0;
+    virtual const ServiceCommands& service_commands() const = 0;
     virtual Scripts& scripts() = 0;
     virtual Surroundings surroundings() = 0;
     virtual const Options& options() const = 0;
@@ -116,6 +117,7 @@ class Connection final : public serve::Protocol, private Clients {
   void ask_next();
   void hand_over(std::uint64_t place);
   void ask_service(std::uint64_t place, ParsedCommand asked);
+  void run_alone(std::uint64_t place, const ServiceCall& call);
   void forward(std::uint64_t place, ticket::Request first);
   /// Calls `on_leader` as soon as a leader is known, or when the wait times out.
   template <class OnLeader>
@@ -168,7 +170,7 @@ class Connection final : public serve::Protocol, private Clients {
   /// True while ask_next() runs. Its loop also handles requests that are added in the meantime.
   bool asking_ = false;
   /// Number of pending changes, and number of pending reads. Normally one of the two is 0, because
-  /// changes and reads never run concurrently. find_leader() and transact() increment both in order
+  /// changes and reads never run concurrently. A request that runs alone increments both, in order
   /// to block all later requests.
   std::size_t changes_ = 0;
   std::size_t reads_ = 0;

@@ -23,7 +23,7 @@ bool Connection::has_to_ask() {
     ++next_to_ask_;
   }
   if (next_to_ask_ == pipeline_.end()) return false;
-  if (pipeline_.locks(next_to_ask_)) return changes_ == 0 && reads_ == 0;
+  if (pipeline_.runs_alone(next_to_ask_)) return changes_ == 0 && reads_ == 0;
   if (pipeline_.reads(next_to_ask_)) return changes_ == 0;
   return reads_ == 0 && (changes_ == 0 || if_follower_ == ticket::IfFollower::kRefuse);
 }
@@ -44,6 +44,7 @@ void Connection::hand_over(std::uint64_t place) {
   if (const auto* locking = std::get_if<Locking>(&asked.what)) {
     return transact(place, locking->call);
   }
+  if (const auto* call = std::get_if<ServiceCall>(&asked.what)) return run_alone(place, *call);
   if (const auto* view = std::get_if<ClusterView>(&asked.what)) {
     return find_leader([this, place, view = *view](const services::Leader&) {
       answer(place, [&](ReplyWriter& writer) {
@@ -114,6 +115,23 @@ void Connection::ask_service(std::uint64_t place, ParsedCommand asked) {
     return operations.add_voter(std::move(*voter), on_changed(place));
   }
   operations.remove_server(std::move(std::get<RemoveServer>(asked.what)), on_changed(place));
+}
+
+void Connection::run_alone(std::uint64_t place, const ServiceCall& call) {
+  call_begun();
+  ++reads_;
+  ++changes_;
+  call.run([this, place](metrics::Outcome outcome, const auto& write) {
+    --reads_;
+    --changes_;
+    if (serving()) {
+      tell_if_slow(place);
+      pipeline_.end_as(place, outcome);
+      answer(place, write);
+      ask_next();
+    }
+    call_ended();
+  });
 }
 
 /// Passes `first` and the changes that follow it to the service, as one group.

@@ -32,9 +32,10 @@ class Pipeline {
   bool is_asked(std::uint64_t place) { return ring_.at(place).state == Slot::State::kAsked; }
   /// Returns true if the request only reads. Requires is_asked().
   bool reads(std::uint64_t place) { return only_reads(ring_.at(place).asked); }
-  /// Returns true if the request uses locks. Requires is_asked().
-  bool locks(std::uint64_t place) {
-    return std::holds_alternative<Locking>(ring_.at(place).asked.what);
+  /// Returns true if no other request may run at the same time. Requires is_asked().
+  bool runs_alone(std::uint64_t place) {
+    const auto& what = ring_.at(place).asked.what;
+    return std::holds_alternative<Locking>(what) || std::holds_alternative<ServiceCall>(what);
   }
   /// Returns the request at `place` if it takes numbers. Otherwise returns null. Requires
   /// is_asked().

@@ -114,6 +114,7 @@ Result<ParsedCommand> remove_server(Arguments arguments) { return change<RemoveS
 
 const metrics::Operation* operation_of(const ParsedCommand& asked) {
   if (const auto* locking = std::get_if<Locking>(&asked.what)) return locking->operation;
+  if (const auto* call = std::get_if<ServiceCall>(&asked.what)) return call->operation;
   const bool changes = std::holds_alternative<ticket::Request>(asked.what);
   if (!changes && !std::holds_alternative<ticket::Query>(asked.what) &&
       !std::holds_alternative<Exec>(asked.what)) {
@@ -143,6 +144,7 @@ std::size_t bytes_at_most(const ParsedCommand& asked) {
     return exec->transaction->reply_bytes_at_most();
   }
   if (const auto* locking = std::get_if<Locking>(&asked.what)) return locking->bytes;
+  if (const auto* call = std::get_if<ServiceCall>(&asked.what)) return call->bytes;
   const bool cluster = std::holds_alternative<ClusterView>(asked.what);
   return cluster ? kClusterBytes : kReplyBytes + ticket::kMaxNameBytes;
 }

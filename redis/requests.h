@@ -11,6 +11,7 @@
 #include "base/result.h"
 #include "redis/operations.h"
 #include "redis/parser.h"
+#include "redis/service_call.h"
 #include "services/lock/request.h"
 #include "services/ticket/query.h"
 #include "services/ticket/request.h"
@@ -60,7 +61,7 @@ struct Locking {
 
 struct ParsedCommand {
   std::variant<ticket::Request, ticket::Query, ClusterView, AddVoter, RemoveServer, Queued, Exec,
-               Locking>
+               Locking, ServiceCall>
       what;
   Shape shape = Shape::kSimple;
 };

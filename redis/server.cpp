@@ -24,11 +24,14 @@ Server::Server(asio::io_context& loop, std::shared_ptr<Impl> impl, Options optio
   count({&metrics::kTake, &metrics::kRead, &lock::kChangeOperation, &lock::kReadOperation});
 }
 
-void Server::start(ticket::Api& service, Operations& operations, Transact transact) {
+void Server::start(ticket::Api& service, Operations& operations, Transact transact,
+                   ServiceCommands service_commands) {
   ENSURE(service_ == nullptr);
   service_ = &service;
   operations_ = &operations;
   transact_ = std::move(transact);
+  service_commands_ = std::move(service_commands);
+  for (const auto& [name, parse] : service_commands_) count({find_command(name)->counted});
   serve::Server::start();
 }
 

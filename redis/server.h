@@ -30,7 +30,8 @@ class Server final : public serve::Server, public Connection::Owner {
 
   /// Starts to serve. Call this once. The arguments must stay valid until the server is destroyed
   /// or close() has called back.
-  void start(ticket::Api& service, Operations& operations, Transact transact);
+  void start(ticket::Api& service, Operations& operations, Transact transact,
+             ServiceCommands service_commands = {});
 
  private:
   Server(asio::io_context& loop, std::shared_ptr<Impl> impl, Options options);
@@ -40,6 +41,7 @@ class Server final : public serve::Server, public Connection::Owner {
   // --- Connection::Owner -------------------------------------------------------------------------
   ticket::Api& service() override { return *service_; }
   void transact(std::function<bool(lock::Draft&)> attempt, lock::Done done) override;
+  const ServiceCommands& service_commands() const override { return service_commands_; }
   Scripts& scripts() override { return scripts_; }
   Surroundings surroundings() override;
   const Options& options() const override { return options_; }
@@ -56,6 +58,7 @@ class Server final : public serve::Server, public Connection::Owner {
   ticket::Api* service_ = nullptr;
   Operations* operations_ = nullptr;
   Transact transact_;
+  ServiceCommands service_commands_;
   Scripts scripts_;
   Counters counters_;
 };
