@@ -24,8 +24,9 @@ struct ClientCredentials {
 class CallerRights {
  public:
   virtual ~CallerRights() = default;
-  /// Returns an error if the caller lacks the permission for this call.
-  virtual std::optional<ErrorReply> refuse(const Call& call) = 0;
+  /// Returns an error if the caller lacks the permission for this call. If the call says who has
+  /// made it, overwrites that, because the caller could claim anything.
+  virtual std::optional<ErrorReply> refuse(Call& call) = 0;
 };
 
 /// Determines the permissions of a caller. Returns an error if the connection must be refused.

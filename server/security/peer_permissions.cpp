@@ -62,7 +62,7 @@ class PrincipalRights final : public net::CallerRights {
     return access::Refusal{Denial::kNoToken, "a token or the cluster key is required"};
   }
 
-  std::optional<net::ErrorReply> refuse(const net::Call& call) override {
+  std::optional<net::ErrorReply> refuse(net::Call& call) override {
     const Refused refusal = std::visit([this](const auto& each) { return authorize(each); }, call);
     if (!refusal) return std::nullopt;
     return net::ErrorReply{services::Reason::kForbidden, in_words(*refusal), ""};

@@ -25,7 +25,7 @@ Security keyed(Mode mode, const std::string& key) {
 /// Allows only StatusCall.
 class OnlyStatus final : public CallerRights {
  public:
-  std::optional<ErrorReply> refuse(const Call& call) override {
+  std::optional<ErrorReply> refuse(Call& call) override {
     if (std::holds_alternative<StatusCall>(call)) return std::nullopt;
     return ErrorReply{services::Reason::kForbidden, "not that", ""};
   }

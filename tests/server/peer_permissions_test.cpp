@@ -30,7 +30,7 @@ struct User {
     rights = *peer_permissions(guard)({"127.0.0.1", token, by_tls});
   }
 
-  std::string ask(const net::Call& call) const {
+  std::string ask(net::Call call) const {
     const auto refusal = rights->refuse(call);
     return refusal ? refusal->message : "may";
   }
@@ -136,7 +136,8 @@ TEST_CASE(
       std::make_shared<access::Guard>(access::Rules::without_file({Permission::kTake}));
   const auto here = peer_permissions(guard)({"127.0.0.1", access::new_token(), false});
   REQUIRE(here.ok());
-  CHECK_FALSE((*here)->refuse(net::LeaveCall{}));
+  net::Call leave = net::LeaveCall{};
+  CHECK_FALSE((*here)->refuse(leave));
   CHECK_FALSE(peer_permissions(guard)({"127.0.0.1", access::new_token(), true}).ok());
 }
 
