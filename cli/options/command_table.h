@@ -66,6 +66,9 @@ struct CommandRow {
   const char* text;
   /// Paragraphs and examples for the help of this command.
   const char* details;
+  /// If the first argument selects an action: all actions, separated by spaces. Any number of
+  /// arguments may follow.
+  const char* actions = nullptr;
 };
 
 /// Returns the rows of all commands, in the order of CommandName.

@@ -144,8 +144,13 @@ _ticketd() {
     }
   }
   out += "    esac\n  elif [[ $action == word && ${command:-help} == help ]]; then\n    words='" +
-         words_of(kEveryCommand, " ") + R"('
-  fi
+         words_of(kEveryCommand, " ") + "'\n";
+  for (const CommandRow& command : command_rows()) {
+    if (command.actions == nullptr) continue;
+    out += "  elif [[ $action == word && $command == " + std::string(command.word) +
+           " ]]; then\n    words='" + command.actions + "'\n    [[ $before == \"$command\" ]] || action=file\n";
+  }
+  out += R"(  fi
   case $action in
   directory) compopt -o filenames; mapfile -t COMPREPLY < <(compgen -d -- "$word") ;;
   file) compopt -o filenames; mapfile -t COMPREPLY < <(compgen -f -- "$word") ;;
@@ -191,6 +196,12 @@ commands=(
     out.pop_back();
     out += ")\nfi\n";
   }
+  for (const CommandRow& command : command_rows()) {
+    if (command.actions == nullptr) continue;
+    out += "if [[ $command == " + std::string(command.word) +
+           " ]]; then\n  _arguments -s -S $options '1: :' '2:action:(" + command.actions +
+           ")' '*: :_files'\n  return\nfi\n";
+  }
   return out +
          "_arguments -s -S $options '1:command:{_describe command commands}' \\\n"
          "  '2: :{[[ $command != help ]] || _describe command commands}'\n";
@@ -205,6 +216,12 @@ complete -c ticketd -n '__fish_seen_subcommand_from lock; and contains -- -- (co
     if (*command.word == 0) continue;
     out += "complete -c ticketd -n '__fish_use_subcommand; or __fish_seen_subcommand_from help'";
     out += " -a " + std::string(command.word) + " -d " + fish_quoted(command.text) + "\n";
+    if (command.actions == nullptr) continue;
+    const std::string after = "complete -c ticketd -n '__fish_seen_subcommand_from " +
+                              std::string(command.word) + "; and ";
+    const std::string has_action = "__fish_seen_subcommand_from " + std::string(command.actions);
+    out += after + "not " + has_action + "' -a '" + command.actions + "'\n";
+    out += after + has_action + "' -F\n";
   }
   for (const OptionRow& row : kOptions) {
     out += "complete -c ticketd";

@@ -26,7 +26,7 @@ class Reader {
     for (at_ = 0; at_ < arguments_.size(); ++at_) {
       const std::string& argument = arguments_[at_];
       if (argument == "--" && is_lock()) {
-        while (++at_ < arguments_.size()) given_.program.push_back(arguments_[at_]);
+        while (++at_ < arguments_.size()) given_.further.push_back(arguments_[at_]);
         break;
       }
       if (argument == "--") {
@@ -124,11 +124,13 @@ class Reader {
     if (command == nullptr) return unknown_command(0);
     given_.command = command->name;
     const std::size_t expected = *command->argument == 0 ? 1 : 2;
-    if (words_.size() > expected) {
+    if (words_.size() > expected && command->actions != nullptr) {
+      given_.further.assign(words_.begin() + 2, words_.end());
+    } else if (words_.size() > expected) {
       return Error{"unexpected argument " + in_quotes(words_[expected]) + " after " +
                    in_quotes(command->word)};
     }
-    if (words_.size() == 2) given_.argument = words_[1];
+    if (words_.size() >= 2) given_.argument = words_[1];
     if (command->name == CommandName::kHelp && given_.argument && !find_command(words_[1])) {
       return unknown_command(1);
     }

@@ -30,8 +30,8 @@ struct Given {
   CommandName command = CommandName::kRejoin;
   /// The argument of the command: an address, an id or a key.
   std::optional<std::string> argument;
-  /// For `ticketd lock`: the words after "--".
-  std::vector<std::string> program;
+  /// The words after an action (CommandRow::actions), or after the "--" of `ticketd lock`.
+  std::vector<std::string> further;
   /// The values of each option, in the order of the table. A flag such as --debug has the value
   /// "yes" or "no".
   std::vector<std::string> values[std::size(kOptions)];

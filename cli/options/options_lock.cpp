@@ -12,7 +12,7 @@ LockCommand lock_command(Values& values, Target target) {
   LockCommand command = values.fields.lock;
   command.target = std::move(target);
   command.name = given.argument.value_or("");
-  command.words = given.program;
+  command.words = given.further;
   if (!given.argument || command.words.empty()) {
     values.wrong("lock needs a name and a command: ticketd lock NAME -- COMMAND ...");
   }
