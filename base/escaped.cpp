@@ -67,6 +67,15 @@ std::string escaped(std::string_view bytes) {
   return out;
 }
 
+bool has_raw_bytes(std::string_view text) {
+  while (!text.empty()) {
+    const std::size_t length = utf8_length(text);
+    if (length == 0 || is_control(text.substr(0, length))) return true;
+    text.remove_prefix(length);
+  }
+  return false;
+}
+
 Result<std::string> unescaped(std::string_view text) {
   std::string bytes;
   while (!text.empty()) {

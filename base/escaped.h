@@ -12,6 +12,9 @@ namespace ticketd {
 /// UTF-8 become \xHH.
 std::string escaped(std::string_view bytes);
 
+/// Returns true if the text has control characters, or is not UTF-8.
+bool has_raw_bytes(std::string_view text);
+
 /// Returns the text as one shell word, with quotes if necessary.
 std::string shell_quoted(const std::string& text);
 

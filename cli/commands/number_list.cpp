@@ -35,11 +35,6 @@ bool is_one_of(std::string_view text, std::string_view words) {
   return words.find(' ' + access::to_lower_case(text) + ' ') != std::string_view::npos;
 }
 
-/// Returns true if the cell has a placeholder for a missing value.
-bool is_missing(std::string_view cell) {
-  return is_one_of(cell, " - ? null \\n nil (nil) (null) none nan na n/a #n/a #value! ");
-}
-
 /// Returns true if the cells name the columns. Otherwise they may be a key with a broken number,
 /// such as an error message.
 bool is_header(std::string_view key, std::string_view value) {
@@ -60,11 +55,7 @@ bool is_header(std::string_view key, std::string_view value) {
 }
 
 Result<std::uint64_t> parse_last(std::string_view cell) {
-  // Accept 7.0 and 7,00, but not 7.000, which may mean seven thousand.
-  const std::size_t point = std::min(cell.find_first_of(".,"), cell.size());
-  const std::string_view places = cell.substr(std::min(point + 1, cell.size()));
-  const std::string_view whole = places == "0" || places == "00" ? cell.substr(0, point) : cell;
-  auto last = parse_number(whole, 0, std::numeric_limits<std::uint64_t>::max());
+  auto last = parse_number(without_zero_places(cell), 0, std::numeric_limits<std::uint64_t>::max());
   if (last) return last;
   const bool is_formatted = is_digits(cell.substr(0, 1)) && !is_digits(cell);
   return Error{
@@ -76,11 +67,7 @@ Result<std::uint64_t> parse_last(std::string_view cell) {
 Result<std::string> parse_key(std::string_view written) {
   Result<std::string> key = unescaped(written);
   if (!key) return Error{key.error().message + ": write a backslash in a key as \\x5c"};
-  // Reject raw bytes that number_line() would have escaped. We detect them by escaping the text
-  // again. In valid text, that changes only the backslashes, each of which grows by 3 bytes.
-  constexpr std::size_t kAddedByEscape = 3;
-  const auto escapes = static_cast<std::size_t>(std::count(written.begin(), written.end(), '\\'));
-  if (escaped(written).size() != written.size() + kAddedByEscape * escapes) {
+  if (has_raw_bytes(written)) {
     return Error{"the key " + in_quotes(*key) +
                  " contains control characters or bytes that are not UTF-8: save the list as "
                  "UTF-8. If the bytes are intended, write each of them as \\xHH"};
@@ -364,10 +351,7 @@ class ListReader {
 };
 
 Result<NumberList> parse_list(std::string_view saved, bool is_floors) {
-  if (saved.starts_with("PK\x03\x04") || saved.starts_with("\xd0\xcf\x11\xe0")) {
-    return Error{"this is a workbook or an archive, not text: save the list as CSV"};
-  }
-  const Result<std::string> text = plain_text(saved);
+  const Result<std::string> text = table_text(saved);
   if (!text) return text.error();
   if (is_floors && !text->empty() && !text->ends_with('\n')) {
     return Error{std::string(kMayBeTruncated) + ". If the list is complete, add the newline"};

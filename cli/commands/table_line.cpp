@@ -4,6 +4,9 @@
 #include <cstddef>
 #include <optional>
 
+#include "base/text_file.h"
+#include "net/access/file.h"
+
 namespace ticketd::cli {
 namespace {
 
@@ -50,6 +53,13 @@ std::size_t lines_split_by(std::string_view separator, std::string_view table) {
 }
 
 }  // namespace
+
+Result<std::string> table_text(std::string_view saved) {
+  if (saved.starts_with("PK\x03\x04") || saved.starts_with("\xd0\xcf\x11\xe0")) {
+    return Error{"this is a workbook or an archive, not text: save the list as CSV"};
+  }
+  return plain_text(saved);
+}
 
 Result<std::vector<Cell>> cells_of(std::string_view line, std::string_view separator) {
   std::vector<Cell> cells;
@@ -117,6 +127,17 @@ bool is_decoration(std::string_view line) {
 bool is_comment(std::string_view line) {
   line = without_padding(line);
   return line.starts_with("# ") || line == "#";
+}
+
+bool is_missing(std::string_view cell) {
+  constexpr std::string_view kWords = " - ? null \\n nil (nil) (null) none nan na n/a #n/a #value! ";
+  return kWords.find(' ' + access::to_lower_case(cell) + ' ') != std::string_view::npos;
+}
+
+std::string_view without_zero_places(std::string_view cell) {
+  const std::size_t point = std::min(cell.find_first_of(".,"), cell.size());
+  const std::string_view places = cell.substr(std::min(point + 1, cell.size()));
+  return places == "0" || places == "00" ? cell.substr(0, point) : cell;
 }
 
 std::string_view take_line(std::string_view& text) {

@@ -9,6 +9,9 @@
 
 namespace ticketd::cli {
 
+/// Like plain_text(), but says so if the file is a workbook.
+Result<std::string> table_text(std::string_view saved);
+
 struct Cell {
   /// Without quotes. An unquoted cell keeps the blanks around it.
   std::string text;
@@ -28,6 +31,12 @@ bool is_decoration(std::string_view line);
 
 /// Returns true if the line begins with "# ", or is only "#".
 bool is_comment(std::string_view line);
+
+/// Returns true if the cell has a placeholder for a missing value, such as NULL.
+bool is_missing(std::string_view cell);
+
+/// Removes the decimals of 7.0 and 7,00, but not of 7.000, which may mean seven thousand.
+std::string_view without_zero_places(std::string_view cell);
 
 /// Removes the first line from `text`, and returns it without its newline.
 std::string_view take_line(std::string_view& text);
