@@ -4,9 +4,9 @@ ticketd_library(cli_options
           options/given.cpp options/man_pages.cpp options/option_sources.cpp
           options/option_table.cpp options/option_values.cpp options/options.cpp
           options/options_bench.cpp options/options_copy.cpp options/options_lock.cpp
-          options/options_node.cpp options/package_files.cpp options/suggested_commands.cpp
-          options/values.cpp
-  LINKS hosts socket_file access ticket lock base)
+          options/options_node.cpp options/options_series.cpp options/package_files.cpp
+          options/suggested_commands.cpp options/values.cpp
+  LINKS hosts socket_file access ticket lock series base)
 
 # All but main() is a library, so that tests can link it.
 ticketd_library(cli
@@ -24,6 +24,8 @@ ticketd_library(cli
           options/installed_service.cpp
           rpc/rpc_client.cpp rpc/credentials.cpp rpc/local_node.cpp rpc/member_snapshot.cpp
           rpc/membership.cpp
+          series/commands_resume.cpp series/commands_series.cpp series/comparison.cpp
+          series/document_list.cpp series/series_client.cpp
   LINKS cli_options copy load server status http net tls store raft services ticket lock base spdlog::spdlog nlohmann_json::nlohmann_json)
 
 # Each build asks git for the version. The program's own version() goes before that of base, so that a new

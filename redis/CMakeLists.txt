@@ -7,12 +7,12 @@ endif()
 ticketd_library(redis
   SOURCES commands.cpp connection.cpp connection_calls.cpp connection_locks.cpp
           connection_transaction.cpp inline_words.cpp lock_commands.cpp parser.cpp pipeline.cpp
-          reply.cpp requests.cpp server.cpp transaction.cpp
+          reply.cpp requests.cpp series_commands.cpp server.cpp transaction.cpp
           lua/scripts.cpp
           replies/replies_client.cpp replies/replies_cluster.cpp replies/replies_monitoring.cpp
           replies/replies_raft.cpp replies/replies_server.cpp replies/replies_ticket.cpp
           ${interpreter}
-  LINKS access base lock metrics serve services ticket Asio::Asio)
+  LINKS access base lock metrics series serve services ticket Asio::Asio)
 
 if(LUA_FOUND)
   target_include_directories(redis SYSTEM PRIVATE ${LUA_INCLUDE_DIR})

@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "services/lock/request.h"
+#include "services/series/request.h"
 
 namespace ticketd::redis {
 
@@ -26,6 +27,14 @@ constexpr auto kCommands = std::to_array<Command>({
     {CommandId::kTicket, "TICKET", kTake, 1, 6, "write denyoom fast", take_ticket, Keys::kFirst},
     {CommandId::kTicketGet, "TICKET.GET", kRead, 2, 2, "readonly fast", read_last, Keys::kFirst},
     {CommandId::kTicketMget, "TICKET.MGET", kRead, 2, kAny, "readonly fast", read_each, Keys::kAll},
+    {CommandId::kOfService, "SERIES.TAKE", kTake, 3, 5, "write denyoom fast", nullptr, Keys::kFirst,
+     &series::kTakeOperation},
+    {CommandId::kOfService, "SERIES.GET", kRead, 3, 3, "readonly fast", nullptr, Keys::kFirst,
+     &series::kReadOperation},
+    {CommandId::kOfService, "SERIES.VOID", kTake, 4, 5, "write denyoom fast", nullptr, Keys::kFirst,
+     &series::kChangeOperation},
+    {CommandId::kOfService, "SERIES.CREATE", kTake, 2, 8, "write denyoom", nullptr, Keys::kFirst,
+     &series::kChangeOperation},
     {CommandId::kSet, "SET", kLock, 3, kAny, "write denyoom", nullptr, Keys::kFirst},
     {CommandId::kSetNx, "SETNX", kLock, 3, 3, "write denyoom fast", nullptr, Keys::kFirst},
     {CommandId::kGet, "GET", kLock, 2, 2, "readonly fast", nullptr, Keys::kFirst},

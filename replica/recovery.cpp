@@ -98,6 +98,14 @@ const raft::Configuration* newest_with(raft::MemberId self, const raft::Restored
   return nullptr;
 }
 
+/// Returns the log format of the new cluster. It stays as it was, so that members with an earlier
+/// release can join. In an old format, series learn of the recovery from the raised `beginning`. If
+/// --forward is 0, only a log entry can tell them.
+raft::LogFormat log_format_after(const RecoveryPlan& plan) {
+  const raft::LogFormat before = plan.members.log_format();
+  return plan.beginning == 0 ? std::max(before, series::kFirstLogFormat) : before;
+}
+
 raft::Entries entries_of(const RecoveryPlan& plan, const raft::Configuration& alone,
                          raft::Term term) {
   raft::Entries entries;
@@ -119,7 +127,7 @@ raft::Entries entries_of(const RecoveryPlan& plan, const raft::Configuration& al
   // would start at the raised value instead of at their own, lower floor.
   batch.operations.push_back({ticket::Kind::kRaiseBeginning, "", {plan.beginning}, {}});
   append(raft::EntryType::kCommand, ticket::encode(batch));
-  const services::Resumed now{plan.stamp_us, wall_clock_ms(), plan.members.log_format()};
+  const services::Resumed now{plan.stamp_us, wall_clock_ms(), alone.log_format()};
   for (const services::StateMachine* machine : machines().all()) {
     if (now.log_format < machine->first_log_format()) continue;
     for (std::string& command : machine->recovery(plan.records, now)) {
@@ -208,7 +216,7 @@ store::Founding new_cluster(const RecoveryPlan& plan, raft::Member self, raft::T
     founding.identity.contacts += (founding.identity.contacts.empty() ? "" : ",") + address;
   }
   founding.entries =
-      entries_of(plan, raft::Configuration({std::move(self)}, plan.members.log_format()), term);
+      entries_of(plan, raft::Configuration({std::move(self)}, log_format_after(plan)), term);
   founding.hard_state.current_term = term;
   founding.hard_state.commit_index = founding.entries.back().index;
   return founding;

@@ -6,6 +6,7 @@
 
 #include "net/wire/status.h"
 #include "services/lock/locks.h"
+#include "services/series/series.h"
 #include "services/service.h"
 #include "services/state_machine.h"
 #include "services/ticket/issuer.h"
@@ -17,12 +18,16 @@ struct ServiceOptions {
   ticket::IssuerOptions tickets{};
   tree::Options tree{};
   lock::Options locks{};
+  series::Options series{};
 };
 
 /// The services on one member. To add a service, add a field and list it in `all`.
 struct Services {
   explicit Services(const ServiceOptions& options = {})
-      : tickets(options.tickets), tree(options.tree), locks(options.locks) {}
+      : tickets(options.tickets),
+        tree(options.tree),
+        locks(options.locks),
+        series(options.series) {}
   Services(const Services&) = delete;
   Services& operator=(const Services&) = delete;
 
@@ -37,7 +42,8 @@ struct Services {
   ticket::Issuer tickets;
   tree::Tree tree;
   lock::Locks locks;
-  std::vector<services::Service*> all{&tickets, &tree, &locks};
+  series::Series series;
+  std::vector<services::Service*> all{&tickets, &tree, &locks, &series};
 };
 
 /// Returns the state machines of all services, which a disk uses to validate records. Thread-safe.

@@ -6,12 +6,16 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <iterator>
 #include <utility>
 
 #include "http/routes/locks.h"
+#include "http/routes/series.h"
 #include "http/routes/tickets.h"
 #include "net/serve/limits.h"
+#include "redis/series_commands.h"
 #include "server/join/advertised.h"
+#include "server/status/series_search.h"
 
 namespace ticketd::server {
 
@@ -153,11 +157,14 @@ void FrontEnds::start(replica::LocalMember& member, replica::Services& services)
   replica::Replica& replica = member.replica();
   slow_requests_.set_entry([&replica] { return replica.answering(); });
   std::vector<http::Route> routes = http::ticket_routes(member.tickets(), http_->options());
-  for (http::Route& route : http::lock_routes(services.locks)) routes.push_back(std::move(route));
+  std::ranges::move(http::lock_routes(services.locks), std::back_inserter(routes));
+  std::ranges::move(http::series_routes(services.series), std::back_inserter(routes));
+  monitor_.set(series_search(services.series));
   http_->start(std::move(routes));
   if (redis_) {
     redis_->start(member.tickets(), redis_operations_.emplace(replica),
-                  std::bind_front(&lock::Locks::transact, &services.locks));
+                  std::bind_front(&lock::Locks::transact, &services.locks),
+                  redis::series_commands(services.series));
   }
   if (!zookeeper_) return;
   start_zookeeper_ = [this, &replica, &services] {

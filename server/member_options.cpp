@@ -46,6 +46,7 @@ replica::ServiceOptions service_options_of(const NodeOptions& options) {
         std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
   };
   services.locks.wall_clock_ms = services.tree.wall_clock_ms;
+  services.series.wall_clock_ms = services.tree.wall_clock_ms;
   return services;
 }
 

@@ -26,7 +26,7 @@
 
 namespace ticketd::services {
 
-/// Maximum length of a string.
+/// Default limit for the length of a string.
 inline constexpr std::size_t kFieldBytesMax = 255;
 /// Default limit of a number. It is low enough that the sum of two cannot overflow.
 inline constexpr std::uint64_t kFieldNumberMax = std::numeric_limits<std::int64_t>::max();
@@ -37,7 +37,7 @@ concept Is = std::same_as<std::remove_const_t<T>, Type>;
 
 struct FieldWriter {
   /// UTF-8.
-  void text(const std::string& text) { out.string(text); }
+  void text(const std::string& text, std::size_t /*most*/ = 0) { out.string(text); }
   /// UTF-8, and not empty.
   void name(const std::string& name) { out.string(name); }
   /// Any bytes, but at least one.
@@ -81,8 +81,8 @@ struct FieldWriter {
 };
 
 struct FieldReader {
-  void text(std::string& text) {
-    text = in.string(kFieldBytesMax);
+  void text(std::string& text, std::size_t most = kFieldBytesMax) {
+    text = in.string(most);
     require(is_utf8(text));
   }
   void name(std::string& name) {

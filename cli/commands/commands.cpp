@@ -13,6 +13,7 @@
 #include "cli/options/installed_service.h"
 #include "cli/options/option_table.h"
 #include "cli/rpc/credentials.h"
+#include "cli/series/commands_series.h"
 #include "net/access/file.h"
 #include "net/access/token.h"
 #include "net/tls/cluster_key.h"
@@ -120,6 +121,7 @@ struct Runner {
   int operator()(const LeaveCommand& command) const {
     return ask(command, change_time(command.timeout), leave);
   }
+  int operator()(const SeriesCommand& command) const { return ask(command, run_series); }
   int operator()(const NextCommand& command) const { return ask(command, next); }
   int operator()(const GetCommand& command) const { return ask(command, get); }
   int operator()(const ListCommand& command) const { return ask(command, list); }

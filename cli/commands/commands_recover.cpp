@@ -12,6 +12,7 @@
 #include "cli/console.h"
 #include "cli/rpc/membership.h"
 #include "cli/rpc/rpc_client.h"
+#include "cli/series/commands_series.h"
 #include "net/client.h"
 #include "replica/members/old_members.h"
 #include "replica/recovery.h"
@@ -127,7 +128,8 @@ int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, const Num
   print_note(command.directory.commands.new_cluster(self->addresses.peer,
                                                     ids_besides(plan->members, plan->before.node)) +
              "Make a new backup as soon as the node runs. Earlier backups do not know of this\n"
-             "jump, so restoring one of them could repeat numbers.\n");
+             "jump, so restoring one of them could repeat numbers.\n" +
+             how_to_resume(*plan, command.directory.commands));
   return print("recovered: start the node, then let the other nodes join its new cluster\n");
 }
 

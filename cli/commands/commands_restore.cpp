@@ -13,6 +13,7 @@
 #include "cli/commands/recovery_preview.h"
 #include "cli/console.h"
 #include "cli/rpc/membership.h"
+#include "cli/series/commands_series.h"
 #include "replica/members/old_members.h"
 #include "replica/restoration.h"
 #include "replica/services.h"
@@ -207,7 +208,8 @@ int restore(const RestoreCommand& command, const net::Security& security) {
   }
   const SuggestedCommands& commands = command.directory.commands;
   print_note(commands.new_cluster(self_of(command).addresses.peer,
-                                  ids_besides(plan->members, command.id)));
+                                  ids_besides(plan->members, command.id)) +
+             how_to_resume(*plan, commands));
   return print("restored: start the node with `" + commands.start() +
                "`, then let the other nodes join this new cluster\n");
 }

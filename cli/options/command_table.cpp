@@ -60,7 +60,7 @@ next to --path, has higher numbers, --forward counts from those. Make a new back
 
 From then on, all new named sequences start at --forward, because the first numbers of a
 sequence may have been lost. Each further recovery adds its own --forward. Idempotency keys of
-lost requests count as new.
+lost requests count as new. Series are paused until `ticketd series resume`.
 )"},
     {CommandName::kVerify, "verify", "", "check all data of a stopped node",
      R"(Reads every page and every record in --path, and compares them with their hashes and counts.
@@ -71,8 +71,8 @@ may have changed its data. This command also finds silent data corruption.
   ticketd verify --path store2
 )"},
     {CommandName::kBackup, "backup", "FILE", "write the state of a running cluster to a file",
-     R"(Writes all sequences, idempotency keys and the ZooKeeper tree, as of the start of the
-command, while the cluster keeps running. FILE is replaced only once the new backup is complete
+     R"(Writes all series, sequences, idempotency keys and the ZooKeeper tree, as of the start of
+the command, while the cluster keeps running. FILE is replaced only once the new backup is complete
 and on disk. Use - for standard output. With --verify, the command compares an existing backup
 with its hashes instead, and prints when it was made.
 
@@ -95,7 +95,8 @@ or FILE has higher numbers, --forward counts from those.
   ticketd restore tickets --path store1 --id 1 --forward 5000000 --floor invoices.tsv
 
 From then on, named sequences that are not in the backup start at --forward. Idempotency
-keys that are newer than the backup count as new, and ZooKeeper sessions end.
+keys that are newer than the backup count as new, and ZooKeeper sessions end. Series are paused
+until `ticketd series resume`.
 )"},
     {CommandName::kExport, "export", "", "print all sequences with their last numbers",
      R"(Prints a line for every sequence, as of one moment: its key, a tab, and the last number
@@ -114,6 +115,31 @@ changes. The command can be repeated safely.
   ticketd import numbers.tsv --dry-run
   ticketd import numbers.tsv
 )"},
+    {CommandName::kSeries, "series", "ACTION ...", "number documents, and account for every number",
+     R"(A series issues consecutive numbers, each to one reference such as an order id, and remembers
+that for ever. Taking again prints the same number, so every action is safe to repeat.
+
+  create NAME            declare a series, or raise its --max
+  take NAME REFERENCE    print the number of the reference, and issue one if it has none
+  get NAME REFERENCE     print its number; exit with 1 if it has none or is void
+  get NAME               print the definition, and the last number of each period
+  void NAME REFERENCE    void its number for ever, with a --reason
+  list                   print all series
+  list NAME              print the register; with --csv, for a spreadsheet
+  check NAME FILE        compare the register with FILE; exit with 1 if they differ
+  resume NAME FILE       after a recovery: add the numbers in FILE, and end the pause
+  resume --all           end the pause of all other series, and of new ones
+  continue NAME LAST     continue after the numbers of another system
+  delete NAME            delete a series that has issued nothing
+
+FILE is your application's list of documents, with a reference and a number on each line, in a
+form that `import` reads. Use - for standard input.
+
+  ticketd series create invoices --format 'INV-{period}-{number:5}'
+  ticketd series take invoices order-4711 --period 2026
+  ticketd series list invoices --period 2026 --csv > invoices-2026.csv
+)",
+     "create take get void list check resume continue delete"},
     {CommandName::kNext, "next", "[KEY]", "take the next ticket, or several, and print it",
      R"(Takes a ticket from the sequence KEY, or from the unnamed sequence, and prints its number.
 With --count it takes several, and prints FIRST-LAST. Named sequences start at 0, the unnamed one

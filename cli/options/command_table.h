@@ -19,6 +19,7 @@ enum class CommandName : std::uint8_t {
   kRestore,
   kExport,
   kImport,
+  kSeries,
   kNext,
   kGet,
   kList,
@@ -49,7 +50,8 @@ inline constexpr CommandSet kNodeCommands =
 inline constexpr CommandSet kClientCommands =
     only(CommandName::kNext, CommandName::kGet, CommandName::kList, CommandName::kStatus,
          CommandName::kRemove, CommandName::kTransfer, CommandName::kUpgrade, CommandName::kBackup,
-         CommandName::kExport, CommandName::kImport, CommandName::kLock, CommandName::kUnlock);
+         CommandName::kExport, CommandName::kImport, CommandName::kLock, CommandName::kUnlock,
+         CommandName::kSeries);
 
 /// Commands that default to the node of the installed service. `leave` is not one of them, because
 /// it destroys data without asking for confirmation.

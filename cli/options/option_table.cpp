@@ -72,23 +72,23 @@ constexpr const char* kOverview =
     R"(Usage: ticketd [COMMAND] [OPTIONS]      Issues unique numbers that only grow.
 
 Numbers and locks                       Nodes and members
-  next       take the next number         (none)    run the node in --path
-  get        print the last number        start     start a new cluster
-  list       list the named sequences     join      join a cluster
-  export     print all sequences          status    show a node and its cluster
-  import     move sequences forward       transfer  make a member the leader
-  lock       run a command with a lock    remove    remove a member
-  unlock     release anybody's lock       leave     remove and erase this node
-                                          upgrade   use the newest log format
-Tools
-  key        create a cluster key       Data
-  token      create a user's token        backup    back up a running cluster
-  config     print a node's options       restore   make a cluster from a backup
-  bench      measure a cluster            recover   make a cluster from one node
-  copy-tree  copy from ZooKeeper          verify    check a stopped node's data
-  version    print the version            drop      destroy a node's data
-  help       explain a command
+  series     number documents             (none)    run the node in --path
+  next       take the next number         start     start a new cluster
+  get        print the last number        join      join a cluster
+  list       list the named sequences     status    show a node and its cluster
+  export     print all sequences          transfer  make a member the leader
+  import     move sequences forward       remove    remove a member
+  lock       run a command with a lock    leave     remove and erase this node
+  unlock     release anybody's lock       upgrade   use the newest log format
 
+Tools                                   Data
+  key        create a cluster key         backup    back up a running cluster
+  token      create a user's token        restore   make a cluster from a backup
+  config     print a node's options       recover   make a cluster from one node
+  bench      measure a cluster            verify    check a stopped node's data
+  copy-tree  copy from ZooKeeper          drop      destroy a node's data
+  version    print the version
+  help       explain a command
 Example:  ticketd start --id 1     runs a cluster of one node, in ./store
           ticketd next invoices    takes a number, in a second terminal
 `ticketd help COMMAND` explains a command. `ticketd --help-all` has all options.

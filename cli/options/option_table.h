@@ -37,6 +37,7 @@ inline constexpr OptionGroup kSecurity{"Security (accepted by every command)", S
 inline constexpr OptionGroup kProcess{"Process", Scope::kSetting, kEveryCommand};
 inline constexpr OptionGroup kLocking{"Running a command with a lock", Scope::kCommandLine,
                                       only(kLock)};
+inline constexpr OptionGroup kOfSeries{"Series", Scope::kCommandLine, only(kSeries)};
 inline constexpr OptionGroup kBenchmark{"Benchmark", Scope::kCommandLine, only(kBench)};
 inline constexpr OptionGroup kCopying{"Copying a tree", Scope::kCommandLine, only(kCopyTree)};
 
@@ -47,6 +48,8 @@ inline constexpr load::Nanos kDay = 86'400 * load::kSecond;
 
 /// For options whose text the command parses itself.
 inline constexpr Accepted kNoField;
+inline constexpr Accepted kSeriesNumber{.most = series::kNumberMax};
+inline constexpr Accepted kSeparators{.choices = "comma semicolon"};
 #define FIELD(name, ...)                                               \
   {                                                                    \
     .field = [](Fields& to) -> Field { return &to.name; }, __VA_ARGS__ \
@@ -190,7 +193,7 @@ inline constexpr OptionRow kOptions[] = {
      "take over the id of a member whose data is lost for good"},
     {membership(only(kJoin)), "learner", 0, nullptr, nullptr, FIELD(begin.learner),
      "only receive a copy of the data, and never become a voter"},
-    {membership(only(kDrop, kRecover, kRestore)), "yes", 0, nullptr, nullptr, kNoField,
+    {membership(only(kDrop, kRecover, kRestore, kSeries)), "yes", 0, nullptr, nullptr, kNoField,
      "do not ask for confirmation"},
     {membership(only(kRecover, kRestore)), "forward", 0, "N", "1000000", kNoField,
      "how far to advance every sequence; must be far enough to skip all numbers that were already "
@@ -200,8 +203,9 @@ inline constexpr OptionRow kOptions[] = {
      "These sequences continue after those numbers instead of using --forward"},
     {client(only(kBackup)), "verify", 0, nullptr, nullptr, kNoField,
      "check an existing backup instead of making one"},
-    {client(only(kImport, kCopyTree)), "dry_run", 0, nullptr, nullptr, FIELD(copy.copy.dry_run),
-     "change nothing, and print what would be imported or copied"},
+    {client(only(kImport, kCopyTree, kSeries)), "dry_run", 0, nullptr, nullptr,
+     FIELD(copy.copy.dry_run),
+     "change nothing, and print what would be imported, copied or resumed"},
     {client(only(kImport)), "never_used", 0, nullptr, nullptr, kNoField,
      "declare that the listed names were never used, so that new sequences may begin low even "
      "after `recover` or `restore`"},
@@ -228,13 +232,30 @@ inline constexpr OptionRow kOptions[] = {
      "only keys after A, ordered by their bytes"},
     {client(only(kList)), "limit", 0, "N", nullptr, FIELD(list.limit, .least = 1),
      "at most N sequences"},
-    {client(only(kList, kStatus, kBench, kCopyTree)), "output", 'o', "FORMAT", "text",
+    {client(only(kList, kStatus, kBench, kCopyTree, kSeries)), "output", 'o', "FORMAT", "text",
      FIELD(output, .choices = "text json"), "text or json"},
     {client(only(kStatus)), "check", 0, nullptr, nullptr, kNoField,
      "print only whether the cluster is healthy, and exit with 1 if not"},
     {client(only(kStatus)), "live", 0, nullptr, nullptr, kNoField,
      "check only that the node responds, like GET /livez, and exit with 1 if not. Works without "
      "the cluster key"},
+    {kOfSeries, "format", 0, "FORMAT", "{number}", kNoField,
+     "create: how numbers are printed, with {number} or {number:5}, and optionally {period}"},
+    {kOfSeries, "start", 0, "N", "1", kSeriesNumber, "create: the first number of each period"},
+    {kOfSeries, "max", 0, "N", nullptr, kSeriesNumber,
+     "create: the last number of each period [no limit]"},
+    {kOfSeries, "period", 0, "LABEL", nullptr, kNoField,
+     "take, continue: the period, such as 2026, if the format has {period}. list, check: only "
+     "this period"},
+    {kOfSeries, "reason", 0, "TEXT", nullptr, kNoField, "void: the reason, for the register"},
+    {kOfSeries, "csv", 0, nullptr, nullptr, kNoField, "list: print the register for a spreadsheet"},
+    {kOfSeries, "separator", 0, "WHICH", "comma", kSeparators,
+     "with --csv: comma, or semicolon for spreadsheets that use a decimal comma"},
+    {kOfSeries, "ignore_last", 0, "TIME", "10m", kNoField,
+     "check: ignore numbers that were issued or voided this recently, because the application may "
+     "not have stored that yet"},
+    {kOfSeries, "all", 0, nullptr, nullptr, kNoField,
+     "resume: end the pause of all remaining series, and of those that are declared later"},
     {kLocking, "no_wait", 0, nullptr, nullptr, kNoField,
      "do not wait: exit with code 75 if someone else holds the lock"},
     {kLocking, "wait", 0, "TIME", nullptr, kNoField,

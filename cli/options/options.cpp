@@ -6,6 +6,7 @@
 
 #include "cli/options/option_sources.h"
 #include "cli/options/option_values.h"
+#include "cli/options/options_series.h"
 #include "cli/options/package_files.h"
 #include "net/access/file.h"
 #include "raft/configuration.h"
@@ -210,6 +211,8 @@ Command command_of(Values& values) {
     case CommandName::kImport:
       return ImportCommand{target(values), file_argument(values), given.flag("dry_run"),
                            given.flag("never_used")};
+    case CommandName::kSeries:
+      return series_command(values, target(values));
     case CommandName::kNext:
       return next_command(values);
     case CommandName::kGet:

@@ -16,6 +16,7 @@
 #include "cli/options/suggested_commands.h"
 #include "raft/types.h"
 #include "server/run.h"
+#include "services/series/request.h"
 #include "services/ticket/change.h"
 
 namespace ticketd::cli {
@@ -133,6 +134,20 @@ struct ImportCommand {
   std::string file;
   bool dry_run = false;
   bool never_used = false;
+};
+
+struct SeriesCommand {
+  Target target;
+  /// For `list NAME` and `check` this is a series::Numbers, which stands for all pages.
+  series::Request request{};
+  /// The list for `check` and `resume`. "-" means standard input.
+  std::string file{};
+  std::chrono::seconds ignore_last{};
+  bool json = false;
+  /// Set for CSV.
+  std::optional<char> csv_separator{};
+  bool dry_run = false;
+  bool yes = false;
 };
 
 struct NextCommand {
@@ -260,7 +275,7 @@ using Command =
                  NextCommand, GetCommand, ListCommand, StatusCommand, LiveCommand, RemoveCommand,
                  TransferCommand, UpgradeCommand, BenchCommand, CopyTreeCommand, TokenCommand,
                  HelpCommand, VersionCommand, ConfigCommand, KeyCommand, LockCommand,
-                 UnlockCommand>;
+                 UnlockCommand, SeriesCommand>;
 
 /// The token with which the user of a client command authenticates, instead of a cluster key.
 struct TokenOptions {

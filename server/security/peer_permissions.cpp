@@ -2,11 +2,13 @@
 
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <variant>
 
 #include "net/access/principal.h"
 #include "services/lock/encoding.h"
+#include "services/series/encoding.h"
 #include "services/ticket/command.h"
 #include "services/ticket/import.h"
 
@@ -32,6 +34,17 @@ Permission permission_of(ticket::Kind kind) {
   }
   return Permission::kAdmin;
 }
+
+template <class Request, class... Kinds>
+constexpr bool kIsOneOf = (std::is_same_v<Request, Kinds> || ...);
+
+template <class Request>
+constexpr Permission kSeriesPermission =
+    kIsOneOf<Request, series::Take, series::Void>                    ? Permission::kTake
+    : kIsOneOf<Request, series::Find, series::Numbers, series::Show> ? Permission::kRead
+    : kIsOneOf<Request, series::Continue>                            ? Permission::kAdvance
+    : kIsOneOf<Request, series::Delete>                              ? Permission::kDelete
+                                                                     : Permission::kAdmin;
 
 /// Returns the message for a refusal, with advice for the operator.
 std::string in_words(const access::Refusal& refusal) {
@@ -63,7 +76,7 @@ class PrincipalRights final : public net::CallerRights {
   }
 
   std::optional<net::ErrorReply> refuse(net::Call& call) override {
-    const Refused refusal = std::visit([this](const auto& each) { return authorize(each); }, call);
+    const Refused refusal = std::visit([this](auto& each) { return authorize(each); }, call);
     if (!refusal) return std::nullopt;
     return net::ErrorReply{services::Reason::kForbidden, in_words(*refusal), ""};
   }
@@ -71,8 +84,10 @@ class PrincipalRights final : public net::CallerRights {
  private:
   /// Without an access file, callers on plain-text connections have all permissions, and their
   /// tokens are ignored.
+  bool has_all_permissions() const { return !by_tls_ && !principal_.has_access_file(); }
+
   Refused needs(Permission permission, const access::Subject& subject = {}) {
-    if (!by_tls_ && !principal_.has_access_file()) return std::nullopt;
+    if (has_all_permissions()) return std::nullopt;
     if (auto refusal = objection()) return refusal;  // the rules may have changed meanwhile
     return principal_.authorize(permission, subject);
   }
@@ -92,9 +107,16 @@ class PrincipalRights final : public net::CallerRights {
     return std::nullopt;
   }
   /// A ServiceCall to the ticket service is always an import, and requires the permission for
-  /// each of its changes. Calls to services other than tickets and locks require the admin
-  /// permission.
-  Refused authorize(const net::ServiceCall& call) {
+  /// each of its changes. Calls to services other than tickets, locks and series require the
+  /// admin permission.
+  Refused authorize(net::ServiceCall& call) {
+    if (call.service == series::kServiceNumber) {
+      auto request = series::decode_request(call.request);
+      if (!request) return needs(Permission::kAdmin);
+      Refused refusal = std::visit([this](auto& each) { return authorize_series(each); }, *request);
+      call.request = series::encode(*request);
+      return refusal;
+    }
     if (call.service == lock::kServiceNumber) {
       const auto request = lock::decode_request(call.request);
       if (!request) return needs(Permission::kAdmin);
@@ -136,6 +158,30 @@ class PrincipalRights final : public net::CallerRights {
       return needs(Permission::kLock, {request.name});
     } else {
       return needs(Permission::kAdmin);
+    }
+  }
+
+  Refused authorize_series(series::Declare& declare) {
+    const auto may = [&](Permission permission) {
+      return has_all_permissions() || principal_.may(permission, {declare.series});
+    };
+    declare.may_take = may(Permission::kTake);
+    declare.may_advance = may(Permission::kAdvance);
+    return needs(declare.may_advance ? Permission::kAdvance : Permission::kTake, {declare.series});
+  }
+  Refused authorize_series(series::List& list) {
+    return needs(Permission::kRead, {list.prefix, true});
+  }
+  template <class Request>
+  Refused authorize_series(Request& request) {
+    if constexpr (requires { request.user; }) {
+      const access::User* user = principal_.user();
+      request.user = user == nullptr ? "" : user->name;
+    }
+    if constexpr (kSeriesPermission<Request> == Permission::kAdmin) {
+      return needs(Permission::kAdmin);
+    } else {
+      return needs(kSeriesPermission<Request>, {request.series});
     }
   }
 

@@ -271,12 +271,12 @@ std::string html_of(const Page& page) {
   out << head(banner, page) << "<body>" << sentence(banner, health)
       << "<section id=\"lost\" role=\"status\" hidden></section><main>"
       << node_line(page.view, page.now_s) << notes(page.view, page.now_s) << members(page.view)
-      << "<section id=\"traffic\" data-live><h2>The last 15 minutes</h2>"
+      << page.section << "<section id=\"traffic\" data-live><h2>The last 15 minutes</h2>"
       << charts(page.steps, last_minute(page.view)) << "</section>" << space(page.view.node);
   for (const ServicePart& part : page.view.parts) {
     if (part.html != nullptr) out << part.html(page.view.node, page.now_s);
   }
-  out << page.section << (page.listing.limit == 0 ? Html() : sequences(page))
+  out << (page.listing.limit == 0 ? Html() : sequences(page))
       << "</main><footer id=\"time\" data-live>As of " << time_of_day(page.now_s)
       << ". For programs: <a href=\"metrics\">metrics</a>, <a href=\"openapi.json\">API "
          "description</a>.</footer><script>";

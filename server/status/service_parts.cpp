@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "server/status/locks.h"
+#include "server/status/series.h"
 #include "server/status/units.h"
 
 namespace ticketd::status {
@@ -24,7 +25,7 @@ std::string tree_summary(const net::StatusReply& node) {
 }  // namespace
 
 std::vector<ServicePart> service_parts() {
-  return {{"tree", tree_json, tree_summary}, locks_part()};
+  return {{"tree", tree_json, tree_summary}, locks_part(), series_part()};
 }
 
 }  // namespace ticketd::status

@@ -7,6 +7,7 @@
 #include "base/escaped.h"
 #include "base/times.h"
 #include "server/status/health.h"
+#include "server/status/series.h"
 #include "server/status/units.h"
 
 namespace ticketd::status {
@@ -128,7 +129,8 @@ std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s
                                  access_note(members), log_format_note(view)}) {
     if (!difference.empty()) notes.push_back(std::move(difference));
   }
-  for (std::string note : {backup_note(last_backup_s(view.node), now_s), founding_note(view)}) {
+  for (std::string note : {pause_note(view.node), growth_note(view.node, now_s),
+                           backup_note(last_backup_s(view.node), now_s), founding_note(view)}) {
     if (!note.empty()) notes.push_back(std::move(note));
   }
   return notes;

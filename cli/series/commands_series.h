@@ -1,0 +1,22 @@
+// The actions of `ticketd series`. Each prints its result and its errors, and returns the exit
+// code.
+#pragma once
+
+#include <string>
+
+#include "cli/options/options.h"
+#include "cli/rpc/rpc_client.h"
+#include "cli/series/series_client.h"
+#include "replica/recovery.h"
+
+namespace ticketd::cli {
+
+int run_series(const SeriesCommand& command, RpcClient& rpc);
+
+// Defined in commands_resume.cpp.
+int resume_series(const SeriesCommand& command, SeriesClient& client);
+int resume_all_series(const SeriesCommand& command, SeriesClient& client);
+/// Returns what `recover` and `restore` say about the pause, with the commands that end it.
+std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedCommands& commands);
+
+}  // namespace ticketd::cli

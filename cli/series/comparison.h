@@ -1,0 +1,52 @@
+// Compares the register of a series with the application's list, in one pass over both.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "cli/series/document_list.h"
+#include "services/series/request.h"
+
+namespace ticketd::cli {
+
+/// A number on which the register and the list differ.
+struct Difference {
+  enum class Kind : std::uint8_t { kUnused, kUnknown, kOtherReference, kVoidButUsed };
+
+  /// Returns a line for users, without a newline.
+  std::string text(const series::Format& format) const;
+
+  Kind kind = Kind::kUnused;
+  /// Null for kUnused.
+  const Listed* listed = nullptr;
+  /// Null if the register lacks the number. Valid only during the report.
+  const series::Document* document = nullptr;
+};
+
+/// Call add() with each line of the register, in order, and then finish().
+class RegisterComparison {
+ public:
+  using Report = std::function<void(const Difference&)>;
+
+  /// `list` must be in the order of the register, and outlive this object.
+  RegisterComparison(std::span<const Listed> list, std::uint64_t start, Report report)
+      : rest_(list), start_(start), report_(std::move(report)) {}
+
+  void add(const series::Document& document);
+  void finish();
+  /// Number of lines of the list whose numbers are from before ticketd. They cannot be compared.
+  std::uint64_t from_before() const { return from_before_; }
+
+ private:
+  const Listed& take_listed();
+
+  std::span<const Listed> rest_;
+  const std::uint64_t start_;
+  const Report report_;
+  std::uint64_t from_before_ = 0;
+};
+
+}  // namespace ticketd::cli

@@ -1,0 +1,38 @@
+// Sends the requests of `ticketd series` to the leader.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cli/rpc/rpc_client.h"
+#include "services/series/request.h"
+
+namespace ticketd::cli {
+
+/// The timeout applies to each request, so a long register can take longer.
+class SeriesClient {
+ public:
+  using OnPage = std::function<Status(const series::Outcome& page)>;
+
+  SeriesClient(RpcClient& rpc, std::vector<std::string> contacts, std::chrono::milliseconds timeout)
+      : rpc_(rpc), contacts_(std::move(contacts)), timeout_(timeout) {}
+
+  /// Repeats the request until it gets an answer. A refusal is an error.
+  Result<series::Outcome> ask(const series::Request& request);
+  /// Returns the series with all its periods.
+  Result<series::Outcome> show(const std::string& name);
+  Status for_all_series(const OnPage& on_page);
+  /// Reads the register of `period`, or of all periods in `shown` if it is empty. Shows progress.
+  Status for_register(const series::Outcome& shown, const std::string& period,
+                      const OnPage& on_page, bool prints_pages = false);
+
+ private:
+  RpcClient& rpc_;
+  const std::vector<std::string> contacts_;
+  const std::chrono::milliseconds timeout_;
+};
+
+}  // namespace ticketd::cli

@@ -1,0 +1,356 @@
+#include "http/routes/series.h"
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "base/percent.h"
+#include "http/answers.h"
+#include "http/exchange.h"
+#include "http/routes/series_formats.h"
+#include "http/routes/strict_parameters.h"
+#include "services/series/checks.h"
+#include "services/series/words.h"
+
+namespace ticketd::http {
+
+namespace series_handlers {
+namespace {
+
+using access::Permission;
+using nlohmann::ordered_json;
+using series::Outcome;
+using series::Verdict;
+
+constexpr std::uint64_t kPageDefault = 100;
+/// Upper bound for a document, a period or a series in a response, with all texts escaped.
+constexpr std::size_t kElementBytes = 4 << 10;
+constexpr std::string_view kRepeatAdvice = "Repeat it at any node.";
+
+// --- Responses -----------------------------------------------------------------------------------
+
+Response as_text(std::string text, Status status = Status::kOk) {
+  return {.status = status, .body = std::move(text), .type = ContentType::kUtf8};
+}
+
+Response as_json(const ordered_json& json, Status status = Status::kOk) {
+  return {.status = status, .body = dumped(json), .type = ContentType::kJson};
+}
+
+Status status_for(Verdict verdict) {
+  switch (verdict) {
+    case Verdict::kDone:
+    case Verdict::kRepeated:
+      return Status::kOk;
+    case Verdict::kNoSeries:
+      return Status::kNotFound;
+    case Verdict::kWrongPeriod:
+      return Status::kBadRequest;
+    case Verdict::kOtherPeriod:
+      return Status::kUnprocessableContent;
+    case Verdict::kVoid:
+      return Status::kGone;
+    case Verdict::kPaused:
+      return Status::kServiceUnavailable;
+    case Verdict::kConflict:
+      return Status::kConflict;
+    case Verdict::kForbidden:
+      return Status::kForbidden;
+  }
+  UNREACHABLE("unknown verdict");
+}
+
+/// A refusal that is about a document describes it, if the client prefers JSON.
+Response not_done(const Outcome& outcome, bool wants_json) {
+  const Status status = status_for(outcome.verdict);
+  if (wants_json && !outcome.documents.empty()) {
+    ordered_json json = json_for(outcome.documents.front());
+    json["error"] = outcome.message;
+    return as_json(json, status);
+  }
+  Response response = outcome.verdict == Verdict::kPaused ? nothing_done(outcome.message)
+                                                          : as_text(line(outcome.message), status);
+  response.type = ContentType::kUtf8;
+  return response;
+}
+
+Response defined(const Outcome& outcome, bool wants_json) {
+  const series::Summary& summary = outcome.series.front();
+  return wants_json ? as_json(json_for(summary)) : as_text(definition_line(summary));
+}
+
+Response continued(const Outcome& outcome, bool wants_json) {
+  const series::Summary& summary = outcome.series.front();
+  return wants_json ? as_json(json_for(summary)) : as_text(line_for(summary));
+}
+
+Response deleted(const Outcome& /*outcome*/, bool wants_json) {
+  return wants_json ? as_json({{"deleted", true}}) : as_text("deleted\n");
+}
+
+Response numbered(const Outcome& outcome, bool wants_json) {
+  const series::Document& document = outcome.documents.front();
+  return wants_json ? as_json(json_for(document)) : as_text(document.text);
+}
+
+Response voided(const Outcome& outcome, bool wants_json) {
+  return wants_json ? numbered(outcome, true) : as_text(line(void_text(outcome.documents.front())));
+}
+
+std::string more_after(const std::string& last) {
+  return line("To see more, add after=" + percent_encoded(last));
+}
+
+Response with_periods(const Outcome& outcome, bool wants_json) {
+  if (wants_json) return as_json(shown_json(outcome));
+  return as_text(shown_text(outcome) +
+                 (outcome.more ? more_after(outcome.periods.back().label) : ""));
+}
+
+Response page_of_series(const Outcome& page, bool wants_json) {
+  if (!wants_json) {
+    std::string text;
+    for (const series::Summary& summary : page.series) text += line_for(summary);
+    return as_text(text + (page.more ? more_after(page.series.back().name) : ""));
+  }
+  ordered_json all = ordered_json::array();
+  for (const series::Summary& summary : page.series) all.push_back(json_for(summary));
+  const ordered_json next = page.more ? ordered_json(page.series.back().name) : ordered_json();
+  return as_json({{"series", std::move(all)}, {"next", next}});
+}
+
+Response page_of_numbers(const Outcome& page, bool /*wants_json*/) {
+  ordered_json all = ordered_json::array();
+  for (const series::Document& document : page.documents) all.push_back(json_for(document));
+  const ordered_json next = page.more ? all.back()["number"] : ordered_json();
+  return as_json({{"numbers", std::move(all)}, {"next", next}});
+}
+
+using Format = std::function<Response(const Outcome& outcome, bool wants_json)>;
+
+void respond(const Reply& reply, const series::Answer& answer, const Format& format,
+             bool wants_json) {
+  const auto of_outcome = [&](const Outcome& outcome) {
+    Response response =
+        outcome.is_refused() ? not_done(outcome, wants_json) : format(outcome, wants_json);
+    response.replayed = outcome.verdict == Verdict::kRepeated;
+    return response;
+  };
+  reply.send(response_to(answer, of_outcome, kRepeatAdvice), series::counted_as(answer));
+}
+
+/// Sends the register as CSV. Without a limit it collects all pages, because a file that ends early
+/// would look complete.
+struct CsvDownload {
+  void ask() && {
+    series::Series& asked = *service;
+    const series::Numbers request = numbers;
+    asked.ask(request, std::move(*this));
+  }
+
+  void operator()(const series::Answer& answer) {
+    const auto* page = std::get_if<Outcome>(&answer);
+    if (page == nullptr || page->is_refused()) return respond(reply, answer, nullptr, false);
+    for (const series::Document& document : page->documents) *body += csv.row(document);
+    if (body->size() > kRegisterBytesMax) {
+      const std::string command = series::command_for("list", numbers.series, " --csv");
+      return reply.send(as_text(line("the register is too large for one response: add after and "
+                                     "limit, or run " +
+                                     command),
+                                Status::kBadRequest),
+                        metrics::Outcome::kRefused);
+    }
+    if (!page->more || has_limit) {
+      return reply.send({.body = std::move(*body), .type = ContentType::kCsv});
+    }
+    numbers.from = *page->documents.back().number + 1;
+    std::move(*this).ask();
+  }
+
+  series::Series* service;
+  Reply reply;
+  series::Numbers numbers;
+  bool has_limit;
+  RegisterCsv csv;
+  /// Shared, because the service copies this object.
+  std::shared_ptr<std::string> body = std::make_shared<std::string>(csv.header());
+};
+
+// --- Requests ------------------------------------------------------------------------------------
+
+/// One request, from its parameters to the call of the service.
+class Call : public StrictParameters {
+ public:
+  Call(const Exchange& exchange, std::initializer_list<std::string_view> known)
+      : StrictParameters(exchange.request(), known), exchange_(exchange) {}
+
+  std::string name() { return segment(0, "the name of the series"); }
+  std::string reference() { return segment(1, "the reference"); }
+  std::string segment(int skipped, const std::string& what) {
+    Result<std::string> decoded = percent_decoded(exchange_.key(skipped), Plus::kPlus);
+    if (decoded) return *std::move(decoded);
+    fail(what + " " + decoded.error().message);
+    return {};
+  }
+  std::string period() {
+    std::optional<std::string> label = text("period");
+    if (label) require(series::check_period(*label));
+    return label.value_or("");
+  }
+  std::uint64_t limit() { return number("limit", 1, series::kPageMax).value_or(kPageDefault); }
+  std::string user() const {
+    const access::User* known = exchange_.principal().user();
+    return known == nullptr ? "" : known->name;
+  }
+
+  /// If the request is invalid or the client lacks the permission, sends an error response and
+  /// returns true.
+  bool refuse(const series::Request& request, Permission needed, const access::Subject& subject) {
+    require(series::check(request));
+    const std::optional<Response> response =
+        refusal() ? refusal() : exchange_.refuse(needed, subject);
+    if (response) exchange_.answer(*response, series::operation_of(request));
+    return response.has_value();
+  }
+
+  /// `elements` is the maximum number of documents, periods or series in the response.
+  void ask(series::Series& service, const series::Request& request, Permission needed,
+           const access::Subject& subject, Format format, std::size_t elements = 1) {
+    if (refuse(request, needed, subject)) return;
+    service.ask(request,
+                [reply = exchange_.later(series::operation_of(request), elements * kElementBytes),
+                 format = std::move(format), wants_json = exchange_.request().prefers_json](
+                    const series::Answer& answer) { respond(reply, answer, format, wants_json); });
+  }
+
+ private:
+  void require(const ticketd::Status& valid) {
+    if (!valid) fail(valid.error().message);
+  }
+
+  const Exchange& exchange_;
+};
+
+void declare(const Exchange& exchange, series::Series& service) {
+  Call call(exchange, {"format", "start", "max"});
+  series::Declare request{.series = call.name(), .is_explicit = !call.empty()};
+  auto& [format, start, max] = request.definition;
+  format = call.text("format").value_or(format);
+  start = call.number("start", 0, series::kNumberMax).value_or(start);
+  max = call.number("max", 0, series::kNumberMax).value_or(max);
+  request.may_take = exchange.may(Permission::kTake, {request.series});
+  request.may_advance = exchange.may(Permission::kAdvance, {request.series});
+  call.ask(service, request, request.may_advance ? Permission::kAdvance : Permission::kTake,
+           {request.series}, defined);
+}
+
+void remove(const Exchange& exchange, series::Series& service) {
+  Call call(exchange, {});
+  const series::Delete request{call.name()};
+  call.ask(service, request, Permission::kDelete, {request.series}, deleted);
+}
+
+void take(const Exchange& exchange, series::Series& service) {
+  Call call(exchange, {"period"});
+  const series::Take request{call.name(), call.reference(), call.period(), call.user()};
+  call.ask(service, request, Permission::kTake, {request.series}, numbered);
+}
+
+void make_void(const Exchange& exchange, series::Series& service) {
+  Call call(exchange, {"reason"});
+  const series::Void request{call.name(), call.reference(), call.text("reason").value_or(""),
+                             call.user()};
+  if (request.reason.empty()) call.fail("reason is missing: add reason=TEXT, for the register");
+  call.ask(service, request, Permission::kTake, {request.series}, voided);
+}
+
+void continue_period(const Exchange& exchange, series::Series& service) {
+  Call call(exchange, {"last"});
+  const auto last = call.number("last", 0, series::kNumberMax);
+  if (!last) call.fail("last is missing: add last=N, the last number of the other system");
+  const series::Continue request{call.name(), call.segment(1, "the period"), last.value_or(0),
+                                 call.user()};
+  call.ask(service, request, Permission::kAdvance, {request.series}, continued);
+}
+
+void look_up(const Exchange& exchange, series::Series& service) {
+  Call call(exchange, {});
+  const series::Find request{call.name(), {call.reference()}};
+  const auto found = [reference = request.references.front()](const Outcome& outcome,
+                                                              bool wants_json) {
+    if (outcome.documents.empty()) {
+      return as_text(line(without_number(reference, outcome.series.front())), Status::kNotFound);
+    }
+    const series::Document& document = outcome.documents.front();
+    if (document.state != series::State::kVoid) return numbered(outcome, wants_json);
+    return not_done({Verdict::kVoid, void_text(document), {}, {}, {document}}, wants_json);
+  };
+  call.ask(service, request, Permission::kRead, {request.series}, found);
+}
+
+void read_register(const Exchange& exchange, series::Series& service) {
+  Call call(exchange, {"period", "after", "limit", "separator"});
+  const auto after = call.number("after", 0, series::kNumberMax);
+  series::Numbers request{call.name(), call.period(), after ? *after + 1 : 0, call.limit()};
+  const std::string separator = call.text("separator").value_or("comma");
+  if (separator != "comma" && separator != "semicolon") {
+    call.fail("separator must be comma or semicolon");
+  }
+  if (exchange.request().prefers_json) {
+    return call.ask(service, request, Permission::kRead, {request.series}, page_of_numbers,
+                    request.limit);
+  }
+  if (call.refuse(request, Permission::kRead, {request.series})) return;
+  const bool has_limit = call.text("limit").has_value();
+  if (!has_limit) request.limit = series::kPageMax;
+  CsvDownload{&service, exchange.later(&series::kReadOperation, kRegisterBytesMax), request,
+              has_limit, RegisterCsv{separator == "comma" ? ',' : ';'}}
+      .ask();
+}
+
+void show(const Exchange& exchange, series::Series& service) {
+  Call call(exchange, {"after", "limit"});
+  const series::Show request{call.name(), call.text("after").value_or(""), call.limit()};
+  call.ask(service, request, Permission::kRead, {request.series}, with_periods, request.limit + 1);
+}
+
+void list(const Exchange& exchange, series::Series& service) {
+  Call call(exchange, {"prefix", "after", "limit"});
+  const series::List request{call.text("prefix").value_or(""), call.text("after").value_or(""),
+                             call.limit()};
+  call.ask(service, request, Permission::kRead, {request.prefix, true}, page_of_series,
+           request.limit);
+}
+
+}  // namespace
+}  // namespace series_handlers
+
+std::vector<Route> series_routes(series::Series& series) {
+  const auto route = [&series](Method method, std::string_view path, auto handler) {
+    // Even a GET reads its body, so that no parameter is ignored.
+    return Route{
+        .path = path,
+        .method = method,
+        .answer = [&series, handler](const Exchange& exchange) { handler(exchange, series); },
+        .takes_body = true,
+        .operations = {&series::kTakeOperation, &series::kChangeOperation,
+                       &series::kReadOperation}};
+  };
+  namespace handlers = series_handlers;
+  return {route(Method::kPut, "/series/{name}/refs/{reference}", handlers::take),
+          route(Method::kGet, "/series/{name}/refs/{reference}", handlers::look_up),
+          route(Method::kPut, "/series/{name}/refs/{reference}/void", handlers::make_void),
+          route(Method::kGet, "/series/{name}/numbers", handlers::read_register),
+          route(Method::kPut, "/series/{name}/periods/{period}", handlers::continue_period),
+          route(Method::kPut, "/series/{name}", handlers::declare),
+          route(Method::kGet, "/series/{name}", handlers::show),
+          route(Method::kDelete, "/series/{name}", handlers::remove),
+          route(Method::kGet, "/series", handlers::list)};
+}
+
+}  // namespace ticketd::http

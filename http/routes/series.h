@@ -1,0 +1,17 @@
+// The routes of the series service (docs/series.md). Every node serves them, and none redirects.
+#pragma once
+
+#include <vector>
+
+#include "http/router.h"
+#include "services/series/series.h"
+
+namespace ticketd::http {
+
+/// Maximum size of a register that is sent as one CSV file.
+inline constexpr std::size_t kRegisterBytesMax = 8 << 20;
+
+/// `series` must outlive the routes.
+std::vector<Route> series_routes(series::Series& series);
+
+}  // namespace ticketd::http

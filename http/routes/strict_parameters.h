@@ -1,0 +1,44 @@
+// The parameters of a request that must not ignore any of them.
+#pragma once
+
+#include <cstdint>
+#include <initializer_list>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "http/request.h"
+#include "http/response.h"
+
+namespace ticketd::http {
+
+/// Collects the parameters from the query, and from a form or a JSON object in the body. Keeps the
+/// first error, so that a handler can read all parameters and then check refusal() once.
+class StrictParameters {
+ public:
+  /// A parameter is an error if it is not in `known`, or if it occurs twice.
+  StrictParameters(const Request& request, std::initializer_list<std::string_view> known);
+
+  bool empty() const { return values_.empty(); }
+  /// Both return nullopt if the parameter is missing.
+  std::optional<std::string> text(const std::string& name) const;
+  std::optional<std::uint64_t> number(const std::string& name, std::uint64_t least,
+                                      std::uint64_t most);
+
+  void fail(const std::string& message, Status status = Status::kBadRequest);
+  const std::optional<Response>& refusal() const { return refusal_; }
+
+ private:
+  void add_form(std::string_view form);
+  void add_json(std::string_view body);
+  void add(const std::string& name, std::string value);
+  void check_known(const std::string& name);
+
+  const std::vector<std::string_view> known_;
+  std::map<std::string, std::string> values_;
+  std::optional<Response> refusal_;
+};
+
+}  // namespace ticketd::http

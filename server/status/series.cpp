@@ -1,0 +1,162 @@
+#include "server/status/series.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <optional>
+
+#include "base/times.h"
+#include "server/status/units.h"
+#include "services/series/encoding.h"
+#include "services/series/words.h"
+
+namespace ticketd::status {
+
+namespace {
+
+/// Warn if the database will be full within this time.
+constexpr std::uint64_t kFullSoonS = 90UL * 86'400;
+/// A date beyond this is of no use.
+constexpr double kForecastMaxS = 100.0 * 365 * 86'400;
+/// The rate is the average over at least this time, so that a short burst does not dominate it.
+constexpr std::uint64_t kRateSpanMinS = 3'600;
+/// Requests are refused once less than this part of --db-size is free.
+constexpr std::uint64_t kSpareDivisor = 10;
+
+series::Totals series_totals(const net::StatusReply& node) {
+  return series::decode_record<series::Totals>(node.status_of(series::kServiceNumber))
+      .value_or(series::Totals{});
+}
+
+/// Returns the Unix time at which the node runs out of space, if the series keep growing as in the
+/// last one or two days.
+std::optional<std::uint64_t> full_at_s(const net::StatusReply& node, std::uint64_t now_s) {
+  const series::Totals totals = series_totals(node);
+  if (totals.bytes <= totals.older.bytes) return std::nullopt;
+  const std::uint64_t span_s =
+      std::max(now_s - std::min(now_s, totals.older.time_s), kRateSpanMinS);
+  const std::uint64_t room =
+      node.free_bytes - std::min(node.free_bytes, node.map_bytes / kSpareDivisor);
+  const double left_s = static_cast<double>(room) * static_cast<double>(span_s) /
+                        static_cast<double>(totals.bytes - totals.older.bytes);
+  if (left_s > kForecastMaxS) return std::nullopt;
+  return now_s + static_cast<std::uint64_t>(left_s);
+}
+
+nlohmann::ordered_json series_json(const net::StatusReply& node) {
+  const series::Totals totals = series_totals(node);
+  const std::optional<std::uint64_t> full_s = full_at_s(node, now_s());
+  return {{"declared", totals.series},
+          {"paused", totals.paused_series},
+          {"issued", totals.counts.issued},
+          {"void", totals.counts.voids},
+          {"lost", totals.counts.lost},
+          {"full_at", full_s ? nlohmann::ordered_json(utc(*full_s)) : nlohmann::ordered_json()}};
+}
+
+std::string series_summary(const net::StatusReply& node) {
+  const series::Totals totals = series_totals(node);
+  if (totals.series == 0) return "";
+  std::string text = number(totals.series) + " declared, " + text_of(totals.counts);
+  for (const std::string& note : {pause_note(node), growth_note(node, now_s())}) {
+    if (!note.empty()) text += "; " + note;
+  }
+  return text;
+}
+
+Html text_cell(const char* label, std::string_view text) {
+  return Html() << "<td data-is=\"" << std::string_view(label) << "\"><bdi>" << visible(text)
+                << "</bdi></td>";
+}
+
+Html series_row(const series::Summary& summary) {
+  Html out;
+  out << "<tr><th scope=\"row\"><bdi>" << visible(summary.name) << "</bdi>";
+  if (summary.is_paused) out << " \u26a0 paused";
+  out << "</th>" << text_cell("Format", summary.definition.format)
+      << text_cell("Last number", summary.last_text.empty() ? "none yet" : summary.last_text)
+      << "<td class=\"n\" data-is=\"Issued\">" << summary.counts.issued
+      << "</td><td class=\"n\" data-is=\"Void\">" << summary.counts.voids
+      << "</td><td class=\"n\" data-is=\"Lost\">" << summary.counts.lost << "</td></tr>";
+  return out;
+}
+
+std::string state_text(const series::Document& document) {
+  if (document.state == series::State::kVoid) return "void: " + document.reason;
+  if (document.state == series::State::kLost) return "lost in a recovery";
+  return document.state == series::State::kBefore ? "this and all lower ones: before ticketd"
+                                                  : "issued";
+}
+
+Html found_documents(const SeriesView& view) {
+  Html out;
+  if (view.search.empty()) return out;
+  if (view.found.empty()) {
+    return out << "<p role=\"status\">No document has this reference or number.</p>";
+  }
+  out << "<table class=\"members\" id=\"found\"><thead><tr><th scope=\"col\">Number</th>"
+         "<th scope=\"col\">Series</th><th scope=\"col\">Reference</th><th scope=\"col\">State</th>"
+         "<th scope=\"col\">Time</th><th scope=\"col\">User</th></tr></thead><tbody>";
+  for (const auto& [name, document] : view.found) {
+    out << "<tr><th scope=\"row\"><bdi>" << visible(document.number ? document.text : "none")
+        << "</bdi></th>" << text_cell("Series", name) << text_cell("Reference", document.reference)
+        << text_cell("State", state_text(document))
+        << text_cell("Time", utc(document.recorded.time_s))
+        << text_cell("User", document.recorded.user) << "</tr>";
+  }
+  return out << "</tbody></table>";
+}
+
+Html document_form(const SeriesView& view) {
+  Html out;
+  out << "<form role=\"search\" aria-label=\"Documents\"><label for=\"document\">Reference or "
+         "number</label><input id=\"document\" name=\"document\" type=\"search\" maxlength=\"255\" "
+         "value=\""
+      << view.search << "\">";
+  if (view.more || !view.prefix.empty()) {
+    out << "<label for=\"in\">in series that start with</label><input id=\"in\" name=\"series\" "
+           "type=\"search\" maxlength=\"255\" value=\""
+        << view.prefix << "\">";
+  }
+  return out << "<button>Find</button></form>";
+}
+
+}  // namespace
+
+ServicePart series_part() { return {"series", series_json, series_summary}; }
+
+std::string pause_note(const net::StatusReply& node) {
+  const std::uint64_t paused = series_totals(node).paused_series;
+  if (paused == 0) return "";
+  return number(paused) + (paused == 1 ? " series is" : " series are") +
+         " paused since a recovery or a restore: run `ticketd series resume NAME FILE`";
+}
+
+std::string growth_note(const net::StatusReply& node, std::uint64_t now_s) {
+  const std::optional<std::uint64_t> full_s = full_at_s(node, now_s);
+  if (!full_s || *full_s > now_s + kFullSoonS) return "";
+  const std::string time = utc(*full_s);
+  return "at the current rate, series fill the database of node " + number(node.self.node) +
+         " on " + time.substr(0, time.find('T')) +
+         ": raise --db-size, and check that the disk has room";
+}
+
+/// The form is not live, so that an update keeps what the user is typing. Without a series there is
+/// only a placeholder, which the page's script can replace.
+Html series_section(const SeriesView& view) {
+  Html out;
+  if (view.series.empty() && view.prefix.empty() && !view.more) {
+    return out << "<div id=\"series\" data-live></div>";
+  }
+  out << "<section id=\"series\"><h2>Series</h2><div id=\"series-rows\" data-live>"
+         "<table class=\"members\"><thead><tr><th scope=\"col\">Series</th>"
+         "<th scope=\"col\">Format</th><th scope=\"col\">Last number</th>"
+         "<th scope=\"col\" class=\"n\">Issued</th><th scope=\"col\" class=\"n\">Void</th>"
+         "<th scope=\"col\" class=\"n\">Lost</th></tr></thead><tbody>";
+  for (const series::Summary& summary : view.series) out << series_row(summary);
+  out << "</tbody></table>";
+  if (view.more) out << "<p class=\"soft\">There are more series. Only these are searched.</p>";
+  return out << "</div>" << document_form(view) << "<div id=\"documents\" data-live>"
+             << found_documents(view) << "</div></section>";
+}
+
+}  // namespace ticketd::status

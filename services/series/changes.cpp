@@ -1,0 +1,380 @@
+#include "services/series/changes.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "base/check.h"
+#include "services/series/reads.h"
+#include "services/series/words.h"
+
+namespace ticketd::series {
+
+namespace {
+
+constexpr std::uint64_t kSampleAgeS = 86'400;
+/// What LMDB adds to a record, and how full its pages are. Lines are appended, but links arrive in
+/// random order.
+constexpr std::uint64_t kRecordOverheadBytes = 11;
+constexpr std::uint64_t kLinkPagePercent = 69;
+
+Outcome with_document(Verdict verdict, Document document, std::string message = {}) {
+  Outcome outcome{verdict, std::move(message)};
+  outcome.documents.push_back(std::move(document));
+  return outcome;
+}
+
+Outcome conflict(std::string message) { return {Verdict::kConflict, std::move(message)}; }
+
+/// Returns "series 'invoices'" or "period 2026 of series 'invoices'".
+std::string name_of(const OpenSeries& series, std::string_view period = {}) {
+  return (period.empty() ? "" : "period " + std::string(period) + " of ") + "series " +
+         in_single_quotes(series.name);
+}
+
+/// Applies one batch. Links and lines are written at once. Many requests share the totals, a series
+/// and a period, so these are decoded once, and written at the end.
+class Execution {
+ public:
+  Execution(services::StateStore& state, const Batch& batch)
+      : state_(state), batch_(batch), totals_(totals_of(state)) {}
+
+  Effects run() {
+    const std::uint64_t bytes_before = totals_.bytes;
+    Effects effects;
+    effects.outcomes.reserve(batch_.requests.size());
+    for (const Request& request : batch_.requests) {
+      effects.outcomes.push_back(
+          std::visit([this](const auto& typed) { return dispatch(typed); }, request));
+    }
+    if (totals_.bytes != bytes_before) take_sample(bytes_before);
+    for (const auto& [name, series] : series_) {
+      write(series_key(name), series ? std::optional(encode(series->stored)) : std::nullopt);
+    }
+    for (const auto& [key, period] : periods_) {
+      if (period) write(key, encode(*period));
+    }
+    write(kTotalsKey, encode(totals_));
+    effects.totals = totals_;
+    return effects;
+  }
+
+ private:
+  // --- Records -----------------------------------------------------------------------------------
+
+  std::optional<OpenSeries>& series_named(const std::string& name) {
+    const auto [at, is_new] = series_.try_emplace(name);
+    if (!is_new) return at->second;
+    auto stored = find_record<StoredSeries>(state_, series_key(name));
+    if (stored) at->second.emplace(name, *std::move(stored));
+    return at->second;
+  }
+
+  std::optional<StoredPeriod>& period_of(const OpenSeries& series, std::string_view label) {
+    const auto [at, is_new] = periods_.try_emplace(period_key(series.stored.id, label));
+    if (is_new) at->second = find_record<StoredPeriod>(state_, at->first);
+    return at->second;
+  }
+
+  std::uint64_t next_number(const OpenSeries& series, std::string_view label) {
+    const std::optional<StoredPeriod>& period = period_of(series, label);
+    return period ? period->last + 1 : series.stored.definition.start;
+  }
+
+  void write(std::string_view key, std::optional<std::string> value) {
+    const std::optional<std::string> before = state_.find(key);
+    if (before != value) state_.change(key, before, std::move(value));
+  }
+
+  /// Writes a record that is known not to exist.
+  void insert(const std::string& key, std::string value, std::uint64_t page_percent = 100) {
+    totals_.bytes += (key.size() + value.size() + kRecordOverheadBytes) * 100 / page_percent;
+    state_.change(key, std::nullopt, std::move(value));
+  }
+
+  void insert_link(const OpenSeries& series, std::string_view reference, const Link& link) {
+    insert(link_key(series.stored.id, reference), encode(link), kLinkPagePercent);
+  }
+
+  /// Calls `change` with the counts of the period, of the series and of all series.
+  template <class Change>
+  void count(OpenSeries& series, std::string_view period, Change change) {
+    change(period_of(series, period)->counts);
+    change(series.stored.counts);
+    change(totals_.counts);
+  }
+
+  StoredPeriod& set_last(OpenSeries& series, const std::string& label, std::uint64_t last) {
+    std::optional<StoredPeriod>& period = period_of(series, label);
+    if (!period) period.emplace();
+    period->last = last;
+    series.stored.highest = std::max(series.stored.highest.value_or(0), last);
+    series.stored.last_period = label;
+    series.stored.last = last;
+    return *period;
+  }
+
+  /// Adds the next number of the period to the register.
+  void append(OpenSeries& series, const std::string& period, const Used& used, const Line& line) {
+    ENSURE_EQ(used.number, next_number(series, period));
+    set_last(series, period, used.number);
+    insert(line_key(series.stored.id, period, used.number), encode(line));
+    const bool is_lost = line.state == State::kLost;
+    if (!is_lost) insert_link(series, used.reference, {used.number, period});
+    count(series, period, [is_lost](Counts& counts) { ++(is_lost ? counts.lost : counts.issued); });
+  }
+
+  void take_sample(std::uint64_t bytes) {
+    const Sample now{batch_.wall_clock_s, bytes};
+    if (bytes == 0 || now.time_s < totals_.older.time_s) totals_.older = totals_.newer = now;
+    if (now.time_s >= totals_.newer.time_s + kSampleAgeS) {
+      totals_.older = std::exchange(totals_.newer, now);
+    }
+  }
+
+  // --- Requests ----------------------------------------------------------------------------------
+
+  template <class Typed>
+  Outcome dispatch(const Typed& request) {
+    if constexpr (requires { this->apply(request); }) {
+      return apply(request);
+    } else if constexpr (requires(OpenSeries & series) { this->apply(series, request); }) {
+      std::optional<OpenSeries>& series = series_named(request.series);
+      if (!series) return no_series(request.series);
+      if constexpr (requires { request.period; }) {
+        if (auto refusal = series->refuse_period(request.period)) return *std::move(refusal);
+      }
+      return apply(*series, request);
+    } else {
+      UNREACHABLE("a read in the log");
+    }
+  }
+
+  Stamp stamp(const std::string& user) const { return {batch_.wall_clock_s, user}; }
+  Outcome with_summary(Verdict verdict, const OpenSeries& series) const {
+    return {.verdict = verdict, .series = {series.summary(totals_)}};
+  }
+  static Outcome paused(const OpenSeries& series) {
+    return {Verdict::kPaused, name_of(series) +
+                                  " is paused, because a recovery or a restore may have lost its "
+                                  "last numbers: an administrator must run " +
+                                  command_for("resume", series.name, " FILE")};
+  }
+
+  Outcome apply(const Declare& declare) {
+    std::optional<OpenSeries>& series = series_named(declare.series);
+    const Definition& wanted = declare.definition;
+    if (series && series->stored.definition == wanted) {
+      return with_summary(Verdict::kRepeated, *series);
+    }
+    if (auto refusal = refuse(series, declare)) return *std::move(refusal);
+    StoredSeries stored = series ? series->stored : StoredSeries{.id = totals_.next_id++};
+    stored.definition = wanted;
+    if (!series) {
+      ++totals_.series;
+      if (stored.is_paused(totals_)) ++totals_.paused_series;
+    }
+    return with_summary(Verdict::kDone, series.emplace(declare.series, std::move(stored)));
+  }
+
+  /// Returns a refusal unless the request may create the series, or change its definition.
+  static std::optional<Outcome> refuse(const std::optional<OpenSeries>& series,
+                                       const Declare& declare) {
+    const auto needs = [&declare](bool has, const std::string& permission) {
+      return has ? std::nullopt
+                 : std::optional(Outcome{Verdict::kForbidden, "this change of series " +
+                                                                  in_single_quotes(declare.series) +
+                                                                  " needs the permission " +
+                                                                  permission});
+    };
+    if (!series) return needs(declare.may_take, "take");
+    const Definition& has = series->stored.definition;
+    const Definition& wanted = declare.definition;
+    const auto differs = [&](const std::string& why) {
+      return conflict(name_of(*series) + " has " + text_of(has) + ", but the request has " +
+                      text_of(wanted) + ". " + why);
+    };
+    // A request that merely omits `max` must not remove the limit.
+    const bool raises_max = wanted.format == has.format && wanted.start == has.start &&
+                            wanted.max > has.max && wanted.max != kNumberMax;
+    const bool has_issued = !series->stored.counts.is_empty();
+    if (raises_max && (has_issued || !declare.may_take)) {
+      return needs(declare.may_advance, "advance");
+    }
+    if (has_issued) return differs("It has issued numbers, so only its max can be raised");
+    if (!declare.is_explicit) return differs("To replace the definition, name the format");
+    if (series->stored.highest &&
+        (wanted.start != has.start || wanted.max < series->stored.highest ||
+         Format::parse(wanted.format)->has_period() != series->format.has_period())) {
+      return differs("That does not fit the numbers from before ticketd: delete the series first");
+    }
+    return needs(declare.may_take, "take");
+  }
+
+  /// The periods and links of the series stay, but nothing refers to their id anymore.
+  Outcome apply(OpenSeries& series, const Delete& request) {
+    if (!series.stored.counts.is_empty()) {
+      return conflict(name_of(series) + " has issued numbers, so it cannot be deleted");
+    }
+    --totals_.series;
+    if (series.stored.is_paused(totals_)) --totals_.paused_series;
+    series_named(request.series).reset();
+    return {};
+  }
+
+  Outcome apply(OpenSeries& series, const Take& take) {
+    if (auto known = series.find(state_, take.reference)) {
+      if (known->state == State::kVoid) {
+        return with_document(Verdict::kVoid, *known, void_text(*known));
+      }
+      if (known->period == take.period) return with_document(Verdict::kRepeated, *std::move(known));
+      return with_document(Verdict::kOtherPeriod, *known,
+                           in_single_quotes(take.reference) + " has the number " + known->text +
+                               " in period " + known->period + ", so it gets none in period " +
+                               take.period);
+    }
+    if (series.stored.is_paused(totals_)) return paused(series);
+    const std::uint64_t number = next_number(series, take.period);
+    if (number > series.stored.definition.max) {
+      return conflict(name_of(series, take.period) + " has reached its max of " +
+                      std::to_string(series.stored.definition.max) +
+                      ": declare the series again with a higher max");
+    }
+    Line line{.packed_reference = packed(take.reference), .recorded = stamp(take.user)};
+    append(series, take.period, {number, take.reference}, line);
+    return with_document(Verdict::kDone, series.document(take.period, number, std::move(line)));
+  }
+
+  Outcome apply(OpenSeries& series, const Void& request) {
+    std::optional<Document> known = series.find(state_, request.reference);
+    if (known && known->state == State::kVoid) {
+      return with_document(Verdict::kRepeated, *std::move(known));
+    }
+    if (known) {
+      const std::string key = line_key(series.stored.id, known->period, *known->number);
+      Line line = find_record<Line>(state_, key).value();
+      line.state = State::kVoid;
+      line.reason = request.reason;
+      line.voided = stamp(request.user);
+      write(key, encode(line));
+      count(series, known->period, [](Counts& counts) {
+        --counts.issued;
+        ++counts.voids;
+      });
+    } else {
+      // The reference may have a number that Add has yet to bring back.
+      if (series.stored.is_paused(totals_)) return paused(series);
+      insert_link(series, request.reference,
+                  {.reason = request.reason, .voided = stamp(request.user)});
+    }
+    return with_document(Verdict::kDone, series.find(state_, request.reference).value());
+  }
+
+  Outcome apply(OpenSeries& series, const Continue& request) {
+    const std::optional<StoredPeriod>& period = period_of(series, request.period);
+    const Definition& definition = series.stored.definition;
+    const bool is_known = period && period->before ? period->before == request.last
+                                                   : request.last + 1 == definition.start;
+    if (is_known) return with_summary(Verdict::kRepeated, series);
+    const std::string name = name_of(series, request.period);
+    if (period && !period->counts.is_empty()) {
+      return conflict(name + " has issued numbers, up to " + std::to_string(period->last) +
+                      ", so it cannot continue those of another system");
+    }
+    const std::uint64_t next = next_number(series, request.period);
+    if (request.last < next) {
+      return conflict(name + " continues at " + std::to_string(next) + ", and never goes back");
+    }
+    if (request.last > definition.max) {
+      return conflict(name + " ends at its max of " + std::to_string(definition.max));
+    }
+    StoredPeriod& continued = set_last(series, request.period, request.last);
+    continued.before = request.last;
+    continued.continued = stamp(request.user);
+    return with_summary(Verdict::kDone, series);
+  }
+
+  Outcome apply(OpenSeries& series, const Add& add) {
+    if (std::string why = contradiction(series, add); !why.empty()) return conflict(std::move(why));
+    for (const Used& used : add.numbers) {
+      const Line line{.state = used.reference.empty() ? State::kLost : State::kIssued,
+                      .packed_reference = packed(used.reference),
+                      .recorded = stamp(add.user),
+                      .is_recovered = true};
+      const std::string key = line_key(series.stored.id, add.period, used.number);
+      const std::optional<Line> known = find_record<Line>(state_, key);
+      if (!known) {
+        append(series, add.period, used, line);
+      } else if (known->state == State::kLost && line.state != State::kLost) {
+        write(key, encode(line));
+        insert_link(series, used.reference, {used.number, add.period});
+        count(series, add.period, [](Counts& counts) {
+          --counts.lost;
+          ++counts.issued;
+        });
+      }
+    }
+    return {};
+  }
+
+  /// Returns why the numbers cannot be added, or an empty string.
+  std::string contradiction(const OpenSeries& series, const Add& add) {
+    std::uint64_t next = next_number(series, add.period);
+    for (const Used& used : add.numbers) {
+      const std::string text = series.format.text(add.period, used.number);
+      const auto line =
+          find_record<Line>(state_, line_key(series.stored.id, add.period, used.number));
+      if (!line && (used.number != next++ || used.number > series.stored.definition.max)) {
+        return text + " is not the next number of " + name_of(series, add.period);
+      }
+      if (used.reference.empty()) continue;
+      if (line && line->state != State::kLost) {
+        if (line->packed_reference == packed(used.reference)) continue;
+        return text + " belongs to " + in_single_quotes(unpacked(line->packed_reference)) +
+               ", not to " + in_single_quotes(used.reference);
+      }
+      if (const auto known = series.find(state_, used.reference)) {
+        return in_single_quotes(used.reference) + " cannot have " + text + ", because it " +
+               (known->number ? "has " + known->text : "is void");
+      }
+    }
+    return {};
+  }
+
+  Outcome apply(OpenSeries& series, const Resume& /*resume*/) {
+    if (!series.stored.is_paused(totals_)) return {Verdict::kRepeated};
+    series.stored.resumed = totals_.pauses;
+    --totals_.paused_series;
+    return {};
+  }
+
+  Outcome apply(const ResumeAll& /*resume*/) {
+    totals_.paused_series = 0;
+    return {std::exchange(totals_.is_paused, false) ? Verdict::kDone : Verdict::kRepeated};
+  }
+
+  Outcome apply(const Pause& /*pause*/) {
+    ++totals_.pauses;
+    totals_.is_paused = true;
+    totals_.paused_series = totals_.series;
+    return {};
+  }
+
+  services::StateStore& state_;
+  const Batch& batch_;
+  Totals totals_;
+  /// The keys point into batch_. A value is unset if the record does not exist.
+  std::map<std::string_view, std::optional<OpenSeries>> series_;
+  std::map<std::string, std::optional<StoredPeriod>> periods_;
+};
+
+}  // namespace
+
+Effects apply_batch(services::StateStore& state, const Batch& batch) {
+  return Execution(state, batch).run();
+}
+
+}  // namespace ticketd::series

@@ -1,0 +1,280 @@
+#include "services/series/encoding.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "services/fields.h"
+#include "services/request_queue.h"
+#include "services/series/checks.h"
+#include "services/series/format.h"
+
+namespace ticketd::series {
+
+using services::decoded;
+using services::encoded;
+using services::Is;
+
+namespace {
+
+/// The format version, which is stored in the second byte of a log entry.
+constexpr std::uint8_t kVersion = 1;
+/// Ample for a message with several escaped texts.
+constexpr std::size_t kMessageBytesMax = 8 << 10;
+static_assert(kTextBytesMax == services::kFieldBytesMax && kNumberMax == services::kFieldNumberMax);
+
+/// Returns true if the state machine can apply the request. Unlike check(), this must never become
+/// stricter, because it judges old log entries.
+bool is_applicable(const Request& request) {
+  if (const auto* declare = std::get_if<Declare>(&request)) {
+    return Format::parse(declare->definition.format).ok();
+  }
+  const auto* add = std::get_if<Add>(&request);
+  if (add == nullptr) return true;
+  std::set<std::string_view> references;
+  std::optional<std::uint64_t> previous;
+  return std::ranges::all_of(add->numbers, [&](const Used& used) {
+    return std::exchange(previous, used.number) < used.number &&
+           (used.reference.empty() || references.insert(used.reference).second);
+  });
+}
+
+void optional_number(auto& io, auto& number) {
+  if (io.present(number)) io.number(*number);
+}
+
+}  // namespace
+
+// --- Requests ------------------------------------------------------------------------------------
+
+void fields(auto& io, Is<Definition> auto& definition) {
+  io.name(definition.format);
+  io.number(definition.start);
+  io.number(definition.max);
+}
+
+void fields(auto& io, Is<Declare> auto& declare) {
+  io.name(declare.series);
+  io.nested(declare.definition);
+  io.flag(declare.is_explicit);
+  io.flag(declare.may_take);
+  io.flag(declare.may_advance);
+}
+
+void fields(auto& io, Is<Delete> auto& request) { io.name(request.series); }
+
+void fields(auto& io, Is<Take> auto& take) {
+  io.name(take.series);
+  io.name(take.reference);
+  io.text(take.period);
+  io.text(take.user);
+}
+
+void fields(auto& io, Is<Void> auto& request) {
+  io.name(request.series);
+  io.name(request.reference);
+  io.name(request.reason);
+  io.text(request.user);
+}
+
+void fields(auto& io, Is<Continue> auto& request) {
+  io.name(request.series);
+  io.text(request.period);
+  io.number(request.last);
+  io.text(request.user);
+}
+
+void fields(auto& io, Is<Used> auto& used) {
+  io.number(used.number);
+  io.text(used.reference);
+}
+
+void fields(auto& io, Is<Add> auto& add) {
+  io.name(add.series);
+  io.text(add.period);
+  io.list(add.numbers, kPageMax);
+  io.text(add.user);
+}
+
+void fields(auto& io, Is<Resume> auto& resume) { io.name(resume.series); }
+void fields(auto& /*io*/, Is<ResumeAll> auto& /*resume*/) {}
+void fields(auto& /*io*/, Is<Pause> auto& /*pause*/) {}
+
+void fields(auto& io, Is<Find> auto& find) {
+  io.name(find.series);
+  io.list(find.references, kPageMax);
+}
+
+void fields(auto& io, Is<Numbers> auto& numbers) {
+  io.name(numbers.series);
+  io.text(numbers.period);
+  io.number(numbers.from, 0, kNumberMax + 1);
+  io.number(numbers.limit, 1, kPageMax);
+}
+
+void fields(auto& io, Is<Show> auto& show) {
+  io.name(show.series);
+  io.text(show.after);
+  io.number(show.limit, 1, kPageMax);
+}
+
+void fields(auto& io, Is<List> auto& list) {
+  io.text(list.prefix);
+  io.text(list.after);
+  io.number(list.limit, 1, kPageMax);
+}
+
+void fields(auto& io, Is<Batch> auto& batch) {
+  io.number(batch.time_us);
+  io.number(batch.wall_clock_s);
+  io.list(batch.requests, services::RequestQueue<Request, Answer>::kMaxGroup);
+}
+
+// --- Outcomes ------------------------------------------------------------------------------------
+
+void fields(auto& io, Is<Stamp> auto& stamp) {
+  io.number(stamp.time_s);
+  io.text(stamp.user);
+}
+
+void fields(auto& io, Is<Counts> auto& counts) {
+  io.number(counts.issued);
+  io.number(counts.voids);
+  io.number(counts.lost);
+}
+
+void fields(auto& io, Is<Document> auto& document) {
+  io.choice(document.state, State::kBefore);
+  io.text(document.reference);
+  io.text(document.period);
+  optional_number(io, document.number);
+  io.text(document.text);
+  io.nested(document.recorded);
+  io.flag(document.is_recovered);
+  if (document.state != State::kVoid) return;
+  io.name(document.reason);
+  io.nested(document.voided);
+}
+
+void fields(auto& io, Is<Period> auto& period) {
+  io.text(period.label);
+  io.number(period.last);
+  io.text(period.last_text);
+  io.nested(period.counts);
+}
+
+void fields(auto& io, Is<Summary> auto& summary) {
+  io.name(summary.name);
+  io.nested(summary.definition);
+  io.nested(summary.counts);
+  io.text(summary.last_period);
+  io.text(summary.last_text);
+  io.flag(summary.is_paused);
+}
+
+void fields(auto& io, Is<Outcome> auto& outcome) {
+  io.choice(outcome.verdict, Verdict::kForbidden);
+  io.text(outcome.message, kMessageBytesMax);
+  io.list(outcome.series, kPageMax);
+  io.list(outcome.periods, kPageMax);
+  io.list(outcome.documents, kPageMax);
+  io.flag(outcome.more);
+  io.number(outcome.now_s);
+}
+
+// --- Records -------------------------------------------------------------------------------------
+
+void fields(auto& io, Is<Sample> auto& sample) {
+  io.number(sample.time_s);
+  io.number(sample.bytes);
+}
+
+void fields(auto& io, Is<Totals> auto& totals) {
+  io.number(totals.next_id);
+  io.number(totals.series);
+  io.nested(totals.counts);
+  io.number(totals.pauses);
+  io.flag(totals.is_paused);
+  io.number(totals.paused_series);
+  io.number(totals.bytes);
+  io.nested(totals.older);
+  io.nested(totals.newer);
+}
+
+void fields(auto& io, Is<StoredSeries> auto& series) {
+  io.number(series.id);
+  io.nested(series.definition);
+  io.nested(series.counts);
+  optional_number(io, series.highest);
+  io.text(series.last_period);
+  io.number(series.last);
+  io.number(series.resumed);
+}
+
+void fields(auto& io, Is<StoredPeriod> auto& period) {
+  io.number(period.last);
+  io.nested(period.counts);
+  optional_number(io, period.before);
+  if (period.before) io.nested(period.continued);
+}
+
+void fields(auto& io, Is<Link> auto& link) {
+  optional_number(io, link.number);
+  if (link.number) return io.text(link.period);
+  io.name(link.reason);
+  io.nested(link.voided);
+}
+
+void fields(auto& io, Is<Line> auto& line) {
+  io.choice(line.state, State::kLost);
+  if (line.state != State::kLost) io.bytes(line.packed_reference);
+  io.nested(line.recorded);
+  io.flag(line.is_recovered);
+  if (line.state != State::kVoid) return;
+  io.name(line.reason);
+  io.nested(line.voided);
+}
+
+std::string encode(const Batch& batch) {
+  return services::encoded_entry(kServiceNumber, kVersion, batch);
+}
+
+std::string encode(const Request& request) { return encoded(request); }
+std::string encode(const Outcome& outcome) { return encoded(outcome); }
+std::string encode(const Totals& totals) { return encoded(totals); }
+std::string encode(const StoredSeries& series) { return encoded(series); }
+std::string encode(const StoredPeriod& period) { return encoded(period); }
+std::string encode(const Link& link) { return encoded(link); }
+std::string encode(const Line& line) { return encoded(line); }
+
+Result<Batch> decode_batch(std::string_view entry) {
+  if (entry.size() > 1 && static_cast<std::uint8_t>(entry[1]) > kVersion) {
+    return Error{"a series command that a newer ticketd has written: upgrade this node"};
+  }
+  auto batch =
+      entry.size() > 1 && entry[1] == kVersion ? decoded<Batch>(entry.substr(2)) : std::nullopt;
+  const auto fits = [](const Request& each) { return is_change(each) && is_applicable(each); };
+  if (!batch || !std::ranges::all_of(batch->requests, fits)) {
+    return Error{"a malformed series command"};
+  }
+  return *std::move(batch);
+}
+
+std::optional<Request> decode_request(std::string_view bytes) {
+  auto request = decoded<Request>(bytes);
+  return request && check(*request) && is_applicable(*request) ? std::move(request) : std::nullopt;
+}
+
+std::optional<Outcome> decode_outcome(std::string_view bytes) { return decoded<Outcome>(bytes); }
+
+template <class Record>
+std::optional<Record> decode_record(std::string_view bytes) {
+  return decoded<Record>(bytes);
+}
+template std::optional<Totals> decode_record(std::string_view);
+template std::optional<StoredSeries> decode_record(std::string_view);
+template std::optional<StoredPeriod> decode_record(std::string_view);
+template std::optional<Link> decode_record(std::string_view);
+template std::optional<Line> decode_record(std::string_view);
+
+}  // namespace ticketd::series

@@ -1,0 +1,49 @@
+// The bytes of the series service's log entries, calls and records.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "services/call_encoding.h"
+#include "services/series/records.h"
+#include "services/series/request.h"
+
+namespace ticketd::series {
+
+/// The first byte of the service's log entries.
+inline constexpr std::uint8_t kServiceNumber = 's';
+
+/// The content of a log entry.
+struct Batch {
+  std::uint64_t time_us = 0;
+  /// The leader's wall clock, in seconds since 1970.
+  std::uint64_t wall_clock_s = 0;
+  /// Contains only changes (see is_change()).
+  std::vector<Request> requests;
+};
+
+std::string encode(const Batch& batch);
+std::string encode(const Request& request);
+std::string encode(const Outcome& outcome);
+std::string encode(const Totals& totals);
+std::string encode(const StoredSeries& series);
+std::string encode(const StoredPeriod& period);
+std::string encode(const Link& link);
+std::string encode(const Line& line);
+
+// The decoders accept untrusted bytes.
+Result<Batch> decode_batch(std::string_view entry);
+/// Also fails if check() does.
+std::optional<Request> decode_request(std::string_view bytes);
+std::optional<Outcome> decode_outcome(std::string_view bytes);
+/// `Record` is a type of records.h.
+template <class Record>
+std::optional<Record> decode_record(std::string_view bytes);
+
+inline constexpr services::Codec<Outcome> kOutcomeCodec{encode, decode_outcome};
+
+}  // namespace ticketd::series

@@ -1,0 +1,108 @@
+// The replicated state of the series service. The first byte of a key says what the record is:
+//
+//   G                       Totals
+//   D name                  StoredSeries
+//   P id period             StoredPeriod
+//   R id reference          Link: where the register has the reference
+//   N id period number      Line of the register
+//
+// A series has a short id, so that its name is not repeated in millions of keys. The lines of a
+// period are in the order of their numbers. References that are UUIDs take 17 bytes instead of 36.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "services/series/request.h"
+
+namespace ticketd::series {
+
+inline constexpr std::string_view kTotalsKey = "G";
+inline constexpr char kSeriesTag = 'D', kPeriodTag = 'P', kLinkTag = 'R', kLineTag = 'N';
+
+/// The value of Totals::bytes at some time.
+struct Sample {
+  std::uint64_t time_s = 0;
+  std::uint64_t bytes = 0;
+};
+
+struct Totals {
+  /// The id of the next series. Ids are never reused.
+  std::uint64_t next_id = 0;
+  std::uint64_t series = 0;
+  Counts counts{};
+  /// Number of pauses so far. While `is_paused` is set, a series issues numbers only if its
+  /// StoredSeries::resumed has this value.
+  std::uint64_t pauses = 0;
+  bool is_paused = false;
+  std::uint64_t paused_series = 0;
+  /// Estimated size of all links and lines in the database.
+  std::uint64_t bytes = 0;
+  /// For the rate of growth. `newer` becomes `older` when it is a day old.
+  Sample older{};
+  Sample newer{};
+};
+
+struct StoredSeries {
+  std::uint64_t id = 0;
+  Definition definition{};
+  Counts counts{};
+  /// The highest number of all periods, including numbers from before ticketd.
+  std::optional<std::uint64_t> highest{};
+  /// The period that was extended last, and its last number. Valid if `highest` is set.
+  std::string last_period{};
+  std::uint64_t last = 0;
+  /// See Totals::pauses.
+  std::uint64_t resumed = 0;
+
+  bool is_paused(const Totals& totals) const {
+    return totals.is_paused && resumed != totals.pauses;
+  }
+};
+
+/// Exists once the period has a number.
+struct StoredPeriod {
+  std::uint64_t last = 0;
+  Counts counts{};
+  /// The last number from before ticketd. The numbers up to it have no lines.
+  std::optional<std::uint64_t> before{};
+  Stamp continued{};
+};
+
+struct Link {
+  /// Unset if the reference was voided before it had a number.
+  std::optional<std::uint64_t> number{};
+  std::string period{};
+  /// Set only without a number.
+  std::string reason{};
+  Stamp voided{};
+};
+
+/// The fields of a Document that its key does not have.
+struct Line {
+  State state = State::kIssued;
+  /// See packed(). Empty for State::kLost.
+  std::string packed_reference{};
+  Stamp recorded{};
+  bool is_recovered = false;
+  std::string reason{};
+  Stamp voided{};
+};
+
+std::string series_key(std::string_view name);
+std::string period_key(std::uint64_t id, std::string_view period);
+std::string link_key(std::uint64_t id, std::string_view reference);
+/// Returns the part that the keys of all lines of a period share.
+std::string lines_prefix(std::uint64_t id, std::string_view period);
+std::string line_key(std::uint64_t id, std::string_view period, std::uint64_t number);
+/// Returns the number in a line's key, given the part after lines_prefix().
+std::uint64_t number_in_key(std::string_view rest);
+
+/// Returns a UUID in lower or in upper case as a tag and 16 bytes. The tags are not valid in UTF-8,
+/// so any other reference can stay as it is.
+std::string packed(std::string_view reference);
+std::string unpacked(std::string_view bytes);
+
+}  // namespace ticketd::series

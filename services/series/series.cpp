@@ -1,0 +1,131 @@
+#include "services/series/series.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <variant>
+
+#include "base/metrics/page.h"
+#include "services/series/reads.h"
+
+namespace ticketd::series {
+
+namespace {
+
+template <class... Kinds>
+bool is_one_of(const Request& request) {
+  return (std::holds_alternative<Kinds>(request) || ...);
+}
+
+}  // namespace
+
+Series::Series(Options options)
+    : LeaderService({encode, decode_request}, kOutcomeCodec), options_(std::move(options)) {}
+
+void Series::start(services::Host& its_host) {
+  LeaderService::start(its_host);
+  load_totals();
+}
+
+void Series::replaced(raft::Index index) {
+  LeaderService::replaced(index);
+  load_totals();
+}
+
+void Series::load_totals() {
+  host().cache(std::vector{std::string(kTotalsKey)},
+               [this] { totals_ = totals_of(host().state()); });
+}
+
+/// Only takes and voids are repeated, because they are final. A delayed copy of another change
+/// could undo a later one.
+services::Effect Series::effect_of(const Request& request) const {
+  if (is_one_of<Take, Void>(request)) return services::Effect::kIdempotent;
+  if (is_change(request)) return services::Effect::kNotIdempotent;
+  const auto* find = std::get_if<Find>(&request);
+  return find != nullptr && find->references.size() <= 1 ? services::Effect::kRead
+                                                         : services::Effect::kLongRead;
+}
+
+bool Series::is_complete(const Request& request, const Outcome& outcome) const {
+  return has_promised_parts(request, outcome);
+}
+
+/// The first attempt may still be on its way, and succeed once the reason for this refusal is gone.
+/// But if the reference has a document, nothing can change the answer.
+bool Series::hides_first_attempt(const Request& /*change*/, const Outcome& outcome) const {
+  return outcome.documents.empty();
+}
+
+std::optional<services::Refusal> Series::refuse(const Request& change) const {
+  return full(1, !is_one_of<Delete, Resume, ResumeAll>(change));
+}
+
+services::Needs Series::needs_of(const Request& read) const {
+  services::Needs needs;
+  add_missing(host().state(), {&read, 1}, needs.keys);
+  if (needs.keys.empty()) needs.range = range_of(host().state(), read);
+  return needs;
+}
+
+Answer Series::read(const Request& request) {
+  Outcome outcome = answer_read(host().state(), request);
+  outcome.now_s = options_.wall_clock_ms() / 1'000;
+  return outcome;
+}
+
+Series::Entry Series::make_entry(Group& group, std::uint64_t time_us) {
+  Batch batch{time_us, options_.wall_clock_ms() / 1'000, std::move(group.requests)};
+  return {encode(batch), std::make_unique<BatchCommand>(std::move(batch))};
+}
+
+void Series::on_applied(services::LogPosition place, const services::Command& command) {
+  const Effects& effects = static_cast<const BatchCommand&>(command).effects();
+  totals_ = effects.totals;
+  answer_entry(place, effects.outcomes);
+}
+
+void Series::write_metrics(metrics::Page& page) const {
+  using metrics::Kind;
+  page.only("ticketd_series", Kind::kGauge, "Declared series.", totals_.series);
+  page.only("ticketd_series_paused", Kind::kGauge,
+            "Series that issue no numbers until they are resumed.", totals_.paused_series);
+  page.family("ticketd_series_numbers", Kind::kGauge, "Numbers in the registers of all series.");
+  page.value({{"state", "issued"}}, totals_.counts.issued);
+  page.value({{"state", "void"}}, totals_.counts.voids);
+  page.value({{"state", "lost"}}, totals_.counts.lost);
+  page.only("ticketd_series_bytes", Kind::kGauge,
+            "Estimated size of the registers in the database.", totals_.bytes);
+}
+
+std::string Series::status() const {
+  return totals_.series == 0 && !totals_.is_paused ? "" : encode(totals_);
+}
+
+bool has_promised_parts(const Request& request, const Outcome& outcome) {
+  if (outcome.is_refused()) return true;
+  if (is_one_of<Take, Void>(request)) return outcome.documents.size() == 1;
+  if (is_one_of<List>(request)) return !outcome.more || !outcome.series.empty();
+  if (is_one_of<Delete, Add, Resume, ResumeAll, Pause>(request)) return true;
+  const auto has_number = [](const Document& document) { return document.number.has_value(); };
+  const bool is_register = is_one_of<Numbers>(request);
+  return outcome.series.size() == 1 && Format::parse(outcome.series[0].definition.format) &&
+         (!is_register || std::ranges::all_of(outcome.documents, has_number)) &&
+         (!outcome.more || !(is_register ? outcome.documents.empty() : outcome.periods.empty()));
+}
+
+const metrics::Operation* operation_of(const Request& request) {
+  if (is_one_of<Take>(request)) return &kTakeOperation;
+  return is_change(request) ? &kChangeOperation : &kReadOperation;
+}
+
+metrics::Outcome counted_as(const Answer& answer) {
+  if (std::holds_alternative<services::Unknown>(answer)) return metrics::Outcome::kUnknown;
+  const auto* outcome = std::get_if<Outcome>(&answer);
+  if (outcome == nullptr || outcome->verdict == Verdict::kPaused) return metrics::Outcome::kNotDone;
+  if (outcome->is_refused()) return metrics::Outcome::kRefused;
+  return outcome->verdict == Verdict::kRepeated ? metrics::Outcome::kReplayed
+                                                : metrics::Outcome::kDone;
+}
+
+}  // namespace ticketd::series

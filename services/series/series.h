@@ -1,0 +1,63 @@
+// The series service.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "services/leader_service.h"
+#include "services/series/request.h"
+#include "services/series/state_machine.h"
+
+namespace ticketd::series {
+
+struct Options {
+  /// Returns the number of milliseconds since 1970.
+  std::function<std::uint64_t()> wall_clock_ms = [] { return std::uint64_t{0}; };
+};
+
+/// Issues consecutive numbers, each to one reference, and remembers them for ever. Clients may ask
+/// any member. A request must have passed check().
+///
+///   series.ask(Take{"invoices", "order-4711", "2026"}, [](Answer answer) { ... });
+///
+/// Only the totals are in memory, so the number of documents matters neither for the memory nor for
+/// the time to start. Owned by replica::Services. Use only on the event loop's thread.
+class Series final : public services::LeaderService<Request, Outcome> {
+ public:
+  explicit Series(Options options);
+
+  const services::StateMachine& machine() const override { return machine_; }
+  void start(services::Host& host) override;
+  void replaced(raft::Index index) override;
+  void write_metrics(metrics::Page& page) const override;
+  /// Returns the encoded Totals, or nothing if there is neither a series nor a pause.
+  std::string status() const override;
+
+ private:
+  services::Effect effect_of(const Request& request) const override;
+  bool is_complete(const Request& request, const Outcome& outcome) const override;
+  bool hides_first_attempt(const Request& change, const Outcome& outcome) const override;
+  std::optional<services::Refusal> refuse(const Request& change) const override;
+  services::Needs needs_of(const Request& read) const override;
+  Answer read(const Request& request) override;
+  Entry make_entry(Group& group, std::uint64_t time_us) override;
+  void on_applied(services::LogPosition place, const services::Command& command) override;
+  void load_totals();
+
+  const Options options_;
+  const StateMachine machine_{};
+  /// A copy for the status and the metrics, which must not wait for the disk.
+  Totals totals_;
+};
+
+/// Returns true if the outcome has what request.h promises for the request. A client that gets it
+/// from the network must check this.
+bool has_promised_parts(const Request& request, const Outcome& outcome);
+
+/// These return how the metrics count a request and its answer.
+const metrics::Operation* operation_of(const Request& request);
+metrics::Outcome counted_as(const Answer& answer);
+
+}  // namespace ticketd::series

@@ -1,0 +1,48 @@
+// Connects the series service's log entries and records to the replica.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "services/series/changes.h"
+#include "services/series/encoding.h"
+#include "services/state_machine.h"
+
+namespace ticketd::series {
+
+inline constexpr raft::LogFormat kFirstLogFormat = 6;
+
+/// The requests that share a log entry.
+class BatchCommand final : public services::Command {
+ public:
+  explicit BatchCommand(Batch batch) : batch_(std::move(batch)) {}
+
+  std::uint64_t time_us() const override { return batch_.time_us; }
+  void missing(const services::StateStore& state, std::vector<std::string>& keys) const override;
+  void apply(services::StateStore& state) override { effects_ = apply_batch(state, batch_); }
+  /// Empty until the command is applied.
+  const Effects& effects() const { return effects_; }
+
+ private:
+  const Batch batch_;
+  Effects effects_;
+};
+
+class StateMachine final : public services::StateMachine {
+ public:
+  std::uint8_t number() const override { return kServiceNumber; }
+  raft::LogFormat first_log_format() const override { return kFirstLogFormat; }
+  Result<std::unique_ptr<services::Command>> decode(std::string_view entry) const override;
+  bool accepts(std::string_view key, std::string_view value) const override;
+  /// The definitions, so that `recover` and `restore` can name the series to resume.
+  std::string_view recovery_prefix() const override { return {&kSeriesTag, 1}; }
+  /// Returns a Pause, even if there is no series: one may have been declared in the lost time.
+  std::vector<std::string> recovery(const std::vector<services::Record>& records,
+                                    const services::Resumed& at) const override;
+};
+
+}  // namespace ticketd::series

@@ -1,0 +1,24 @@
+// Texts that the state machine and all front ends share. Each is one line, with users' text
+// escaped.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "services/series/request.h"
+
+namespace ticketd::series {
+
+/// Returns the text in single quotes.
+std::string in_single_quotes(std::string_view text);
+/// Returns a command to type, such as "`ticketd series resume invoices FILE`".
+std::string command_for(std::string_view action, std::string_view series, std::string_view rest);
+
+/// Returns text such as "format INV-{number}, start 1, max 999".
+std::string text_of(const Definition& definition);
+/// Returns text such as "12 issued, 1 void". Mentions lost numbers only if there are any.
+std::string text_of(const Counts& counts);
+/// Returns text such as "INV-00042 of 'order-17' is void: payment failed".
+std::string void_text(const Document& document);
+
+}  // namespace ticketd::series
