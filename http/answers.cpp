@@ -29,6 +29,10 @@ std::string_view why_not_found(std::string_view path) {
     return "A key must be a single path segment, with nothing after it. If the slash is part of "
            "the key, encode it as %2F.";
   }
+  if (path.starts_with("/series/")) {
+    return "Not found. Take a number with PUT /series/NAME/refs/REFERENCE. If a slash is part of "
+           "the name or the reference, encode it as %2F.";
+  }
   return "Not found. Take tickets with POST / or POST /seq/KEY; /openapi.json describes all "
          "routes.";
 }

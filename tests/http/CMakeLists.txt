@@ -12,6 +12,7 @@ ticketd_test(http
     cross_site_test.cpp
     response_test.cpp
     router_test.cpp
+    series_test.cpp
     server_access_test.cpp
     server_answers_test.cpp
     server_close_test.cpp

@@ -99,12 +99,14 @@ TEST_CASE("the response to OPTIONS * lists each supported method once") {
   CHECK(found(kTestRoutes, Method::kPost, "/numbers") == "route 2");
 }
 
-TEST_CASE("key_segment() returns the last segment of the path without decoding it") {
-  for (const Route& route : all_routes()) {
-    const bool has_key = route.path.ends_with("{key}");
-    const std::string fixed(route.path.substr(0, route.path.find('{')));
-    const std::string key = has_key ? "a%2F+" : "";
-    CHECK(key_segment(route, fixed + key) == key);
+TEST_CASE("key_segment() returns the segment at a placeholder without decoding it") {
+  const Route route{.path = "/a/{one}/b/{two}/c", .answer = {}};
+  CHECK(key_segment(route, "/a/x%2F+/b/y/c") == "x%2F+");
+  CHECK(key_segment(route, "/a/x/b/y/c", 1) == "y");
+  CHECK(key_segment(route, "/a/x/b/y/c", 2).empty());
+  CHECK(found({&route, 1}, Method::kPost, "/a/x/b/y/c?d") == "route 0");
+  for (const char* other : {"/a//b/y/c", "/a/x/b//c", "/a/x/b/y", "/a/x/b/y/c/", "/a/x/x/b/y/c"}) {
+    CHECK(found({&route, 1}, Method::kPost, other) == "404 ");
   }
 }
 

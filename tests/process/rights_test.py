@@ -25,6 +25,12 @@ ROUTES = {
     "POST /lock/{key}": "lock", "PUT /lock/{key}": "lock", "DELETE /lock/{key}": "lock",
     "GET /lock/{key}": "lock", "HEAD /lock/{key}": "lock",
     "GET /lock": "lock", "HEAD /lock": "lock",
+    "PUT /series/{name}": "take", "DELETE /series/{name}": "delete",
+    "PUT /series/{name}/refs/{reference}": "take",
+    "PUT /series/{name}/refs/{reference}/void": "take",
+    "PUT /series/{name}/periods/{period}": "advance",
+    **{f"{method} /series{path}": "read" for method in ("GET", "HEAD")
+       for path in ("", "/{name}", "/{name}/numbers", "/{name}/refs/{reference}")},
     "GET /openapi.json": None, "HEAD /openapi.json": None,
     "GET /metrics": "observe", "HEAD /metrics": "observe",
     "GET /status": "observe", "HEAD /status": "observe",
@@ -32,6 +38,8 @@ ROUTES = {
 }
 COMMANDS = {
     "TICKET": "take", "TICKET a": "take", "TICKET.GET a": "read", "TICKET.MGET a b": "read",
+    "SERIES.CREATE a": "take", "SERIES.TAKE a b": "take", "SERIES.GET a b": "read",
+    "SERIES.VOID a b c": "take",
     "SET a b": "lock", "SETNX a b": "lock", "GET a": "lock", "EXISTS a": "lock", "DEL a": "lock",
     "PEXPIRE a 1": "lock", "EXPIRE a 1": "lock", "PTTL a": "lock", "TTL a": "lock",
     "LOCK.NUMBER a b": "lock", "SREM a b": "lock", "EVAL return 1 a": "lock",
@@ -95,9 +103,11 @@ class EveryRequest(ProcessTest):
         self.assertEqual(described, set(ROUTES))
 
         def ask(route, user):
-            method, path = route.replace("{key}", "a").split()
+            method, path = re.sub(r"{\w+}", "a", route.replace("{name}", f"of-{user}")).split()
             query = {"/seq/": "?key=a", "/lock/a": "?owner=ann&number=1"}.get(path, "")
             body = b"7" if method == "PUT" else b""
+            if path.startswith("/series"):
+                body = b"reason=a" if "/void" in path else b"last=1" if "/periods" in path else b""
             status = connection.request(method, path + query, self.users.bearer(user), body).status
             self.assertIn(status, (200, 403 if user else 401, 404, 409), (route, user))
             return status not in (401, 403)

@@ -13,6 +13,7 @@
 #include "net/access/file.h"
 #include "net/access/token.h"
 #include "services/lock/encoding.h"
+#include "services/series/encoding.h"
 #include "services/ticket/command.h"
 #include "services/ticket/import.h"
 
@@ -51,8 +52,24 @@ net::Call call_of(const lock::Request& request) {
   return net::ServiceCall{lock::kServiceNumber, lock::encode(request), 0};
 }
 
+net::Call of_series(const series::Request& request) {
+  return net::ServiceCall{series::kServiceNumber, series::encode(request), 0};
+}
+
 const std::vector<std::pair<Permission, net::Call>>& calls() {
   static const std::vector<std::pair<Permission, net::Call>> kCalls{
+      {Permission::kTake, of_series(series::Take{"a", "b"})},
+      {Permission::kTake, of_series(series::Void{"a", "b", "c"})},
+      {Permission::kAdvance, of_series(series::Continue{"a", "", 1})},
+      {Permission::kDelete, of_series(series::Delete{"a"})},
+      {Permission::kRead, of_series(series::Find{"a", {"b"}})},
+      {Permission::kRead, of_series(series::Numbers{"a"})},
+      {Permission::kRead, of_series(series::Show{"a"})},
+      {Permission::kRead, of_series(series::List{})},
+      {Permission::kAdmin, of_series(series::Add{"a", "", {}})},
+      {Permission::kAdmin, of_series(series::Resume{"a"})},
+      {Permission::kAdmin, of_series(series::ResumeAll{})},
+      {Permission::kAdmin, of_series(series::Pause{})},
       {Permission::kTake, change(ticket::Kind::kTake)},
       {Permission::kAdvance, change(ticket::Kind::kAdvance)},
       {Permission::kAdvance, import_of({{"a", 7}, {"b", 8}})},
@@ -118,6 +135,18 @@ TEST_CASE("a lock permission applies only to locks that match its patterns") {
   }
   CHECK(user.ask(call_of(lock::Show{"b"})) == "may");
   CHECK(user.ask(call_of(lock::List{"b", ""})) != "may");
+}
+
+TEST_CASE("a caller cannot claim another user or further permissions in a call to series") {
+  const User user("take");
+  const auto passed_on = [&user](const series::Request& claimed) {
+    net::Call call = of_series(claimed);
+    CHECK_FALSE(user.rights->refuse(call));
+    return series::decode_request(std::get<net::ServiceCall>(call).request).value();
+  };
+  CHECK(std::get<series::Take>(passed_on(series::Take{"a", "b", "", "boss"})).user == "web");
+  CHECK_FALSE(std::get<series::Declare>(passed_on(series::Declare{"a"})).may_advance);
+  CHECK(User("read").ask(of_series(series::Declare{"a"})) != "may");
 }
 
 TEST_CASE("a TLS caller needs a token that the current access rules accept") {

@@ -1,0 +1,61 @@
+// The arguments of `ticketd series`.
+#include <doctest/doctest.h>
+
+#include "services/series/encoding.h"
+#include "tests/cli/parsed.h"
+
+namespace ticketd::cli {
+namespace {
+
+TEST_CASE("each action of series becomes its request") {
+  using namespace series;
+  const std::vector<std::pair<std::string, Request>> cases{
+      {"create s", Declare{.series = "s", .is_explicit = false}},
+      {"create s --format A{number} --start 0 --max 9", Declare{"s", {"A{number}", 0, 9}}},
+      {"take s a --period 26", Take{"s", "a", "26"}},
+      {"take -- s -a", Take{"s", "-a"}},
+      {"get s a", Find{"s", {"a"}}},
+      {"get s", Show{"s"}},
+      {"void s a --reason no", Void{"s", "a", "no"}},
+      {"list", List{}},
+      {"list s --period 26 --csv", Numbers{"s", "26"}},
+      {"check s -", Numbers{"s"}},
+      {"resume s file", Resume{"s"}},
+      {"resume --all", ResumeAll{}},
+      {"continue s 4710 --period 26", Continue{"s", "26", 4710}},
+      {"delete s", Delete{"s"}}};
+  for (const auto& each : cases) {
+    CHECK(encode(parsed<SeriesCommand>("series " + each.first).request) == encode(each.second));
+  }
+  CHECK(parsed<SeriesCommand>("series check s file").ignore_last == std::chrono::minutes(10));
+  CHECK(parsed<SeriesCommand>("series list s --csv --separator semicolon").csv_separator == ';');
+}
+
+TEST_CASE("a wrong use of series says what is wrong, and no option is ignored") {
+  const std::vector<std::pair<std::string, std::string>> cases{
+      {"", "series has: create take"},
+      {"tkae s a", "unknown action 'tkae'"},
+      {"take s", "ticketd series take NAME REFERENCE"},
+      {"take s a 2026", "wrong number of arguments"},
+      {"take s a --format x", "take does not take --format"},
+      {"get s a --period 26", "get does not take --period"},
+      {"take s a --dry-run", "take does not take --dry-run"},
+      {"check s file -o json", "check does not take --output"},
+      {"resume s", "wrong number of arguments"},
+      {"resume s file --all", "wrong number of arguments"},
+      {"void s a", "needs --reason"},
+      {"create s --format {period}{number}", "could print alike"},
+      {"create s --max 9223372036854775808", "--max"},
+      {"continue s many", "LAST"},
+      {"list --csv", "need the name of a series"},
+      {"list s --separator semicolon", "needs --csv"},
+      {"list s --csv -o json", "cannot be combined"}};
+  for (const auto& each : cases) {
+    const std::string message = fault("series " + each.first);
+    CAPTURE(message);
+    CHECK(message.find(each.second) != std::string::npos);
+  }
+}
+
+}  // namespace
+}  // namespace ticketd::cli

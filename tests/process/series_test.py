@@ -1,0 +1,293 @@
+#!/usr/bin/python3
+"""Series over HTTP, the Redis protocol and the command line, and after a recovery."""
+
+import csv
+import io
+import json
+import shlex
+import uuid
+from urllib.parse import quote, urlencode
+
+from support import isolation, redis_client
+from support.harness import Cluster, ProcessTest, close_cleanly, main
+from support.http_client import Connection, curl, request_bytes
+from support.node import ticketd
+from support.pace import wait_until
+from support.users import Users
+
+# Use a private network, because a restore fails if anything listens at an old member's address.
+isolation.enter_namespaces(network=True)
+
+JSON = ("-H", "Accept: application/json")
+HTML = ("-H", "Accept: text/html")
+YEARLY = "INV-{period}-{number:5}"
+
+
+class SeriesTest(ProcessTest):
+    """Each test uses a series that is named after it."""
+
+    def setUp(self):
+        self.name = self.id().rpartition(".")[2]
+
+    def ask(self, method, node, path="", *options, **parameters):
+        """Repeats the request as a client should, unless the series is paused."""
+        def attempt():
+            response = curl("-X", method, *options,
+                            f"{node.url}series/{self.name}{path}?{urlencode(parameters)}")
+            return (response.status not in (503, 504) or "paused" in response.text) and response
+        return wait_until(attempt, f"an answer to {method} {path}")
+
+    def take(self, node, reference, *options, **parameters):
+        return self.ask("PUT", node, f"/refs/{quote(reference, '')}", *options, **parameters)
+
+    def take_all(self, node, references):
+        """Takes numbers in pipelines, in the order of the references."""
+        with Connection(node.http_endpoint) as connection:
+            for first in range(0, len(references), 100):
+                some = references[first:first + 100]
+                connection.send(b"".join(
+                    request_bytes("PUT", f"/series/{self.name}/refs/{each}") for each in some))
+                self.assertEqual({200}, {connection.response().status for _ in some})
+
+    def series(self, node, action, *arguments):
+        return node.ticketd("series", action, self.name, *arguments)
+
+    def write(self, node, text):
+        file = node.directory.parent / f"{self.name}.csv"
+        file.write_text(text, "utf-8")
+        return file
+
+    def assert_answer(self, status, pattern, response):
+        self.assertEqual(status, response.status, response)
+        self.assertRegex(response.text, pattern)
+
+
+class SharedCluster(SeriesTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = Cluster()
+        cls.addClassCleanup(close_cleanly, cls.cluster)
+        cls.cluster.begin(3, redis=True)
+        cls.nodes = list(cls.cluster.nodes.values())
+
+    def test_a_reference_has_the_same_number_at_every_node_and_in_every_protocol(self):
+        one, two, three = self.nodes
+        self.assert_answer(404, "ticketd series create", self.take(one, "a", period=2026))
+        self.assert_answer(200, "start 1, no max", self.ask("PUT", one, "", "-d", f"format={YEARLY}"))
+        reference = "M\u00fcller/7 &+%"
+        self.assert_answer(200, "^INV-2026-00001$", self.take(two, reference, period=2026))
+        for node in self.nodes:
+            again = self.take(node, reference, "--data-raw", '{"period": 2026}')
+            self.assertEqual(("INV-2026-00001", "true"),
+                             (again.text, again.headers["idempotency-replayed"]))
+            with redis_client.Connection((node.host, node.redis_port)) as redis:
+                self.assertEqual(b"INV-2026-00001", redis.ask("SERIES.GET", self.name, reference))
+        self.assertEqual("INV-2026-00001\n",
+                         self.series(three, "take", reference, "--period", 2026).out)
+        document = json.loads(self.take(one, reference, *JSON, period=2026).text)
+        self.assertRegex(document.pop("time"), r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$")
+        self.assertEqual({"number": "1", "text": "INV-2026-00001", "period": "2026",
+                          "reference": reference, "user": None, "state": "issued"}, document)
+        self.assert_answer(422, "INV-2026-00001", self.take(three, reference, period=2027))
+        self.assert_answer(409, "has format INV.*request has format {number}", self.ask("PUT", two))
+        self.assert_answer(404, "has no number", self.ask("GET", one, "/refs/b"))
+        self.assert_exit(1, self.series(one, "get", "b"), "has no number")
+
+    def test_bad_requests_and_shortened_paths_take_no_number_and_change_nothing(self):
+        node = self.nodes[0]
+        self.ask("PUT", node, format="A{number}")
+        for status, path, *options in (
+                (400, "/refs/a", "-d", "perod=1"), (400, "/refs/a", "-d", "period=2026"),
+                (400, "/refs/a", "-d", "period="), (400, "/refs/%ff"), (400, "/refs/" + "x" * 256),
+                (400, "/refs/a/void"), (404, "/refs/"), (404, "/refs/a/b"),
+                (404, "/refs/.."), (404, "/refs/."), (400, "/refs/%2e%2e", "--path-as-is"),
+                (400, "/refs/..", "--path-as-is"), (400, "/refs/./void", "-d", "reason=x"),
+                (404, "/refs/../void", "-d", "reason=x"), (409, ""),
+                (415, "/refs/a", "-F", "period=1")):
+            with self.noting(path):
+                self.assertEqual(status, self.ask("PUT", node, path, *options).status)
+        self.assertIn("%2F", self.ask("PUT", node, "/refs/a/b").text)
+        self.assertEqual("A1", self.take(node, "a").text)
+
+    def test_redis_commands_run_in_order_and_have_their_own_error_codes(self):
+        node = self.cluster.followers()[0]
+        commands = (
+            ("TAKE a", "NOSERIES .*"), ("CREATE FORMAT {period}/{number} MAX 2", "OK"),
+            ("TAKE a", "ERR .*needs a period.*"), ("TAKE a PERIOD", "ERR syntax error"),
+            ("TAKE a period 26", "b'26/1'"), ("GET a", "b'26/1'"), ("GET b", "None"),
+            ("TAKE a PERIOD 27", "CONFLICT .*26/1.*"), ("VOID a payment failed", "ERR syntax.*"),
+            ("VOID a failed", "b'26/1'"), ("GET a", "VOID .*failed"),
+            ("VOID b REASON early", "None"), ("TAKE b PERIOD 26", "VOID .*early"),
+            ("TAKE c PERIOD 26", "b'26/2'"), ("TAKE d PERIOD 26", "CONFLICT .*max.*"))
+        with redis_client.Connection((node.host, node.redis_port)) as redis:
+            for command, _ in commands:
+                action, *words = command.split()
+                redis.send(redis_client.request(f"SERIES.{action}", self.name, *words))
+            for command, pattern in commands:
+                self.assertRegex(str(redis.reply()), f"^{pattern}$", command)
+
+    def test_the_register_is_complete_in_every_form(self):
+        node = self.cluster.followers()[0]
+        self.assert_exit(0, self.series(node, "create", "--format", "A{number}"))
+        self.assert_exit(0, self.series(node, "continue", 10))
+        references = [str(uuid.uuid4()) for _ in range(2_100)]
+        self.take_all(self.cluster.leader(), references)
+        self.assert_exit(0, self.series(node, "void", references[1], "--reason", "=1+1"))
+        self.assert_answer(410, "A12 .*=1\\+1", self.ask("GET", node, f"/refs/{references[1]}"))
+
+        response = self.ask("GET", node, "/numbers")
+        self.assertEqual("text/csv; charset=utf-8", response.headers["content-type"])
+        self.assertEqual(response.body.decode(), self.series(node, "list", "--csv").out)
+        rows = list(csv.DictReader(io.StringIO(response.body.decode("utf-8-sig"))))
+        self.assertEqual(["", *references], [row["reference"] for row in rows])
+        self.assertEqual([("10", "before"), ("11", "issued"), ("12", "void")],
+                         [(row["number"], row["state"]) for row in rows[:3]])
+        self.assertEqual("'=1+1", rows[2]["reason"])
+
+        paged, page = [], {"next": 0}
+        while page["next"] is not None:
+            page = json.loads(self.ask("GET", node, "/numbers", *JSON, after=page["next"],
+                                       limit=1_000).text)
+            paged += page["numbers"]
+        self.assertEqual(len(rows), len(paged))
+        self.assertEqual(paged, json.loads(self.series(node, "list", "-o", "json").out)["numbers"])
+
+    def test_check_reports_differences_but_gives_the_application_time(self):
+        node = self.nodes[1]
+        self.ask("PUT", node)
+        self.take_all(self.cluster.leader(), ["a", "b", "c"])
+        self.ask("PUT", node, "/refs/c/void", reason="no")
+        self.assert_exit(0, self.series(node, "check", self.write(node, "a,1\nb,2\n"),
+                                        "--ignore-last", 0))
+        behind = self.write(node, "a,1\nc,3\n")
+        self.assertRegex(self.series(node, "check", behind).out, "10 min: 2\ndifferences: 0\n$")
+        strict = self.series(node, "check", behind, "--ignore-last", 0)
+        self.assert_exit(1, strict)
+        self.assertRegex(strict.out, "^issued but unused: 2 .*\nvoid but used: 3 ")
+        wrong = self.series(node, "check", self.write(node, "x,1\nb,2\nd,4\n"))
+        self.assert_exit(1, wrong)
+        self.assertRegex(wrong.out, "^used for another reference: 1 .*\nused but unknown: 4 ")
+
+    def test_the_status_page_finds_a_document_by_reference_or_number_and_shows_it_as_text(self):
+        node = self.nodes[2]
+        self.ask("PUT", node, format="<i>{period}-{number:3}")
+        self.take(node, "<b>order", period=26)
+        self.ask("PUT", node, f"/refs/{quote('<b>order')}/void", reason="<script>")
+        self.cluster.wait_equal()
+        for search, is_found in (("<b>order", True), ("<i>26-001", True), ("1", True),
+                                 ("2", False), ("<i>27-001", False), ('"><u>', False)):
+            with self.noting(search):
+                query = urlencode({"document": search, "series": self.name})
+                page = curl(*HTML, f"{node.url}status?{query}").text
+                section = page[page.index('<section id="series"'):page.index('id="traffic"')]
+                self.assertEqual(is_found, "void: &lt;script&gt;" in section)
+                self.assertIn("&lt;i&gt;26-001", section)
+                self.assertNotRegex(section, "<(b|i|u|script)>")
+
+
+class OwnCluster(SeriesTest):
+    def test_permissions_go_by_name_and_the_register_has_the_user_in_every_protocol(self):
+        cluster = self.new_cluster()
+        users = Users(cluster.directory / "access", web=f"take:{self.name} read:{self.name} observe",
+                      boss=f"advance:{self.name}", guest="observe read:other")
+        node = cluster.add(1, "--access", users.file, redis=True).start()
+        web, boss, guest = (("-H", *users.bearer(name)) for name in ("web", "boss", "guest"))
+        self.assert_answer(403, "permission take", self.ask("PUT", node, "", *boss, max=5))
+        self.assert_answer(200, "max 5", self.ask("PUT", node, "", *web, max=5))
+        self.take(node, "a", *web)
+        with redis_client.Connection((node.host, node.redis_port)) as redis:
+            redis.ask("AUTH", "web", users.secrets["web"])
+            self.assertEqual(b"2", redis.ask("SERIES.TAKE", self.name, "b"))
+            self.assertRegex(str(redis.ask("SERIES.CREATE", self.name, "MAX", 9)), "^NOPERM ")
+        token = cluster.directory / "token"
+        token.write_text(users.secrets["web"], "utf-8")
+        token.chmod(0o600)
+        self.assert_exit(0, self.series(node, "take", "c", "--token-file", token))
+        self.assert_exit(1, self.series(node, "create", "--max", 9, "--token-file", token), "advance")
+        self.assert_exit(1, node.ticketd("series", "take", "other", "c", "--token-file", token),
+                         "may not take")
+        self.assert_answer(200, "max 9", self.ask("PUT", node, "", *boss, max=9))
+        register = json.loads(self.ask("GET", node, "/numbers", *JSON, *web).text)["numbers"]
+        self.assertEqual(["web"] * 3, [each["user"] for each in register])
+        for user, may_see in ((web, True), (guest, False)):
+            page = curl(*HTML, *user, f"{node.url}status?document=a").text
+            self.assertEqual(may_see, self.name in page)
+
+    def test_after_a_restore_a_series_is_paused_until_it_is_resumed_without_a_contradiction(self):
+        cluster = self.new_cluster(1)
+        old = cluster[1]
+        self.ask("PUT", old, format="{period}-{number}")
+        self.take(old, "a", period=26)
+        self.take(old, "b", period=26)
+        self.ask("PUT", old, "/refs/void/void", reason="no")
+        backup = cluster.directory / "backup"
+        self.assert_exit(0, old.ticketd("backup", backup))
+        old.stop()
+        # A restored node delays its first requests by 4 s, which must not use up their time.
+        node = cluster.add(2, "--request-timeout", "15s")
+        restored = ticketd(*node.command_line("restore", backup, "--id", 2, "--forward", 9, "--yes"))
+        self.assert_exit(0, restored)
+        resume, resume_all = (shlex.split(line)[1:] for line in restored.err.splitlines()
+                              if line.startswith("  ticketd series resume"))
+        node.rejoin()
+        self.assertEqual("26-2", self.take(node, "b", period=26).text)
+        self.assert_answer(503, f"ticketd series resume {self.name} FILE",
+                           self.take(node, "new", period=26))
+        self.assertIn("ticketd_series_paused 1\n", curl(node.url + "metrics").text)
+
+        def resume_with(text, *options):
+            return ticketd(*(self.write(node, text) if word == "FILE" else word for word in resume),
+                           *options)
+
+        before = node.status()["digest"]
+        many = "".join(f"r{number},25-{number}\n" for number in range(1, 1_500))
+        for text, pattern in ((many + "x,26-2\n", "another reference"),
+                              (many + "a,26-3\n", "'a' has 26-3 .* has 26-1"),
+                              (many + "void,26-3\n", "is void"),
+                              ("x,26-3\ny,26-3\n", "another reference on line 1"),
+                              ("x,26-3\nx,27-1\n", "has both"), ("x,26-0\n", "below the start"),
+                              ("x,26-3000\n", "2997 numbers would be recorded as lost"),
+                              ("x,26-3000000\n", "more than 1000000"), ("a,26-1\n", "outdated"),
+                              ("x,26-3", "truncated"), ("", "no line")):
+            with self.noting(pattern):
+                self.assert_exit(1, resume_with(text), pattern)
+        self.assert_exit(1, ticketd(*resume_all), "not resumed with a list")
+        complete = many + "a,26-1\nb,26-2\ne,26-5\n,26-6\n"
+        self.assertIn("from the list: 1500\nnumbers recorded as lost: 3\n",
+                      resume_with(complete, "--dry-run").out)
+        self.assertEqual(before, node.status()["digest"])
+
+        for text in (complete, complete, complete + "d,26-4\n"):
+            self.assert_exit(0, resume_with(text))
+        self.assertEqual(["26-4", "26-5", "26-7", "25-1500", "27-1"],
+                         [self.take(node, reference, period=period).text for reference, period
+                          in (("d", 26), ("e", 26), ("f", 26), ("g", 25), ("h", 27))])
+        self.name = "later"
+        self.ask("PUT", node)
+        self.assert_answer(503, "paused", self.take(node, "a"))
+        self.assert_exit(0, ticketd(*resume_all, "--yes"))
+        self.assertEqual("1", self.take(node, "a").text)
+
+    def test_a_full_database_is_announced_with_its_date_and_leaves_no_gap(self):
+        node = self.new_cluster(1, "--db-size", 10)[1]
+        self.ask("PUT", node)
+        self.take_all(node, [str(uuid.uuid4()) for _ in range(300)])
+        self.assertRegex(node.ticketd("status").out, r"fill the database of node 1 on \d{4}-\d\d-")
+        answers = []
+        with Connection(node.http_endpoint) as connection:
+            while not answers or answers[-1].status == 200:
+                connection.send(b"".join(
+                    request_bytes("PUT", f"/series/{self.name}/refs/{len(answers) + i:0>255}")
+                    for i in range(100)))
+                answers += [connection.response() for _ in range(100)]
+        self.assertEqual({200, 507}, {answer.status for answer in answers})
+        numbers = [int(answer.text) for answer in answers if answer.status == 200]
+        self.assertEqual(list(range(301, 301 + len(numbers))), numbers)
+        node.kill()
+        node.options = ("--db-size", 100)
+        node.rejoin()
+        self.assertEqual(str(numbers[-1] + 1), self.take(node, "next").text)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,39 @@
+// Series in the status. tests/process/series_test.py tests the search on the page.
+#include "server/status/series.h"
+
+#include <doctest/doctest.h>
+
+#include "services/series/encoding.h"
+
+namespace ticketd::status {
+namespace {
+
+/// 2026-12-27T00:00:00Z.
+constexpr std::uint64_t kTodayS = 1'798'329'600;
+
+/// A node with room for 100 MB, whose series have grown by `bytes` in the last `span_s` seconds.
+net::StatusReply growing(std::uint64_t bytes, std::uint64_t span_s) {
+  net::StatusReply node;
+  node.map_bytes = 1'000'000'000;
+  node.free_bytes = 200'000'000;
+  const series::Totals totals{.series = 1, .bytes = 500 + bytes, .older = {kTodayS - span_s, 500}};
+  node.services.push_back({series::kServiceNumber, encode(totals)});
+  return node;
+}
+
+TEST_CASE("the warning about a full database has the date, and comes 90 days before it") {
+  CHECK(growth_note(growing(10'000'000, 86'400), kTodayS).find(" on 2027-01-06: raise --db-size") !=
+        std::string::npos);
+  CHECK_FALSE(growth_note(growing(1'120'000, 86'400), kTodayS).empty());
+  CHECK(growth_note(growing(1'100'000, 86'400), kTodayS).empty());
+}
+
+TEST_CASE("a short burst, an idle series or a node without series causes no warning") {
+  CHECK(growth_note(growing(10'000, 1), kTodayS).empty());
+  CHECK(growth_note(growing(0, 86'400), kTodayS).empty());
+  CHECK(growth_note({}, kTodayS).empty());
+  CHECK(pause_note({}).empty());
+}
+
+}  // namespace
+}  // namespace ticketd::status

@@ -1,0 +1,3 @@
+ticketd_test(series
+  SOURCES changes_test.cpp encoding_test.cpp format_test.cpp random_test.cpp series_test.cpp
+  LINKS series ticket)
