@@ -77,7 +77,7 @@ class Search {
     barred_ = barred_ || outcome.barred;
     if (!outcome.reply) {
       if (outcome.may_be_done && !is_idempotent(call)) {
-        return std::holds_alternative<ChangeCall>(call)
+        return std::holds_alternative<ChangeCall>(call) || std::holds_alternative<ServiceCall>(call)
                    ? unknown_outcome(outcome.reply.error().message)
                    : outcome.reply;
       }
