@@ -9,7 +9,6 @@
 #include "redis/commands.h"
 #include "redis/replies/replies.h"
 #include "services/series/checks.h"
-#include "services/series/words.h"
 
 namespace ticketd::redis {
 
@@ -109,14 +108,12 @@ void reply_series(const series::Request& request, const series::Answer& answer,
     return reply.error("UNKNOWN outcome unknown: " + unknown->message +
                        ". The request may still take effect. Repeat it at any node.");
   }
-  const auto& outcome = std::get<series::Outcome>(answer);
+  series::Outcome outcome = std::get<series::Outcome>(answer);
+  if (std::holds_alternative<series::Find>(request)) outcome = as_lookup(std::move(outcome));
   if (outcome.is_refused()) return reply.error(error_code(outcome.verdict) + outcome.message);
   if (std::holds_alternative<series::Declare>(request)) return reply.ok();
   if (outcome.documents.empty()) return reply.null();
   const series::Document& document = outcome.documents.front();
-  if (std::holds_alternative<series::Find>(request) && document.state == series::State::kVoid) {
-    return reply.error(error_code(series::Verdict::kVoid) + void_text(document));
-  }
   document.number ? reply.bulk(document.text) : reply.null();
 }
 

@@ -98,6 +98,26 @@ const raft::Configuration* newest_with(raft::MemberId self, const raft::Restored
   return nullptr;
 }
 
+/// Adds the series that only `other` knows, so that the operator is told to resume them. Returns
+/// true if one of its series has more numbers.
+bool include_series(std::vector<services::Record>& records, const RecoveryPlan& other) {
+  const auto size = [](const services::Record& record) {
+    const series::Counts counts = series::decode_record<series::StoredSeries>(record.value)->counts;
+    return counts.issued + counts.voids + counts.lost;
+  };
+  std::map<std::string, std::uint64_t> sizes;
+  for (const services::Record& record : records) {
+    if (record.key.front() == series::kSeriesTag) sizes[record.key] = size(record);
+  }
+  bool is_ahead = false;
+  for (const services::Record& record : other.records) {
+    if (record.key.front() != series::kSeriesTag) continue;
+    if (!sizes.contains(record.key)) records.push_back(record);
+    is_ahead = is_ahead || size(record) > sizes[record.key];
+  }
+  return is_ahead;
+}
+
 /// Returns the log format of the new cluster. It stays as it was, so that members with an earlier
 /// release can join. In an old format, series learn of the recovery from the raised `beginning`. If
 /// --forward is 0, only a log entry can tell them.
@@ -190,7 +210,7 @@ bool RecoveryPlan::include(const RecoveryPlan& other) {
     sequences.push_back({name, last});
     is_ahead = true;
   }
-  return is_ahead;
+  return include_series(records, other) || is_ahead;
 }
 
 std::vector<std::string> RecoveryPlan::addresses() const {

@@ -107,7 +107,7 @@ std::string described(const replica::RecoveryPlan& plan, const NewerData& newer,
       ".\nThe node's whole log is treated as committed.\n"
       "Every known sequence moves forward (" +
       std::to_string(plan.sequences.size()) + " in total):\n";
-  return text + recovery_preview(plan);
+  return text + recovery_preview(plan) + series_preview(plan);
 }
 
 int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, const Numbers& floors, NewerData& newer,

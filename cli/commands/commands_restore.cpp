@@ -136,7 +136,8 @@ std::string described(const replica::RecoveryPlan& plan, const store::BackupPref
          "and may repeat. Make a new backup right after the restore.\n\n"
          "Named sequences that are not in the backup will start at " +
          std::to_string(plan.beginning) + ". The others move forward (" +
-         std::to_string(plan.sequences.size()) + " in total):\n" + recovery_preview(plan);
+         std::to_string(plan.sequences.size()) + " in total):\n" + recovery_preview(plan) +
+         series_preview(plan);
 }
 
 raft::Member self_of(const RestoreCommand& command) {

@@ -117,7 +117,7 @@ changes. The command can be repeated safely.
 )"},
     {CommandName::kSeries, "series", "ACTION ...", "number documents, and account for every number",
      R"(A series issues consecutive numbers, each to one reference such as an order id, and remembers
-that for ever. Taking again prints the same number, so every action is safe to repeat.
+that for ever. Taking again prints the same number, so it is safe to repeat.
 
   create NAME            declare a series, or raise its --max
   take NAME REFERENCE    print the number of the reference, and issue one if it has none
@@ -133,7 +133,8 @@ that for ever. Taking again prints the same number, so every action is safe to r
   delete NAME            delete a series that has issued nothing
 
 FILE is your application's list of documents, with a reference and a number on each line, in a
-form that `import` reads. Use - for standard input.
+form that `import` reads. Use - for standard input. Before you export it for `resume`, let the
+application store every number that it has received.
 
   ticketd series create invoices --format 'INV-{period}-{number:5}'
   ticketd series take invoices order-4711 --period 2026

@@ -13,6 +13,7 @@
 #include "cli/series/commands_series.h"
 #include "cli/series/comparison.h"
 #include "http/routes/series_formats.h"
+#include "net/wire/wire.h"
 #include "services/series/words.h"
 
 namespace ticketd::cli {
@@ -20,8 +21,13 @@ namespace {
 
 /// Maximum number of contradictions or series in a message.
 constexpr std::size_t kNamedMax = 20;
-/// More lost numbers than this suggest a typing error or a partial list, so the user must confirm.
+/// Maximum number of references in one request.
+constexpr std::size_t kBatchMax = 400;
+static_assert((kBatchMax + 2) * (series::kTextBytesMax + 16) < net::kClientBytesMax);
+/// Many lost numbers suggest a typing error or a partial list, so the user must confirm them: if
+/// there are more than kLostUnaskedMax, or more than the added ones plus kLostMargin.
 constexpr std::uint64_t kLostUnaskedMax = 1'000;
+constexpr std::uint64_t kLostMargin = 20;
 /// Each lost number takes a line of the register, so more are refused.
 constexpr std::uint64_t kLostMax = 1'000'000;
 
@@ -41,6 +47,7 @@ class ResumePlan {
     for (const series::Period& period : shown_.periods) next_[period.label] = period.last + 1;
     Status read = client_.for_register(shown_, "", [&](const series::Outcome& page) {
       for (const series::Document& document : page.documents) {
+        if (document.state == series::State::kIssued) unlisted_last_.erase(document.period);
         comparison.add(document);
         std::uint64_t& next = next_[document.period];
         next = std::max(next, *document.number + 1);
@@ -48,6 +55,8 @@ class ResumePlan {
       return Status();
     });
     comparison.finish();
+    for (const Listed* added : additions_) unlisted_last_.erase(added->place.period);
+    is_empty_ = list.empty();
     if (read) read = check_references();
     if (!read || contradictions_ == 0) return read;
     return Error{"the list has contradictions (" + std::to_string(contradictions_) + "):" + named_};
@@ -69,14 +78,24 @@ class ResumePlan {
 
   /// Returns why the user should look at the list again, or an empty string.
   std::string doubt() const {
-    if (lost_ > kLostUnaskedMax) {
+    if (lost_ > std::min<std::uint64_t>(kLostUnaskedMax, references_.size() + kLostMargin)) {
       return std::to_string(lost_) +
              " numbers would be recorded as lost, which cannot be undone. " +
              "Check that the list is complete, and that its highest numbers are right.";
     }
-    if (!summary_.is_paused || !additions_.empty() || !lacks_last_) return "";
-    return "The list does not even have " + summary_.last_text +
-           ", so it may be outdated. If later numbers were issued, they would be issued again.";
+    if (!summary_.is_paused) {
+      const auto extends = [this](const Listed* added) {
+        return added->place.number >= first_free(added->place.period);
+      };
+      return std::ranges::none_of(additions_, extends)
+                 ? ""
+                 : "The series is not paused, but the list has numbers that it has not issued.";
+    }
+    if (!is_empty_ && unlisted_last_.empty()) return "";
+    return (is_empty_ ? "The list is empty"
+                      : "The list does not even have " + unlisted_last_.rbegin()->second) +
+           ", so it may be outdated or incomplete. If later numbers were issued, they would be "
+           "issued again.";
   }
 
   /// Number of differences that do not keep the series from continuing.
@@ -105,7 +124,7 @@ class ResumePlan {
       // A number below `next` replaces one that an earlier run has recorded as lost.
       for (std::uint64_t each = std::min(next, number); each <= number; ++each) {
         add.numbers.push_back({each, each == number ? listed->reference : ""});
-        if (add.numbers.size() < series::kPageMax) continue;
+        if (add.numbers.size() < kBatchMax) continue;
         if (Status sent = send(); !sent) return sent;
       }
       next = std::max(next, number + 1);
@@ -134,8 +153,8 @@ class ResumePlan {
       return contradict(difference.text(format_));
     }
     ++other_differences_;
-    lacks_last_ = lacks_last_ || (difference.kind == Difference::Kind::kUnused &&
-                                  difference.document->text == summary_.last_text);
+    if (difference.kind != Difference::Kind::kUnused) return;
+    unlisted_last_[difference.document->period] = difference.document->text;
   }
 
   void add(const Listed& listed) {
@@ -179,7 +198,7 @@ class ResumePlan {
     series::Find find{summary_.name, {}};
     for (const Listed* listed : additions_) {
       if (!listed->reference.empty()) find.references.push_back(listed->reference);
-      if (find.references.size() < series::kPageMax && listed != additions_.back()) continue;
+      if (find.references.size() < kBatchMax && listed != additions_.back()) continue;
       const Result<series::Outcome> found = client_.ask(find);
       if (!found) return found.error();
       for (const series::Document& known : found->documents) {
@@ -203,7 +222,9 @@ class ResumePlan {
   std::unordered_map<std::string_view, const Listed*> references_;
   std::uint64_t lost_ = 0;
   std::uint64_t other_differences_ = 0;
-  bool lacks_last_ = false;
+  /// For each period whose list ends before its register: the text of its last issued number.
+  std::map<std::string, std::string> unlisted_last_;
+  bool is_empty_ = false;
   std::uint64_t contradictions_ = 0;
   std::string named_;
 };
@@ -222,9 +243,10 @@ int resume_series(const SeriesCommand& command, SeriesClient& client) {
   ResumePlan plan(*shown, client);
   if (Status made = plan.make(*list); !made) return fail_unchanged(made.error());
   if (plan.other_differences() > 0) {
-    print_note("numbers that are issued but unused, or void but used: " +
-               std::to_string(plan.other_differences()) + ". To see them, run " +
-               series::command_for("check", name, " " + shell_quoted(command.file)));
+    print_note(
+        "numbers that are issued but unused, or void but used: " +
+        std::to_string(plan.other_differences()) + ". To see them, run " +
+        series::command_for("check", name, " " + shell_quoted(command.file) + " --ignore-last 0"));
   }
   const std::string doubt = plan.doubt();
   if (!doubt.empty()) print_note(doubt);
@@ -239,7 +261,7 @@ int resume_series(const SeriesCommand& command, SeriesClient& client) {
   }
   if (!done) {
     return fail("the series is not resumed: " + done.error().message +
-                ". To continue, run the same command again");
+                ". When that is solved, the same command continues");
   }
   return print(plan.text() + escaped(name) + " issues numbers again\n");
 }
@@ -266,6 +288,17 @@ int resume_all_series(const SeriesCommand& command, SeriesClient& client) {
   return resumed ? print("no series is paused\n") : fail(resumed.error());
 }
 
+std::string series_preview(const replica::RecoveryPlan& plan) {
+  const auto is_series = [](const services::Record& record) {
+    return record.key.front() == series::kSeriesTag;
+  };
+  if (std::ranges::none_of(plan.records, is_series)) return "";
+  return "Series do not move. They are paused until you resume them with your application's "
+         "lists.\n"
+         "Data with higher numbers does not add to their registers: if you can, continue from "
+         "it.\n";
+}
+
 std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedCommands& commands) {
   std::string lines;
   std::size_t known = 0;
@@ -277,16 +310,19 @@ std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedComm
   if (known > kNamedMax) lines += "  ... and " + std::to_string(known - kNamedMax) + " more\n";
   const std::string all = commands.with_options("ticketd series resume --all");
   if (known == 0) {
-    return "Series are paused, although this data has none. If you had some, declare them again\n"
-           "once the cluster runs, and run `" +
+    const bool is_old = plan.members.log_format() < series::kFirstLogFormat && plan.beginning != 0;
+    return "Series are paused, although this data has none." +
+           (is_old ? " They need `" + commands.with_options("ticketd upgrade") + "` first." : "") +
+           "\nIf you had some, declare them again "
+           "once the cluster runs, and run\n`" +
            commands.with_options("ticketd series resume NAME FILE") + "` for each.\nThen run `" +
            all + "`, so that new series can issue numbers.\n";
   }
   return "All series are paused, so that none skips or repeats a number. Once the cluster runs,\n"
          "export the references and numbers of each from your application to a FILE, and run:\n" +
          lines +
-         "If there were newer series, declare them again, and resume them too. Then end the "
-         "pause:\n  " +
+         "Series, voids and other changes that are newer than this data are lost: repeat them,\n"
+         "and resume those series too. Then end the pause:\n  " +
          all + "\n";
 }
 

@@ -12,6 +12,7 @@
 #include "cli/series/comparison.h"
 #include "http/routes/series_formats.h"
 #include "server/run.h"
+#include "services/series/series.h"
 #include "services/series/words.h"
 
 namespace ticketd::cli {
@@ -118,7 +119,23 @@ int check_series(const SeriesCommand& command, SeriesClient& client) {
   return found == 0 ? printed : server::kExitError;
 }
 
-/// Handles the actions that are a single request.
+/// With JSON, prints a void document too, but still fails.
+int get_document(const SeriesCommand& command, SeriesClient& client) {
+  const Result<series::Outcome> answer = client.ask(command.request);
+  if (!answer) return fail(answer.error());
+  const series::Outcome found = as_lookup(*answer);
+  int printed = server::kExitOk;
+  if (!found.documents.empty() && (command.json || !found.is_refused())) {
+    const series::Document& document = found.documents.front();
+    printed = command.json ? print_json(http::json_for(document)) : print(document.text + "\n");
+  }
+  if (found.is_refused()) return fail(found.message);
+  if (!found.documents.empty()) return printed;
+  const std::string& reference = std::get<series::Find>(command.request).references.front();
+  return fail(http::without_number(reference, found.series.front()));
+}
+
+/// Handles the other actions that are a single request.
 int ask_series(const SeriesCommand& command, SeriesClient& client) {
   const series::Request& request = command.request;
   const auto* show = std::get_if<series::Show>(&request);
@@ -131,20 +148,16 @@ int ask_series(const SeriesCommand& command, SeriesClient& client) {
   if (const auto* removal = std::get_if<series::Delete>(&request)) {
     return print("deleted " + escaped(removal->series) + "\n");
   }
-  const auto* find = std::get_if<series::Find>(&request);
-  if (outcome->documents.empty()) {
-    const series::Summary& summary = outcome->series.front();
-    if (find != nullptr) return fail(http::without_number(find->references.front(), summary));
-    if (command.json) return print_json(http::json_for(summary));
-    const bool declares = std::holds_alternative<series::Declare>(request);
-    return print(declares ? http::definition_line(summary) : http::line_for(summary));
+  if (!outcome->documents.empty()) {
+    const series::Document& document = outcome->documents.front();
+    if (command.json) return print_json(http::json_for(document));
+    const bool is_void = document.state == series::State::kVoid;
+    return print((is_void ? void_text(document) : document.text) + "\n");
   }
-  const series::Document& document = outcome->documents.front();
-  const bool is_void = document.state == series::State::kVoid;
-  const int printed = command.json ? print_json(http::json_for(document)) : server::kExitOk;
-  // A script must not take a void number for a valid one.
-  if (is_void && find != nullptr) return fail(void_text(document));
-  return command.json ? printed : print((is_void ? void_text(document) : document.text) + "\n");
+  const series::Summary& summary = outcome->series.front();
+  if (command.json) return print_json(http::json_for(summary));
+  const bool declares = std::holds_alternative<series::Declare>(request);
+  return print(declares ? http::definition_line(summary) : http::line_for(summary));
 }
 
 }  // namespace
@@ -155,6 +168,7 @@ int run_series(const SeriesCommand& command, RpcClient& rpc) {
   SeriesClient client(rpc, *std::move(contacts), command.target.timeout);
   const series::Request& request = command.request;
   if (std::holds_alternative<series::List>(request)) return list_series(command, client);
+  if (std::holds_alternative<series::Find>(request)) return get_document(command, client);
   if (std::holds_alternative<series::Resume>(request)) return resume_series(command, client);
   if (std::holds_alternative<series::ResumeAll>(request)) return resume_all_series(command, client);
   if (!std::holds_alternative<series::Numbers>(request)) return ask_series(command, client);

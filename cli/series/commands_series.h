@@ -16,7 +16,8 @@ int run_series(const SeriesCommand& command, RpcClient& rpc);
 // Defined in commands_resume.cpp.
 int resume_series(const SeriesCommand& command, SeriesClient& client);
 int resume_all_series(const SeriesCommand& command, SeriesClient& client);
-/// Returns what `recover` and `restore` say about the pause, with the commands that end it.
+/// These return what `recover` and `restore` say about the pause: before they ask, and at the end.
+std::string series_preview(const replica::RecoveryPlan& plan);
 std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedCommands& commands);
 
 }  // namespace ticketd::cli

@@ -22,11 +22,13 @@ constexpr std::size_t kDocumentListBytesMax = std::size_t{2} << 30;
 
 bool is_blank(const Cell& cell) { return without_padding(cell.text).empty(); }
 
+bool is_bar(std::string_view separator) { return separator == "|" || separator == "\u2502"; }
+
 /// Splits a line, and removes the borders of a table and empty columns around the last two.
 Result<std::vector<Cell>> columns_of(std::string_view line, std::string_view separator) {
   const std::string_view inner = without_padding(line);
-  if ((separator == "|" || separator == "\u2502") && inner.size() > 2 * separator.size() &&
-      inner.starts_with(separator) && inner.ends_with(separator)) {
+  if (is_bar(separator) && inner.size() > 2 * separator.size() && inner.starts_with(separator) &&
+      inner.ends_with(separator)) {
     line = inner.substr(separator.size(), inner.size() - 2 * separator.size());
   }
   Result<std::vector<Cell>> cells = cells_of(line, separator);
@@ -37,12 +39,24 @@ Result<std::vector<Cell>> columns_of(std::string_view line, std::string_view sep
   return cells;
 }
 
+/// Returns true for text such as 4711.0 and 1.2E+17, which a program has made of a whole number.
+bool is_converted_number(std::string_view text) {
+  const std::size_t exponent = text.find("E+");
+  if (exponent == std::string_view::npos) {
+    return text.ends_with(".0") && is_digits(text.substr(0, text.size() - 2));
+  }
+  return is_digits(text.substr(0, 1)) && is_digits(text.substr(exponent + 2)) &&
+         text.find_first_not_of("0123456789.,") == exponent;
+}
+
 /// Decodes \xHH. A reference that is misread would get a second number, so this refuses whatever
 /// an export may have added or changed.
 Result<std::string> reference_in(const Cell& cell, bool is_padded) {
   const std::string_view written =
       is_padded && !cell.is_quoted ? without_padding(cell.text) : std::string_view(cell.text);
-  if (written.empty() || (!cell.is_quoted && is_missing(written))) return std::string();
+  // Other placeholders, such as NA, may be real references.
+  const bool is_null = !cell.is_quoted && (written == "NULL" || written == "\\N");
+  if (written.empty() || is_null) return std::string();
   Result<std::string> reference = unescaped(written);
   if (!reference) return Error{reference.error().message + ": write a backslash as \\x5c"};
   const std::string shown = "the reference '" + escaped_with_blanks(*reference) + "' ";
@@ -51,13 +65,14 @@ Result<std::string> reference_in(const Cell& cell, bool is_padded) {
                  "write a control character as \\xHH"};
   }
   const bool has_outer_space = written.front() == ' ' || written.back() == ' ';
-  const char* doubt = !hidden_blank_in(written).empty()    ? "has an invisible character"
-                      : has_outer_space && !cell.is_quoted ? "begins or ends with a space"
-                      : has_typographic_quote(written)     ? "begins with a typographic quote"
-                      : written.starts_with("=\"")         ? "is written as a formula"
-                                                           : nullptr;
-  if (doubt != nullptr) {
-    return Error{shown + doubt + ". If that is part of it, write its bytes as \\xHH"};
+  const std::pair<bool, const char*> doubts[] = {
+      {!hidden_blank_in(written).empty(), "has an invisible character"},
+      {has_outer_space && !cell.is_quoted, "begins or ends with a space"},
+      {has_typographic_quote(written) || written.front() == '\'', "begins with a quote"},
+      {written.starts_with("=\""), "is written as a formula"},
+      {is_converted_number(written), "looks like a number that a spreadsheet has changed"}};
+  for (const auto& [applies, doubt] : doubts) {
+    if (applies) return Error{shown + doubt + ". If it is right, write the doubtful byte as \\xHH"};
   }
   if (Status valid = series::check_reference(*reference); !valid) return valid.error();
   return reference;
@@ -95,6 +110,9 @@ class DocumentReader {
     if (unnumbered_ > 0) {
       list_.warnings.push_back("skipped lines without a number: " + std::to_string(unnumbered_));
     }
+    if (unnamed_ > 0) {
+      list_.warnings.push_back("numbers without a reference: " + std::to_string(unnamed_));
+    }
     sort_documents();
     return std::move(list_);
   }
@@ -124,29 +142,38 @@ class DocumentReader {
     return as_text(text) || as_digits(text);
   }
 
-  /// References may contain separators, so choose the one that leaves the most valid numbers.
+  /// References may contain separators, so choose the one that leaves the most valid numbers. If
+  /// there are none, a header or a wrong number decides.
   std::string_view best_separator() const {
     constexpr int kSampleLines = 200;
-    std::string_view best = separator_of(text_);
-    int most = 0;
+    std::string_view best = " ";
+    std::pair<int, int> most;
     for (const std::string_view separator : {"\t", "\u2502", "|", ";", ",", " "}) {
-      int valid = 0;
+      int valid = 0, split = 0;
       std::string_view rest = text_;
       for (int line = 0; line < kSampleLines && !rest.empty(); ++line) {
         const auto cells = columns_of(take_line(rest), separator);
-        valid += cells && cells->size() > 1 && is_number(cells->back()) ? 1 : 0;
+        if (!cells || cells->size() < 2) continue;
+        valid += is_number(cells->back()) ? 1 : 0;
+        ++split;
       }
       // Spaces also pad other separators, so they count only if nothing else does.
-      if (valid > most && (separator != " " || most == 0)) best = separator;
-      most = std::max(most, valid);
+      const bool is_better =
+          separator == " " ? valid > 0 && most.first == 0 : std::pair(valid, split) > most;
+      if (!is_better) continue;
+      best = separator;
+      most = {valid, split};
     }
     return best;
   }
 
   Status read_line(std::string_view line) {
     if (is_decoration(line) || without_padding(line).empty() || line == header_) return {};
-    if (is_comment(line)) return has_digit(line) ? skip("comment", line) : Status();
     const Result<std::vector<Cell>> cells = columns_of(line, separator_);
+    if (is_comment(line)) {
+      if (!cells || cells->size() != 2 || !is_number(cells->back())) return {};
+      return Error{"this may be a comment or a document: delete the line, or write # as \\x23"};
+    }
     if (!cells) return cells.error();
     if (std::ranges::all_of(*cells, is_blank)) return {};
     const bool is_at_top = rows_ == 0 && header_.empty();
@@ -157,6 +184,11 @@ class DocumentReader {
           (cells->size() == 1 ? "one column" : std::to_string(cells->size()) + " columns")};
     }
     const std::string_view number = without_padding(cells->back().text);
+    if (number.empty() && is_aligned_) {
+      return Error{
+          "this line has no number, so it may continue the reference above: export the list as "
+          "CSV, or leave out documents without a number"};
+    }
     if (number.empty() || is_missing(number)) {
       ++unnumbered_;
       return {};
@@ -189,8 +221,11 @@ class DocumentReader {
                    ": write all of them in that format"};
     }
     // In an aligned table the number is padded too. Elsewhere a space may belong to the reference.
-    Result<std::string> reference = reference_in(first, second.text.starts_with(' '));
+    const bool is_padded = second.text.starts_with(' ');
+    Result<std::string> reference = reference_in(first, is_padded);
     if (!reference) return reference.error();
+    is_aligned_ = is_padded && is_bar(separator_);
+    unnamed_ += reference->empty() ? 1U : 0U;
     ++rows_;
     const series::Place& place = text ? *text : *digits;
     if (rules_.period.empty() || place.period == rules_.period) {
@@ -201,8 +236,12 @@ class DocumentReader {
 
   Error not_a_number(std::string_view cell) const {
     const series::Definition& definition = rules_.definition;
+    if (const auto place = format_.place_of(cell, series::kNumberMax);
+        place && place->number > definition.max) {
+      return Error{in_quotes(cell) + " is above the max of " + std::to_string(definition.max) +
+                   ": if the max was raised, declare the series with the higher one"};
+    }
     std::string text = in_quotes(cell) + " is not a number in the format " + definition.format;
-    if (definition.max != series::kNumberMax) text += ", up to " + std::to_string(definition.max);
     if (is_digits(cell) && format_.has_period()) text += ": write the whole text, with its period";
     return Error{text};
   }
@@ -221,9 +260,12 @@ class DocumentReader {
   const series::Format format_;
   const std::string_view separator_;
   std::size_t line_number_ = 0;
-  /// Number of lines with a number, and without one.
+  /// Number of lines with a number, without a number, and without a reference.
   std::size_t rows_ = 0;
   std::size_t unnumbered_ = 0;
+  std::size_t unnamed_ = 0;
+  /// True if the last row is part of a drawn table, which may wrap a long cell into the next line.
+  bool is_aligned_ = false;
   std::string_view header_;
   /// True if the header suggests that the first column has the numbers.
   bool may_be_swapped_ = false;

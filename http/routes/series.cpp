@@ -283,12 +283,10 @@ void look_up(const Exchange& exchange, series::Series& service) {
   const series::Find request{call.name(), {call.reference()}};
   const auto found = [reference = request.references.front()](const Outcome& outcome,
                                                               bool wants_json) {
-    if (outcome.documents.empty()) {
-      return as_text(line(without_number(reference, outcome.series.front())), Status::kNotFound);
-    }
-    const series::Document& document = outcome.documents.front();
-    if (document.state != series::State::kVoid) return numbered(outcome, wants_json);
-    return not_done({Verdict::kVoid, void_text(document), {}, {}, {document}}, wants_json);
+    const Outcome lookup = series::as_lookup(outcome);
+    if (lookup.is_refused()) return not_done(lookup, wants_json);
+    if (!lookup.documents.empty()) return numbered(lookup, wants_json);
+    return as_text(line(without_number(reference, lookup.series.front())), Status::kNotFound);
   };
   call.ask(service, request, Permission::kRead, {request.series}, found);
 }

@@ -174,9 +174,7 @@ std::string shown_text(const series::Outcome& shown) {
 
 std::string without_number(const std::string& reference, const series::Summary& summary) {
   return series::in_single_quotes(reference) + " has no number in series " +
-         series::in_single_quotes(summary.name) +
-         (summary.is_paused ? ". The series is paused, because a recovery may have lost numbers"
-                            : "");
+         series::in_single_quotes(summary.name);
 }
 
 std::string RegisterCsv::header() const {

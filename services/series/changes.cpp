@@ -157,12 +157,6 @@ class Execution {
   Outcome with_summary(Verdict verdict, const OpenSeries& series) const {
     return {.verdict = verdict, .series = {series.summary(totals_)}};
   }
-  static Outcome paused(const OpenSeries& series) {
-    return {Verdict::kPaused, name_of(series) +
-                                  " is paused, because a recovery or a restore may have lost its "
-                                  "last numbers: an administrator must run " +
-                                  command_for("resume", series.name, " FILE")};
-  }
 
   Outcome apply(const Declare& declare) {
     std::optional<OpenSeries>& series = series_named(declare.series);
@@ -236,7 +230,7 @@ class Execution {
                                " in period " + known->period + ", so it gets none in period " +
                                take.period);
     }
-    if (series.stored.is_paused(totals_)) return paused(series);
+    if (series.stored.is_paused(totals_)) return {Verdict::kPaused, pause_text(series.name)};
     const std::uint64_t number = next_number(series, take.period);
     if (number > series.stored.definition.max) {
       return conflict(name_of(series, take.period) + " has reached its max of " +
@@ -266,7 +260,7 @@ class Execution {
       });
     } else {
       // The reference may have a number that Add has yet to bring back.
-      if (series.stored.is_paused(totals_)) return paused(series);
+      if (series.stored.is_paused(totals_)) return {Verdict::kPaused, pause_text(series.name)};
       insert_link(series, request.reference,
                   {.reason = request.reason, .voided = stamp(request.user)});
     }

@@ -7,6 +7,7 @@
 
 #include "base/metrics/page.h"
 #include "services/series/reads.h"
+#include "services/series/words.h"
 
 namespace ticketd::series {
 
@@ -112,6 +113,19 @@ bool has_promised_parts(const Request& request, const Outcome& outcome) {
   return outcome.series.size() == 1 && Format::parse(outcome.series[0].definition.format) &&
          (!is_register || std::ranges::all_of(outcome.documents, has_number)) &&
          (!outcome.more || !(is_register ? outcome.documents.empty() : outcome.periods.empty()));
+}
+
+Outcome as_lookup(Outcome found) {
+  if (found.is_refused()) return found;
+  const Summary& summary = found.series.front();
+  if (found.documents.empty()) {
+    return summary.is_paused ? Outcome{Verdict::kPaused, pause_text(summary.name)} : found;
+  }
+  if (found.documents.front().state == State::kVoid) {
+    found.verdict = Verdict::kVoid;
+    found.message = void_text(found.documents.front());
+  }
+  return found;
 }
 
 const metrics::Operation* operation_of(const Request& request) {

@@ -56,6 +56,10 @@ class Series final : public services::LeaderService<Request, Outcome> {
 /// from the network must check this.
 bool has_promised_parts(const Request& request, const Outcome& outcome);
 
+/// Turns the outcome of a Find of one reference into a refusal, if the reference is void, or if a
+/// recovery may have lost its number. A client must not take either for a valid answer.
+Outcome as_lookup(Outcome found);
+
 /// These return how the metrics count a request and its answer.
 const metrics::Operation* operation_of(const Request& request);
 metrics::Outcome counted_as(const Answer& answer);

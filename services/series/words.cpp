@@ -21,6 +21,13 @@ std::string text_of(const Counts& counts) {
          (counts.lost == 0 ? "" : ", " + std::to_string(counts.lost) + " lost");
 }
 
+std::string pause_text(std::string_view series) {
+  return "series " + in_single_quotes(series) +
+         " is paused, because a recovery or a restore may have lost its last numbers: an "
+         "administrator must run " +
+         command_for("resume", series, " FILE");
+}
+
 std::string void_text(const Document& document) {
   const std::string reference = in_single_quotes(document.reference);
   return (document.number ? document.text + " of " + reference + " is void: "

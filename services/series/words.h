@@ -18,6 +18,8 @@ std::string command_for(std::string_view action, std::string_view series, std::s
 std::string text_of(const Definition& definition);
 /// Returns text such as "12 issued, 1 void". Mentions lost numbers only if there are any.
 std::string text_of(const Counts& counts);
+/// Says that the series is paused, and how to resume it.
+std::string pause_text(std::string_view series);
 /// Returns text such as "INV-00042 of 'order-17' is void: payment failed".
 std::string void_text(const Document& document);
 

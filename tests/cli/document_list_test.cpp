@@ -40,7 +40,7 @@ TEST_CASE("a list of documents means the same however it was saved") {
            "sep=;\r\"id\";\"invoice\"\r\"a\";\"I-26-001\"\r\"b c\";\"I-26-002\"\r",
            as_utf16("id\tno\r\na\tI-26-001\r\nb c\tI-26-002\r\n"),
            "Invoices,,,\n,order,invoice,\n,a,I-26-001,\n,b c,I-26-002,\n",
-           " id  |  number\n-----+----------\n a   | I-26-001\n d   | \n b c | I-26-002\n(3 "
+           " id  |  number\n-----+----------\n a   | I-26-001\n b c | I-26-002\n(3 "
            "rows)\n\n",
            "+-----+----------+\n| id  | number   |\n+-----+----------+\n| a   | I-26-001 |\n"
            "| d   | NULL     |\n| b c | I-26-002 |\n+-----+----------+\n3 rows in set\n",
@@ -56,7 +56,10 @@ TEST_CASE("a reference may contain other separators, and a number may lack its z
   CHECK(documents_in("7,1\n8,002\n9,3.0\n,4\n", kBareNumbers) == "/1=7 /2=8 /3=9 /4=");
   CHECK(documents_in("a,1\nb,I-27-002\nc,I-26-003\n", {kInvoices.definition, "26"}) ==
         "26/1=a 26/3=c");
-  CHECK(documents_in("reference,number\n").empty());
+  CHECK(documents_in("NA,I-26-001\nNULL,I-26-002\ndraft,\n") == "26/1=NA 26/2=");
+  for (const char* only_header : {"reference,number\n", " id | no\n----+----\n(0 rows)\n"}) {
+    CHECK(documents_in(only_header).empty());
+  }
 }
 
 TEST_CASE("a list that could be misread is refused, with its line and the cause") {
@@ -70,6 +73,11 @@ TEST_CASE("a list that could be misread is refused, with its line and the cause"
       {"a,I-26-001\nb,error\n", "line 2: 'error' is not a number"},
       {"a,2026,I-26-001\n", "3 columns"},
       {"I-26-001,order-1\n", "swap the columns"},
+      {"| long | I-26-001 |\n| er   |          |\n", "may continue the reference above"},
+      {"# 17,I-26-001\n", "a comment or a document"},
+      {"1.23457E+17,I-26-001\n", "a spreadsheet has changed"},
+      {"4711.0,I-26-001\n", "a spreadsheet has changed"},
+      {"'007,I-26-001\n", "begins with a quote"},
       {"a ,I-26-001\n", "ends with a space"},
       {"a\u200b,I-26-001\n", "invisible"},
       {"M\xfcller,I-26-001\n", "not UTF-8"},
@@ -83,6 +91,7 @@ TEST_CASE("a list that could be misread is refused, with its line and the cause"
     CAPTURE(result);
     CHECK(result.find(each.second) != std::string::npos);
   }
+  CHECK(documents_in("a,A3\n", {{"A{number}", 1, 2}}).find("above the max") != std::string::npos);
   CHECK(documents_in("number,order\n1,4711\n", kBareNumbers).find("swap") != std::string::npos);
   CHECK(documents_in("a,1005\nb,6\n", {{"1{number:3}"}}).find("only some") != std::string::npos);
   CHECK(documents_in("a,1\nb,1", {kBareNumbers.definition, "", true}).find("truncated") !=

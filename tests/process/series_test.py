@@ -222,17 +222,20 @@ class OwnCluster(SeriesTest):
         self.ask("PUT", old, "/refs/void/void", reason="no")
         backup = cluster.directory / "backup"
         self.assert_exit(0, old.ticketd("backup", backup))
+        self.take(old, "c", period=26)
         old.stop()
         # A restored node delays its first requests by 4 s, which must not use up their time.
         node = cluster.add(2, "--request-timeout", "15s")
         restored = ticketd(*node.command_line("restore", backup, "--id", 2, "--forward", 9, "--yes"))
         self.assert_exit(0, restored)
+        self.assertRegex(restored.err, f"higher numbers that were found in:\n.*{old.directory}")
         resume, resume_all = (shlex.split(line)[1:] for line in restored.err.splitlines()
                               if line.startswith("  ticketd series resume"))
         node.rejoin()
         self.assertEqual("26-2", self.take(node, "b", period=26).text)
         self.assert_answer(503, f"ticketd series resume {self.name} FILE",
                            self.take(node, "new", period=26))
+        self.assert_answer(503, "paused", self.ask("GET", node, "/refs/new"))
         self.assertIn("ticketd_series_paused 1\n", curl(node.url + "metrics").text)
 
         def resume_with(text, *options):
@@ -240,14 +243,15 @@ class OwnCluster(SeriesTest):
                            *options)
 
         before = node.status()["digest"]
-        many = "".join(f"r{number},25-{number}\n" for number in range(1, 1_500))
+        many = "".join(f"{number:0255},25-{number}\n" for number in range(1, 1_500))
         for text, pattern in ((many + "x,26-2\n", "another reference"),
                               (many + "a,26-3\n", "'a' has 26-3 .* has 26-1"),
                               (many + "void,26-3\n", "is void"),
                               ("x,26-3\ny,26-3\n", "another reference on line 1"),
                               ("x,26-3\nx,27-1\n", "has both"), ("x,26-0\n", "below the start"),
-                              ("x,26-3000\n", "2997 numbers would be recorded as lost"),
+                              ("x,26-30\n", "27 numbers would be recorded as lost"),
                               ("x,26-3000000\n", "more than 1000000"), ("a,26-1\n", "outdated"),
+                              (many, "does not even have 26-2"), ("id,no\n", "is empty"),
                               ("x,26-3", "truncated"), ("", "no line")):
             with self.noting(pattern):
                 self.assert_exit(1, resume_with(text), pattern)
@@ -262,6 +266,7 @@ class OwnCluster(SeriesTest):
         self.assertEqual(["26-4", "26-5", "26-7", "25-1500", "27-1"],
                          [self.take(node, reference, period=period).text for reference, period
                           in (("d", 26), ("e", 26), ("f", 26), ("g", 25), ("h", 27))])
+        self.assert_exit(1, resume_with("x,26-900\n"), "not paused")
         self.name = "later"
         self.ask("PUT", node)
         self.assert_answer(503, "paused", self.take(node, "a"))
