@@ -35,8 +35,10 @@ struct Services {
   /// earlier releases expect.
   void describe(net::StatusReply& status) const;
   void describe(net::MemberStatus& status) const;
-  /// Number of tickets in the entries that this member has applied since it started.
-  std::uint64_t tickets_applied() const { return tickets.numbers_applied(); }
+  /// Counts the numbers of sequences and series that this member has applied since it started.
+  std::uint64_t tickets_applied() const {
+    return tickets.numbers_applied() + series.numbers_applied();
+  }
   services::RequestCounts request_counts() const;
 
   ticket::Issuer tickets;

@@ -96,6 +96,9 @@ class LeaderService : public Proposer<Request, Outcome> {
   virtual Needs needs_of(const Request& /*read*/) const { return {}; }
   /// Returns the reason if the leader must not queue this change. An override must end with full().
   virtual std::optional<Refusal> refuse(const Request& /*change*/) const { return this->full(1); }
+  /// Returns true if the change may be a repetition that read() can answer. If there is no space
+  /// for the change, read() gets it then.
+  virtual bool may_be_repetition(const Request& /*change*/) const { return false; }
   /// Returns false if the leader's outcome lacks something that the request's callers rely on.
   virtual bool is_complete(const Request& /*request*/, const Outcome& /*outcome*/) const {
     return true;
@@ -199,7 +202,10 @@ class LeaderService : public Proposer<Request, Outcome> {
     if (pending_bytes_ + bytes > kPendingBytesMax) {
       return done(Refusal{Reason::kBusy, "too many pending requests; try again"});
     }
-    if (auto refusal = refuse(request)) return done(*std::move(refusal));
+    if (auto refusal = refuse(request)) {
+      const bool reads = refusal->why == Reason::kNoSpace && may_be_repetition(request);
+      return reads ? serve_read(std::move(request), std::move(done)) : done(*std::move(refusal));
+    }
     pending_bytes_ += bytes;
     auto answered = [this, bytes, done = std::move(done)](Answer answer) {
       pending_bytes_ -= bytes;

@@ -20,7 +20,7 @@ namespace {
 constexpr std::size_t kSeriesShownMax = 30;
 
 /// Returns the reads that find `text` in the series: as a reference, and as a number. Bare digits
-/// mean a number of the period that was extended last.
+/// mean a number of the current period.
 std::vector<series::Request> reads_for(const std::string& text, const series::Summary& summary) {
   std::vector<series::Request> reads;
   if (series::check_reference(text)) reads.emplace_back(series::Find{summary.name, {text}});

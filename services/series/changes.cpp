@@ -21,12 +21,6 @@ constexpr std::uint64_t kSampleAgeS = 86'400;
 constexpr std::uint64_t kRecordOverheadBytes = 11;
 constexpr std::uint64_t kLinkPagePercent = 69;
 
-Outcome with_document(Verdict verdict, Document document, std::string message = {}) {
-  Outcome outcome{verdict, std::move(message)};
-  outcome.documents.push_back(std::move(document));
-  return outcome;
-}
-
 Outcome conflict(std::string message) { return {Verdict::kConflict, std::move(message)}; }
 
 /// Returns "series 'invoices'" or "period 2026 of series 'invoices'".
@@ -59,6 +53,7 @@ class Execution {
     }
     write(kTotalsKey, encode(totals_));
     effects.totals = totals_;
+    effects.taken = taken_;
     return effects;
   }
 
@@ -107,20 +102,25 @@ class Execution {
     change(totals_.counts);
   }
 
-  StoredPeriod& set_last(OpenSeries& series, const std::string& label, std::uint64_t last) {
+  /// `is_current` is false for numbers that were issued earlier, perhaps in a past period.
+  StoredPeriod& set_last(OpenSeries& series, const std::string& label, std::uint64_t last,
+                         bool is_current) {
     std::optional<StoredPeriod>& period = period_of(series, label);
     if (!period) period.emplace();
     period->last = last;
-    series.stored.highest = std::max(series.stored.highest.value_or(0), last);
-    series.stored.last_period = label;
-    series.stored.last = last;
+    StoredSeries& stored = series.stored;
+    if (is_current || !stored.highest || label >= stored.last_period) {
+      stored.last_period = label;
+      stored.last = last;
+    }
+    stored.highest = std::max(stored.highest.value_or(0), last);
     return *period;
   }
 
   /// Adds the next number of the period to the register.
   void append(OpenSeries& series, const std::string& period, const Used& used, const Line& line) {
     ENSURE_EQ(used.number, next_number(series, period));
-    set_last(series, period, used.number);
+    set_last(series, period, used.number, !line.is_recovered);
     insert(line_key(series.stored.id, period, used.number), encode(line));
     const bool is_lost = line.state == State::kLost;
     if (!is_lost) insert_link(series, used.reference, {used.number, period});
@@ -220,17 +220,9 @@ class Execution {
   }
 
   Outcome apply(OpenSeries& series, const Take& take) {
-    if (auto known = series.find(state_, take.reference)) {
-      if (known->state == State::kVoid) {
-        return with_document(Verdict::kVoid, *known, void_text(*known));
-      }
-      if (known->period == take.period) return with_document(Verdict::kRepeated, *std::move(known));
-      return with_document(Verdict::kOtherPeriod, *known,
-                           in_single_quotes(take.reference) + " has the number " + known->text +
-                               " in period " + known->period + ", so it gets none in period " +
-                               take.period);
-    }
-    if (series.stored.is_paused(totals_)) return {Verdict::kPaused, pause_text(series.name)};
+    if (auto known = series.repeat(state_, take)) return *std::move(known);
+    if (series.stored.is_paused(totals_))
+      return {Verdict::kPaused, pause_text(series.summary(totals_))};
     const std::uint64_t number = next_number(series, take.period);
     if (number > series.stored.definition.max) {
       return conflict(name_of(series, take.period) + " has reached its max of " +
@@ -239,6 +231,7 @@ class Execution {
     }
     Line line{.packed_reference = packed(take.reference), .recorded = stamp(take.user)};
     append(series, take.period, {number, take.reference}, line);
+    ++taken_;
     return with_document(Verdict::kDone, series.document(take.period, number, std::move(line)));
   }
 
@@ -260,7 +253,8 @@ class Execution {
       });
     } else {
       // The reference may have a number that Add has yet to bring back.
-      if (series.stored.is_paused(totals_)) return {Verdict::kPaused, pause_text(series.name)};
+      if (series.stored.is_paused(totals_))
+        return {Verdict::kPaused, pause_text(series.summary(totals_))};
       insert_link(series, request.reference,
                   {.reason = request.reason, .voided = stamp(request.user)});
     }
@@ -285,7 +279,7 @@ class Execution {
     if (request.last > definition.max) {
       return conflict(name + " ends at its max of " + std::to_string(definition.max));
     }
-    StoredPeriod& continued = set_last(series, request.period, request.last);
+    StoredPeriod& continued = set_last(series, request.period, request.last, false);
     continued.before = request.last;
     continued.continued = stamp(request.user);
     return with_summary(Verdict::kDone, series);
@@ -360,6 +354,7 @@ class Execution {
   services::StateStore& state_;
   const Batch& batch_;
   Totals totals_;
+  std::uint64_t taken_ = 0;
   /// The keys point into batch_. A value is unset if the record does not exist.
   std::map<std::string_view, std::optional<OpenSeries>> series_;
   std::map<std::string, std::optional<StoredPeriod>> periods_;

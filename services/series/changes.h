@@ -1,6 +1,7 @@
 // The effect of the series service's log entries.
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
 #include "services/series/encoding.h"
@@ -12,6 +13,8 @@ struct Effects {
   /// One outcome for each request.
   std::vector<Outcome> outcomes;
   Totals totals;
+  /// Number of takes that got a new number.
+  std::uint64_t taken = 0;
 };
 
 /// Applies the requests in order.

@@ -185,6 +185,28 @@ Outcome answer_read(const services::StateStore& state, const Request& read) {
   return outcome;
 }
 
+std::optional<Outcome> answer_repetition(const services::StateStore& state, const Request& change) {
+  const auto* declare = std::get_if<Declare>(&change);
+  const auto* take = std::get_if<Take>(&change);
+  const std::string& name = declare != nullptr ? declare->series
+                            : take != nullptr  ? take->series
+                                               : std::get<Void>(change).series;
+  auto stored = find_record<StoredSeries>(state, series_key(name));
+  if (!stored) return std::nullopt;
+  const OpenSeries series(name, *std::move(stored));
+  if (take != nullptr) {
+    auto refusal = series.refuse_period(take->period);
+    return refusal ? refusal : series.repeat(state, *take);
+  }
+  if (declare != nullptr) {
+    if (declare->definition != series.stored.definition) return std::nullopt;
+    return Outcome{.verdict = Verdict::kRepeated, .series = {series.summary(totals_of(state))}};
+  }
+  auto known = series.find(state, std::get<Void>(change).reference);
+  if (!known || known->state != State::kVoid) return std::nullopt;
+  return with_document(Verdict::kRepeated, *std::move(known));
+}
+
 /// A recovery cannot write a Pause if its data has an older log format, although series may have
 /// existed in the lost time. But it raises the first number of new sequences, so that pauses too.
 Totals totals_of(const services::StateStore& state) {
@@ -235,6 +257,18 @@ std::optional<Document> OpenSeries::find(const services::StateStore& state,
   return document(link->period, *link->number, *std::move(line));
 }
 
+std::optional<Outcome> OpenSeries::repeat(const services::StateStore& state,
+                                          const Take& take) const {
+  std::optional<Document> known = find(state, take.reference);
+  if (!known) return std::nullopt;
+  if (known->state == State::kVoid) return with_document(Verdict::kVoid, *known, void_text(*known));
+  if (known->period == take.period) return with_document(Verdict::kRepeated, *std::move(known));
+  return with_document(Verdict::kOtherPeriod, *known,
+                       in_single_quotes(take.reference) + " has the number " + known->text +
+                           " in period " + known->period + ", so it gets none in period " +
+                           take.period);
+}
+
 std::optional<Outcome> OpenSeries::refuse_period(std::string_view period) const {
   if (period.empty() != format.has_period()) return std::nullopt;
   return Outcome{Verdict::kWrongPeriod,
@@ -242,6 +276,12 @@ std::optional<Outcome> OpenSeries::refuse_period(std::string_view period) const 
                      stored.definition.format +
                      (period.empty() ? ", so the request needs a period, such as 2026"
                                      : ", so the request must not have a period")};
+}
+
+Outcome with_document(Verdict verdict, Document document, std::string message) {
+  Outcome outcome{verdict, std::move(message)};
+  outcome.documents.push_back(std::move(document));
+  return outcome;
 }
 
 Outcome no_series(std::string_view name) {

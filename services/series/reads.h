@@ -23,6 +23,8 @@ void add_missing(const services::StateStore& state, std::span<const Request> req
 /// Returns the records that a read goes through in order. Requires that no record is missing.
 std::optional<services::Range> range_of(const services::StateStore& state, const Request& read);
 Outcome answer_read(const services::StateStore& state, const Request& read);
+/// Returns the outcome of a Declare, a Take or a Void if an earlier request has decided it.
+std::optional<Outcome> answer_repetition(const services::StateStore& state, const Request& change);
 
 template <class Record>
 std::optional<Record> find_record(const services::StateStore& state, std::string_view key) {
@@ -40,6 +42,8 @@ struct OpenSeries {
   Summary summary(const Totals& totals) const;
   Document document(std::string_view period, std::uint64_t number, Line line) const;
   std::optional<Document> find(const services::StateStore& state, std::string_view reference) const;
+  /// Returns the outcome of the request if its reference has a document.
+  std::optional<Outcome> repeat(const services::StateStore& state, const Take& take) const;
   /// Returns a refusal if the format has a period and the request has none, or the reverse.
   std::optional<Outcome> refuse_period(std::string_view period) const;
 
@@ -50,5 +54,6 @@ struct OpenSeries {
 };
 
 Outcome no_series(std::string_view name);
+Outcome with_document(Verdict verdict, Document document, std::string message = {});
 
 }  // namespace ticketd::series

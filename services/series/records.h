@@ -51,7 +51,7 @@ struct StoredSeries {
   Counts counts{};
   /// The highest number of all periods, including numbers from before ticketd.
   std::optional<std::uint64_t> highest{};
-  /// The period that was extended last, and its last number. Valid if `highest` is set.
+  /// The current period, and its last number. Valid if `highest` is set.
   std::string last_period{};
   std::uint64_t last = 0;
   /// See Totals::pauses.

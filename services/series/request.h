@@ -216,7 +216,7 @@ struct Summary {
   std::string name;
   Definition definition{};
   Counts counts{};
-  /// The period that was extended last, and the text of its last number. Empty if there is none.
+  /// The period of the last take, or a later one, and the text of its last number. May be empty.
   std::string last_period{};
   std::string last_text{};
   bool is_paused = false;

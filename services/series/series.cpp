@@ -62,6 +62,12 @@ std::optional<services::Refusal> Series::refuse(const Request& change) const {
   return full(1, !is_one_of<Delete, Resume, ResumeAll>(change));
 }
 
+/// A client that has lost its reply must get its number even if the database is full, and an
+/// application must be able to start.
+bool Series::may_be_repetition(const Request& change) const {
+  return is_one_of<Declare, Take, Void>(change);
+}
+
 services::Needs Series::needs_of(const Request& read) const {
   services::Needs needs;
   add_missing(host().state(), {&read, 1}, needs.keys);
@@ -70,6 +76,10 @@ services::Needs Series::needs_of(const Request& read) const {
 }
 
 Answer Series::read(const Request& request) {
+  if (is_change(request)) {
+    if (auto known = answer_repetition(host().state(), request)) return *std::move(known);
+    return full(1).value_or(services::Refusal{services::Reason::kBusy, "space was low; try again"});
+  }
   Outcome outcome = answer_read(host().state(), request);
   outcome.now_s = options_.wall_clock_ms() / 1'000;
   return outcome;
@@ -83,6 +93,7 @@ Series::Entry Series::make_entry(Group& group, std::uint64_t time_us) {
 void Series::on_applied(services::LogPosition place, const services::Command& command) {
   const Effects& effects = static_cast<const BatchCommand&>(command).effects();
   totals_ = effects.totals;
+  numbers_applied_ += effects.taken;
   answer_entry(place, effects.outcomes);
 }
 
@@ -119,7 +130,7 @@ Outcome as_lookup(Outcome found) {
   if (found.is_refused()) return found;
   const Summary& summary = found.series.front();
   if (found.documents.empty()) {
-    return summary.is_paused ? Outcome{Verdict::kPaused, pause_text(summary.name)} : found;
+    return summary.is_paused ? Outcome{Verdict::kPaused, pause_text(summary)} : found;
   }
   if (found.documents.front().state == State::kVoid) {
     found.verdict = Verdict::kVoid;

@@ -27,6 +27,8 @@ struct Options {
 class Series final : public services::LeaderService<Request, Outcome> {
  public:
   explicit Series(Options options);
+  /// Number of new numbers in the entries that this member has applied since it started.
+  std::uint64_t numbers_applied() const { return numbers_applied_; }
 
   const services::StateMachine& machine() const override { return machine_; }
   void start(services::Host& host) override;
@@ -40,6 +42,7 @@ class Series final : public services::LeaderService<Request, Outcome> {
   bool is_complete(const Request& request, const Outcome& outcome) const override;
   bool hides_first_attempt(const Request& change, const Outcome& outcome) const override;
   std::optional<services::Refusal> refuse(const Request& change) const override;
+  bool may_be_repetition(const Request& change) const override;
   services::Needs needs_of(const Request& read) const override;
   Answer read(const Request& request) override;
   Entry make_entry(Group& group, std::uint64_t time_us) override;
@@ -50,6 +53,7 @@ class Series final : public services::LeaderService<Request, Outcome> {
   const StateMachine machine_{};
   /// A copy for the status and the metrics, which must not wait for the disk.
   Totals totals_;
+  std::uint64_t numbers_applied_ = 0;
 };
 
 /// Returns true if the outcome has what request.h promises for the request. A client that gets it

@@ -21,11 +21,12 @@ std::string text_of(const Counts& counts) {
          (counts.lost == 0 ? "" : ", " + std::to_string(counts.lost) + " lost");
 }
 
-std::string pause_text(std::string_view series) {
-  return "series " + in_single_quotes(series) +
+std::string pause_text(const Summary& series) {
+  return "series " + in_single_quotes(series.name) +
          " is paused, because a recovery or a restore may have lost its last numbers: an "
          "administrator must run " +
-         command_for("resume", series, " FILE");
+         command_for("resume", series.name, " FILE") +
+         (series.counts.is_empty() ? ", or `ticketd series resume --all` if it is new" : "");
 }
 
 std::string void_text(const Document& document) {

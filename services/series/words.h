@@ -19,7 +19,7 @@ std::string text_of(const Definition& definition);
 /// Returns text such as "12 issued, 1 void". Mentions lost numbers only if there are any.
 std::string text_of(const Counts& counts);
 /// Says that the series is paused, and how to resume it.
-std::string pause_text(std::string_view series);
+std::string pause_text(const Summary& series);
 /// Returns text such as "INV-00042 of 'order-17' is void: payment failed".
 std::string void_text(const Document& document);
 

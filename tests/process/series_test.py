@@ -288,6 +288,9 @@ class OwnCluster(SeriesTest):
         self.assertEqual({200, 507}, {answer.status for answer in answers})
         numbers = [int(answer.text) for answer in answers if answer.status == 200]
         self.assertEqual(list(range(301, 301 + len(numbers))), numbers)
+        self.assertEqual(["301", "200", "507"], [self.take(node, "0" * 255).text,
+                                                 str(self.ask("PUT", node).status),
+                                                 str(self.take(node, "next").status)])
         node.kill()
         node.options = ("--db-size", 100)
         node.rejoin()
