@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/escaped.h"
 #include "base/times.h"
+#include "net/access/file.h"
 #include "services/series/words.h"
 
 namespace ticketd::http {
@@ -69,6 +70,16 @@ bool looks_like_a_value(std::string_view text) {
          text.find_first_not_of("0123456789 .,:/+-eE%$()") == std::string_view::npos;
 }
 
+/// Returns true for TRUE, FALSE, and text such as DEC-12, which would become a date.
+bool is_truth_or_date(std::string_view text) {
+  if (text.size() < 4 || text.size() > 10) return false;
+  const std::string small = access::to_lower_case(text);
+  const std::string_view months = " jan feb mar apr may jun jul aug sep oct nov dec ";
+  return small == "true" || small == "false" ||
+         (months.find(' ' + small.substr(0, 3) + ' ') != std::string_view::npos &&
+          small.find_first_not_of("0123456789 -/.", 3) == std::string::npos);
+}
+
 bool begins_formula(std::string_view text) {
   const std::size_t first = text.find_first_not_of(" \"");
   return first != std::string_view::npos &&
@@ -77,7 +88,8 @@ bool begins_formula(std::string_view text) {
 
 std::string csv_cell(std::string_view given, char separator) {
   const std::string text = escaped(given);
-  const bool is_marked = begins_formula(text) || looks_like_a_value(text) || text.starts_with('\'');
+  const bool is_marked = begins_formula(text) || looks_like_a_value(text) ||
+                         is_truth_or_date(text) || text.starts_with('\'');
   std::string cell = is_marked ? "'" : "";
   for (std::size_t at = 0; at < text.size(); ++at) {
     // A spreadsheet that expects the other separator ignores our quotes, and begins a cell here.

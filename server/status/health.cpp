@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "server/status/series.h"
+
 namespace ticketd::status {
 
 namespace {
@@ -86,6 +88,9 @@ Health health_of(const StatusView& view) {
     }
   }
   if (!faults.empty()) return {Level::kAtRisk, lacking(voters, faults)};
+  if (std::string paused = pause_note(leader); !paused.empty()) {
+    return {Level::kAtRisk, std::move(paused)};
+  }
   const std::string of = std::to_string(voters);
   const std::size_t spare = voters == 0 ? 0 : (voters - 1) / 2;
   return {Level::kHealthy, "healthy: " + of + " of " + of + " voters, may lose " +

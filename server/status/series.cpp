@@ -57,7 +57,8 @@ std::string series_summary(const net::StatusReply& node) {
   const series::Totals totals = series_totals(node);
   if (totals.series == 0) return "";
   std::string text = number(totals.series) + " declared, " + text_of(totals.counts);
-  for (const std::string& note : {pause_note(node), growth_note(node, now_s())}) {
+  for (const std::string& note :
+       {pause_note(node), open_pause_note(node), growth_note(node, now_s())}) {
     if (!note.empty()) text += "; " + note;
   }
   return text;
@@ -71,7 +72,7 @@ Html text_cell(const char* label, std::string_view text) {
 Html series_row(const series::Summary& summary) {
   Html out;
   out << "<tr><th scope=\"row\"><bdi>" << visible(summary.name) << "</bdi>";
-  if (summary.is_paused) out << " \u26a0 paused";
+  if (summary.is_paused) out << " <mark>paused</mark>";
   out << "</th>" << text_cell("Format", summary.definition.format)
       << text_cell("Last number", summary.last_text.empty() ? "none yet" : summary.last_text)
       << "<td class=\"n\" data-is=\"Issued\">" << summary.counts.issued
@@ -95,13 +96,14 @@ Html found_documents(const SeriesView& view) {
   }
   out << "<table class=\"members\" id=\"found\"><thead><tr><th scope=\"col\">Number</th>"
          "<th scope=\"col\">Series</th><th scope=\"col\">Reference</th><th scope=\"col\">State</th>"
-         "<th scope=\"col\">Time</th><th scope=\"col\">User</th></tr></thead><tbody>";
+         "<th scope=\"col\">Since</th><th scope=\"col\">User</th></tr></thead><tbody>";
   for (const auto& [name, document] : view.found) {
+    const bool is_void = document.state == series::State::kVoid;
+    const series::Stamp& stamp = is_void ? document.voided : document.recorded;
     out << "<tr><th scope=\"row\"><bdi>" << visible(document.number ? document.text : "none")
         << "</bdi></th>" << text_cell("Series", name) << text_cell("Reference", document.reference)
-        << text_cell("State", state_text(document))
-        << text_cell("Time", utc(document.recorded.time_s))
-        << text_cell("User", document.recorded.user) << "</tr>";
+        << text_cell("State", state_text(document)) << text_cell("Since", utc(stamp.time_s))
+        << text_cell("User", stamp.user.empty() ? "-" : stamp.user) << "</tr>";
   }
   return out << "</tbody></table>";
 }
@@ -129,6 +131,14 @@ std::string pause_note(const net::StatusReply& node) {
   if (paused == 0) return "";
   return number(paused) + (paused == 1 ? " series is" : " series are") +
          " paused since a recovery or a restore: run `ticketd series resume NAME FILE`";
+}
+
+/// A cluster without series gets no note, although every recovery pauses them.
+std::string open_pause_note(const net::StatusReply& node) {
+  const series::Totals totals = series_totals(node);
+  if (!totals.is_paused || totals.series == 0 || totals.paused_series > 0) return "";
+  return "new series would be paused since a recovery or a restore: run `ticketd series resume "
+         "--all`";
 }
 
 std::string growth_note(const net::StatusReply& node, std::uint64_t now_s) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "http/exchange.h"
+#include "http/parser/text.h"
 #include "http/target.h"
 #include "server/status/series.h"
 #include "services/series/checks.h"
@@ -19,11 +20,17 @@ namespace {
 
 constexpr std::size_t kSeriesShownMax = 30;
 
-/// Returns the reads that find `text` in the series: as a reference, and as a number. Bare digits
+/// Returns the reads that find the text in the series: as a reference, and as a number. Bare digits
 /// mean a number of the current period.
-std::vector<series::Request> reads_for(const std::string& text, const series::Summary& summary) {
+std::vector<series::Request> reads_for(const std::string& typed, const series::Summary& summary) {
   std::vector<series::Request> reads;
-  if (series::check_reference(text)) reads.emplace_back(series::Find{summary.name, {text}});
+  series::Find find{summary.name, {}};
+  // Pasted text often has spaces around it, but they may also belong to a reference.
+  const std::string text(http::trimmed(typed));
+  for (const std::string& reference : {typed, text}) {
+    if (series::check_reference(reference)) find.references.push_back(reference);
+  }
+  reads.emplace_back(std::move(find));
   const series::Definition& definition = summary.definition;
   auto place = series::Format::parse(definition.format)->place_of(text, definition.max);
   if (const auto digits = http::number(text); !place && digits) {

@@ -129,7 +129,7 @@ std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s
                                  access_note(members), log_format_note(view)}) {
     if (!difference.empty()) notes.push_back(std::move(difference));
   }
-  for (std::string note : {pause_note(view.node), growth_note(view.node, now_s),
+  for (std::string note : {open_pause_note(view.node), growth_note(view.node, now_s),
                            backup_note(last_backup_s(view.node), now_s), founding_note(view)}) {
     if (!note.empty()) notes.push_back(std::move(note));
   }

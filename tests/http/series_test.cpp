@@ -70,6 +70,8 @@ TEST_CASE("a cell of the register never becomes a formula, and keeps its digits"
       {"007", "'007"},
       {"2026-03", "'2026-03"},
       {"1e5", "'1e5"},
+      {"DEC-12", "'DEC-12"},
+      {"True", "'True"},
       {"1234567890123456", "'1234567890123456"}};
   for (const auto& each : cases) CHECK(cell_for(each.first) == each.second);
   CHECK(cell_for("a,=A1", ';') == "a\\x2c=A1");

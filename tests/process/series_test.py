@@ -174,7 +174,7 @@ class SharedCluster(SeriesTest):
         self.take(node, "<b>order", period=26)
         self.ask("PUT", node, f"/refs/{quote('<b>order')}/void", reason="<script>")
         self.cluster.wait_equal()
-        for search, is_found in (("<b>order", True), ("<i>26-001", True), ("1", True),
+        for search, is_found in (("<b>order", True), (" <i>26-001 ", True), ("1", True),
                                  ("2", False), ("<i>27-001", False), ('"><u>', False)):
             with self.noting(search):
                 query = urlencode({"document": search, "series": self.name})
@@ -236,6 +236,7 @@ class OwnCluster(SeriesTest):
         self.assert_answer(503, f"ticketd series resume {self.name} FILE",
                            self.take(node, "new", period=26))
         self.assert_answer(503, "paused", self.ask("GET", node, "/refs/new"))
+        self.assertRegex(node.ticketd("status", "--check").out, "^1 series is paused")
         self.assertIn("ticketd_series_paused 1\n", curl(node.url + "metrics").text)
 
         def resume_with(text, *options):
@@ -267,6 +268,7 @@ class OwnCluster(SeriesTest):
                          [self.take(node, reference, period=period).text for reference, period
                           in (("d", 26), ("e", 26), ("f", 26), ("g", 25), ("h", 27))])
         self.assert_exit(1, resume_with("x,26-900\n"), "not paused")
+        self.assertIn("new series would be paused", node.ticketd("status").out)
         self.name = "later"
         self.ask("PUT", node)
         self.assert_answer(503, "paused", self.take(node, "a"))
