@@ -1,4 +1,4 @@
-// Checks docs/http-api.md against the program.
+// Checks docs/http-api.md, docs/locks.md and docs/series.md against the program.
 #include <doctest/doctest.h>
 
 #include <nlohmann/json.hpp>
@@ -9,7 +9,9 @@
 #include "http/answers.h"
 #include "http/openapi.h"
 #include "http/options.h"
+#include "http/routes/series.h"
 #include "http/status.h"
+#include "services/series/request.h"
 #include "tests/difference.h"
 #include "tests/http/routes.h"
 #include "tests/markdown.h"
@@ -45,6 +47,7 @@ TEST_CASE("docs/http-api.md lists every status with its reason phrase") {
                               Status::kMethodNotAllowed,
                               Status::kRequestTimeout,
                               Status::kConflict,
+                              Status::kGone,
                               Status::kContentTooLarge,
                               Status::kUnsupportedMediaType,
                               Status::kExpectationFailed,
@@ -107,6 +110,16 @@ TEST_CASE("docs/locks.md lists every limit with its value") {
   CHECK(has("waiting requests on one node", options.waits_max));
 }
 
+TEST_CASE("docs/series.md lists every limit with its value") {
+  const std::string text = markdown::section(page("series.md"), "## Limits");
+  CHECK(limit(text, "a name, a reference, a reason") == bytes(series::kTextBytesMax));
+  CHECK(limit(text, "a format") == bytes(series::kFormatBytesMax));
+  CHECK(limit(text, "a period") == bytes(series::kPeriodBytesMax));
+  CHECK(limit(text, "a number") == std::to_string(series::kNumberMax));
+  CHECK(limit(text, "numbers, periods or series on a page") == std::to_string(series::kPageMax));
+  CHECK(limit(text, "a CSV file over HTTP") == bytes(kRegisterBytesMax));
+}
+
 /// Returns the part of the page before its first section.
 std::string overview(const std::string& text) { return text.substr(0, text.find("\n## ")); }
 
@@ -123,7 +136,7 @@ TEST_CASE("the overview in docs/http-api.md lists exactly the program's routes")
 }
 
 TEST_CASE("the docs mention every parameter and header in the OpenAPI document") {
-  const std::string text = page() + page("locks.md");
+  const std::string text = page() + page("locks.md") + page("series.md");
   const auto json = nlohmann::json::parse(openapi_json());
   for (const auto& parameter : json["components"]["parameters"]) {
     CAPTURE(parameter["name"]);

@@ -4,10 +4,12 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <string>
 
+#include "services/series/request.h"
 #include "services/ticket/change.h"
 #include "services/ticket/query.h"
 #include "tests/difference.h"
@@ -100,14 +102,35 @@ TEST_CASE("the OpenAPI document describes exactly the program's routes") {
   CHECK(difference(described, routes) == "");
 }
 
+std::set<std::string> statuses_of(const Json& operation) {
+  std::set<std::string> described;
+  for (const auto& [status, response] : operation["responses"].items()) described.insert(status);
+  return described;
+}
+
 void check_lock_operation(const Route& route, const Json& operation) {
   std::set<std::string> expected{"200", "400", "401", "403", "503"};
   if (route.method != Method::kGet) expected.insert({"409", "415", "504"});
   if (route.method == Method::kPost) expected.insert("507");
   if (route.method == Method::kGet && route.path != "/lock") expected.insert("404");
-  std::set<std::string> described;
-  for (const auto& [status, response] : operation["responses"].items()) described.insert(status);
-  CHECK(difference(described, expected) == "");
+  CHECK(difference(statuses_of(operation), expected) == "");
+}
+
+void check_series_operation(const Route& route, const Json& operation) {
+  const std::map<std::string, std::set<std::string>> own{
+      {"PUT /series/{name}", {"409", "504", "507"}},
+      {"GET /series/{name}", {"404"}},
+      {"DELETE /series/{name}", {"404", "409", "504"}},
+      {"PUT /series/{name}/refs/{reference}", {"404", "409", "410", "422", "504", "507"}},
+      {"GET /series/{name}/refs/{reference}", {"404", "410"}},
+      {"PUT /series/{name}/refs/{reference}/void", {"404", "504", "507"}},
+      {"GET /series/{name}/numbers", {"404"}},
+      {"PUT /series/{name}/periods/{period}", {"404", "409", "504", "507"}},
+      {"GET /series", {}}};
+  std::set<std::string> expected =
+      own.at(std::string(method_name(route.method)) + " " + std::string(route.path));
+  expected.insert({"200", "400", "401", "403", "415", "503"});
+  CHECK(difference(statuses_of(operation), expected) == "");
 }
 
 void check_operation(const Route& route, Method method, std::set<std::string>& names) {
@@ -115,6 +138,7 @@ void check_operation(const Route& route, Method method, std::set<std::string>& n
   CAPTURE(operation["operationId"]);
   CHECK(names.insert(operation["operationId"]).second);
   if (route.path.starts_with("/lock")) return check_lock_operation(route, operation);
+  if (route.path.starts_with("/series")) return check_series_operation(route, operation);
   const Json& responses = operation["responses"];
   const TicketRoute* tickets = ticket_route(route);
   const bool asks = tickets != nullptr;
@@ -165,6 +189,33 @@ TEST_CASE("the parameters in the OpenAPI document have the program's limits") {
   CHECK(parameter(take_lock, "query", "ttl_ms")["schema"]["maximum"] == lock::kTtlMsMax);
   CHECK(parameter(take_lock, "query", "wait_ms")["schema"]["maximum"] == lock::kWaitMsMax);
   CHECK(parameter(take_lock, "query", "owner")["schema"]["maxLength"] == lock::kTextBytesMax);
+}
+
+/// Returns the schemas of the fields in the JSON body of a PUT.
+const Json& body_fields(const std::string& path) {
+  const Json& body = document().at("paths").at(path).at("put").at("requestBody");
+  return body.at("content").at("application/json").at("schema").at("properties");
+}
+
+TEST_CASE("the parameters of series in the OpenAPI document have the program's limits") {
+  const Json& take = document()["paths"]["/series/{name}/refs/{reference}"]["put"];
+  const auto length_max = [&take](const std::string& where, const std::string& name) {
+    return resolved(parameter(take, where, name)["schema"])["maxLength"].get<std::size_t>();
+  };
+  CHECK(length_max("path", "name") == series::kTextBytesMax);
+  CHECK(length_max("path", "reference") == series::kTextBytesMax);
+  CHECK(length_max("query", "period") == series::kPeriodBytesMax);
+  const Json& definition = body_fields("/series/{name}");
+  CHECK(definition["format"]["maxLength"] == series::kFormatBytesMax);
+  CHECK(definition["format"]["default"] == series::Definition().format);
+  CHECK(definition["start"]["default"] == series::Definition().start);
+  CHECK(definition["max"]["maximum"] == series::kNumberMax);
+  CHECK(body_fields("/series/{name}/refs/{reference}/void")["reason"]["maxLength"] ==
+        series::kTextBytesMax);
+  for (const char* path : {"/series", "/series/{name}", "/series/{name}/numbers"}) {
+    const Json& list = document()["paths"][path]["get"];
+    CHECK(parameter(list, "query", "limit")["schema"]["maximum"] == series::kPageMax);
+  }
 }
 
 }  // namespace

@@ -8,8 +8,10 @@
 
 #include "http/routes/locks.h"
 #include "http/routes/monitor.h"
+#include "http/routes/series.h"
 #include "http/routes/tickets.h"
 #include "services/lock/locks.h"
+#include "services/series/series.h"
 #include "tests/http/server_fixture.h"
 
 namespace ticketd::http {
@@ -18,10 +20,12 @@ inline const std::vector<Route>& all_routes() {
   static FakeService service;
   static FakeMonitor monitor;
   static lock::Locks locks({});
+  static series::Series all_series({});
   static const std::vector<Route> routes = [] {
     std::vector<Route> all = ticket_routes(service, {});
     for (Route& route : monitor_routes(monitor)) all.push_back(std::move(route));
     for (Route& route : lock_routes(locks)) all.push_back(std::move(route));
+    for (Route& route : series_routes(all_series)) all.push_back(std::move(route));
     return all;
   }();
   return routes;

@@ -14,10 +14,16 @@ METHODS = ("get", "head", "post", "put", "delete", "patch", "options")
 # Test values for parameters that are not enums or integer ranges. "-" omits the parameter.
 VALUES = {"key": ["a", "b%20c", "%C3%A4%2F", "n" * 255], "prefix": ["-", "", "b"],
           "after": ["-", "", "a"], "Idempotency-Key": ["-", "k", '"k"', "~" * 64],
-          "verbose": ["-", "", "1"], "owner": ["ann", "o" * 255], "text": ["-", "", "t" * 255]}
+          "verbose": ["-", "", "1"], "owner": ["ann", "o" * 255], "text": ["-", "", "t" * 255],
+          "name": ["a", "b%20c", "n" * 255], "reference": ["r", "%C3%A4%2F", "r" * 255],
+          "period": ["2026", "-", "p" * 64], "reason": ["paid twice", "r" * 255],
+          "format": ["{period}-{number}", "-", "f" * 92 + "{number}"],
+          "series": ["-", "a"], "document": ["-", "r"]}
 REFUSED = {"key": ["%FF", "%2", "n" * 256], "prefix": ["p" * 256], "after": ["%80"],
            "Idempotency-Key": ["k" * 65, "a b"], "verbose": [], "owner": ["-", "", "o" * 256],
-           "text": ["t" * 256, "%FF"]}
+           "text": ["t" * 256, "%FF"], "name": ["%FF", "n" * 256], "reference": ["%2", "r" * 256],
+           "period": ["a%20b", "p" * 65], "reason": ["-", "", "r" * 256],
+           "format": ["", "f" * 93 + "{number}"], "series": [], "document": []}
 INTEGER_BITS = {"int32": 32, "int64": 64}
 # The document describes the values of a lookup in words, because generators stumble over oneOf.
 LOOKUP_VALUE = {"oneOf": [{"type": "integer", "minimum": -1, "maximum": 2 ** 64 - 1},
@@ -27,9 +33,9 @@ LOOKUP_VALUE = {"oneOf": [{"type": "integer", "minimum": -1, "maximum": 2 ** 64 
 def values(parameter, schema):
     """Returns two lists of test values for a parameter: valid ones and invalid ones."""
     name = parameter["name"]
-    if name in VALUES:
-        return VALUES[name], REFUSED[name]
     left_out = [] if parameter.get("required") else ["-"]
+    if name in VALUES and schema["type"] != "integer":
+        return [value for value in VALUES[name] if value != "-" or left_out], REFUSED[name]
     if "enum" in schema:
         return left_out + schema["enum"], ["none-of-them", ""]
     assert schema["type"] == "integer", f"add {name} to VALUES and REFUSED in {__file__}"
@@ -117,6 +123,9 @@ class OpenApi(ProcessTest):
         assert (response.status, response.headers["content-type"]) == (200, "application/json")
         cls.as_served, cls.document = json.loads(response.body), json.loads(response.body)
         cls.document["components"]["schemas"]["Lookup"]["additionalProperties"] = LOOKUP_VALUE
+        # Once a series has a number, the tests can neither redefine nor delete it.
+        for target in ("series/a?format={period}-{number}", "series/a/refs/first?period=2026"):
+            assert curl("-X", "PUT", cls.leader.url + target).status == 200
 
     def operations(self):
         for path, operations in self.document["paths"].items():
@@ -124,7 +133,13 @@ class OpenApi(ProcessTest):
                 yield path, method, operation
 
     def parameters(self, operation):
-        return [resolved(self.document, each) for each in operation.get("parameters", [])]
+        """Returns the parameters of an operation, including the fields of a JSON body."""
+        content = operation.get("requestBody", {}).get("content", {})
+        body = content.get("application/json", {}).get("schema", {})
+        return [resolved(self.document, each) for each in operation.get("parameters", [])] + [
+            {"name": name, "in": "body", "schema": schema,
+             "required": name in body.get("required", [])}
+            for name, schema in body.get("properties", {}).items()]
 
     def values(self, parameters):
         """Returns the accepted and the refused values of each parameter."""
@@ -132,7 +147,7 @@ class OpenApi(ProcessTest):
 
     def send(self, node, path, method, values, body, accept="*/*"):
         """Sends a request with these (parameter, value) pairs. Returns its URL and the response."""
-        query = []
+        query, fields = [], {}
         options = ["--head"] if method == "head" else ["-X", method.upper()]
         options += ["-H", f"Accept: {accept}"]
         for parameter, value in values:
@@ -140,8 +155,12 @@ class OpenApi(ProcessTest):
                 path = path.replace("{" + parameter["name"] + "}", value)
             elif parameter["in"] == "header":
                 options += ["-H", f"{parameter['name']}: {value}"]
+            elif parameter["in"] == "body":
+                fields[parameter["name"]] = int(value) if value.isdigit() else value
             else:
                 query.append(f"{parameter['name']}={value}")
+        if fields:
+            options += ["-H", "Content-Type: application/json", "-d", json.dumps(fields)]
         if body is not None:
             options += ["-d", body]
         url = node.url.rstrip("/") + path + ("?" + "&".join(query) if query else "")
@@ -159,7 +178,8 @@ class OpenApi(ProcessTest):
         if method == "head" or not content:
             self.assertEqual(b"", response.body, url)
             return
-        media = response.headers["content-type"].partition(";")[0]
+        # An empty body, such as a list without lines, has no type.
+        media = (response.headers["content-type"] if response.body else "text/plain").split(";")[0]
         self.assertIn(media, content, f"{method} {url}")
         value = json.loads(response.body) if media == "application/json" else response.text
         self.assertEqual([], schema_faults(self.document, content[media]["schema"], value), url)
@@ -192,6 +212,39 @@ class OpenApi(ProcessTest):
             # Skip lock renewals, which need the current fencing number. See lock_test.py.
             if method != "delete" and (method, path) != ("put", "/lock/{key}"):
                 self.assertIn(200, seen, (method, path))
+
+    def test_series_respond_as_described_in_every_state(self):
+        series, document = "/series/{name}", "/series/{name}/refs/{reference}"
+        steps = [(404, "put", document, {"reference": "r", "period": "x"}),
+                 (200, "put", series, {"format": "{period}-{number}", "max": "11"}),
+                 (200, "delete", series, {}),
+                 (200, "put", series, {"format": "{period}-{number}", "max": "11"}),
+                 (200, "put", series + "/periods/{period}", {"period": "x", "last": "10"}),
+                 (404, "get", document, {"reference": "r"}),
+                 (200, "put", document, {"reference": "r", "period": "x"}),
+                 (200, "get", document, {"reference": "r"}),
+                 (409, "put", document, {"reference": "s", "period": "x"}),
+                 (422, "put", document, {"reference": "r", "period": "y"}),
+                 (200, "put", document, {"reference": "s", "period": "y"}),
+                 (200, "put", document + "/void", {"reference": "r", "reason": "canceled"}),
+                 (200, "put", document + "/void", {"reference": "t", "reason": "abandoned"}),
+                 (410, "put", document, {"reference": "r", "period": "x"}),
+                 (410, "get", document, {"reference": "t"}),
+                 (200, "get", series + "/numbers", {"period": "x"}),
+                 (200, "get", series + "/numbers", {"period": "x", "limit": "1"}),
+                 (200, "get", series, {"limit": "1"}),
+                 (200, "get", "/series", {"limit": "1"}),
+                 (409, "put", series, {"start": "5"}),
+                 (409, "put", series + "/periods/{period}", {"period": "y", "last": "5"}),
+                 (409, "delete", series, {})]
+        for name, accept in (("json", "application/json"), ("plain", "*/*")):
+            for status, method, path, given in steps:
+                operation, named = self.document["paths"][path][method], {"name": name, **given}
+                sent = [(each, named[each["name"]]) for each in self.parameters(operation)
+                        if each["name"] in named]
+                url, response = self.send(self.follower, path, method, sent, None, accept)
+                self.assertEqual(status, response.status, (method, url, response))
+                self.assert_described(operation, method, url, response)
 
     def test_a_generated_client_gets_the_media_type_that_it_expects(self):
         # OpenAPI Generator decodes a response as its first media type. Depending on the language,
@@ -234,7 +287,7 @@ class OpenApi(ProcessTest):
 
     def test_no_two_arguments_of_a_generated_function_have_the_same_name(self):
         for path, method, operation in self.operations():
-            names = [parameter["name"] for parameter in self.parameters(operation)]
+            names = [each["name"] for each in self.parameters(operation) if each["in"] != "body"]
             for body in operation.get("requestBody", {}).get("content", {}).values():
                 names += body["schema"].get("properties", {})
             self.assertCountEqual(set(names), names, (method, path))
@@ -256,7 +309,7 @@ class OpenApi(ProcessTest):
     def test_methods_and_paths_that_are_not_in_the_openapi_document_are_refused(self):
         for path, operations in self.document["paths"].items():
             described = {method for method in operations if method in METHODS}
-            url = self.follower.url.rstrip("/") + path.replace("{key}", "a")
+            url = self.follower.url.rstrip("/") + re.sub(r"\{\w+\}", "a", path)
             for method in set(METHODS) - described:
                 options = ["--head"] if method == "head" else ["-X", method.upper()]
                 response = curl(*options, url)
