@@ -62,6 +62,8 @@ ROWS: dict[str, list[Panel]] = {
         Panel("Redirects and refused connections", "ops",
               {"redirects": rate("ticketd_redirects_total"),
                "refused: {{reason}}": rate("ticketd_connections_refused_total", "reason")}),
+        Panel("Numbers of series", "none",
+              {"{{state}}": f"max by (state) ({gauge('ticketd_series_numbers')})"}),
     ],
     "Cluster": [
         Panel("Replication lag in entries", "none",

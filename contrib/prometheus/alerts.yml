@@ -33,6 +33,18 @@ groups:
         expr: max by (job) (ticketd_space_low) == 1
         labels: {severity: critical}
         annotations: {summary: "Requests are refused because a voter is low on space"}
+      - alert: TicketdSeriesPaused
+        expr: max by (job) (ticketd_series_paused) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations: {summary: "Series issue no numbers since a recovery or a restore: run `ticketd series resume`"}
+      - alert: TicketdSeriesFillDatabase
+        # The growth of a whole day, so that a short burst does not dominate it. Requests are
+        # refused once less than a tenth of the database is free.
+        expr: (ticketd_series_bytes - ticketd_series_bytes offset 1d > 0) * 90 > ticketd_database_free_bytes - ticketd_database_size_bytes / 10
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "Series will fill the database within 90 days: raise --db-size, and check that the disk has room"}
       - alert: TicketdSlow
         expr: histogram_quantile(0.99, sum by (job, le) (rate(ticketd_request_duration_seconds_bucket{operation="take"}[5m]))) > 0.25
         for: 10m

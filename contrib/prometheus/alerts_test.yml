@@ -134,3 +134,32 @@ tests:
         alertname: TicketdAccessFilesDiffer
         exp_alerts: [{exp_labels: {job: t, severity: warning}, exp_annotations: {summary: "The nodes have different access files"}}]
       - {eval_time: 40m, alertname: TicketdAccessFilesDiffer, exp_alerts: []}
+  # Two series are paused by a restore, and are resumed one after the other.
+  - interval: 1m
+    input_series:
+      - {series: 'ticketd_series_paused{job="t",instance="a"}', values: '2x10 1x10 0x10'}
+      - {series: 'ticketd_series_paused{job="t",instance="b"}', values: '2x10 1x10 0x10'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: TicketdSeriesPaused, exp_alerts: []}
+      - eval_time: 15m
+        alertname: TicketdSeriesPaused
+        exp_alerts: [{exp_labels: {job: t, severity: critical}, exp_annotations: {summary: "Series issue no numbers since a recovery or a restore: run `ticketd series resume`"}}]
+      - {eval_time: 25m, alertname: TicketdSeriesPaused, exp_alerts: []}
+  # Series grow by 288 bytes a day. Node a has room for 89 days, and node b for 91. Node c belongs to
+  # a cluster that is short of space, but has no series.
+  - interval: 5m
+    input_series:
+      - {series: 'ticketd_series_bytes{job="t",instance="a"}', values: '0+1x320'}
+      - {series: 'ticketd_database_size_bytes{job="t",instance="a"}', values: '100000x320'}
+      - {series: 'ticketd_database_free_bytes{job="t",instance="a"}', values: '35632x320'}
+      - {series: 'ticketd_series_bytes{job="t",instance="b"}', values: '0+1x320'}
+      - {series: 'ticketd_database_size_bytes{job="t",instance="b"}', values: '100000x320'}
+      - {series: 'ticketd_database_free_bytes{job="t",instance="b"}', values: '36208x320'}
+      - {series: 'ticketd_series_bytes{job="u",instance="c"}', values: '0x320'}
+      - {series: 'ticketd_database_size_bytes{job="u",instance="c"}', values: '100000x320'}
+      - {series: 'ticketd_database_free_bytes{job="u",instance="c"}', values: '5000x320'}
+    alert_rule_test:
+      - {eval_time: 24h, alertname: TicketdSeriesFillDatabase, exp_alerts: []}
+      - eval_time: 26h
+        alertname: TicketdSeriesFillDatabase
+        exp_alerts: [{exp_labels: {job: t, instance: a, severity: warning}, exp_annotations: {summary: "Series will fill the database within 90 days: raise --db-size, and check that the disk has room"}}]

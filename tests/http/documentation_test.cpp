@@ -85,8 +85,8 @@ TEST_CASE("docs/http-api.md lists every limit with its value") {
         seconds(limits.parting_time));
   CHECK(limit(text, "on shutdown, time to answer pending requests") == seconds(limits.close_time));
   CHECK(limit(text, "numbers in one request") == std::to_string(ticket::kMaxCount));
-  CHECK(limit(text, "a key") == bytes(ticket::kMaxNameBytes));
-  CHECK(limit(text, "total size of these keys") == bytes(ticket::kMaxLookupBytes));
+  CHECK(limit(text, "a name") == bytes(ticket::kMaxNameBytes));
+  CHECK(limit(text, "total size of these names") == bytes(ticket::kMaxLookupBytes));
   CHECK(limit(text, "sequences on a page") == std::to_string(ticket::kMaxListed) + ", " +
                                                   std::to_string(ticket::Listing().limit) +
                                                   " unless asked");
