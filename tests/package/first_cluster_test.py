@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Types the commands of docs/first-cluster.md, and of "In production" in the README, on three
-minimal Debian systems each. The README's job is run by the real cron."""
+"""Types the commands of docs/first-cluster.md, and of "Three machines" in docs/installing.md, on
+three minimal Debian systems each. The nightly job of docs/locks.md is run by the real cron."""
 
 import base64
 import os
@@ -25,6 +25,10 @@ CRON_FILES = ("usr/sbin/cron", "etc/pam.d/cron")
 
 def blocks(page: str, language: str = "sh") -> list[str]:
     return re.findall(rf"^```{language}\n(.*?)^```$", page, re.MULTILINE | re.DOTALL)
+
+
+def section(page: str, heading: str) -> str:
+    return (ROOT / page).read_text("utf-8").split(f"\n## {heading}\n")[1].split("\n## ")[0]
 
 
 class FirstCluster(unittest.TestCase):
@@ -70,11 +74,9 @@ class FirstCluster(unittest.TestCase):
         with urllib.request.urlopen(request, timeout=20, context=tls) as response:
             return response.read().decode()
 
-    def test_after_the_commands_of_the_readme_cron_runs_the_job_on_one_machine(self) -> None:
-        section = (ROOT / "README.md").read_text("utf-8").split("\n## In production")[1]
-        section = section.split("\n## ")[0]
-        at_home, on_each = blocks(section)
-        table, = blocks(section, "crontab")
+    def test_after_the_documented_installation_cron_runs_the_job_on_one_machine(self) -> None:
+        at_home, on_each = blocks(section("docs/installing.md", "Three machines"))
+        table, = blocks(section("docs/locks.md", "A nightly job on three machines"), "crontab")
         # Stands in for the build, which has its own tests.
         write_program(self.network.directory / "scripts/package", f"""#!/bin/sh -e
             mkdir -p build/release

@@ -132,27 +132,24 @@ class Package(unittest.TestCase):
         isolation, readme = process_tests()
         isolation.adopt_daemons()
         self.addCleanup(isolation.kill_daemons)
-        text = (ROOT / "README.md").read_text("utf-8")
-        section = text.split("## Try it")[1].split("**Redis**")[0]
-        options, numbers = ":", 0
-        for commands, _ in readme.blocks(section):
+        # Stops before the README kills a node.
+        text = (ROOT / "README.md").read_text("utf-8").split("\nKill the first node.")[0]
+        shown_lines = []
+        for commands, _ in readme.blocks(text):
             for command, expected in commands:
                 if command.startswith("curl"):
                     shown = subprocess.run(["bash", "-c", f"{command} -sS"], check=True,
                                            capture_output=True, text=True).stdout
-                elif command.startswith("export "):
-                    options = command
-                    continue
                 elif command.startswith("ticketd"):
-                    shown = self.debian.run("sh", "-c", f"cd {directory} && {options} && {command}",
+                    shown = self.debian.run("sh", "-c", f"cd {directory} && {command}",
                                             user="ticketd")
                 else:
                     self.assertTrue(command.startswith("PATH="), command)
                     continue
                 self.assertEqual(readme.shapes(command, expected),
                                  readme.shapes(command, shown.splitlines()), command)
-                numbers += shown.strip().isdigit()
-        self.assertEqual(3, numbers)
+                shown_lines += shown.splitlines()
+        self.assertIn("INV-2026-00001", shown_lines)
 
     def upgrade_while_nodes_run(self) -> None:
         """The nodes keep running, and the edited configuration is kept."""
@@ -167,7 +164,8 @@ class Package(unittest.TestCase):
         asks = self.debian.run("dpkg-query", "-W", "-f=${Conffiles}", "ticketd")
         self.assertNotIn("/etc/ticketd/ticketd.conf", asks)
         self.assertEqual("path = /var/lib/ticketd/one\n", configuration.read_text("utf-8"))
-        self.assertEqual("2\n", self.debian.run("ticketd", "next"))
+        self.assertEqual("INV-2026-00002\n", self.debian.run(
+            "ticketd", "series", "take", "invoices", "order-4712", "--period", "2026"))
 
     def back_up_as_the_timer_does(self) -> None:
         unit = self.debian.run("cat", "/lib/systemd/system/ticketd-backup.service")
