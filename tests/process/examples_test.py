@@ -1,106 +1,167 @@
 #!/usr/bin/python3
-"""The clients in docs/examples.md retry what can be retried, with one key, and report the rest."""
+"""The clients in examples/ repeat a take at the next node until one decides, and report errors."""
 
 import json
+import os
 import re
 import shutil
 import ssl
 import subprocess
 import sys
+import tempfile
+import threading
+import unittest
+from urllib.parse import quote
 
 from support import isolation
 from support.certificates import Certificate
-from support.harness import ProcessTest, absent, main
+from support.harness import ProcessTest, absent, main, wait_until
 from support.http_client import curl
 from support.node import ROOT, Answer
 from support.scripted_server import SILENCE, ScriptedServer, response
 
-NUMBER = response(200, '{"first":"41","last":"41","count":1}')
+EXAMPLES = ROOT / "examples"
+
+
+def require(program, packages):
+    if not shutil.which(program):
+        raise unittest.SkipTest(absent(packages))
+
+
+def build_directory():
+    directory = tempfile.mkdtemp(prefix="ticketd-test-")
+    unittest.addModuleCleanup(shutil.rmtree, directory)
+    return directory
+
+
+def number(request):
+    """Returns a successful response, in the form that the client has asked for."""
+    wants_json = request.headers["Accept"] == "application/json"
+    return response(200, '{"number":"41","text":"INV-00041"}' if wants_json else "INV-00041")
 
 
 class Python(ProcessTest):
-    language = "python"
-    interpreter = (sys.executable, "-c")
-    # Replaces the last paragraph of the example.
-    calls = "for name in {names}: print(next_number(name, {seconds}))"
+    command = (sys.executable, EXAMPLES / "take.py")
+    # How the language describes a refused connection and an untrusted certificate.
+    refused, untrusted = "refused", "certificate"
 
-    def setUp(self):
-        if not shutil.which(self.interpreter[0]):
-            self.skipTest(absent("nodejs"))
-
-    def take(self, urls, names=("invoices",), seconds=60):
-        """Runs the client, which takes a number of each sequence and prints it."""
-        page = (ROOT / "docs/examples.md").read_text("utf-8")
-        example = re.search(rf"^```{self.language}\n(.*?)^```$", page, re.M | re.S)[1]
-        client = example.rpartition("\n\n")[0].replace('["http://127.0.0.1:8000"]',
-                                                       json.dumps(urls))
-        calls = self.calls.format(names=json.dumps(names), seconds=seconds)
-        done = subprocess.run([*self.interpreter, f"{client}\n{calls}"], capture_output=True,
-                              text=True, timeout=30, check=False)
+    def take(self, servers, *arguments, seconds=60, scheme="http"):
+        """Runs the client with these addresses as its nodes."""
+        settings = {"NODES": ",".join(f"{scheme}://{each}" for each in servers),
+                    "RETRY_SECONDS": str(seconds), "LC_ALL": "C.UTF-8"}
+        done = subprocess.run([*self.command, *(arguments or ("invoices", "order-1"))],
+                              env={**os.environ, **settings}, capture_output=True, text=True,
+                              timeout=90, check=False)
         return Answer(done.returncode, done.stdout, done.stderr)
 
-    def assert_fails(self, answer, cause):
-        """Checks the message of the last exception, because a trace also shows source code."""
-        self.assert_exit(1, answer)
-        self.assertRegex(re.findall(r"^[\w.]*Error: .*", answer.err, re.M)[-1], cause)
+    def register(self, node, series, period=None):
+        """Returns the reference and the text of each number."""
+        query = f"?period={quote(period, safe='')}" if period else ""
+        page = curl("-H", "Accept: application/json",
+                    f"{node.url}series/{quote(series, safe='')}/numbers{query}")
+        return [(each["reference"], each["text"]) for each in json.loads(page.body)["numbers"]]
 
-    def test_each_name_has_its_own_sequence(self):
+    def test_a_dead_leader_and_a_lost_response_cost_no_number(self):
+        cluster = self.new_cluster(3)
+        dead = cluster.leader()
+        first, second = cluster.followers()
+        self.assert_exit(0, dead.ticketd("series", "create", "invoices"))
+        lost = threading.Event()
+
+        def lose_response(request):
+            """Passes the request on to a node, and hangs up after that has issued the number."""
+            url = f"http://{first.http}{request.target}"
+            wait_until(lambda: curl("-X", "PUT", url).status == 200, "a number")
+            lost.set()
+            return ""
+        dead.kill()
+        cluster.leader()
+        lossy = ScriptedServer(self, [lose_response])
+        answer = self.assert_exit(0, self.take([dead.http, lossy.address, second.http]))
+        self.assertEqual("1\n", answer.out)
+        self.assertTrue(lost.wait(20))
+        self.assertEqual([("order-1", "1")], self.register(second, "invoices"))
+
+    def test_any_text_reaches_the_node_unchanged_and_dots_take_no_number(self):
         node = self.new_cluster(1)[1]
-        names = ["INV#2026", "INV#2027", "a/b", "a%2Fb", "a?count=5", "a b", "a+b", "Büro 東京"]
-        answer = self.assert_exit(0, self.take([f"http://{node.http}"], names))
-        self.assertEqual(["0"] * len(names), answer.out.split())
-        listed = json.loads(curl(node.url + "seq").body)["sequences"]
-        self.assertCountEqual(names, [each["key"] for each in listed])
+        series, reference, period = "a/b #1", "x/../void?y=%2F#+ Büro 東京", "26&a=+#/"
+        self.assert_exit(0, node.ticketd("series", "create", series, "--format",
+                                         "{period}:{number}"))
+        self.assert_exit(1, self.take([node.http], series, "..", period), r"\b40\d ")
+        answer = self.assert_exit(0, self.take([node.http], series, reference, period))
+        self.assertEqual(f"{period}:1\n", answer.out)
+        self.assertEqual([(reference, f"{period}:1")], self.register(node, series, period))
 
-    def test_the_name_of_two_dots_takes_no_number_of_the_unnamed_sequence(self):
-        node = self.new_cluster(1)[1]
-        self.take([f"http://{node.http}"], [".."])
-        self.assertEqual("1", curl("-d", "", node.url).text)
-
-    def test_errors_of_a_proxy_and_broken_responses_are_retried_with_the_same_key(self):
-        without_length = re.sub(r"Content-Length.*\n", "", NUMBER)
+    def test_errors_of_a_proxy_and_broken_responses_are_retried(self):
         script = [response(502), response(503), response(504), "", "nonsense\r\n\r\n",
-                  NUMBER[:30], NUMBER[:-5], without_length[:-25], response(503, "busy")[:-1],
-                  NUMBER]
+                  lambda request: number(request)[:30], lambda request: number(request)[:-4],
+                  lambda request: re.sub(r"Content-Length.*\n", "", number(request))[:-4],
+                  response(503, "busy")[:-1], SILENCE, number]
         server = ScriptedServer(self, script)
-        answer = self.assert_exit(0, self.take([f"http://{server.address}"], ["a", "a"]))
-        self.assertEqual("41\n41\n", answer.out)
-        *tries, second = [request.headers["Idempotency-Key"] for request in server.requests]
-        self.assertEqual([tries[0]] * len(script), tries)
-        self.assertNotEqual(tries[0], second)
-
-    def test_the_client_moves_on_from_a_dead_node_and_a_silent_one(self):
-        silent, working = ScriptedServer(self, [SILENCE]), ScriptedServer(self, [NUMBER])
-        addresses = (f"127.0.0.1:{isolation.free_port()}", silent.address, working.address)
-        answer = self.assert_exit(0, self.take([f"http://{each}" for each in addresses]))
-        self.assertEqual("41\n", answer.out)
-        self.assertEqual(1, len({server.requests[0].headers["Idempotency-Key"]
-                                 for server in (silent, working)}))
+        self.assertEqual("INV-00041\n", self.assert_exit(0, self.take([server.address])).out)
+        self.assertEqual(["/series/invoices/refs/order-1"] * len(script),
+                         [request.target for request in server.requests])
 
     def test_a_refusal_is_reported_without_a_retry(self):
-        server = ScriptedServer(self, [response(403)])
-        self.assert_fails(self.take([f"http://{server.address}"]), "403")
-        self.assertEqual(1, len(server.requests))
+        for status in (410, 507):
+            server = ScriptedServer(self, [response(status, "the reason")])
+            self.assert_exit(1, self.take([server.address]), f"{status} the reason")
+            self.assertEqual(1, len(server.requests))
 
-    def test_an_untrusted_certificate_is_reported_without_a_retry(self):
+    def test_nothing_is_sent_without_a_reference(self):
+        server = ScriptedServer(self, [number])
+        self.assertNotEqual(0, self.take([server.address], "invoices").code)
+        self.assertEqual([], server.requests)
+
+    def test_the_final_error_names_the_node_and_the_cause(self):
         certificate = Certificate(self.new_cluster().directory, "stranger")
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(certificate.file, certificate.key)
-        server = ScriptedServer(self, [NUMBER], tls)
-        self.assert_fails(self.take([f"https://{server.address}"]), "certificate")
-        self.assertEqual((1, []), (server.connections, server.requests))
-
-    def test_the_final_error_names_the_node_and_the_cause(self):
-        for address, cause in ((ScriptedServer(self, [response(504)]).address, "504"),
-                               (f"127.0.0.1:{isolation.free_port()}", "(?i:refused)")):
-            self.assert_fails(self.take([f"http://{address}"], seconds=0.1),
-                              f"invoices: http://{address}: .*{cause}")
+        for scheme, address, cause in (
+                ("http", ScriptedServer(self, [response(503, "paused")]).address, "503 paused"),
+                ("http", f"127.0.0.1:{isolation.free_port()}", self.refused),
+                ("https", ScriptedServer(self, [number], tls).address, self.untrusted)):
+            self.assert_exit(1, self.take([address], seconds=0, scheme=scheme),
+                             f"{scheme}://{address}: .*{cause}")
 
 
 class JavaScript(Python):
-    language = "javascript"
-    interpreter = ("node", "--input-type=module", "-e")
-    calls = "for (const name of {names}) console.log(`${{(await take(name, 1, {seconds})).first}}`)"
+    command = ("node", EXAMPLES / "take.mjs")
+    refused = "ECONNREFUSED"
+
+    @classmethod
+    def setUpClass(cls):
+        require("node", "nodejs")
+
+
+class Php(Python):
+    command = ("php", EXAMPLES / "take.php")
+    refused = "Failed to connect"
+
+    @classmethod
+    def setUpClass(cls):
+        require("php", "php-cli and php-curl")
+
+
+class Go(Python):
+    @classmethod
+    def setUpClass(cls):
+        require("go", "golang-go")
+        built = build_directory()
+        subprocess.run(["go", "build", "-o", f"{built}/take", EXAMPLES / "take.go"], check=True,
+                       env={**os.environ, "GOCACHE": f"{built}/cache", "GOPATH": f"{built}/go"})
+        cls.command = (f"{built}/take",)
+
+
+class Java(Python):
+    refused, untrusted = "ConnectException", "SSLHandshakeException"
+
+    @classmethod
+    def setUpClass(cls):
+        require("javac", "default-jdk-headless")
+        built = build_directory()
+        subprocess.run(["javac", "-d", built, EXAMPLES / "Take.java"], check=True)
+        cls.command = ("java", "-XX:TieredStopAtLevel=1", "-cp", built, "Take")
 
 
 if __name__ == "__main__":

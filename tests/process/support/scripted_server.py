@@ -15,8 +15,9 @@ def response(status, body=""):
 
 
 class ScriptedServer(http.server.ThreadingHTTPServer):
-    """Answers each POST with the next text of `script`, and closes the connection. The last text
-    is repeated. GET always succeeds, for health checks. Serves until the end of `test`."""
+    """Answers each POST or PUT with the next text of `script`, and closes the connection. The last
+    text is repeated. A function in `script` gets the request and returns the text. GET always
+    succeeds, for health checks. Serves until the end of `test`."""
 
     def __init__(self, test, script, tls=None):
         super().__init__(("127.0.0.1", 0), _Handler)
@@ -44,10 +45,15 @@ class _Handler(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):  # pylint: disable=invalid-name
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        self.server.requests.append(Request(self.path, self.headers, body))
+        request = Request(self.path, self.headers, body)
+        self.server.requests.append(request)
         script = self.server.script
         text = script.pop(0) if len(script) > 1 else script[0]
+        if callable(text):
+            text = text(request)
         if text is SILENCE:
             self.rfile.read()
         else:
             self.wfile.write(text.encode())
+
+    do_PUT = do_POST

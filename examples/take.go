@@ -1,0 +1,78 @@
+// Takes a number of a series: go run take.go SERIES REFERENCE [PERIOD]
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"log"
+	"net/http"
+	"net/url"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+)
+
+var client = http.Client{Timeout: 3 * time.Second}
+
+// take asks one node after the other until one decides. After an error, it is safe to call again.
+func take(nodes []string, retry time.Duration, series, reference, period string) (string, error) {
+	path := "/series/" + url.PathEscape(series) + "/refs/" + url.PathEscape(reference)
+	if period != "" {
+		path += "?period=" + url.QueryEscape(period)
+	}
+	deadline := time.Now().Add(retry)
+	for attempt := 0; ; attempt++ {
+		node := nodes[attempt%len(nodes)]
+		text, refused, err := put(node + path)
+		if err == nil {
+			return text, nil
+		}
+		if refused || time.Now().After(deadline) {
+			return "", fmt.Errorf("%s: %w", node, err)
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
+}
+
+func put(address string) (text string, refused bool, err error) {
+	request, err := http.NewRequest(http.MethodPut, address, nil)
+	if err != nil {
+		return "", true, err
+	}
+	request.Header.Set("Accept", "application/json")
+	response, err := client.Do(request)
+	if err != nil {
+		return "", false, err
+	}
+	defer response.Body.Close()
+	if status := response.StatusCode; status != http.StatusOK {
+		message, _ := io.ReadAll(response.Body)
+		return "", status < 502 || status > 504, fmt.Errorf("%d %s", status, message)
+	}
+	var document struct{ Text string }
+	err = json.NewDecoder(response.Body).Decode(&document)
+	return document.Text, false, err
+}
+
+func setting(name, fallback string) string {
+	if value, found := os.LookupEnv(name); found {
+		return value
+	}
+	return fallback
+}
+
+func main() {
+	if len(os.Args) < 3 {
+		log.Fatal("usage: take SERIES REFERENCE [PERIOD]")
+	}
+	nodes := strings.Split(setting("NODES", "http://127.0.0.1:8000"), ",")
+	seconds, _ := strconv.Atoi(setting("RETRY_SECONDS", "15"))
+	args := append(os.Args, "")
+	text, err := take(nodes, time.Duration(seconds)*time.Second, args[1], args[2], args[3])
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(text)
+}

@@ -1,0 +1,36 @@
+<?php
+// Takes a number of a series: php take.php SERIES REFERENCE [PERIOD]
+define('NODES', explode(',', getenv()['NODES'] ?? 'http://127.0.0.1:8000'));
+define('RETRY_SECONDS', (int) (getenv()['RETRY_SECONDS'] ?? 15));
+
+// Asks one node after the other until one decides. After an error, it is safe to call this again.
+function take(string $series, string $reference, string $period = ''): string
+{
+    $path = '/series/' . rawurlencode($series) . '/refs/' . rawurlencode($reference)
+        . ($period === '' ? '' : '?period=' . rawurlencode($period));
+    $deadline = microtime(true) + RETRY_SECONDS;
+    for ($attempt = 0; ; $attempt++) {
+        $node = NODES[$attempt % count(NODES)];
+        $curl = curl_init($node . $path);
+        curl_setopt_array($curl, [
+            CURLOPT_CUSTOMREQUEST => 'PUT', CURLOPT_HTTPHEADER => ['Accept: application/json'],
+            CURLOPT_RETURNTRANSFER => true, CURLOPT_TIMEOUT => 3,
+        ]);
+        $body = curl_exec($curl);
+        $status = curl_getinfo($curl, CURLINFO_RESPONSE_CODE); // 0 without a response
+        if ($status === 200 && $document = json_decode((string) $body)) {
+            return $document->text;
+        }
+        if (!in_array($status, [0, 200, 502, 503, 504]) || microtime(true) > $deadline) {
+            throw new RuntimeException("$node: " . (curl_error($curl) ?: "$status $body"));
+        }
+        usleep(100_000);
+    }
+}
+
+try {
+    echo take(...array_slice($argv, 1)), "\n";
+} catch (RuntimeException $error) {
+    fwrite(STDERR, $error->getMessage() . "\n");
+    exit(1);
+}
