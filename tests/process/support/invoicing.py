@@ -1,0 +1,102 @@
+"""Runs examples/invoices.py in several processes, which a test may kill. As a program, this file is
+one of those processes: python3 -m support.invoicing work|job DATABASE"""
+
+import datetime
+import importlib
+import os
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+TESTS = Path(__file__).resolve().parents[1]
+EXAMPLES = TESTS.parents[1] / "examples"
+sys.path.append(str(EXAMPLES))
+invoices = importlib.import_module("invoices")
+take = importlib.import_module("take")
+
+DATE = datetime.date(2026, 12, 31)
+# All orders in the queue have this length, so that each read gets exactly one.
+ORDER_BYTES = 8
+
+
+def connect(path):
+    """Opens the database. Tests kill only processes, so it need not wait for the disk."""
+    sql = invoices.connect(str(path))
+    sql.execute("PRAGMA synchronous = OFF")
+    return sql
+
+
+def is_canceled(order):
+    return order % 50 == 0
+
+
+def work(sql):
+    """Handles the orders on standard input until it ends."""
+    while line := os.read(0, ORDER_BYTES):
+        order = int(line)
+        invoices.draft(sql, order, DATE, "Ada")
+        if is_canceled(order):
+            # Like issue(), if the customer cancels before the number is stored.
+            sql.execute("UPDATE invoices SET state = 'final' WHERE id = ?", (order,))
+            take.take(invoices.SERIES, f"order-{order}", str(DATE.year))
+            invoices.cancel(sql, order)
+        else:
+            invoices.issue(sql, order)
+
+
+def job(sql):
+    """Runs the job far more often than an application would, so that it meets the workers."""
+    while True:
+        invoices.job(sql)
+        time.sleep(0.1)
+
+
+class Shop:
+    """Workers that share a queue of orders, and the job. They end with `test` at the latest."""
+
+    def __init__(self, test, database, workers):
+        self._database = database
+        self._orders, self._queue = os.pipe()
+        self.roles = ["job", *["work"] * workers]
+        self._processes = [self._start(role) for role in self.roles]
+        test.addCleanup(self._kill_all)
+
+    def _start(self, role):
+        # The workers must outlast a restore.
+        settings = {"NODES": ",".join(take.NODES), "RETRY_SECONDS": "200"}
+        return subprocess.Popen(  # pylint: disable=consider-using-with
+            ["setpriv", "--pdeathsig", "KILL", "--", sys.executable, "-B", "-m", __name__, role,
+             self._database], stdin=self._orders, cwd=TESTS, env={**os.environ, **settings})
+
+    def order(self, orders):
+        for order in orders:
+            os.write(self._queue, b"%*d" % (ORDER_BYTES, order))
+
+    def _kill(self, position):
+        process = self._processes[position]
+        assert process.poll() is None, f"{process.args} ended with {process.returncode}"
+        process.kill()
+        process.wait()
+
+    def replace(self, position):
+        """Kills a process with SIGKILL, and starts another. That does not repeat its order."""
+        self._kill(position)
+        self._processes[position] = self._start(self.roles[position])
+
+    def close(self):
+        """Lets the workers empty the queue, and kills the job."""
+        os.close(self._queue)
+        for worker in self._processes[1:]:
+            assert worker.wait(60) == 0, f"a worker ended with {worker.returncode}"
+        self._kill(0)
+        os.close(self._orders)
+
+    def _kill_all(self):
+        for process in self._processes:
+            process.kill()
+            process.wait()
+
+
+if __name__ == "__main__":
+    {"work": work, "job": job}[sys.argv[1]](connect(sys.argv[2]))
