@@ -6,10 +6,16 @@ import itertools
 
 import releases
 from support.harness import TICKETD, TIMING, ProcessTest, main, scaled, wait_until
-from support.http_client import ticket
+from support.http_client import curl, ticket
 from support.node import Node, ticketd
 from support.peer_client import Pump
 from support.load import Load
+
+
+def put(node, path):
+    """Sends a PUT for a series. Returns the status and the text of the response."""
+    response = curl("-X", "PUT", f"{node.url}series/{path}")
+    return f"{response.status} {response.text}"
 
 
 class Data(ProcessTest):
@@ -26,6 +32,29 @@ class Data(ProcessTest):
                         node.rejoin()
                         self.assertEqual(expected, releases.read(node), directory)
                         self.assertEqual(0, node.stop())
+
+    def test_series_start_paused_after_a_backup_from_before_series_is_restored(self):
+        cluster = self.new_cluster()
+        old, backup = cluster.add(1), cluster.directory / "backup"
+        old.program = releases.unpack_program("6514a30", cluster.directory)
+        old.start()
+        self.assert_exit(0, ticketd("backup", backup, "--peer", old.peer, program=old.program))
+        self.assertEqual(0, old.stop())
+        used = cluster.directory / "used"
+        used.write_text("order-1,1\n", encoding="ascii")
+        # Start both nodes first, because a restored node delays its first requests.
+        restored = {forward: self.new_cluster().add(1) for forward in (1000, 0)}
+        for forward, node in restored.items():
+            self.assert_exit(0, ticketd(*node.command_line("restore", backup, "--id", 1, "--yes",
+                                                           "--forward", forward)))
+            node.rejoin()
+        for forward, node in restored.items():
+            with self.subTest(forward=forward):
+                wait_until(lambda node=node: node.ticketd("upgrade").code == 0, "the upgrade")
+                self.assertRegex(put(node, "invoices"), "^200 .*paused")
+                self.assertRegex(put(node, "invoices/refs/order-2"), "^503 .*series resume")
+                self.assert_exit(0, node.ticketd("series", "resume", "invoices", used))
+                self.assertEqual("200 2", put(node, "invoices/refs/order-2"))
 
 
 class Cluster(ProcessTest):
@@ -77,16 +106,34 @@ class Cluster(ProcessTest):
                     load.wait_done(scaled(200, at_least=20))
                     first, second, third = (cluster[node_id] for node_id in order)
                     self.change(first, TICKETD, load)
+                    self.assert_refuses_series(first)
                     self.change(second, TICKETD, load)
                     self.change(first, old, load)
                     self.change(third, TICKETD, load)
                     self.change(first, TICKETD, load)
+                    self.assert_refuses_series(third)
+                    self.upgrade_and_issue(cluster)
+                    load.wait_done(scaled(200, at_least=20))
                 cluster.wait_equal()
                 self.assertEqual([], load.violations())
                 longest_s = max(o.returned - o.invoked for o in load.history()) / 1e9
                 print(f"{load.done_count()} tickets, longest wait {longest_s:.2f} s", flush=True)
                 if TIMING:
                     self.assertLess(longest_s, 1.0)
+
+    def assert_refuses_series(self, node):
+        for path in ("invoices", "invoices/refs/early"):
+            self.assertRegex(put(node, path), "^503 .*upgrade all members.*`ticketd upgrade`")
+        self.assert_exit(1, node.ticketd("series", "create", "invoices"), "`ticketd upgrade`")
+
+    def upgrade_and_issue(self, cluster):
+        """Activates the newest log format, and takes a number of a series at each node."""
+        wait_until(lambda: cluster[1].ticketd("upgrade").code == 0, "the upgrade")
+        for node in cluster.nodes.values():
+            wait_until(lambda node=node: node.status()["log_format"] == 6, "log format 6")
+            self.assertRegex(put(node, "invoices"), "^200 ")
+            self.assertEqual(f"200 {node.id}", put(node, f"invoices/refs/order-{node.id}"))
+            self.assertEqual("200 1", put(node, "invoices/refs/order-1"))
 
     def test_a_new_log_format_is_activated_only_after_all_members_are_upgraded(self):
         cluster, old = self.old_cluster(release=releases.NAMES[-1])
