@@ -135,7 +135,7 @@ class Package(unittest.TestCase):
         # Stops before the README kills a node.
         text = (ROOT / "README.md").read_text("utf-8").split("\nKill the first node.")[0]
         shown_lines = []
-        for commands, _ in readme.blocks(text):
+        for commands in readme.blocks(text):
             for command, expected in commands:
                 if command.startswith("curl"):
                     shown = subprocess.run(["bash", "-c", f"{command} -sS"], check=True,

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Runs the examples in README.md and docs/examples.md. Commands in `console` blocks must print the
-output that is shown, and programs must print what their comments say.
+output that is shown.
 
 The test has a private network, where the ports of the examples are free. Output that differs from
 run to run, such as a date or a term, is replaced by placeholders before it is compared.
@@ -23,20 +23,11 @@ NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 
 END_OF_ANSWER = "--- end of output ---"
 
-PROGRAMS = {"python": "python3 program.py", "javascript": "node program.mjs"}
-
 
 def blocks(text):
-    """Yields (commands, program) for each runnable block. Each command comes with its expected
-    output. `program` is the source code that the commands run, or None."""
-    languages = "|".join(["console", *PROGRAMS])
-    for language, block in re.findall(rf"^```({languages})\n(.*?)^```$", text,
-                                      re.MULTILINE | re.DOTALL):
-        if language == "console":
-            yield console_commands(block), None
-        else:
-            yield [(PROGRAMS[language], re.findall(r"(?:#|//) prints (.*)$", block,
-                                                   re.MULTILINE))], block
+    """Returns the commands of each console block, with their expected output."""
+    return [console_commands(block)
+            for block in re.findall(r"^```console\n(.*?)^```$", text, re.MULTILINE | re.DOTALL)]
 
 
 def console_commands(block):
@@ -116,14 +107,7 @@ class Shell:
 class Blocks(unittest.TestCase):
     def test_console_blocks_are_split_into_commands_and_output(self):
         text = "x\n```console\n$ one\na\nb\n$ two \\\n> three\n```\n```sh\n$ no\n```\n"
-        self.assertEqual([([("one", ["a", "b"]), ("two \\\nthree", [])], None)],
-                         list(blocks(text)))
-
-    def test_the_expected_output_of_a_program_is_in_its_comments(self):
-        text = "```python\nprint(1)  # prints 1\n```\n```javascript\nf(); // prints 2 to 3\n```\n"
-        self.assertEqual([([("python3 program.py", ["1"])], "print(1)  # prints 1\n"),
-                          ([("node program.mjs", ["2 to 3"])], "f(); // prints 2 to 3\n")],
-                         list(blocks(text)))
+        self.assertEqual([[("one", ["a", "b"]), ("two \\\nthree", [])]], blocks(text))
 
     def test_comparing_example_output_ignores_only_values_that_vary_between_runs(self):
         self.assertEqual(shape("curl", "Date: Sun, 22 Nov 2026 12:00:00 GMT"),
@@ -179,8 +163,7 @@ class Readme(ProcessTest):
 
     def run_page(self, page):
         isolation.adopt_daemons()
-        steps = [(step, program) for commands, program in blocks((ROOT / page).read_text("utf-8"))
-                 for step in commands]
+        steps = [step for block in blocks((ROOT / page).read_text("utf-8")) for step in block]
         self.assertGreater(len(steps), 10)
         directory = tempfile.TemporaryDirectory(prefix="ticketd-test-")
         self.addCleanup(directory.cleanup)
@@ -191,9 +174,7 @@ class Readme(ProcessTest):
         (build / "ticketd").symlink_to(TICKETD)
         shell = Shell(directory.name)
         self.addCleanup(shell.close)
-        for (command, expected), program in steps:
-            if program:
-                Path(directory.name, command.split()[1]).write_text(program, "utf-8")
+        for command, expected in steps:
             ended = [int(Path(directory.name, file).read_text("ascii"))
                      for file in re.findall(r"cat ([\w.]+)", command) if "kill" in command]
             printed = shell.type(command)

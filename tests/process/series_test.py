@@ -267,7 +267,7 @@ class OwnCluster(SeriesTest):
         self.assertEqual(["26-4", "26-5", "26-7", "25-1500", "27-1"],
                          [self.take(node, reference, period=period).text for reference, period
                           in (("d", 26), ("e", 26), ("f", 26), ("g", 25), ("h", 27))])
-        self.assert_exit(1, resume_with("x,26-900\n"), "not paused")
+        self.assert_exit(1, resume_with("x,26-9\n"), "not paused")
         self.assertIn("new series would be paused", node.ticketd("status").out)
         self.name = "later"
         self.ask("PUT", node)
