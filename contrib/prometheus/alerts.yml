@@ -46,7 +46,7 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "Series will fill the database within 90 days: raise --db-size, and check that the disk has room"}
       - alert: TicketdSlow
-        expr: histogram_quantile(0.99, sum by (job, le) (rate(ticketd_request_duration_seconds_bucket{operation="take"}[5m]))) > 0.25
+        expr: histogram_quantile(0.99, sum by (job, le) (rate(ticketd_request_duration_seconds_bucket{operation=~"take|series_take"}[5m]))) > 0.25
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "1 % of the requests for numbers take longer than 250 ms"}

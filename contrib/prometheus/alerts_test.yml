@@ -163,3 +163,13 @@ tests:
       - eval_time: 26h
         alertname: TicketdSeriesFillDatabase
         exp_alerts: [{exp_labels: {job: t, instance: a, severity: warning}, exp_annotations: {summary: "Series will fill the database within 90 days: raise --db-size, and check that the disk has room"}}]
+  # A cluster serves only series, and slowly.
+  - interval: 1m
+    input_series:
+      - {series: 'ticketd_request_duration_seconds_bucket{job="t",operation="series_take",le="0.25"}', values: '0x20'}
+      - {series: 'ticketd_request_duration_seconds_bucket{job="t",operation="series_take",le="1"}', values: '0+60x20'}
+      - {series: 'ticketd_request_duration_seconds_bucket{job="t",operation="series_take",le="+Inf"}', values: '0+60x20'}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: TicketdSlow
+        exp_alerts: [{exp_labels: {job: t, severity: warning}, exp_annotations: {summary: "1 % of the requests for numbers take longer than 250 ms"}}]
