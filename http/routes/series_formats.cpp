@@ -1,5 +1,6 @@
 #include "http/routes/series_formats.h"
 
+#include <algorithm>
 #include <initializer_list>
 #include <nlohmann/json.hpp>
 #include <string_view>
@@ -65,8 +66,9 @@ bool looks_like_a_value(std::string_view text) {
   if (text.find_first_not_of(kDigits) == std::string_view::npos) {
     return text.size() > kExactDigitsMax || (text.size() > 1 && text.front() == '0');
   }
+  // No date has four dashes, but a UUID does.
   return text.find_first_of(kDigits) != std::string_view::npos && text.front() != 'e' &&
-         text.front() != 'E' &&
+         text.front() != 'E' && std::ranges::count(text, '-') < 4 &&
          text.find_first_not_of("0123456789 .,:/+-eE%$()") == std::string_view::npos;
 }
 

@@ -56,6 +56,7 @@ TEST_CASE("a cell of the register never becomes a formula, and keeps its digits"
   const std::vector<std::pair<std::string, std::string>> cases{
       {"order-1", "order-1"},
       {"4711", "4711"},
+      {"7498e991-6496-411e-9321-160726263534", "7498e991-6496-411e-9321-160726263534"},
       {"M\u00fcller", "M\u00fcller"},
       {"a,\"b\"", "\"a,\"\"b\"\"\""},
       {"=1+1", "'=1+1"},
