@@ -76,7 +76,7 @@ class ResumePlan {
            "\nnumbers recorded as lost: " + std::to_string(lost_) + "\n" + text;
   }
 
-  /// Returns why the user should look at the list again, or an empty string.
+  /// Returns the reason to ask for confirmation, or an empty string.
   std::string doubt() const {
     if (lost_ > std::min<std::uint64_t>(kLostUnaskedMax, references_.size() + kLostMargin)) {
       return std::to_string(lost_) +
@@ -193,7 +193,7 @@ class ResumePlan {
     }
   }
 
-  /// Finds references that are to be added, but have another number already, or are void.
+  /// Finds new references that already have a different number, or are void.
   Status check_references() {
     series::Find find{summary_.name, {}};
     for (const Listed* listed : additions_) {

@@ -270,7 +270,7 @@ class Execution {
     const std::string name = name_of(series, request.period);
     if (period && !period->counts.is_empty()) {
       return conflict(name + " has issued numbers, up to " + std::to_string(period->last) +
-                      ", so it cannot continue those of another system");
+                      ", so it cannot continue another system's numbers");
     }
     const std::uint64_t next = next_number(series, request.period);
     if (request.last < next) {

@@ -65,8 +65,8 @@ Result<Format> Format::parse(std::string_view format) {
   return parsed;
 }
 
-/// A period may have any characters. So the end of the number must be recognizable: by a character
-/// that is no digit, or because all numbers have the same length.
+/// A period may have any characters. So the end of the number must be recognizable: by a
+/// non-digit, or because all numbers have the same length.
 bool Format::is_unambiguous(std::uint64_t max) const {
   return !has_period() || middle_.find_first_not_of("0123456789") != std::string::npos ||
          padded(max).size() == width_;
