@@ -175,6 +175,10 @@ void draw_times(const Plan& plan, Knobs& knobs) {
   if (plan.faults.has(Fault::kUpgrades) && upgrades.chance(1, 2)) {
     knobs.upgrade_after = log_uniform(upgrades, 1'000'000, 60'000'000);
   }
+  if (plan.faults.has(Fault::kUpgrades)) {
+    knobs.first_log_format =
+        upgrades.chance(1, 3) ? raft::kNewestLogFormat - 1 : raft::kOldestLogFormat;
+  }
 }
 
 void draw_network(const Plan& plan, Knobs& knobs) {

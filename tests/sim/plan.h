@@ -12,6 +12,7 @@
 
 #include "base/durability.h"
 #include "base/random.h"
+#include "raft/log_format.h"
 #include "raft/options.h"
 
 namespace ticketd::sim {
@@ -195,6 +196,8 @@ struct Knobs {
   bool restarts_crashed = true;
   /// Delay before the leader activates a new log format. If unset, only operators activate it.
   std::optional<Micros> upgrade_after;
+  /// The cluster's first log format. With Fault::kUpgrades, also the earlier release's newest one.
+  raft::LogFormat first_log_format = raft::kNewestLogFormat;
 };
 
 Knobs draw_knobs(const Plan& plan);

@@ -97,10 +97,9 @@ void Simulation::bootstrap() {
     member.addresses = process.addresses();
     members.push_back(member);
   }
-  const raft::LogFormat log_format =
-      plan.faults.has(Fault::kUpgrades) ? raft::kOldestLogFormat : raft::kNewestLogFormat;
+  const raft::Configuration configuration(members, knobs.first_log_format);
   const raft::Entry first{raft::Index(1), raft::Term(1), raft::EntryType::kConfiguration,
-                          raft::Payload(raft::Configuration(members, log_format).encode())};
+                          raft::Payload(configuration.encode())};
   for (std::size_t i = 0; i < members.size(); ++i) {
     DurableState& durable = processes_[i]->durable();
     durable.identity.incarnation = raft::Incarnation(1);

@@ -348,11 +348,10 @@ void Operators::upgrade() {
 /// Picks a random release that can read the disk, or the newest release if the faults have ended.
 void Operators::choose_release(Process& process) {
   if (!simulation_.plan.faults.has(Fault::kUpgrades)) return;
+  const raft::LogFormat earlier = simulation_.knobs.first_log_format;
   const bool may_go_back =
-      !simulation_.healed() &&
-      process.durable().newest_configuration().log_format() == raft::kOldestLogFormat;
-  process.set_release(may_go_back && random_.chance(1, 3) ? raft::kOldestLogFormat
-                                                          : raft::kNewestLogFormat);
+      !simulation_.healed() && process.durable().newest_configuration().log_format() <= earlier;
+  process.set_release(may_go_back && random_.chance(1, 3) ? earlier : raft::kNewestLogFormat);
 }
 
 void Operators::upgrade_outdated(Process& process) {
