@@ -14,11 +14,14 @@ ticketd_library(sim
           script/scenario.cpp script/scenario_expect.cpp script/scenario_messages.cpp
           script/scenario_nodes.cpp script/scenario_requests.cpp script/scenario_run.cpp
           script/scenario_script.cpp script/scenario_text.cpp
+          series/series_audit.cpp series/series_model.cpp series/series_recovery.cpp
+          series/series_workload.cpp
           ticket/audit.cpp ticket/clients.cpp ticket/clients_requests.cpp ticket/ticket_model.cpp
           tree/tree_audit.cpp tree/tree_clients.cpp tree/tree_drills.cpp tree/tree_workload.cpp
           calls.cpp command.cpp events.cpp parallel.cpp plan.cpp run.cpp shrink.cpp simulation.cpp
           statistics.cpp workload.cpp
-  LINKS replica net store ticket tree lock counter services raft base CLI11::CLI11 spdlog::spdlog)
+  LINKS replica net store ticket tree lock series counter services raft base CLI11::CLI11
+        spdlog::spdlog)
 
 ticketd_executable(ticketd-sim SOURCES main.cpp LINKS sim)
 # The simulator allocates constantly, so it uses jemalloc like ticketd. The sanitizers have their own
@@ -32,7 +35,8 @@ ticketd_test(sim
           unit/durable_state_test.cpp unit/election_checks_test.cpp unit/file_test.cpp
           unit/lock_audit_test.cpp unit/oracle_test.cpp unit/parallel_test.cpp
           unit/partition_test.cpp unit/run_test.cpp unit/scenario_test.cpp
-  LINKS sim replica net store ticket lock raft base
+          unit/series_audit_test.cpp
+  LINKS sim replica net store ticket lock series raft base
   LABELS harness)
 
 # Seeds derived from the commit, as many as fit into the time limit. One process only, because other

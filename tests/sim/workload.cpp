@@ -7,6 +7,7 @@
 #include "replica/services.h"
 #include "tests/sim/counter/counter_workload.h"
 #include "tests/sim/lock/lock_workload.h"
+#include "tests/sim/series/series_workload.h"
 #include "tests/sim/tree/tree_workload.h"
 
 namespace ticketd::sim {
@@ -17,6 +18,7 @@ std::span<const WorkloadType> workload_types() {
       tree_workload(),
       lock_workload(),
       counter_workload(),
+      series_workload(),
   };
   static_assert(std::size(types) <= kMaxWorkloads);
   return types;

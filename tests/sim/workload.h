@@ -15,6 +15,7 @@
 #include "tests/sim/statistics.h"
 
 namespace ticketd::replica {
+struct RecoveryPlan;
 struct ServiceOptions;
 }  // namespace ticketd::replica
 
@@ -52,7 +53,9 @@ class Workload {
   virtual void process_ended(const Process& /*process*/) {}
   virtual void clock_jumped(Micros /*ahead*/) {}
   /// Checks what `ticketd recover` would make of `state`, which is a copy of a process's disk.
-  virtual void check_recovery(services::StateStore& /*state*/) const {}
+  /// The plan has a --forward of 0.
+  virtual void check_recovery(services::StateStore& /*state*/,
+                              const replica::RecoveryPlan& /*plan*/) const {}
 
   // --- Optional: after stop(), in this order -----------------------------------------------------
   /// Describes what the cluster has yet to clean up after the stopped clients, or returns an empty

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "replica/recovery.h"
@@ -12,36 +11,6 @@
 namespace ticketd::sim {
 
 namespace {
-
-/// A copy of the disk's records, so that recovery does not change the disk itself.
-class CopiedRecords final : public services::Records {
- public:
-  explicit CopiedRecords(const RecordStore& records) : records_(records) {}
-
-  std::optional<std::string> find(std::string_view key) override {
-    const auto found = records_.find(key);
-    return found == records_.end() ? std::nullopt : std::optional(found->second);
-  }
-  std::vector<services::Record> list(const services::Range& range) override {
-    auto at = range.after < range.prefix ? records_.lower_bound(range.prefix)
-                                         : records_.upper_bound(range.after);
-    std::vector<services::Record> found;
-    for (;
-         at != records_.end() && at->first.starts_with(range.prefix) && found.size() < range.limit;
-         ++at) {
-      found.push_back({at->first, at->second});
-    }
-    return found;
-  }
-  void put(std::string_view key, std::string value) override {
-    records_.insert_or_assign(std::string(key), std::move(value));
-  }
-  void remove(std::string_view key) override { records_.erase(std::string(key)); }
-  bool is_cached(std::string_view) override { return true; }
-
- private:
-  RecordStore records_;
-};
 
 /// Returns all sequences. The unnamed sequence always exists.
 std::vector<ticket::Found> sequences_at(const TicketModel& model, raft::Index index) {
@@ -73,7 +42,7 @@ bool check_recovery(const DurableState& durable, const Simulation& simulation) {
           ": `ticketd recover` would produce wrong sequences from a log that ends at index ", last);
   for (const auto& workload : simulation.workloads) {
     services::StateStore recovered(records, {last, plan->last_term, plan->stamp_us});
-    workload->check_recovery(recovered);
+    workload->check_recovery(recovered, *plan);
   }
   return true;
 }

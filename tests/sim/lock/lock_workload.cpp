@@ -45,7 +45,8 @@ class LockWorkload final : public Workload {
   }
   void check_process(Process& process) const override { check_lock_table(process, audit_.model()); }
   void clock_jumped(Micros ahead) override { clients_.clock_jumped(ahead); }
-  void check_recovery(services::StateStore& state) const override {
+  void check_recovery(services::StateStore& state,
+                      const replica::RecoveryPlan& /*plan*/) const override {
     check_lock_recovery(state, audit_.model());
   }
 

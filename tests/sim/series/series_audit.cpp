@@ -1,0 +1,97 @@
+#include "tests/sim/series/series_audit.h"
+
+#include <algorithm>
+#include <limits>
+#include <variant>
+
+#include "tests/sim/violation.h"
+
+namespace ticketd::sim {
+
+namespace {
+
+/// Returns true if a member may send the request again after a lost reply.
+bool is_repeatable(const series::Request& request) {
+  return std::holds_alternative<series::Take>(request) ||
+         std::holds_alternative<series::Void>(request);
+}
+
+}  // namespace
+
+std::uint64_t SeriesAudit::sent(const series::Request& request) {
+  Open open{request};
+  if (series::is_change(request)) {
+    open.bytes = series::encode(request);
+    std::size_t& allowed = copies_[open.bytes].allowed;
+    allowed = is_repeatable(request) ? std::numeric_limits<std::size_t>::max() : allowed + 1;
+  } else {
+    open.possible.push_back(model_.read(request));
+  }
+  open_.emplace(++last_id_, std::move(open));
+  return last_id_;
+}
+
+void SeriesAudit::committed(raft::Index index, const series::Batch& batch,
+                            const std::vector<series::Outcome>& outcomes) {
+  require(outcomes.size() == batch.requests.size(), "entry ", index, " has ", batch.requests.size(),
+          " series requests, but ", outcomes.size(), " outcomes");
+  for (std::size_t i = 0; i < outcomes.size(); ++i) {
+    const series::Request& request = batch.requests[i];
+    const std::string bytes = series::encode(request);
+    Copies& copies = copies_[bytes];
+    if (++copies.logged > copies.allowed) {
+      fail("entry ", index, " has ", text_of(request), " that was refused, or not sent that often");
+    }
+    const series::Outcome expected = model_.apply(request, batch.wall_clock_s);
+    if (comparable(outcomes[i]) != expected) {
+      fail("entry ", index, " gives ", text_of(request), " ", text_of(outcomes[i]), ", expected ",
+           text_of(expected));
+    }
+    for (auto& [id, open] : open_) {
+      if (open.bytes == bytes) open.possible.push_back(expected);
+    }
+  }
+  for (auto& [id, open] : open_) {
+    if (open.bytes.empty()) open.possible.push_back(model_.read(open.request));
+  }
+  log_.emplace_back(index, batch);
+}
+
+void SeriesAudit::answered(std::uint64_t id, const series::Answer& answer) {
+  const Open open = std::move(open_.extract(id).mapped());
+  if (!open.bytes.empty()) settle_copies(open, answer);
+  const auto* outcome = std::get_if<series::Outcome>(&answer);
+  if (outcome == nullptr) return;
+  if (std::ranges::find(open.possible, comparable(*outcome)) == open.possible.end()) {
+    fail(text_of(open.request), " is answered with ", text_of(*outcome), ", but the log has ",
+         open.possible.empty() ? "no such request" : text_of(open.possible.back()));
+  }
+  const auto* take = std::get_if<series::Take>(&open.request);
+  if (take != nullptr && !outcome->is_refused()) told_.emplace(take->series, take->reference);
+}
+
+/// A refusal promises that nothing was done, so no other copy of the change may be in the log, now
+/// or later. If the outcome has a document, other copies cannot change anything.
+void SeriesAudit::settle_copies(const Open& change, const series::Answer& answer) {
+  Copies& copies = copies_.at(change.bytes);
+  const auto* outcome = std::get_if<series::Outcome>(&answer);
+  if (std::holds_alternative<services::Refusal>(answer)) {
+    copies.allowed = is_repeatable(change.request) ? 0 : copies.allowed - 1;
+  } else if (outcome != nullptr && outcome->documents.empty() && is_repeatable(change.request)) {
+    copies.allowed = 1;
+  }
+  if (copies.logged > copies.allowed) {
+    fail(text_of(change.request), " is refused, but another attempt is in the log");
+  }
+}
+
+SeriesModel SeriesAudit::model_at(raft::Index index) const {
+  SeriesModel model;
+  for (const auto& [at, batch] : log_) {
+    if (at > index) break;
+    for (const series::Request& request : batch.requests) model.apply(request, batch.wall_clock_s);
+  }
+  return model;
+}
+
+}  // namespace ticketd::sim

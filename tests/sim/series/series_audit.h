@@ -1,0 +1,64 @@
+// Checks the requests and answers of the clients of series against the log and the model.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "raft/types.h"
+#include "services/series/encoding.h"
+#include "tests/sim/series/series_model.h"
+
+namespace ticketd::sim {
+
+/// Applies each committed batch to a SeriesModel, and collects the outcomes that each open request
+/// may have. Two takes or voids must differ, for example in their user. Every function throws a
+/// Violation if a check fails.
+class SeriesAudit {
+ public:
+  /// Call this before a member receives the request. Returns an id for answered().
+  std::uint64_t sent(const series::Request& request);
+  /// `outcomes` are those of the real state machine.
+  void committed(raft::Index index, const series::Batch& batch,
+                 const std::vector<series::Outcome>& outcomes);
+  void answered(std::uint64_t id, const series::Answer& answer);
+
+  const SeriesModel& model() const { return model_; }
+  /// Returns the model as it was after the entry with this index.
+  SeriesModel model_at(raft::Index index) const;
+  /// Returns true if an answer has told a client the number of this reference.
+  bool was_told(const std::string& name, const std::string& reference) const {
+    return told_.contains({name, reference});
+  }
+
+ private:
+  struct Open {
+    series::Request request;
+    /// Empty for a read.
+    std::string bytes{};
+    /// For a change, its outcomes in the log. For a read, its outcome in each state since it was
+    /// sent.
+    std::vector<series::Outcome> possible{};
+  };
+  /// How often a change is in the log, and how often it may be.
+  struct Copies {
+    std::size_t logged = 0;
+    std::size_t allowed = 0;
+  };
+
+  void settle_copies(const Open& change, const series::Answer& answer);
+
+  SeriesModel model_;
+  std::vector<std::pair<raft::Index, series::Batch>> log_;
+  std::map<std::uint64_t, Open> open_;
+  std::uint64_t last_id_ = 0;
+  /// The key is the encoded change.
+  std::map<std::string, Copies> copies_;
+  std::set<std::pair<std::string, std::string>> told_;
+};
+
+}  // namespace ticketd::sim

@@ -1,0 +1,224 @@
+#include "tests/sim/series/series_workload.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "replica/recovery.h"
+#include "replica/services.h"
+#include "services/series/checks.h"
+#include "services/series/series.h"
+#include "tests/sim/series/series_audit.h"
+#include "tests/sim/series/series_recovery.h"
+#include "tests/sim/simulation.h"
+#include "tests/sim/violation.h"
+
+namespace ticketd::sim {
+
+namespace {
+
+/// Draws the clients' requests. New series and periods begin throughout a run, so that faults also
+/// hit their first numbers.
+class SeriesRequests {
+ public:
+  explicit SeriesRequests(Random& random) : random_(random) {}
+
+  /// `model` only tells which series still need a declaration.
+  series::Request draw(const SeriesModel& model) {
+    // A user that no other request has identifies the request in the log.
+    const std::string user = "user-" + std::to_string(++count_);
+    const std::uint64_t newest = count_ / kRequestsPerSeries;
+    const std::uint64_t index = random_.chance(3, 4) ? newest : random_.below(newest + 1);
+    const std::string name = name_of(index);
+    if (random_.chance(1, model.all().contains(name) ? 12 : 2)) {
+      const std::uint64_t max = start_of(index) + random_.below(count_ / 8 + 8);
+      return series::Declare{
+          name, {has_period(index) ? "INV-{period}-{number}" : "{number}", start_of(index), max}};
+    }
+    const std::uint64_t kind = random_.below(100);
+    if (kind < 35) return series::Take{name, add_reference(index), period(index), user};
+    if (kind < 39) return series::Void{name, add_reference(index), "never placed", user};
+    if (kind < 44) {
+      const std::uint64_t last = start_of(index) - 1 + random_.below(8);
+      return series::Continue{name, period(index, 1), last, user};
+    }
+    if (kind < 52) {
+      return series::Numbers{name, period(index), random_.below(start_of(index) + 20), limit()};
+    }
+    if (kind < 60) return series::Show{name, random_.chance(1, 4) ? period(index) : "", limit()};
+    const std::uint64_t id = old_reference();
+    const std::uint64_t owner = series_of_[id];
+    if (kind < 80) return series::Take{name_of(owner), reference(id), period(owner), user};
+    if (kind < 88) return series::Void{name_of(owner), reference(id), "by " + user, user};
+    series::Find find{name_of(owner), {reference(id)}};
+    while (random_.chance(1, 3)) find.references.push_back(reference(old_reference()));
+    return find;
+  }
+
+ private:
+  static constexpr std::uint64_t kRequestsPerSeries = 250;
+  static constexpr std::uint64_t kRequestsPerPeriod = 80;
+
+  static std::string name_of(std::uint64_t index) { return "series-" + std::to_string(index); }
+  static bool has_period(std::uint64_t index) { return index % 2 == 0; }
+  /// The numbers from 250 on soon need a second byte, which must not change their order.
+  static std::uint64_t start_of(std::uint64_t index) { return index % 3 == 1 ? 250 : 1; }
+
+  /// Half of the references are UUIDs, in pairs that differ only in case.
+  static std::string reference(std::uint64_t id) {
+    if (id % 4 >= 2) return "order-" + std::to_string(id);
+    const char* digits = id % 4 == 0 ? "0123456789abcdef" : "0123456789ABCDEF";
+    Random random(id / 4);
+    std::string uuid = "xxxxxxxx-xxxx-4xxx-xxxx-xxxxxxxxxxxx";
+    for (char& letter : uuid) {
+      if (letter == 'x') letter = digits[random.below(16)];
+    }
+    return uuid;
+  }
+  std::string add_reference(std::uint64_t index) {
+    series_of_.push_back(index);
+    return reference(series_of_.size() - 1);
+  }
+  /// Returns the id of any reference, or of one so recent that its request may still be open.
+  std::uint64_t old_reference() {
+    const std::uint64_t all = series_of_.size();
+    return all - 1 - random_.below(random_.chance(1, 2) ? all : std::min<std::uint64_t>(all, 3));
+  }
+
+  /// Returns the current or the previous year, plus `ahead`. A few requests lack the period that
+  /// their series needs, or have one that it does not allow.
+  std::string period(std::uint64_t index, std::uint64_t ahead = 0) {
+    if (has_period(index) == random_.chance(1, 32)) return "";
+    return std::to_string(2026 + count_ / kRequestsPerPeriod + ahead - random_.below(4) / 3);
+  }
+  std::uint64_t limit() { return log_uniform(random_, 1, 64); }
+
+  Random& random_;
+  std::uint64_t count_ = 0;
+  /// The index of the series of each reference, by its id.
+  std::vector<std::uint64_t> series_of_{0};
+};
+
+/// Clients send requests to random members, and do not wait for the answers.
+class SeriesWorkload final : public Workload {
+ public:
+  SeriesWorkload(Simulation& simulation, unsigned clients)
+      : simulation_(simulation),
+        clients_(clients),
+        random_(stream(simulation.plan.seed, "clients of series")),
+        requests_(random_) {}
+
+  /// A request may take two request timeouts if the member retries it just before the first one
+  /// ends. The extra sixteenth allows for the slowest clock.
+  static Micros timeout(const Knobs& knobs) { return 2 * knobs.request_timeout * 17 / 16; }
+
+  void begin() override {
+    for (unsigned i = 0; i < clients_; ++i) ask_later();
+  }
+  void committed(const services::Command& command) override {
+    const auto* batch = dynamic_cast<const series::BatchCommand*>(&command);
+    if (batch == nullptr) return;
+    const ReferenceLog& reference = simulation_.oracle.reference;
+    audit_.committed(reference.last(), series::decode_batch(reference.payload()).value(),
+                     batch->effects().outcomes);
+  }
+  void stop() override { is_stopped_ = true; }
+  WorkloadCounts counts() const override {
+    return {answered_, refused_, unknown_, issued_, replayed_, voided_, recoveries_};
+  }
+
+  void configure(const Process& process, std::uint64_t /*seed*/,
+                 replica::ServiceOptions& options) const override {
+    options.series.wall_clock_ms = [&process] { return process.wall_clock_ms(); };
+  }
+  /// The pause comes from a log entry or, in an older log format, from --forward.
+  void check_recovery(services::StateStore& state,
+                      const replica::RecoveryPlan& plan) const override {
+    if (clients_ == 0) return;
+    replica::RecoveryPlan chosen = plan;
+    chosen.beginning = chosen.forward = ++recoveries_ % 2 == 0 ? 0 : 1'000;
+    const store::Founding founding =
+        replica::new_cluster(chosen, plan.members.members().front(), plan.last_term + 1);
+    check_series_recovery(state, founding.entries, audit_);
+  }
+
+ private:
+  /// Waits for 100 us to half a second, so that some requests share a log entry.
+  void ask_later() {
+    simulation_.events.after(log_uniform(random_, 100, kSecond / 2), [this] {
+      if (is_stopped_) return;
+      if (has_budget()) ask(random_process());
+      ask_later();
+    });
+  }
+
+  /// Keeps pace with the ticket clients, so that the requests of series do not dominate a long run.
+  bool has_budget() const {
+    const std::uint64_t seconds = simulation_.events.now() / kSecond;
+    return sent_ < clients_ * (simulation_.clients.done() / 16 + seconds / 4);
+  }
+
+  /// Prefers a leader that does not know yet that it was deposed.
+  Process& random_process() {
+    Process* deposed = simulation_.former_leader();
+    if (deposed != nullptr && random_.chance(1, 2)) return *deposed;
+    return *simulation_.processes()[random_.below(simulation_.processes().size())];
+  }
+
+  void ask(Process& process) {
+    if (!process.up() || process.newest_format() < series::kFirstLogFormat) return;
+    ++sent_;
+    const series::Request request = requests_.draw(audit_.model());
+    require(series::check(request).ok(), "a client has drawn an invalid series request");
+    const bool is_take = std::holds_alternative<series::Take>(request);
+    const bool is_void = std::holds_alternative<series::Void>(request);
+    simulation_.calls.send<series::Outcome>(
+        process, "a series request", timeout(simulation_.knobs),
+        [&process, request](series::Done done) {
+          process.service<series::Series>().ask(request, std::move(done));
+        },
+        [this, is_take, is_void, id = audit_.sent(request)](const series::Answer& answer) {
+          audit_.answered(id, answer);
+          const auto* outcome = std::get_if<series::Outcome>(&answer);
+          if (outcome == nullptr) {
+            ++(std::holds_alternative<services::Refusal>(answer) ? refused_ : unknown_);
+            return;
+          }
+          ++answered_;
+          issued_ += is_take && outcome->verdict == series::Verdict::kDone;
+          replayed_ += is_take && outcome->verdict == series::Verdict::kRepeated;
+          voided_ += is_void && outcome->verdict == series::Verdict::kDone;
+        });
+  }
+
+  Simulation& simulation_;
+  const unsigned clients_;
+  Random random_;
+  SeriesRequests requests_;
+  SeriesAudit audit_;
+  std::uint64_t sent_ = 0, answered_ = 0, refused_ = 0, unknown_ = 0;
+  std::uint64_t issued_ = 0, replayed_ = 0, voided_ = 0;
+  mutable std::uint64_t recoveries_ = 0;
+  bool is_stopped_ = false;
+};
+
+unsigned draw_series_clients(std::uint64_t seed) {
+  Random random = stream(seed, "series");
+  return static_cast<unsigned>(random.chance(1, 4) ? random.between(2, 6) : 0);
+}
+
+}  // namespace
+
+WorkloadType series_workload() {
+  return {.name = "series",
+          .make = make_workload<SeriesWorkload>,
+          .timeout = SeriesWorkload::timeout,
+          .report =
+              "series requests: {} answered, {} refused, {} unknown\n"
+              "  {} numbers issued, {} replayed, {} voids; {} recoveries resumed",
+          .draw_clients = draw_series_clients};
+}
+
+}  // namespace ticketd::sim

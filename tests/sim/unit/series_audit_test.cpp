@@ -1,0 +1,150 @@
+// Tests that the checks of series accept correct histories, and reject wrong ones.
+#include "tests/sim/series/series_audit.h"
+
+#include <doctest/doctest.h>
+
+#include <cstdint>
+#include <string>
+
+#include "services/series/state_machine.h"
+#include "tests/sim/checks/recovery_check.h"
+#include "tests/sim/series/series_recovery.h"
+#include "tests/sim/violation.h"
+
+namespace ticketd::sim {
+namespace {
+
+series::Take take_for(const std::string& reference, const std::string& user = "") {
+  return {"invoices", reference, "", user};
+}
+
+/// A real state machine and its audit. The series has a max of 3, and reference "a" has number 1.
+struct SeriesHistory {
+  SeriesHistory() {
+    run(series::Declare{"invoices", {"{number}", 1, 3}});
+    run(take_for("a"));
+  }
+
+  /// Returns the state machine's outcome, which the audit does not see.
+  series::Outcome apply(const series::Request& change) {
+    series::BatchCommand command(series::Batch{0, 0, {change}});
+    state.apply(state.position().index + 1, raft::Term(1), &command);
+    return command.effects().outcomes.at(0);
+  }
+  series::Outcome commit(const series::Request& change) {
+    series::Outcome outcome = apply(change);
+    audit.committed(state.position().index, {0, 0, {change}}, {outcome});
+    return outcome;
+  }
+  series::Outcome run(const series::Request& change) {
+    const std::uint64_t id = audit.sent(change);
+    series::Outcome outcome = commit(change);
+    audit.answered(id, outcome);
+    return outcome;
+  }
+  /// Commits a change with an outcome of the test's choice, without the state machine.
+  void forge(const series::Request& change, const series::Outcome& outcome) {
+    audit.sent(change);
+    audit.committed(state.position().index + 1, {0, 0, {change}}, {outcome});
+  }
+  static series::Outcome issued(const std::string& reference, std::uint64_t number) {
+    return {
+        .documents = {{.reference = reference, .number = number, .text = std::to_string(number)}}};
+  }
+  void recover(const series::Request& first) {
+    const raft::Entry entry{state.position().index + 1, raft::Term(2), raft::EntryType::kCommand,
+                            raft::Payload(series::encode(series::Batch{0, 0, {first}}))};
+    check_series_recovery(state, {entry}, audit);
+  }
+
+  CopiedRecords records{RecordStore()};
+  services::StateStore state{records, {}};
+  SeriesAudit audit;
+};
+
+TEST_CASE_FIXTURE(SeriesHistory, "a take must give a new reference the next number") {
+  SUBCASE("the next number") { CHECK_NOTHROW(forge(take_for("b"), issued("b", 2))); }
+  SUBCASE("a number of another reference") {
+    CHECK_THROWS_AS(forge(take_for("b"), issued("b", 1)), Violation);
+  }
+  SUBCASE("a hole") { CHECK_THROWS_AS(forge(take_for("b"), issued("b", 3)), Violation); }
+  SUBCASE("a second number") { CHECK_THROWS_AS(forge(take_for("a"), issued("a", 2)), Violation); }
+}
+
+TEST_CASE_FIXTURE(SeriesHistory, "a void reference must never get a number") {
+  run(series::Void{"invoices", "b", "abandoned"});
+  CHECK(run(take_for("b", "first")).verdict == series::Verdict::kVoid);
+  CHECK_THROWS_AS(forge(take_for("b"), issued("b", 2)), Violation);
+}
+
+TEST_CASE_FIXTURE(SeriesHistory, "a change of a series must be answered with its logged outcome") {
+  const std::uint64_t id = audit.sent(take_for("b"));
+  SUBCASE("not committed") { CHECK_THROWS_AS(audit.answered(id, issued("b", 2)), Violation); }
+  SUBCASE("another outcome") {
+    commit(take_for("b"));
+    CHECK_THROWS_AS(audit.answered(id, issued("b", 3)), Violation);
+  }
+}
+
+TEST_CASE_FIXTURE(SeriesHistory, "a refused take must not be in the log") {
+  const std::uint64_t id = audit.sent(take_for("b"));
+  SUBCASE("before the refusal") {
+    commit(take_for("b"));
+    CHECK_THROWS_AS(audit.answered(id, services::Refusal{}), Violation);
+  }
+  SUBCASE("after the refusal") {
+    audit.answered(id, services::Refusal{});
+    CHECK_THROWS_AS(commit(take_for("b")), Violation);
+  }
+  SUBCASE("but an unknown outcome allows any number of copies") {
+    audit.answered(id, services::Unknown{});
+    commit(take_for("b"));
+    CHECK_NOTHROW(commit(take_for("b")));
+  }
+}
+
+TEST_CASE_FIXTURE(SeriesHistory, "a take that the state machine refused must have no later copy") {
+  const series::Take early{"credits", "a"};
+  CHECK(run(early).verdict == series::Verdict::kNoSeries);
+  run(series::Declare{"credits"});
+  CHECK_THROWS_AS(commit(early), Violation);
+}
+
+TEST_CASE_FIXTURE(SeriesHistory, "a declaration may be in the log only as often as it was sent") {
+  run(series::Declare{"credits"});
+  run(series::Declare{"credits"});
+  CHECK_THROWS_AS(commit(series::Declare{"credits"}), Violation);
+}
+
+TEST_CASE_FIXTURE(SeriesHistory, "a read of a series must see a state from while it was open") {
+  const series::Numbers read{"invoices"};
+  const series::Outcome before = audit.model().read(read);
+  const std::uint64_t first = audit.sent(read);
+  const std::uint64_t second = audit.sent(read);
+  run(take_for("b"));
+  series::Outcome after = audit.model().read(read);
+  CHECK_NOTHROW(audit.answered(first, before));
+  CHECK_NOTHROW(audit.answered(second, after));
+  CHECK_THROWS_AS(audit.answered(audit.sent(read), before), Violation);
+  after.documents.erase(after.documents.begin());
+  CHECK_THROWS_AS(audit.answered(audit.sent(read), after), Violation);
+}
+
+TEST_CASE_FIXTURE(SeriesHistory, "a recovery must pause a series, and keep its register") {
+  SUBCASE("a number was lost") {
+    forge(take_for("b"), issued("b", 2));
+    CHECK_NOTHROW(recover(series::Pause{}));
+  }
+  SUBCASE("no pause") { CHECK_THROWS_AS(recover(series::ResumeAll{}), Violation); }
+  SUBCASE("the register has an extra line") {
+    apply(take_for("b"));
+    CHECK_THROWS_AS(recover(series::Pause{}), Violation);
+  }
+  SUBCASE("a link is missing") {
+    records.remove(series::link_key(0, "a"));
+    CHECK_THROWS_AS(recover(series::Pause{}), Violation);
+  }
+}
+
+}  // namespace
+}  // namespace ticketd::sim
