@@ -18,9 +18,12 @@ BUGS = (
              "           .voided = stamp(request.user)});\n"),), CLIENTS),
     Bug("series-refusal-uses-a-number",
         "a take that is refused for its other period leaves a hole in that period", (
-        Edit(CHANGES, "      return with_document(Verdict::kOtherPeriod,",
-             "      set_last(series, take.period, next_number(series, take.period));\n"
-             "      return with_document(Verdict::kOtherPeriod,"),), CLIENTS),
+        Edit(CHANGES, "    if (auto known = series.repeat(state_, take))",
+             "    if (auto known = series.find(state_, take.reference);\n"
+             "        known && known->state == State::kIssued && known->period != take.period) {\n"
+             "      set_last(series, take.period, next_number(series, take.period), false);\n"
+             "    }\n"
+             "    if (auto known = series.repeat(state_, take))"),), CLIENTS),
     Bug("series-escapes-the-pause", "a series that is declared after a recovery is not paused", (
         Edit(CHANGES, "{.id = totals_.next_id++}",
              "{.id = totals_.next_id++, .resumed = totals_.pauses}"),), CLIENTS),

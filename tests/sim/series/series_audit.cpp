@@ -24,9 +24,8 @@ std::uint64_t SeriesAudit::sent(const series::Request& request) {
     open.bytes = series::encode(request);
     std::size_t& allowed = copies_[open.bytes].allowed;
     allowed = is_repeatable(request) ? std::numeric_limits<std::size_t>::max() : allowed + 1;
-  } else {
-    open.possible.push_back(model_.read(request));
   }
+  add_read(open);
   open_.emplace(++last_id_, std::move(open));
   return last_id_;
 }
@@ -51,9 +50,7 @@ void SeriesAudit::committed(raft::Index index, const series::Batch& batch,
       if (open.bytes == bytes) open.possible.push_back(expected);
     }
   }
-  for (auto& [id, open] : open_) {
-    if (open.bytes.empty()) open.possible.push_back(model_.read(open.request));
-  }
+  for (auto& [id, open] : open_) add_read(open);
   log_.emplace_back(index, batch);
 }
 
@@ -68,6 +65,10 @@ void SeriesAudit::answered(std::uint64_t id, const series::Answer& answer) {
   }
   const auto* take = std::get_if<series::Take>(&open.request);
   if (take != nullptr && !outcome->is_refused()) told_.emplace(take->series, take->reference);
+}
+
+void SeriesAudit::add_read(Open& open) const {
+  if (auto outcome = model_.read(open.request)) open.possible.push_back(*std::move(outcome));
 }
 
 /// A refusal promises that nothing was done, so no other copy of the change may be in the log, now

@@ -40,8 +40,7 @@ class SeriesAudit {
     series::Request request;
     /// Empty for a read.
     std::string bytes{};
-    /// For a change, its outcomes in the log. For a read, its outcome in each state since it was
-    /// sent.
+    /// Its outcomes in the log, and those of SeriesModel::read() in each state since it was sent.
     std::vector<series::Outcome> possible{};
   };
   /// How often a change is in the log, and how often it may be.
@@ -50,6 +49,8 @@ class SeriesAudit {
     std::size_t allowed = 0;
   };
 
+  /// A leader without space also answers a repeated change like a read.
+  void add_read(Open& open) const;
   void settle_copies(const Open& change, const series::Answer& answer);
 
   SeriesModel model_;

@@ -1,5 +1,6 @@
 #include "tests/sim/series/series_model.h"
 
+#include <algorithm>
 #include <sstream>
 #include <string_view>
 #include <utility>
@@ -58,16 +59,32 @@ series::Summary summarize(const std::string& name, const ModelSeries& one) {
 
 // --- Changes -------------------------------------------------------------------------------------
 
-series::Outcome predict_change(ModelSeries& one, const series::Take& take, std::uint64_t time_s) {
+std::optional<series::Outcome> decided(const ModelSeries& one, const series::Take& take) {
   using enum series::Verdict;
-  if (!fits_period(one, take.period)) return {kWrongPeriod};
-  if (const Document* known = document_of(one, take.reference)) {
-    if (known->state == series::State::kVoid) return {.verdict = kVoid, .documents = {*known}};
-    return {.verdict = known->period == take.period ? kRepeated : kOtherPeriod,
-            .documents = {*known}};
-  }
+  if (!fits_period(one, take.period)) return series::Outcome{kWrongPeriod};
+  const Document* known = document_of(one, take.reference);
+  if (known == nullptr) return std::nullopt;
+  series::Outcome outcome{.verdict = kRepeated, .documents = {*known}};
+  if (known->period != take.period) outcome.verdict = kOtherPeriod;
+  if (known->state == series::State::kVoid) outcome.verdict = kVoid;
+  return outcome;
+}
+
+std::optional<series::Outcome> decided(const ModelSeries& one, const series::Void& request) {
+  const Document* known = document_of(one, request.reference);
+  if (known == nullptr || known->state != series::State::kVoid) return std::nullopt;
+  return series::Outcome{.verdict = series::Verdict::kRepeated, .documents = {*known}};
+}
+
+std::optional<series::Outcome> decided(const ModelSeries& one, const series::Declare& request) {
+  if (one.definition != request.definition) return std::nullopt;
+  return series::Outcome{.verdict = series::Verdict::kRepeated,
+                         .series = {summarize(request.series, one)}};
+}
+
+series::Outcome predict_change(ModelSeries& one, const series::Take& take, std::uint64_t time_s) {
   const std::uint64_t number = one.next(take.period);
-  if (number > one.definition.max) return {kConflict};
+  if (number > one.definition.max) return {series::Verdict::kConflict};
   const Document line{.reference = take.reference,
                       .period = take.period,
                       .number = number,
@@ -86,9 +103,6 @@ series::Outcome predict_change(ModelSeries& one, const series::Void& request,
   if (known == nullptr) {
     known =
         &one.early_voids.emplace_back(Document{.reference = request.reference, .recorded = stamp});
-  }
-  if (known->state == series::State::kVoid) {
-    return {.verdict = series::Verdict::kRepeated, .documents = {*known}};
   }
   known->state = series::State::kVoid;
   known->reason = request.reason;
@@ -115,7 +129,7 @@ series::Outcome predict_change(ModelSeries& one, const series::Continue& request
                                           .number = request.last,
                                           .text = text_for(one, request.period, request.last),
                                           .recorded = {time_s, request.user}}};
-  one.last_period = request.period;
+  one.last_period = std::max(one.last_period, request.period);
   return {.series = {summarize(request.series, one)}};
 }
 
@@ -163,17 +177,17 @@ std::uint64_t SeriesModel::Series::next(const std::string& period) const {
 
 series::Outcome SeriesModel::declare(const series::Declare& request) {
   using enum series::Verdict;
-  const auto [at, is_new] = series_.try_emplace(request.series, Series{request.definition});
-  Series& one = at->second;
+  Series& one = series_.try_emplace(request.series, Series{request.definition}).first->second;
   const std::uint64_t max = request.definition.max;
   for (const auto& [label, period] : one.periods) {
     if (max < (period.lines.empty() ? period.first - 1 : one.definition.max)) return {kConflict};
   }
-  const bool is_same = std::exchange(one.definition.max, max) == max && !is_new;
-  return {.verdict = is_same ? kRepeated : kDone, .series = {summarize(request.series, one)}};
+  one.definition.max = max;
+  return {.series = {summarize(request.series, one)}};
 }
 
 series::Outcome SeriesModel::apply(const series::Request& change, std::uint64_t time_s) {
+  if (auto outcome = read(change)) return *std::move(outcome);
   const auto predict = [this, time_s](const auto& request) -> series::Outcome {
     const auto found = series_.find(request.series);
     if (found == series_.end()) return {series::Verdict::kNoSeries};
@@ -185,7 +199,7 @@ series::Outcome SeriesModel::apply(const series::Request& change, std::uint64_t 
   return declare(std::get<series::Declare>(change));
 }
 
-series::Outcome SeriesModel::read(const series::Request& request) const {
+std::optional<series::Outcome> SeriesModel::read(const series::Request& request) const {
   const auto predict = [this](const auto& typed) -> series::Outcome {
     const auto found = series_.find(typed.series);
     if (found == series_.end()) return {series::Verdict::kNoSeries};
@@ -193,9 +207,17 @@ series::Outcome SeriesModel::read(const series::Request& request) const {
     predict_read(found->second, typed, outcome);
     return outcome;
   };
+  const auto repeat = [this](const auto& change) {
+    const auto found = series_.find(change.series);
+    return found == series_.end() ? std::nullopt : decided(found->second, change);
+  };
   if (const auto* find = std::get_if<series::Find>(&request)) return predict(*find);
   if (const auto* numbers = std::get_if<series::Numbers>(&request)) return predict(*numbers);
-  return predict(std::get<series::Show>(request));
+  if (const auto* show = std::get_if<series::Show>(&request)) return predict(*show);
+  if (const auto* change = std::get_if<series::Declare>(&request)) return repeat(*change);
+  if (const auto* change = std::get_if<series::Take>(&request)) return repeat(*change);
+  if (const auto* change = std::get_if<series::Void>(&request)) return repeat(*change);
+  return std::nullopt;
 }
 
 series::Outcome comparable(series::Outcome outcome) {

@@ -31,7 +31,7 @@ class SeriesModel {
     series::Definition definition;
     /// Has only periods with a number.
     std::map<std::string, Period> periods{};
-    /// The period that was extended last.
+    /// The period of the last take, or a later one that was continued.
     std::string last_period{};
     /// References that were voided before they had a number.
     std::vector<series::Document> early_voids{};
@@ -40,7 +40,9 @@ class SeriesModel {
   };
 
   series::Outcome apply(const series::Request& change, std::uint64_t time_s);
-  series::Outcome read(const series::Request& request) const;
+  /// Returns the outcome of a read, or of a change that earlier requests have decided. Returns
+  /// nullopt if only the log can decide.
+  std::optional<series::Outcome> read(const series::Request& request) const;
   const std::map<std::string, Series>& all() const { return series_; }
 
  private:

@@ -89,7 +89,7 @@ class RecoveredSeries {
     for (const auto& [label, period] : kept.periods) {
       const series::Numbers read{name, label};
       const series::Outcome found = series::answer_read(state_, read);
-      verify(found.documents == kept_.read(read).documents, read, found, "the old register");
+      verify(found.documents == kept_.read(read)->documents, read, found, "the old register");
       for (const series::Document& line : period.lines) {
         expect_number({name, line.reference, label},
                       line.state == series::State::kVoid ? kVoid : kRepeated, *line.number);

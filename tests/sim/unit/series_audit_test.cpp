@@ -86,6 +86,14 @@ TEST_CASE_FIXTURE(SeriesHistory, "a change of a series must be answered with its
   }
 }
 
+TEST_CASE_FIXTURE(SeriesHistory, "only a known reference may get its number without an entry") {
+  series::Outcome known = issued("a", 1);
+  known.verdict = series::Verdict::kRepeated;
+  CHECK_NOTHROW(audit.answered(audit.sent(take_for("a", "first")), known));
+  run(series::Void{"invoices", "a", "abandoned"});
+  CHECK_THROWS_AS(audit.answered(audit.sent(take_for("a", "second")), known), Violation);
+}
+
 TEST_CASE_FIXTURE(SeriesHistory, "a refused take must not be in the log") {
   const std::uint64_t id = audit.sent(take_for("b"));
   SUBCASE("before the refusal") {
@@ -118,11 +126,11 @@ TEST_CASE_FIXTURE(SeriesHistory, "a declaration may be in the log only as often 
 
 TEST_CASE_FIXTURE(SeriesHistory, "a read of a series must see a state from while it was open") {
   const series::Numbers read{"invoices"};
-  const series::Outcome before = audit.model().read(read);
+  const series::Outcome before = audit.model().read(read).value();
   const std::uint64_t first = audit.sent(read);
   const std::uint64_t second = audit.sent(read);
   run(take_for("b"));
-  series::Outcome after = audit.model().read(read);
+  series::Outcome after = audit.model().read(read).value();
   CHECK_NOTHROW(audit.answered(first, before));
   CHECK_NOTHROW(audit.answered(second, after));
   CHECK_THROWS_AS(audit.answered(audit.sent(read), before), Violation);
