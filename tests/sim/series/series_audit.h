@@ -22,7 +22,7 @@ class SeriesAudit {
  public:
   /// Call this before a member receives the request. Returns an id for answered().
   std::uint64_t sent(const series::Request& request);
-  /// `outcomes` are those of the real state machine.
+  /// `outcomes` come from the real state machine.
   void committed(raft::Index index, const series::Batch& batch,
                  const std::vector<series::Outcome>& outcomes);
   void answered(std::uint64_t id, const series::Answer& answer);
@@ -40,7 +40,7 @@ class SeriesAudit {
     series::Request request;
     /// Empty for a read.
     std::string bytes{};
-    /// Its outcomes in the log, and those of SeriesModel::read() in each state since it was sent.
+    /// The outcomes in the log, plus SeriesModel::read() in each state since the request was sent.
     std::vector<series::Outcome> possible{};
   };
   /// How often a change is in the log, and how often it may be.

@@ -54,7 +54,7 @@ class SeriesModel {
 /// Removes the parts that the model does not predict: the message, and the time of a read.
 series::Outcome comparable(series::Outcome outcome);
 
-/// These describe a request or an outcome for a failure message.
+/// Returns a description for a failure message.
 std::string text_of(const series::Request& request);
 std::string text_of(const series::Outcome& outcome);
 

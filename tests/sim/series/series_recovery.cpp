@@ -100,8 +100,8 @@ class RecoveredSeries {
     }
   }
 
-  /// Returns the numbers of the period up to the last one that a client was told. Those that no
-  /// client was told have no reference.
+  /// Returns the numbers of the period up to the last one that a client was told. A number
+  /// that no client was told has no reference.
   series::Add list_of(const std::string& name, const std::string& label,
                       const SeriesModel::Period& period) const {
     series::Add add{name, label, {}};
