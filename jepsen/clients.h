@@ -20,7 +20,8 @@ namespace ticketd::jepsen {
 /// What clients need to know about their run. The options and the cluster outlive the clients.
 struct ClientSetup {
   const RunOptions& options;
-  const Cluster& cluster;
+  /// Change the cluster only on the main thread, and only while no fault is active.
+  Cluster& cluster;
   /// Moves the calling thread into the clients' network namespace. Call this first on each thread
   /// of the clients.
   std::function<Status()> enter_network;

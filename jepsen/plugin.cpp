@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "jepsen/lock/plugin.h"
+#include "jepsen/series/plugin.h"
 #include "jepsen/ticket/plugin.h"
 #include "jepsen/tree/plugin.h"
 
@@ -13,6 +14,7 @@ Plugins make_plugins() {
   plugins.push_back(make_ticket_plugin());
   plugins.push_back(tree::make_plugin());
   plugins.push_back(lock::make_plugin());
+  plugins.push_back(series::make_plugin());
   return plugins;
 }
 

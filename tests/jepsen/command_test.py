@@ -89,6 +89,18 @@ class Command(unittest.TestCase):
         self.assertIn("the locks: VIOLATED\n- fencing numbers do not increase", out)
         self.assertIn("(line 7)", out)
 
+    def test_check_recognizes_a_series_history_by_its_first_line(self):
+        title = "; what clients of a series did\n"
+        takes = [f'{{:process 1, :type :invoke, :f :take, :path "a", :data 0, :time {at}}}\n'
+                 f'{{:process 1, :type :ok, :f :take, :path "a", :names ["issued INV-0-{at} a"],'
+                 f' :data 0, :time {at}}}\n' for at in (1, 2)]
+        code, out, _ = self.check(title, *takes)
+        self.assertEqual(1, code)
+        self.assertIn("the series: VIOLATED\n- a reference has two numbers: a", out)
+        code, _, err = self.check(title, takes[0].replace("issued", "sold"))
+        self.assertEqual(2, code)
+        self.assertIn("history.edn:3: not a document: sold", err)
+
     def test_a_report_can_be_written_from_a_recorded_history(self):
         with tempfile.TemporaryDirectory() as directory:
             path = Path(directory) / "history.edn"

@@ -50,10 +50,11 @@ class RunTest(unittest.TestCase):
                                       capture_output=True, text=True, timeout=60, check=False)
         self.assertEqual(0, checked_tree.returncode, checked_tree.stdout)
         self.assertIn(checked_tree.stdout, out)
-        checked_locks = subprocess.run([PROGRAM, "check", directory / "locks.edn"],
-                                       capture_output=True, text=True, timeout=60, check=False)
-        self.assertIn("the locks: valid", checked_locks.stdout)
-        self.assertIn(checked_locks.stdout, out)
+        for service in ("locks", "series"):
+            again = subprocess.run([PROGRAM, "check", directory / f"{service}.edn"],
+                                   capture_output=True, text=True, timeout=60, check=False)
+            self.assertIn(f"the {service}: valid", again.stdout)
+            self.assertIn(again.stdout, out)
         page = (directory / "report.html").read_text(encoding="utf-8")
         self.assertIn("<strong>VALID</strong>", page)
         self.assertIn(f"VALID: {directory / 'report.html'}", out)
@@ -105,6 +106,10 @@ class Run(RunTest):
                 (("--protocol", "gopher"), "--protocol must be http, redis or both"),
                 (("--network", "pigeons"), "--network must be hosts or loopback"),
                 (("--network", "loopback", "--nemesis", "partition"), "needs --network hosts"),
+                (("--disasters", "flood"), "unknown disaster flood; choose from: recover,"),
+                (("--disasters", "restore"), "--disasters needs --workload series"),
+                (("--disasters", "recover", "--workload", "series", "--nodes", 2), "three nodes"),
+                (("--upgrade-from", "old", "--workload", "locks"), "needs the workload series"),
                 (("--time", "0"), "--time")):
             with self.subTest(arguments=arguments):
                 code, _, err = self.run_program(*arguments)

@@ -1,0 +1,328 @@
+// Every answer that describes a document is evidence, whether it belongs to a take, a void, a
+// lookup or a read of the register. A first pass collects the evidence, and finds contradictions. A
+// second pass compares each answer with what the clients knew when they sent its request.
+//
+// A recovery or a restore excuses few things. It may forget the voids of the time that it
+// loses, because the list for `ticketd series resume` has no voids. It may record a number as lost
+// if no client has learned it. And until the series is resumed, the register may end early.
+#include "jepsen/series/check.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "jepsen/history/fault_window.h"
+
+namespace ticketd::jepsen::series {
+
+namespace {
+
+using State = Document::State;
+/// An index in StepHistory::steps.
+using StepIndex = std::uint32_t;
+
+struct Disaster {
+  std::int64_t begin_ns = 0, down_ns = kNever, resumed_ns = kNever;
+};
+
+std::vector<Disaster> disasters_of(const StepHistory& history) {
+  std::vector<Disaster> disasters;
+  for (const auto& [time_ns, event, what] : history.faults) {
+    if (!event.ends_with(kRecover) && !event.ends_with(kRestore)) continue;
+    if (event.starts_with(kBeginFault)) {
+      disasters.push_back({time_ns});
+    } else if (!disasters.empty()) {
+      Disaster& last = disasters.back();
+      (event.starts_with(kEndFault) ? last.resumed_ns : last.down_ns) = time_ns;
+    }
+  }
+  return disasters;
+}
+
+struct Reference {
+  /// The number, and the first answer that had it.
+  std::optional<Place> place;
+  StepIndex numbered = 0;
+  /// The first answer that says "void", and that no disaster can have undone.
+  std::optional<StepIndex> voided;
+  /// The takes and voids that succeeded, or whose outcome is unknown.
+  std::vector<StepIndex> attempts;
+};
+
+struct Period {
+  /// The answers that had a higher number than all before them, and those numbers.
+  std::vector<std::pair<StepIndex, std::int64_t>> highest;
+  std::optional<StepIndex> last_read;
+  /// Only a take with an unknown outcome before a disaster can lose a number.
+  std::uint64_t lost = 0, lost_max = 0;
+};
+
+class SeriesChecker {
+ public:
+  SeriesChecker(const StepHistory& history, std::vector<std::vector<Document>> documents,
+                Verdict& verdict)
+      : steps_(history.steps),
+        documents_(std::move(documents)),
+        disasters_(disasters_of(history)),
+        verdict_(verdict) {}
+
+  void run() {
+    for (StepIndex at = 0; at < steps_.size(); ++at) collect(at);
+    for (StepIndex at = 0; at < steps_.size(); ++at) check_answer(at);
+    for (const auto& [name, reference] : references_) {
+      if (reference.place) check_origin(name, reference);
+      if (reference.voided) ++verdict_.voids;
+    }
+    for (const auto& [label, period] : periods_) check_end(label, period);
+    if (owners_.empty()) report("no number was issued, so the run proves nothing", "", {});
+    verdict_.numbers = owners_.size();
+    verdict_.disasters = disasters_.size();
+  }
+
+ private:
+  // --- First pass --------------------------------------------------------------------------------
+
+  void collect(StepIndex at) {
+    const Step& step = steps_[at];
+    if (step.type == EventType::kOk && !declared_) declared_ = at;
+    if (step.function != kRegister && step.time_ns != kNever) quiet_ns_ = step.time_ns;
+    if (step.function == kRegister && step.type == EventType::kOk) {
+      periods_[step.data].last_read = at;
+    }
+    if ((step.function == kTake || step.function == kVoid) && step.type != EventType::kFail) {
+      references_[step.path].attempts.push_back(at);
+    }
+    if (step.function == kTake && step.type == EventType::kInfo && !disasters_.empty() &&
+        step.invoked_ns < disasters_.back().down_ns) {
+      ++periods_[step.data].lost_max;
+    }
+    for (const Document& document : documents_[at]) {
+      if (document.place) collect_number(at, *document.place, document.reference);
+      if (document.state == State::kVoided && !may_be_forgotten(step)) {
+        std::optional<StepIndex>& voided = references_[document.reference].voided;
+        if (!voided) voided = at;
+      }
+    }
+  }
+
+  /// `name` is empty for a lost number.
+  void collect_number(StepIndex at, const Place& place, const std::string& name) {
+    Period& period = periods_[place.period];
+    if (period.highest.empty() || place.number > period.highest.back().second) {
+      period.highest.emplace_back(at, place.number);
+    }
+    const auto [owner, is_new] = owners_.try_emplace(place, name, at);
+    const auto& [first_name, first_at] = owner->second;
+    if (first_name != name) {
+      report(name.empty() || first_name.empty() ? "a number that a client got is recorded as lost"
+                                                : "a number has two references",
+             text_of(place), {first_at, at});
+    }
+    if (name.empty()) {
+      if (is_new) ++period.lost;
+      return;
+    }
+    Reference& reference = references_[name];
+    if (!reference.place) {
+      reference.place = place;
+      reference.numbered = at;
+    } else if (reference.place != place) {
+      report("a reference has two numbers", name, {reference.numbered, at});
+    }
+  }
+
+  // --- Second pass -------------------------------------------------------------------------------
+
+  void check_answer(StepIndex at) {
+    const Step& step = steps_[at];
+    if (step.error == kNoSeries && precedes(declared_, step)) {
+      report("the series has disappeared", "", {*declared_, at});
+    }
+    if (step.error == kPaused && !may_be_paused(step)) {
+      report("the series is paused without a recovery or a restore", "", {at});
+    }
+    for (const Document& document : documents_[at]) check_document(at, document);
+    if (step.type != EventType::kOk) return;
+    if (step.function == kRegister) check_register(at);
+    if (step.function == kLookUp && documents_[at].empty()) check_absence(at);
+  }
+
+  void check_document(StepIndex at, const Document& document) {
+    if (document.state == State::kLost) return;
+    const Step& step = steps_[at];
+    const std::string& name = document.reference;
+    const Reference& reference = references_[name];
+    if (document.state == State::kIssued) {
+      if (precedes(reference.voided, step)) {
+        report("a void is not final", name, {*reference.voided, at});
+      }
+      if (step.function == kTake && step.type == EventType::kOk &&
+          document.place->period != step.data) {
+        report("a take returns a number of another period", name, {at});
+      }
+      return;
+    }
+    if (!first_attempt(reference, kVoid, kMissing, step)) {
+      report("a reference is void, although no void can have succeeded", name, {at});
+    }
+    if (!document.place && reference.place &&
+        (reference.numbered < at || !may_be_forgotten(step))) {
+      report("a reference has a number, but is also void without one", name,
+             {reference.numbered, at});
+    }
+  }
+
+  /// Checks a lookup that found nothing.
+  void check_absence(StepIndex at) {
+    const Step& step = steps_[at];
+    const Reference& reference = references_[step.path];
+    if (precedes(reference.voided, step)) {
+      report("a void is not final", step.path, {*reference.voided, at});
+    }
+    if (!reference.place) return;
+    if (const auto earlier = reached_before(*reference.place, step)) {
+      report("a lookup misses a number that was issued before", step.path, {*earlier, at});
+    }
+  }
+
+  void check_register(StepIndex at) {
+    const Step& step = steps_[at];
+    Place next{step.data, 1};
+    for (const Document& document : documents_[at]) {
+      if (document.place != next) return report("the register has a hole", text_of(next), {at});
+      ++next.number;
+    }
+    if (may_be_paused(step)) return;
+    if (const auto earlier = reached_before(next, step)) {
+      report("the register lacks a number that was issued before", text_of(next), {*earlier, at});
+    }
+  }
+
+  /// Checks that a take has caused the number, and that it was the next one at that time.
+  void check_origin(const std::string& name, const Reference& reference) {
+    const auto take =
+        first_attempt(reference, kTake, reference.place->period, steps_[reference.numbered]);
+    if (!take) {
+      report("a reference has a number, although no take can have succeeded", name,
+             {reference.numbered});
+    } else if (const auto earlier = reached_before(*reference.place, steps_[*take])) {
+      report("a later take gets a number that is not higher", name,
+             {*earlier, *take, reference.numbered});
+    }
+  }
+
+  void check_end(std::int64_t label, const Period& period) {
+    const std::string subject = "period " + std::to_string(label);
+    verdict_.lost += period.lost;
+    if (period.lost > period.lost_max) {
+      report("more numbers are lost than a disaster can explain", subject, {});
+    }
+    const bool is_read = period.last_read && steps_[*period.last_read].invoked_ns >= quiet_ns_;
+    if (!period.highest.empty() && !is_read) {
+      report("the register was not read at the end", subject, {});
+    }
+  }
+
+  // --- Helpers -----------------------------------------------------------------------------------
+
+  /// Returns true if `earlier` was answered before `step` was sent.
+  bool precedes(std::optional<StepIndex> earlier, const Step& step) const {
+    return earlier && steps_[*earlier].time_ns < step.invoked_ns;
+  }
+
+  /// Returns an answer that precedes `step`, and has this number or a higher one of its period.
+  std::optional<StepIndex> reached_before(const Place& place, const Step& step) {
+    const auto& highest = periods_[place.period].highest;
+    const auto first = std::ranges::partition_point(
+        highest, [&](const auto& each) { return each.second < place.number; });
+    if (first == highest.end() || !precedes(first->first, step)) return std::nullopt;
+    return first->first;
+  }
+
+  /// Returns the earliest request of this kind that can have taken effect before `answer` arrived.
+  std::optional<StepIndex> first_attempt(const Reference& reference, StepFunction function,
+                                         std::int64_t period, const Step& answer) const {
+    std::optional<StepIndex> first;
+    for (const StepIndex at : reference.attempts) {
+      const Step& step = steps_[at];
+      if (step.function != function || step.data != period) continue;
+      if (step.invoked_ns <= (first ? steps_[*first].invoked_ns : answer.time_ns)) first = at;
+    }
+    return first;
+  }
+
+  /// Returns true if the answer arrived in the time that a disaster loses.
+  bool may_be_forgotten(const Step& step) const {
+    return std::ranges::any_of(disasters_, [&](const Disaster& disaster) {
+      return step.time_ns >= disaster.begin_ns && step.time_ns <= disaster.down_ns;
+    });
+  }
+
+  bool may_be_paused(const Step& step) const {
+    return std::ranges::any_of(disasters_, [&](const Disaster& disaster) {
+      return step.time_ns >= disaster.down_ns && step.invoked_ns <= disaster.resumed_ns;
+    });
+  }
+
+  /// Reports each violation once, although every later read of the register may repeat it.
+  void report(std::string what, const std::string& subject, std::vector<StepIndex> steps) {
+    if (!subject.empty()) what += ": " + subject;
+    if (!reported_.insert(what).second) return;
+    verdict_.findings.push_back({std::move(what), std::move(steps)});
+  }
+
+  const std::vector<Step>& steps_;
+  /// The documents in the answer of each step.
+  const std::vector<std::vector<Document>> documents_;
+  const std::vector<Disaster> disasters_;
+  Verdict& verdict_;
+
+  std::map<std::string, Reference> references_;
+  std::map<std::int64_t, Period> periods_;
+  /// The reference of each number, and the first answer that had the number.
+  std::map<Place, std::pair<std::string, StepIndex>> owners_;
+  /// The first answer that shows that the series exists.
+  std::optional<StepIndex> declared_;
+  /// After this time, clients have only read the register.
+  std::int64_t quiet_ns_ = 0;
+  std::set<std::string> reported_;
+};
+
+}  // namespace
+
+Result<Verdict> check(const StepHistory& history) {
+  Verdict verdict;
+  std::vector<std::vector<Document>> documents;
+  bool has_succeeded = false, lacks_series = false;
+  for (const Step& step : history.steps) {
+    ++verdict.requests;
+    if (step.type == EventType::kFail && step.error != kHasDocument) ++verdict.failed;
+    if (step.type == EventType::kInfo) ++verdict.unknown;
+    has_succeeded = has_succeeded || step.type == EventType::kOk;
+    lacks_series = lacks_series || (step.function == kDeclare && step.error == kNoSeries);
+    std::vector<Document>& parsed = documents.emplace_back();
+    for (const std::string& text : step.names) {
+      auto document = parse_document(text);
+      if (!document) return Error{std::to_string(step.line) + ": not a document: " + text};
+      parsed.push_back(*std::move(document));
+    }
+  }
+  verdict.is_supported = has_succeeded || !lacks_series;
+  if (verdict.is_supported) SeriesChecker(history, std::move(documents), verdict).run();
+  return verdict;
+}
+
+std::string describe(const StepHistory& history, const Verdict& verdict) {
+  if (!verdict.is_supported) return "the series: not checked, because this ticketd has no series\n";
+  return std::to_string(verdict.requests) + " series requests: " + std::to_string(verdict.failed) +
+         " failed, " + std::to_string(verdict.unknown) + " unknown; " +
+         std::to_string(verdict.numbers) + " numbers, " + std::to_string(verdict.voids) +
+         " voids; " + std::to_string(verdict.lost) + " numbers lost in " +
+         std::to_string(verdict.disasters) + " disasters\n" +
+         (verdict.findings.empty() ? "the series: valid\n" : "the series: VIOLATED\n") +
+         describe(history, verdict.findings);
+}
+
+}  // namespace ticketd::jepsen::series

@@ -1,0 +1,33 @@
+// Checks a recorded history of series clients against the promises of a series.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "jepsen/history/verdict.h"
+#include "jepsen/series/history.h"
+
+namespace ticketd::jepsen::series {
+
+struct Verdict {
+  /// Finding::operations are indices in StepHistory::steps.
+  std::vector<Finding> findings;
+  /// Totals for the whole history. A refusal with a document does not count as failed.
+  std::uint64_t requests = 0, failed = 0, unknown = 0;
+  /// `numbers` includes those that are void or lost. `voids` includes references without a number.
+  std::uint64_t numbers = 0, voids = 0, lost = 0;
+  /// Number of recoveries and restores.
+  std::uint64_t disasters = 0;
+  /// False if the cluster's ticketd version has no series. In that case there are no findings.
+  bool is_supported = true;
+};
+
+/// Checks the history in O(n log n). Returns an error if a document in it is malformed.
+Result<Verdict> check(const StepHistory& history);
+
+/// Returns several lines: the totals, the decision, then each finding with its steps.
+std::string describe(const StepHistory& history, const Verdict& verdict);
+
+}  // namespace ticketd::jepsen::series

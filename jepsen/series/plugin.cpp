@@ -1,0 +1,107 @@
+#include "jepsen/series/plugin.h"
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "jepsen/series/check.h"
+#include "jepsen/series/operations.h"
+
+namespace ticketd::jepsen::series {
+
+namespace {
+
+/// Adds room for the register to the --db-size that the ticket plug-in has chosen.
+void enlarge_database(const RunOptions& run, std::vector<std::string>& options) {
+  // Clients get up to 35 numbers per second, and the state may use only a quarter of the database.
+  constexpr std::chrono::seconds kTimePerMegabyte(40);
+  const auto option = std::ranges::find(options, "--db-size");
+  if (option == options.end()) return;
+  option[1] = std::to_string(std::stol(option[1]) + run.time / kTimePerMegabyte);
+}
+
+class SeriesPlugin : public Plugin {
+ public:
+  SeriesPlugin() : Plugin(kFormat, {"series"}) {}
+
+  /// The ticket plug-in adds the permissions that these clients need.
+  void configure(const RunOptions& run, ClusterOptions& cluster) const override {
+    if (is_chosen()) enlarge_database(run, cluster.options);
+    if (!operations_.upgrade_from.empty()) cluster.program = install(operations_.upgrade_from, run);
+  }
+
+  std::unique_ptr<Clients> make_clients(const ClientSetup& setup) override {
+    return is_chosen() ? std::make_unique<OperatedWorkload>(*this, setup, operations_) : nullptr;
+  }
+
+  Status check_file(const std::filesystem::path& file, RunResult& result) const override {
+    const auto history = read_step_history(file, kFormat);
+    if (!history.ok()) return history.error();
+    const auto verdict = check(*history);
+    if (!verdict.ok()) return Error{file.string() + ":" + verdict.error().message};
+    result.summary += describe(*history, *verdict);
+    result.add_findings("the series", verdict->findings);
+    return {};
+  }
+
+  void add_run_options(CLI::App& run, OptionGroup group) override {
+    if (group != OptionGroup::kRequests) return;
+    run_ = &run;
+    run.add_option("--upgrade-from", operations_.upgrade_from,
+                   "Start the cluster with this earlier ticketd, and upgrade it while the series "
+                   "clients run");
+    run.add_option("--disasters", operations_.disasters,
+                   "recover, restore or both, separated by commas: after each fault, lose the end "
+                   "of the log in one of these ways, and resume the series")
+        ->delimiter(',');
+  }
+
+  Status validate_options() const override {
+    if (!operations_.upgrade_from.empty() && !is_chosen()) {
+      return Error{"--upgrade-from needs the workload series"};
+    }
+    for (const std::string& name : operations_.disasters) {
+      if (name != kRecover && name != kRestore) {
+        return Error{"unknown disaster " + name + "; choose from: recover, restore"};
+      }
+      if (given("--workload") != "series") {
+        return Error{"--disasters needs --workload series, because the others would lose data"};
+      }
+      if (name == kRecover && (given("--nodes") == "1" || given("--nodes") == "2")) {
+        return Error{"the disaster recover needs at least three nodes"};
+      }
+    }
+    return {};
+  }
+
+  void add_parameters(RunFacts& facts, OptionGroup group) const override {
+    if (group != OptionGroup::kRequests) return;
+    if (!operations_.upgrade_from.empty()) {
+      facts.parameters.emplace_back("Upgrade from", operations_.upgrade_from.string());
+    }
+    if (!operations_.disasters.empty()) {
+      facts.parameters.emplace_back("Disasters", given("--disasters"));
+    }
+  }
+
+ private:
+  /// Returns the values of an option of `run`, separated by commas.
+  std::string given(const std::string& option) const {
+    std::string values;
+    for (const std::string& value : run_->get_option(option)->results()) {
+      values += (values.empty() ? "" : ",") + value;
+    }
+    return values;
+  }
+
+  const CLI::App* run_ = nullptr;
+  Operations operations_;
+};
+
+}  // namespace
+
+std::unique_ptr<Plugin> make_plugin() { return std::make_unique<SeriesPlugin>(); }
+
+}  // namespace ticketd::jepsen::series

@@ -1,0 +1,70 @@
+// Clients that take, repeat, void and read the numbers of a series.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <future>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "base/random.h"
+#include "base/result.h"
+#include "jepsen/clients.h"
+#include "jepsen/series/history.h"
+
+namespace ticketd::jepsen::series {
+
+/// Runs a few clients, each in its own thread, with about 60 requests per second in total. Like the
+/// workers of an application, they store every number that they learn.
+class Workload : public StepClients {
+ public:
+  Workload(const Plugin& plugin, const ClientSetup& setup);
+  ~Workload() override;
+
+  Status start(std::chrono::milliseconds timeout) override;
+  void cut(double share) override;
+  void wind_down() override { is_ending_ = true; }
+  /// Reads the register of every period once the clients have stopped.
+  std::vector<std::string> finish(std::chrono::milliseconds timeout) override;
+
+ protected:
+  /// Returns how many numbers the clients have stored.
+  std::size_t stored() const;
+  /// Returns the stored references and numbers, as a list for `ticketd series resume`.
+  std::string stored_list() const;
+  /// Returns how many requests were refused because the series is paused.
+  std::size_t paused_answers() const { return paused_answers_; }
+  /// Waits until the clients have finished their current requests, and stored the answers.
+  void wait_for_answers();
+  /// Adds a message to the result of finish(). Thread-safe.
+  void add_failure(std::string message);
+
+ private:
+  class Client;
+
+  /// Runs `work` on a new thread in the clients' network.
+  std::future<void> launch(std::function<void()> work);
+  void store(const Step& step);
+
+  const std::function<Status()> enter_network_;
+  Random random_;
+  std::vector<std::unique_ptr<Client>> clients_;
+  std::vector<std::future<void>> threads_;
+
+  std::atomic<bool> is_ending_ = false;
+  std::atomic<bool> is_declared_ = false;
+  /// Number of references that the clients have made up.
+  std::atomic<std::uint64_t> references_ = 0;
+  std::atomic<std::size_t> paused_answers_ = 0;
+  mutable std::mutex mutex_;  // guards stored_ and failures_
+  std::map<Place, std::string> stored_;
+  std::vector<std::string> failures_;
+};
+
+}  // namespace ticketd::jepsen::series

@@ -1,0 +1,318 @@
+// Each check of series histories catches its violation, and accepts correct histories.
+#include <doctest/doctest.h>
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "jepsen/series/check.h"
+
+namespace ticketd::jepsen::series {
+namespace {
+
+using Texts = std::vector<std::string>;
+
+/// Builds a history of period 0, in which each request is sent after the previous answer.
+class SeriesHistory {
+ public:
+  /// Adds a successful request. Returns it, so that tests can change it.
+  Step& add(StepFunction function, const std::string& reference, Texts documents) {
+    Step& step = history_.steps.emplace_back();
+    step.type = EventType::kOk;
+    step.function = function;
+    step.path = reference;
+    step.data = function == kTake || function == kRegister ? 0 : kMissing;
+    step.names = std::move(documents);
+    step.invoked_ns = ++now_ns_;
+    step.time_ns = ++now_ns_;
+    return step;
+  }
+  Step& take(const std::string& reference, int number) {
+    return add(kTake, reference, {"issued " + text_of(Place{0, number}) + " " + reference});
+  }
+  Step& refused(StepFunction function, const std::string& reference,
+                std::string_view error = "503") {
+    Step& step = add(function, reference, {});
+    step.type = EventType::kFail;
+    step.error = error;
+    return step;
+  }
+  void unknown(StepFunction function, const std::string& reference) {
+    add(function, reference, {}).type = EventType::kInfo;
+  }
+  void read(Texts lines) { add(kRegister, "", std::move(lines)); }
+  void event(const std::string& name) { history_.faults.push_back({++now_ns_, name, ""}); }
+
+  Result<Verdict> verdict() const { return series::check(history_); }
+  /// Returns the texts of all findings, or "" if the history is correct.
+  std::string findings() const {
+    const Result<Verdict> checked = verdict();
+    std::string found;
+    for (const Finding& finding : checked->findings) {
+      found += (found.empty() ? "" : "; ") + finding.what;
+    }
+    return found;
+  }
+  /// Like findings(), after a last read of the register.
+  std::string findings_with(Texts lines) {
+    read(std::move(lines));
+    return findings();
+  }
+
+ private:
+  StepHistory history_;
+  std::int64_t now_ns_ = 0;
+};
+
+constexpr const char *kFirstA = "issued INV-0-1 a", *kSecondB = "issued INV-0-2 b",
+                     *kVoidA = "void INV-0-1 a", *kVoidB = "void - b";
+
+/// Returns a history in which "a" has number 1.
+SeriesHistory with_first_number() {
+  SeriesHistory history;
+  history.take("a", 1);
+  return history;
+}
+
+// --- Numbers -------------------------------------------------------------------------------------
+
+TEST_CASE("a series history with repeats, refusals, unknown outcomes and voids is valid") {
+  SeriesHistory history;
+  history.refused(kDeclare, "", kNoSeries);
+  history.add(kLookUp, "a", {});
+  history.take("a", 1);
+  history.refused(kTake, "b");
+  history.unknown(kTake, "b");
+  history.unknown(kTake, "never");
+  history.take("a", 1);
+  history.add(kVoid, "a", {kVoidA});
+  history.refused(kTake, "a", kHasDocument).names = {kVoidA};
+  history.add(kVoid, "c", {"void - c"});
+  CHECK_EQ(history.findings_with({kVoidA, kSecondB}), "");
+  const Verdict verdict = *history.verdict();
+  CHECK_EQ(verdict.requests, 11);
+  CHECK_EQ(verdict.failed, 2);
+  CHECK_EQ(verdict.unknown, 2);
+  CHECK_EQ(verdict.numbers, 2);
+  CHECK_EQ(verdict.voids, 2);
+}
+
+TEST_CASE("the series checker finds a reference with two numbers") {
+  SeriesHistory history = with_first_number();
+  SUBCASE("in a repeated take") { history.take("a", 2); }
+  SUBCASE("only in the register") { history.unknown(kTake, "a"); }
+  CHECK_EQ(history.findings_with({kFirstA, "issued INV-0-2 a"}), "a reference has two numbers: a");
+}
+
+TEST_CASE("the series checker finds a number with two references") {
+  SeriesHistory history = with_first_number();
+  SUBCASE("in two takes") {
+    history.take("b", 1).invoked_ns = 0;
+    history.read({kFirstA});
+  }
+  SUBCASE("in a take and the register") {
+    history.add(kTake, "b", {}).invoked_ns = 0;
+    history.read({"issued INV-0-1 b"});
+  }
+  CHECK_EQ(history.findings(), "a number has two references: INV-0-1");
+}
+
+TEST_CASE("the series checker finds a number without a take that can have succeeded") {
+  SeriesHistory history = with_first_number();
+  SUBCASE("the take was refused") { history.refused(kTake, "b"); }
+  SUBCASE("the take named another period") { history.add(kTake, "b", {}).data = 1; }
+  SUBCASE("the take came later") {
+    history.add(kLookUp, "b", {kSecondB});
+    history.take("b", 2);
+  }
+  CHECK_EQ(history.findings_with({kFirstA, kSecondB}),
+           "a reference has a number, although no take can have succeeded: b");
+}
+
+TEST_CASE("numbers of a series must follow real time, unless their takes overlap") {
+  SeriesHistory history;
+  std::string expected;
+  SUBCASE("one after the other") { expected = "a later take gets a number that is not higher: a"; }
+  SUBCASE("an earlier take may have succeeded") { history.unknown(kTake, "a"); }
+  history.take("b", 2);
+  history.take("a", 1);
+  CHECK_EQ(history.findings_with({kFirstA, kSecondB}), expected);
+}
+
+TEST_CASE("the series checker finds a take that returns a number of another period") {
+  SeriesHistory history = with_first_number();
+  history.take("a", 1).data = 1;
+  CHECK_EQ(history.findings_with({kFirstA}), "a take returns a number of another period: a");
+}
+
+// --- Reads ---------------------------------------------------------------------------------------
+
+TEST_CASE("the series checker finds a stale lookup") {
+  SeriesHistory history;
+  SUBCASE("of a number that a client has") { history.take("a", 1); }
+  SUBCASE("of a number below one that a client has") { history.unknown(kTake, "a"); }
+  history.take("b", 2);
+  history.add(kLookUp, "a", {});
+  CHECK_EQ(history.findings_with({kFirstA, kSecondB}),
+           "a lookup misses a number that was issued before: a");
+}
+
+TEST_CASE("the series checker finds a hole in the register") {
+  SeriesHistory history = with_first_number();
+  history.take("c", 3);
+  CHECK_EQ(history.findings_with({kFirstA, "issued INV-0-3 c"}),
+           "the register has a hole: INV-0-2");
+}
+
+TEST_CASE("the series checker finds a register that ends too early") {
+  SeriesHistory history = with_first_number();
+  history.take("b", 2);
+  CHECK_EQ(history.findings_with({kFirstA}),
+           "the register lacks a number that was issued before: INV-0-2");
+}
+
+TEST_CASE("a series history must end with a read of the register") {
+  SeriesHistory history = with_first_number();
+  SUBCASE("no read") {}
+  SUBCASE("an early read") { history.read({kFirstA}); }
+  history.take("b", 2);
+  CHECK_EQ(history.findings(), "the register was not read at the end: period 0");
+}
+
+TEST_CASE("a series must not disappear, or pause by itself") {
+  SeriesHistory history = with_first_number();
+  history.refused(kTake, "b", kNoSeries);
+  history.refused(kTake, "b", kPaused);
+  CHECK_EQ(history.findings_with({kFirstA}),
+           "the series has disappeared; the series is paused without a recovery or a restore");
+}
+
+// --- Voids ---------------------------------------------------------------------------------------
+
+TEST_CASE("the series checker finds a void that is not final") {
+  SeriesHistory history = with_first_number();
+  history.add(kVoid, "a", {kVoidA});
+  SUBCASE("in a take") { history.take("a", 1); }
+  SUBCASE("in the register") { history.read({kFirstA}); }
+  CHECK_EQ(history.findings_with({kVoidA}), "a void is not final: a");
+}
+
+TEST_CASE("a reference that is void without a number must stay so") {
+  SeriesHistory history = with_first_number();
+  history.unknown(kTake, "b");
+  history.add(kVoid, "b", {kVoidB});
+  SUBCASE("a lookup finds nothing") {
+    history.add(kLookUp, "b", {});
+    CHECK_EQ(history.findings_with({kFirstA}), "a void is not final: b");
+  }
+  SUBCASE("a delayed take gets a number") {
+    CHECK_EQ(history.findings_with({kFirstA, "void INV-0-2 b"}),
+             "a reference has a number, but is also void without one: b");
+  }
+}
+
+TEST_CASE("the series checker finds a refused void that took effect") {
+  SeriesHistory history = with_first_number();
+  history.refused(kVoid, "a");
+  CHECK_EQ(history.findings_with({kVoidA}),
+           "a reference is void, although no void can have succeeded: a");
+}
+
+// --- Disasters -----------------------------------------------------------------------------------
+
+TEST_CASE("a disaster may forget only the voids of the time that it loses") {
+  SeriesHistory history = with_first_number();
+  std::string expected = "a void is not final: a";
+  SUBCASE("before") {
+    history.add(kVoid, "a", {kVoidA});
+    history.event("begin-recover");
+    history.event("recover");
+  }
+  SUBCASE("during") {
+    history.event("begin-recover");
+    history.add(kVoid, "a", {kVoidA});
+    history.add(kVoid, "b", {kVoidB});
+    history.event("recover");
+    expected = "";
+  }
+  SUBCASE("afterwards") {
+    history.event("begin-recover");
+    history.event("recover");
+    history.add(kVoid, "a", {kVoidA});
+  }
+  history.event("end-recover");
+  history.take("b", 2);
+  CHECK_EQ(history.findings_with({kFirstA, kSecondB}), expected);
+}
+
+TEST_CASE("the register may end early only until the series is resumed, and no lookup may miss") {
+  SeriesHistory history;
+  history.event("begin-restore");
+  history.take("a", 1);
+  history.event("restore");
+  history.refused(kTake, "a", kPaused);
+  std::string expected;
+  SUBCASE("the register during the pause") { history.read({}); }
+  SUBCASE("a lookup during the pause") {
+    history.add(kLookUp, "a", {});
+    expected = "a lookup misses a number that was issued before: a";
+  }
+  history.event("end-restore");
+  SUBCASE("the register afterwards") {
+    history.read({});
+    expected = "the register lacks a number that was issued before: INV-0-1";
+  }
+  CHECK_EQ(history.findings_with({kFirstA}), expected);
+}
+
+TEST_CASE("a disaster may lose only numbers that no client got") {
+  SeriesHistory history;
+  std::string expected;
+  history.event("begin-restore");
+  SUBCASE("an unknown outcome") { history.unknown(kTake, "a"); }
+  SUBCASE("a refusal") {
+    history.refused(kTake, "a");
+    expected = "more numbers are lost than a disaster can explain: period 0";
+  }
+  SUBCASE("an answer") {
+    history.take("a", 1);
+    expected = "a number that a client got is recorded as lost: INV-0-1";
+  }
+  history.take("b", 2);
+  history.event("restore");
+  history.event("end-restore");
+  CHECK_EQ(history.findings_with({"lost INV-0-1 ", kSecondB}), expected);
+}
+
+TEST_CASE("no number of a series is lost without a disaster") {
+  SeriesHistory history;
+  history.unknown(kTake, "a");
+  CHECK_EQ(history.findings_with({"lost INV-0-1 "}),
+           "more numbers are lost than a disaster can explain: period 0");
+}
+
+// --- The whole history ---------------------------------------------------------------------------
+
+TEST_CASE("a series history without numbers fails, unless ticketd has no series") {
+  SeriesHistory history;
+  history.refused(kDeclare, "");
+  CHECK_EQ(history.findings(), "no number was issued, so the run proves nothing");
+  history.refused(kDeclare, "", kNoSeries);
+  CHECK_FALSE(history.verdict()->is_supported);
+  CHECK_EQ(history.findings(), "");
+}
+
+TEST_CASE("a malformed document in a series history is an error") {
+  for (const char* text : {"", "issued", "issued - a", "issued INV-0-1 ", "lost INV-0-1 a",
+                           "taken INV-0-1 a", "issued INV-0-1x a", "void INV-0 a"}) {
+    CAPTURE(text);
+    SeriesHistory history;
+    history.read({text});
+    CHECK_FALSE(history.verdict().ok());
+  }
+}
+
+}  // namespace
+}  // namespace ticketd::jepsen::series
