@@ -119,9 +119,7 @@ bool read_redis(const client::RedisReply& reply, Step& step) {
   if (begins("NOSERIES ") || begins("ERR unknown command ")) {
     return conclude(step, EventType::kFail, kNoSeries);
   }
-  const bool is_definite =
-      std::ranges::any_of(kNothingDone, begins) || mentions(text, "log format");
-  return is_definite && conclude(step, EventType::kFail, text);
+  return std::ranges::any_of(kNothingDone, begins) && conclude(step, EventType::kFail, text);
 }
 
 Status impossible(const std::string& answer, Step& step) {
