@@ -98,8 +98,9 @@ class Workload::Client {
     step.path = reference;
     step.data = period;
     step.node = static_cast<std::int64_t>(random_.between(1, nodes_));
-    // Vary the timeout, so that the client sometimes gives up while its request is still in flight.
-    const std::chrono::milliseconds timeout(random_.between(200, 3000));
+    // Most timeouts are short. Otherwise all clients would soon wait for the same faulty node.
+    const std::chrono::milliseconds timeout(
+        random_.between(100, random_.chance(7, 8) ? 300 : 3000));
     all_.recorder().report(step);
     const Status understood = client_.ask(step, Clock::now() + timeout);
     all_.recorder().report(step);
