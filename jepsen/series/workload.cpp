@@ -61,16 +61,18 @@ class Workload::Client {
     } else if (random_.chance(2, 5)) {
       // A "once" reference is never repeated, so it shows if a refused request took a number.
       const std::uint64_t fresh = all_.references_++;
-      ask(kTake, (random_.chance(1, 3) ? "once-" : "order-") + std::to_string(fresh),
-          period_of(fresh));
+      const std::string name = (random_.chance(1, 3) ? "once-" : "order-") + std::to_string(fresh);
+      if (ask(kTake, name, period_of(fresh))) all_.last_taken_ = fresh;
     } else {
       ask_about(shared_reference());
     }
   }
 
-  /// Prefers the references that other clients are taking right now, or will take next.
+  /// Prefers the references that other clients are taking right now, or will take next. During an
+  /// outage, it also prefers the last ones that got a number, because those are the easiest to
+  /// lose.
   std::uint64_t shared_reference() {
-    const std::uint64_t end = all_.references_ + 2;
+    const std::uint64_t end = (random_.chance(1, 2) ? all_.references_ : all_.last_taken_) + 2;
     const std::uint64_t span = random_.chance(1, 2) ? 6 : random_.chance(2, 3) ? 60 : end;
     return end - 1 - random_.below(std::min(span, end));
   }

@@ -61,6 +61,8 @@ class Workload : public StepClients {
   std::atomic<bool> is_declared_ = false;
   /// Number of references that the clients have made up.
   std::atomic<std::uint64_t> references_ = 0;
+  /// The index of the new reference that got a number last.
+  std::atomic<std::uint64_t> last_taken_ = 0;
   std::atomic<std::size_t> paused_answers_ = 0;
   mutable std::mutex mutex_;  // guards stored_ and failures_
   std::map<Place, std::string> stored_;
