@@ -16,7 +16,7 @@ struct Verdict {
   std::vector<Finding> findings;
   /// Totals for the whole history. A refusal with a document does not count as failed.
   std::uint64_t requests = 0, failed = 0, unknown = 0;
-  /// `numbers` includes those that are void or lost. `voids` includes references without a number.
+  /// `numbers` includes void and lost numbers. `voids` includes references without a number.
   std::uint64_t numbers = 0, voids = 0, lost = 0;
   /// Number of recoveries and restores.
   std::uint64_t disasters = 0;

@@ -18,8 +18,8 @@ namespace ticketd::jepsen::series {
 struct Operations {
   /// The ticketd that the cluster runs until the clients have started. May be empty.
   std::filesystem::path upgrade_from;
-  /// Each is kRecover or kRestore. They take turns, one after each fault. Those that have had no
-  /// turn come at the end of the run.
+  /// Each is kRecover or kRestore. They take turns, one after each fault. If there are too few
+  /// faults, the remaining disasters come at the end of the run.
   std::vector<std::string> disasters;
 };
 
@@ -27,8 +27,8 @@ struct Operations {
 /// that are started through it get the new program at their next start.
 std::filesystem::path install(const std::filesystem::path& program, const RunOptions& run);
 
-/// Adds an administrator to the clients, who follows the manual on the main thread while they keep
-/// sending requests. Each operation ends when the clients get new numbers.
+/// Runs the commands of an administrator on the main thread, while the clients keep sending
+/// requests. Each operation ends when the clients get new numbers.
 class OperatedWorkload : public Workload {
  public:
   OperatedWorkload(const Plugin& plugin, const ClientSetup& setup, Operations operations);

@@ -21,7 +21,7 @@ bool mentions(std::string_view text, std::string_view part) {
   return text.find(part) != std::string_view::npos;
 }
 
-// These functions set the outcome of a step. They return false if the answer is malformed.
+// Each function below sets the outcome of a step, or returns false if the answer is malformed.
 
 bool conclude(Step& step, EventType type, std::string_view error = {}) {
   step.type = type;

@@ -1,4 +1,4 @@
-// Series clients understand the answers of ticketd, and notice those that it never gives.
+// Series clients understand the answers of ticketd, and notice malformed ones.
 #include <doctest/doctest.h>
 
 #include <string>
