@@ -23,10 +23,10 @@ Batch every_change() {
 
 TEST_CASE("an entry of log format 6 and the records that it writes keep their bytes") {
   const std::string entry = encode(every_change());
-  CHECK(hash64(entry) == 1U);
+  CHECK(hash64(entry) == 6'580'312'734'777'114'302U);
   Applied<> series;
   for (const Outcome& outcome : series.apply_entry(entry)) CHECK(outcome.verdict == Verdict::kDone);
-  CHECK(series.state.position().digest == 2U);
+  CHECK(series.state.position().digest == 14'860'739'022'668'760'362U);
   for (const auto& record : series.records.records) {
     CHECK(series.machine.accepts(record.first, record.second));
     CHECK_FALSE(series.machine.accepts(record.first, record.second + "x"));
