@@ -130,7 +130,8 @@ bool is_comment(std::string_view line) {
 }
 
 bool is_missing(std::string_view cell) {
-  constexpr std::string_view kWords = " - ? null \\n nil (nil) (null) none nan na n/a #n/a #value! ";
+  constexpr std::string_view kWords =
+      " - ? null \\n nil (nil) (null) none nan na n/a #n/a #value! ";
   return kWords.find(' ' + access::to_lower_case(cell) + ' ') != std::string_view::npos;
 }
 

@@ -115,32 +115,6 @@ changes. The command can be repeated safely.
   ticketd import numbers.tsv --dry-run
   ticketd import numbers.tsv
 )"},
-    {CommandName::kSeries, "series", "ACTION ...", "number documents, and account for every number",
-     R"(A series issues consecutive numbers, each to one reference such as an order id, and remembers
-that for ever. Taking again prints the same number, so it is safe to repeat.
-
-  create NAME            declare a series, or raise its --max
-  take NAME REFERENCE    print the number of the reference, and issue one if it has none
-  get NAME REFERENCE     print its number; exit with 1 if it has none or is void
-  get NAME               print the definition, and the last number of each period
-  void NAME REFERENCE    void its number for ever, with a --reason
-  list                   print all series
-  list NAME              print the register; with --csv, for a spreadsheet
-  check NAME FILE        compare the register with FILE; exit with 1 if they differ
-  resume NAME FILE       after a recovery: add the numbers in FILE, and end the pause
-  resume --all           end the pause of all other series, and of new ones
-  continue NAME LAST     continue after the numbers of another system
-  delete NAME            delete a series that has issued nothing
-
-FILE is your application's list of documents, with a reference and a number on each line, in a
-form that `import` reads. Use - for standard input. Before you export it for `resume`, let the
-application store every number that it has received.
-
-  ticketd series create invoices --format 'INV-{period}-{number:5}'
-  ticketd series take invoices order-4711 --period 2026
-  ticketd series list invoices --period 2026 --csv > invoices-2026.csv
-)",
-     "create take get void list check resume continue delete"},
     {CommandName::kNext, "next", "[KEY]", "take the next ticket, or several, and print it",
      R"(Takes a ticket from the sequence KEY, or from the unnamed sequence, and prints its number.
 With --count it takes several, and prints FIRST-LAST. Named sequences start at 0, the unnamed one
@@ -236,6 +210,32 @@ prints the reason and exits with 1.
   ticketd copy-tree --from zk1:2181,zk2:2181 --to ticketd1:2181,ticketd2:2181 --dry-run
   ticketd copy-tree --from zk1:2181,zk2:2181 --to ticketd1:2181,ticketd2:2181 --follow
 )"},
+    {CommandName::kSeries, "series", "ACTION ...", "number documents, and account for every number",
+     R"(A series issues consecutive numbers, each to one reference such as an order id, and remembers
+that for ever. Taking again prints the same number, so it is safe to repeat.
+
+  create NAME            declare a series, or raise its --max
+  take NAME REFERENCE    print the number of the reference, and issue one if it has none
+  get NAME REFERENCE     print its number; exit with 1 if it has none or is void
+  get NAME               print the definition, and the last number of each period
+  void NAME REFERENCE    void its number for ever, with a --reason
+  list                   print all series
+  list NAME              print the register; with --csv, for a spreadsheet
+  check NAME FILE        compare the register with FILE; exit with 1 if they differ
+  resume NAME FILE       after a recovery: add the numbers in FILE, and end the pause
+  resume --all           end the pause of all other series, and of new ones
+  continue NAME LAST     continue after the numbers of another system
+  delete NAME            delete a series that has issued nothing
+
+FILE is your application's list of documents, with a reference and a number on each line, in a
+form that `import` reads. Use - for standard input. Before you export it for `resume`, let the
+application store every number that it has received.
+
+  ticketd series create invoices --format 'INV-{period}-{number:5}'
+  ticketd series take invoices order-4711 --period 2026
+  ticketd series list invoices --period 2026 --csv > invoices-2026.csv
+)",
+     "create take get void list check resume continue delete"},
     {CommandName::kToken, "token", "NAME", "create a token for a user of the access file",
      R"(Prints a new token, and the line for it in the --access file. Give the token to the user: it
 is not shown again. Add the line to the file, which must be the same on all nodes, and set the

@@ -148,7 +148,8 @@ _ticketd() {
   for (const CommandRow& command : command_rows()) {
     if (command.actions == nullptr) continue;
     out += "  elif [[ $action == word && $command == " + std::string(command.word) +
-           " ]]; then\n    words='" + command.actions + "'\n    [[ $before == \"$command\" ]] || action=file\n";
+           " ]]; then\n    words='" + command.actions +
+           "'\n    [[ $before == \"$command\" ]] || action=file\n";
   }
   out += R"(  fi
   case $action in

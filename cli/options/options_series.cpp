@@ -36,8 +36,9 @@ const SeriesAction* series_action(Values& values) {
   const std::string word = given.argument.value_or("");
   const auto* action = std::ranges::find(kSeriesActions, word, &SeriesAction::word);
   if (action == std::end(kSeriesActions)) {
-    values.wrong((word.empty() ? "series needs an action" : "unknown action " + in_quotes(word)) +
-                 "; series has: " + row_of(CommandName::kSeries).actions);
+    values.wrong((word.empty() ? "series needs an action"
+                               : "series: " + in_quotes(word) + " is not an action") +
+                 "; use one of: " + row_of(CommandName::kSeries).actions);
     return nullptr;
   }
   const std::string usage = ": ticketd series " + word + " " + std::string(action->usage);

@@ -94,14 +94,17 @@ TEST_CASE("the default of every option is a valid value") {
       continue;
     }
     const std::string option = " --" + std::string(row.name) + " " + row.fallback;
-    const std::string command = row == Option("count")     ? "next"
-                                : row == Option("output")  ? "list"
-                                : row == Option("forward") ? "recover"
-                                : row == Option("method")  ? "bench --target /"
-                                : row == Option("subtree") ? "copy-tree --from a:1 --to b:2"
-                                : row.commands == only(CommandName::kBench) ? "bench --sequence k"
-                                : row.commands == only(CommandName::kLock)  ? "lock a"
-                                                                            : "start --id 1";
+    const std::string command = row == Option("count")         ? "next"
+                                : row == Option("output")      ? "list"
+                                : row == Option("forward")     ? "recover"
+                                : row == Option("method")      ? "bench --target /"
+                                : row == Option("subtree")     ? "copy-tree --from a:1 --to b:2"
+                                : row == Option("separator")   ? "series list s --csv"
+                                : row == Option("ignore_last") ? "series check s file"
+                                : row.commands == only(CommandName::kSeries) ? "series create s"
+                                : row.commands == only(CommandName::kBench)  ? "bench --sequence k"
+                                : row.commands == only(CommandName::kLock)   ? "lock a"
+                                                                             : "start --id 1";
     CAPTURE(option);
     CHECK(parse(command + option + (command == "lock a" ? " -- true" : "")).ok());
   }

@@ -57,6 +57,7 @@ TEST_CASE("an option accepts exactly the choices that the option table lists for
                                     ? "copy-tree --from a:1 --to b:2 --record f "
                                 : row == Option("peer_tls")   ? "--cluster-key k "
                                 : row == Option("client_tls") ? "--tls-cert c "
+                                : row == Option("separator")  ? "series list s --csv "
                                                               : "";
     const std::string option = command + spelled(row) + " ";
     for (const std::string& choice : split(row.accepts.choices)) {

@@ -33,8 +33,8 @@ TEST_CASE("each action of series becomes its request") {
 
 TEST_CASE("a wrong use of series says what is wrong, and no option is ignored") {
   const std::vector<std::pair<std::string, std::string>> cases{
-      {"", "series has: create take"},
-      {"tkae s a", "unknown action 'tkae'"},
+      {"", "use one of: create take"},
+      {"tkae s a", "'tkae' is not an action"},
       {"take s", "ticketd series take NAME REFERENCE"},
       {"take s a 2026", "wrong number of arguments"},
       {"take s a --format x", "take does not take --format"},

@@ -95,7 +95,8 @@ TEST_CASE("every numeric option accepts units, unless it is listed here as a pla
                                     "count",   "limit",       "idempotency_keys",
                                     "clients", "pipeline",    "requests",
                                     "rate",    "keys",        "locks",
-                                    "forward", "number"};
+                                    "forward", "number",      "start",
+                                    "max"};
   struct Same {
     const char* form;
     const char* bare;

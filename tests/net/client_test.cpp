@@ -278,7 +278,9 @@ TEST_CASE("after an unknown outcome, the client retries a read but not a ticket 
   REQUIRE(lost.ok());
   CHECK(std::get<ErrorReply>(*lost).code == services::Reason::kUnknown);
   CHECK(std::get<ErrorReply>(*lost).message.find("may still take effect") != std::string::npos);
-  const Result<Reply> served = Client(kTimeout).call_leader({broken}, ServiceCall{1, "x", 0});
+  Listener breaks_again([](BareSocket& client) { client.close(); });
+  const Result<Reply> served = Client(kTimeout).call_leader(
+      {address_of(breaks_again.listener.port())}, ServiceCall{1, "x", 0});
   REQUIRE(served.ok());
   CHECK(std::get<ErrorReply>(*served).code == services::Reason::kUnknown);
   CHECK(certain.asked == 1);

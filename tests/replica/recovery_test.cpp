@@ -157,9 +157,18 @@ TEST_CASE("after a recovery, a deleted and recreated sequence starts at the rais
 TEST_CASE("a recovery with --forward 0 advances no sequence") {
   Survivor node({{Kind::kTake, "known", {5}, ""}});
   CHECK(node.recover(0).beginning == 0);
-  CHECK(node.next("new") == 0);
-  CHECK(node.next("known") == 5);
-  CHECK(node.next("") == 1);
+  const RecoveryPlan after = node.plan(0).value();
+  CHECK(after.beginning == 0);
+  CHECK(after.sequences == std::vector<ticket::Found>{{"", 0}, {"known", 4}});
+}
+
+TEST_CASE("a recovery keeps an old log format, unless series could not learn of it otherwise") {
+  for (const std::uint64_t forward : {0U, 1U}) {
+    Survivor node({{Kind::kTake, "known", {5}, ""}});
+    CHECK(node.recover(forward).members.log_format() == raft::kOldestLogFormat);
+    CHECK(node.plan(0)->members.log_format() ==
+          (forward == 0 ? series::kFirstLogFormat : raft::kOldestLogFormat));
+  }
 }
 
 TEST_CASE("recovery advances all sequences, even if they do not fit into one entry") {

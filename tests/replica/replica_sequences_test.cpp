@@ -481,8 +481,10 @@ TEST_CASE("a lookup first reads uncached records from disk") {
   cluster.done(take("a", 7));
   cluster.settle();
   for (auto& [id, node] : cluster.nodes) node.disk->clear_cache();
+  const auto& disk = cluster.at(cluster.await_leader()).disk;
+  const auto before = disk->prefetched;
   CHECK(cluster.last("a") == 6);
-  CHECK(cluster.at(cluster.await_leader()).disk->prefetched == 1);
+  CHECK(disk->prefetched == before + 1);
 }
 
 }  // namespace

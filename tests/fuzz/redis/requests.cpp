@@ -66,6 +66,7 @@ std::string describe(const RemoveServer& change) { return describe_change(change
 std::string describe(const Queued&) { UNREACHABLE("asked for between MULTI and EXEC"); }
 std::string describe(const Exec&) { UNREACHABLE("asked for by EXEC alone"); }
 std::string describe(const Locking&) { UNREACHABLE("asked for by the connection alone"); }
+std::string describe(const ServiceCall&) { UNREACHABLE("asked for by the connection alone"); }
 std::string describe(ClusterView) { UNREACHABLE("asked for by CLUSTER alone"); }
 
 std::string understood(const Command& command, Arguments arguments) {

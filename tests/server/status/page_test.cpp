@@ -139,6 +139,7 @@ TEST_CASE("the unnamed sequence is only on the first page of the full list") {
   CHECK(has(html_of(shown), "<i>without a name</i></th><td class=\"n\">41<"));
   CHECK(has(html_of(shown), "http-equiv=\"refresh\""));
   shown.listing.prefix = "o";
+  shown.has_query = true;
   CHECK_FALSE(has(html_of(shown), "without a name"));
   CHECK_FALSE(has(html_of(shown), "http-equiv=\"refresh\""));
 }
