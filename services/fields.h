@@ -70,7 +70,7 @@ struct FieldWriter {
   template <class... Kinds>
   void nested(const std::variant<Kinds...>& value) {
     out.u8(static_cast<std::uint8_t>(value.index()));
-    std::visit([this](const auto& typed) { nested(typed); }, value);
+    std::visit([this](const auto& typed) { this->nested(typed); }, value);
   }
   template <class T>
   void nested(const T& value) {

@@ -221,8 +221,9 @@ complete -c ticketd -n '__fish_seen_subcommand_from lock; and contains -- -- (co
     const std::string after = "complete -c ticketd -n '__fish_seen_subcommand_from " +
                               std::string(command.word) + "; and ";
     const std::string has_action = "__fish_seen_subcommand_from " + std::string(command.actions);
-    out += after + "not " + has_action + "' -a '" + command.actions + "'\n";
-    out += after + has_action + "' -F\n";
+    out.append(after).append("not ").append(has_action);
+    out.append("' -a '").append(command.actions).append("'\n");
+    out.append(after).append(has_action).append("' -F\n");
   }
   for (const OptionRow& row : kOptions) {
     out += "complete -c ticketd";

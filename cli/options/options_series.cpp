@@ -54,7 +54,7 @@ const SeriesAction* series_action(Values& values) {
         (row.commands & only(CommandName::kNext, CommandName::kSeries)) ==
         only(CommandName::kSeries);
     if (is_of_some_actions && given.has(row) && usage.find(spelled(row)) == std::string::npos) {
-      values.wrong("series " + word + " does not take " + spelled(row) + usage);
+      values.wrong(("series " + word).append(" does not take ").append(spelled(row)).append(usage));
     }
   }
   return action;

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/check.h"
 #include "services/series/encoding.h"
 #include "services/series/format.h"
 #include "services/series/records.h"
@@ -29,7 +30,10 @@ std::optional<Outcome> answer_repetition(const services::StateStore& state, cons
 template <class Record>
 std::optional<Record> find_record(const services::StateStore& state, std::string_view key) {
   const std::optional<std::string> bytes = state.find(key);
-  return bytes ? std::optional(decode_record<Record>(*bytes).value()) : std::nullopt;
+  if (!bytes) return std::nullopt;
+  std::optional<Record> record = decode_record<Record>(*bytes);
+  ENSURE(record.has_value());
+  return record;
 }
 
 /// Returns the totals, or their initial value if no series command has been applied yet.

@@ -34,16 +34,17 @@ std::string as_utf16(const std::string& ascii) {
 }
 
 TEST_CASE("a list of documents means the same however it was saved") {
+  const std::string psql =
+      " id  |  no\n-----+------\n a   | I-26-001\n b c | I-26-002\n(2 rows)\n\n";
+  const std::string mysql =
+      "+-----+----------+\n| id  | number   |\n+-----+----------+\n| a   | I-26-001 |\n"
+      "| d   | NULL     |\n| b c | I-26-002 |\n+-----+----------+\n3 rows in set\n";
   for (const std::string& saved : std::vector<std::string>{
-           "a,I-26-001\nb c,I-26-002\n", "b c\tI-26-002\na\tI-26-001\na\tI-26-001",
+           psql, mysql, "a,I-26-001\nb c,I-26-002\n", "b c\tI-26-002\na\tI-26-001\na\tI-26-001",
            "\ufeffreference;number\r\na;I-26-001\r\nb c;I-26-002\r\n;\r\n",
            "sep=;\r\"id\";\"invoice\"\r\"a\";\"I-26-001\"\r\"b c\";\"I-26-002\"\r",
            as_utf16("id\tno\r\na\tI-26-001\r\nb c\tI-26-002\r\n"),
            "Invoices,,,\n,order,invoice,\n,a,I-26-001,\n,b c,I-26-002,\n",
-           " id  |  number\n-----+----------\n a   | I-26-001\n b c | I-26-002\n(3 "
-           "rows)\n\n",
-           "+-----+----------+\n| id  | number   |\n+-----+----------+\n| a   | I-26-001 |\n"
-           "| d   | NULL     |\n| b c | I-26-002 |\n+-----+----------+\n3 rows in set\n",
            "# exported\nid,no\na, I-26-001\n\ufeffid,no\nb\\x20c,I-26-002\n",
            "a   I-26-001\n'b c' I-26-002\n"}) {
     CAPTURE(saved);

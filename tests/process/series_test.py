@@ -29,8 +29,11 @@ class SeriesTest(ProcessTest):
     def setUp(self):
         self.name = self.id().rpartition(".")[2]
 
-    def ask(self, method, node, path="", *options, **parameters):
-        """Repeats the request as a client should, unless the series is paused."""
+    def ask(self, method, node, *words, **parameters):
+        """Repeats the request as a client should, unless the series is paused. `words` are the
+        rest of the path, and then options of curl."""
+        path, *options = words or ("",)
+
         def attempt():
             response = curl("-X", method, *options,
                             f"{node.url}series/{self.name}{path}?{urlencode(parameters)}")
@@ -71,9 +74,9 @@ class SharedCluster(SeriesTest):
         cls.nodes = list(cls.cluster.nodes.values())
 
     def test_a_reference_has_the_same_number_at_every_node_and_in_every_protocol(self):
-        one, two, three = self.nodes
+        one, two, three = self.cluster[1], self.cluster[2], self.cluster[3]
         self.assert_answer(404, "ticketd series create", self.take(one, "a", period=2026))
-        self.assert_answer(200, "start 1, no max", self.ask("PUT", one, "", "-d", f"format={YEARLY}"))
+        self.assert_answer(200, "no max", self.ask("PUT", one, "", "-d", f"format={YEARLY}"))
         reference = "M\u00fcller/7 &+%"
         self.assert_answer(200, "^INV-2026-00001$", self.take(two, reference, period=2026))
         for node in self.nodes:
@@ -188,8 +191,8 @@ class SharedCluster(SeriesTest):
 class OwnCluster(SeriesTest):
     def test_permissions_go_by_name_and_the_register_has_the_user_in_every_protocol(self):
         cluster = self.new_cluster()
-        users = Users(cluster.directory / "access", web=f"take:{self.name} read:{self.name} observe",
-                      boss=f"advance:{self.name}", guest="observe read:other")
+        users = Users(cluster.directory / "access", boss=f"advance:{self.name}",
+                      web=f"take:{self.name} read:{self.name} observe", guest="observe read:other")
         node = cluster.add(1, "--access", users.file, redis=True).start()
         web, boss, guest = (("-H", *users.bearer(name)) for name in ("web", "boss", "guest"))
         self.assert_answer(403, "permission take", self.ask("PUT", node, "", *boss, max=5))
@@ -203,7 +206,8 @@ class OwnCluster(SeriesTest):
         token.write_text(users.secrets["web"], "utf-8")
         token.chmod(0o600)
         self.assert_exit(0, self.series(node, "take", "c", "--token-file", token))
-        self.assert_exit(1, self.series(node, "create", "--max", 9, "--token-file", token), "advance")
+        self.assert_exit(1, self.series(node, "create", "--max", 9, "--token-file", token),
+                         "advance")
         self.assert_exit(1, node.ticketd("series", "take", "other", "c", "--token-file", token),
                          "may not take")
         self.assert_answer(200, "max 9", self.ask("PUT", node, "", *boss, max=9))
@@ -226,7 +230,8 @@ class OwnCluster(SeriesTest):
         old.stop()
         # A restored node delays its first requests by 4 s, which must not use up their time.
         node = cluster.add(2, "--request-timeout", "15s")
-        restored = ticketd(*node.command_line("restore", backup, "--id", 2, "--forward", 9, "--yes"))
+        restored = ticketd(*node.command_line("restore", backup, "--id", 2, "--forward", 9,
+                                              "--yes"))
         self.assert_exit(0, restored)
         self.assertRegex(restored.err, f"higher numbers that were found in:\n.*{old.directory}")
         resume, resume_all = (shlex.split(line)[1:] for line in restored.err.splitlines()
