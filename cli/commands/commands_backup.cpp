@@ -11,19 +11,28 @@
 #include "cli/rpc/member_snapshot.h"
 #include "replica/services.h"
 #include "server/run.h"
+#include "services/series/records.h"
 #include "store/snapshot/backup_format.h"
 #include "store/snapshot/snapshot_format.h"
 
 namespace ticketd::cli {
 namespace {
 
-/// Verifies the snapshot by reading it to the end.
-Status read_rest(store::SnapshotReader& snapshot) {
+/// Verifies the snapshot by reading it to the end. Returns a summary of its contents.
+Result<std::string> read_rest(store::SnapshotReader& snapshot) {
+  std::uint64_t declared = 0, numbers = 0;
   while (true) {
     const Result<store::Records> block = snapshot.next();
     if (!block) return block.error();
-    if (block->empty()) return {};
+    if (block->empty()) break;
+    for (const services::Record& record : *block) {
+      declared += record.key.front() == series::kSeriesTag ? 1U : 0U;
+      numbers += record.key.front() == series::kLineTag ? 1U : 0U;
+    }
   }
+  if (declared == 0) return summary(snapshot.header());
+  return std::to_string(declared) + " series with " + std::to_string(numbers) +
+         (numbers == 1 ? " number, " : " numbers, ") + summary(snapshot.header());
 }
 
 /// Writes all data from the member to the file. Parses the snapshot at the same time, to verify it.
@@ -37,9 +46,10 @@ Result<std::string> write_backup(MemberSnapshot& member, const store::BackupPref
   });
   Result<store::SnapshotReader> snapshot = store::SnapshotReader::open(member, replica::machines());
   if (!snapshot) return snapshot.error();
-  if (Status read = read_rest(*snapshot); !read) return read.error();
+  Result<std::string> contents = read_rest(*snapshot);
+  if (!contents) return contents;
   if (Status finished = output.finish(); !finished) return finished.error();
-  return summary(snapshot->header());
+  return contents;
 }
 
 }  // namespace
@@ -77,9 +87,10 @@ int verify_backup(const VerifyBackupCommand& command) {
   if (!backup) return fail(backup.error());
   Result<store::SnapshotReader> snapshot = (*backup)->snapshot();
   if (!snapshot) return fail(snapshot.error());
-  if (Status whole = read_rest(*snapshot); !whole) return fail((*backup)->unusable(whole.error()));
-  return print("the backup '" + command.file + "' is intact: " + summary(snapshot->header()) +
-               "\nit is from " + origin((*backup)->preface()) + "\n");
+  const Result<std::string> contents = read_rest(*snapshot);
+  if (!contents) return fail((*backup)->unusable(contents.error()));
+  return print("the backup '" + command.file + "' is intact: " + *contents + "\nit is from " +
+               origin((*backup)->preface()) + "\n");
 }
 
 }  // namespace ticketd::cli

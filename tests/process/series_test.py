@@ -225,7 +225,7 @@ class OwnCluster(SeriesTest):
         self.take(old, "b", period=26)
         self.ask("PUT", old, "/refs/void/void", reason="no")
         backup = cluster.directory / "backup"
-        self.assert_exit(0, old.ticketd("backup", backup))
+        self.assertIn("backup of 1 series with 2 numbers, ", old.ticketd("backup", backup).out)
         self.take(old, "c", period=26)
         old.stop()
         # A restored node delays its first requests by 4 s, which must not use up their time.

@@ -22,6 +22,8 @@ COMMANDS = {
     "next": "take", "next a --count 3": "take",
     "get a": "read", "get a --stale": "read", "list": "read", "export": "read",
     "import numbers.tsv": "advance",
+    "series take s a": "take", "series void s a --reason b": "take", "series get s a": "read",
+    "series list": "read", "series continue s 7": "advance", "series delete s": "delete",
     "status": "observe", "status --check": "observe",
     "remove 9": "admin", "transfer 9": "admin", "upgrade": "admin", "backup all.backup": "admin",
 }
