@@ -6,7 +6,6 @@ import importlib
 import os
 import subprocess
 import sys
-import time
 from pathlib import Path
 
 TESTS = Path(__file__).resolve().parents[1]
@@ -32,7 +31,7 @@ def is_canceled(order):
 
 
 def work(sql):
-    """Handles the orders on standard input until it ends."""
+    """Handles the orders on standard input until it ends. Each cancellation wakes the job."""
     while line := os.read(0, ORDER_BYTES):
         order = int(line)
         invoices.draft(sql, order, DATE, "Ada")
@@ -40,16 +39,16 @@ def work(sql):
             # Like issue(), if the customer cancels before the number is stored.
             sql.execute("UPDATE invoices SET state = 'final' WHERE id = ?", (order,))
             take.take(invoices.SERIES, f"order-{order}", str(DATE.year))
+            os.write(1, b".")
             invoices.cancel(sql, order)
         else:
             invoices.issue(sql, order)
 
 
 def job(sql):
-    """Runs the job far more often than an application would, so that it meets the workers."""
-    while True:
+    """Runs the job whenever a worker wakes it, so that the two race for the same invoice."""
+    while os.read(0, 4096):
         invoices.job(sql)
-        time.sleep(0.1)
 
 
 class Shop:
@@ -58,6 +57,7 @@ class Shop:
     def __init__(self, test, database, workers):
         self._database = database
         self._orders, self._queue = os.pipe()
+        self._wakeups, self._wake = os.pipe()
         self.roles = ["job", *["work"] * workers]
         self._processes = [self._start(role) for role in self.roles]
         test.addCleanup(self._kill_all)
@@ -67,7 +67,8 @@ class Shop:
         settings = {"NODES": ",".join(take.NODES), "RETRY_SECONDS": "200"}
         return subprocess.Popen(  # pylint: disable=consider-using-with
             ["setpriv", "--pdeathsig", "KILL", "--", sys.executable, "-B", "-m", __name__, role,
-             self._database], stdin=self._orders, cwd=TESTS, env={**os.environ, **settings})
+             self._database], stdin=self._wakeups if role == "job" else self._orders,
+            stdout=self._wake, cwd=TESTS, env={**os.environ, **settings})
 
     def order(self, orders):
         for order in orders:
@@ -90,7 +91,8 @@ class Shop:
         for worker in self._processes[1:]:
             assert worker.wait(60) == 0, f"a worker ended with {worker.returncode}"
         self._kill(0)
-        os.close(self._orders)
+        for end in (self._orders, self._wakeups, self._wake):
+            os.close(end)
 
     def _kill_all(self):
         for process in self._processes:
