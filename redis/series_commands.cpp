@@ -32,11 +32,6 @@ Result<Keywords> keywords_of(Arguments pairs, std::initializer_list<std::string_
   return given;
 }
 
-std::string user_of(access::Principal& principal) {
-  const access::User* user = principal.user();
-  return user == nullptr ? "" : user->name;
-}
-
 Result<series::Request> parse_declare(Arguments arguments, access::Principal& principal) {
   const Result<Keywords> given = keywords_of(arguments.subspan(2), {"FORMAT", "START", "MAX"});
   if (!given) return given.error();
@@ -65,7 +60,7 @@ Result<series::Request> parse_take(Arguments arguments, access::Principal& princ
     if (Status valid = series::check_period(given->at("PERIOD")); !valid) return valid.error();
   }
   return series::Request(series::Take{std::string(arguments[1]), std::string(arguments[2]),
-                                      (*given)["PERIOD"], user_of(principal)});
+                                      (*given)["PERIOD"], principal.user_name()});
 }
 
 Result<series::Request> parse_find(Arguments arguments, access::Principal& /*principal*/) {
@@ -78,7 +73,7 @@ Result<series::Request> parse_void(Arguments arguments, access::Principal& princ
     return Error{"syntax error: the reason must be one argument"};
   }
   return series::Request(series::Void{std::string(arguments[1]), std::string(arguments[2]),
-                                      std::string(arguments.back()), user_of(principal)});
+                                      std::string(arguments.back()), principal.user_name()});
 }
 
 std::string error_code(series::Verdict verdict) {

@@ -203,10 +203,7 @@ class Call : public StrictParameters {
     return label.value_or("");
   }
   std::uint64_t limit() { return number("limit", 1, series::kPageMax).value_or(kPageDefault); }
-  std::string user() const {
-    const access::User* known = exchange_.principal().user();
-    return known == nullptr ? "" : known->name;
-  }
+  std::string user() const { return exchange_.principal().user_name(); }
 
   /// If the request is invalid or the client lacks the permission, sends an error response and
   /// returns true.

@@ -57,6 +57,8 @@ class Principal {
 
   /// Returns the authenticated user, or null if there is none.
   const User* user();
+  /// Returns the name of the authenticated user, or an empty string.
+  std::string user_name() { return user() == nullptr ? "" : user()->name; }
 
  private:
   bool is_wrong() { return has_access_file() && has_token_ && user() == nullptr; }

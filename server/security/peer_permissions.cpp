@@ -174,10 +174,7 @@ class PrincipalRights final : public net::CallerRights {
   }
   template <class Request>
   Refused authorize_series(Request& request) {
-    if constexpr (requires { request.user; }) {
-      const access::User* user = principal_.user();
-      request.user = user == nullptr ? "" : user->name;
-    }
+    if constexpr (requires { request.user; }) request.user = principal_.user_name();
     if constexpr (kSeriesPermission<Request> == Permission::kAdmin) {
       return needs(Permission::kAdmin);
     } else {
