@@ -118,14 +118,6 @@ bool include_series(std::vector<services::Record>& records, const RecoveryPlan& 
   return is_ahead;
 }
 
-/// Returns the log format of the new cluster. It stays as it was, so that members with an earlier
-/// release can join. In an old format, series learn of the recovery from the raised `beginning`. If
-/// --forward is 0, only a log entry can tell them.
-raft::LogFormat log_format_after(const RecoveryPlan& plan) {
-  const raft::LogFormat before = plan.members.log_format();
-  return plan.beginning == 0 ? std::max(before, series::kFirstLogFormat) : before;
-}
-
 raft::Entries entries_of(const RecoveryPlan& plan, const raft::Configuration& alone,
                          raft::Term term) {
   raft::Entries entries;
@@ -166,6 +158,11 @@ std::uint64_t RecoveryPlan::moved(std::uint64_t last) const {
 std::uint64_t RecoveryPlan::moved(const ticket::Found& found) const {
   const auto floor = floors.find(found.sequence);
   return floor == floors.end() ? moved(*found.last) : floor->second;
+}
+
+raft::LogFormat RecoveryPlan::log_format() const {
+  const raft::LogFormat old = members.log_format();
+  return beginning == 0 ? std::max(old, series::kFirstLogFormat) : old;
 }
 
 void RecoveryPlan::set_floors(std::map<std::string, std::uint64_t> last_numbers) {
@@ -236,7 +233,7 @@ store::Founding new_cluster(const RecoveryPlan& plan, raft::Member self, raft::T
     founding.identity.contacts += (founding.identity.contacts.empty() ? "" : ",") + address;
   }
   founding.entries =
-      entries_of(plan, raft::Configuration({std::move(self)}, log_format_after(plan)), term);
+      entries_of(plan, raft::Configuration({std::move(self)}, plan.log_format()), term);
   founding.hard_state.current_term = term;
   founding.hard_state.commit_index = founding.entries.back().index;
   return founding;

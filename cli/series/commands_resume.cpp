@@ -289,6 +289,11 @@ int resume_all_series(const SeriesCommand& command, SeriesClient& client) {
 }
 
 std::string series_preview(const replica::RecoveryPlan& plan) {
+  if (plan.log_format() != plan.members.log_format()) {
+    return "Warning: --forward 0 activates log format " + std::to_string(plan.log_format()) +
+           ", so nodes with an earlier release cannot join.\nTo keep the old format, give "
+           "--forward 1 or more.\n";
+  }
   const auto is_series = [](const services::Record& record) {
     return record.key.front() == series::kSeriesTag;
   };
@@ -310,7 +315,7 @@ std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedComm
   if (known > kNamedMax) lines += "  ... and " + std::to_string(known - kNamedMax) + " more\n";
   const std::string all = commands.with_options("ticketd series resume --all");
   if (known == 0) {
-    const bool is_old = plan.members.log_format() < series::kFirstLogFormat && plan.beginning != 0;
+    const bool is_old = plan.log_format() < series::kFirstLogFormat;
     return "Series are paused, although this data has none." +
            (is_old ? " They need `" + commands.with_options("ticketd upgrade") + "` first." : "") +
            "\nIf you had some, declare them again "
