@@ -46,7 +46,7 @@ class Exchange {
       : connection_(connection), request_(request), route_(route), framing_(framing) {}
 
   const Request& request() const { return request_; }
-  /// Returns the path segment at a placeholder of the route, still percent-encoded.
+  /// Returns the path segment at a path parameter of the route, still percent-encoded.
   std::string_view key(int skipped = 0) const {
     return key_segment(route_, request_.path(), skipped);
   }

@@ -17,13 +17,13 @@ std::string_view take_segment(std::string_view& path) {
   return segment;
 }
 
-bool is_placeholder(std::string_view segment) { return segment.starts_with("/{"); }
+bool is_path_parameter(std::string_view segment) { return segment.starts_with("/{"); }
 
 bool matches(const Route& route, std::string_view path) {
   for (std::string_view pattern = route.path; !pattern.empty();) {
     const std::string_view wanted = take_segment(pattern);
     const std::string_view given = take_segment(path);
-    if (is_placeholder(wanted) ? given.size() < 2 : given != wanted) return false;
+    if (is_path_parameter(wanted) ? given.size() < 2 : given != wanted) return false;
   }
   return path.empty();
 }
@@ -97,7 +97,7 @@ std::variant<const Route*, Response> find_route(std::span<const Route> routes,
 std::string_view key_segment(const Route& route, std::string_view path, int skipped) {
   for (std::string_view pattern = route.path; !pattern.empty();) {
     const std::string_view given = take_segment(path);
-    if (is_placeholder(take_segment(pattern)) && skipped-- == 0) return given.substr(1);
+    if (is_path_parameter(take_segment(pattern)) && skipped-- == 0) return given.substr(1);
   }
   return {};
 }

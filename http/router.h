@@ -19,7 +19,7 @@ class Exchange;
 
 /// The handler for one method of one path. Each service defines a table of routes (tickets.h).
 struct Route {
-  /// A path template as in OpenAPI. A placeholder such as "{key}" matches any non-empty segment.
+  /// A path template as in OpenAPI. A parameter such as "{key}" matches any non-empty segment.
   std::string_view path;
   /// kGet also handles HEAD.
   Method method = Method::kPost;
@@ -45,8 +45,8 @@ std::string_view method_name(Method method);
 std::variant<const Route*, Response> find_route(std::span<const Route> routes,
                                                 const Request& request);
 
-/// Returns the segment at the route's first placeholder, or after skipping `skipped` of them. The
-/// segment is as sent, or empty if there is no such placeholder. `path` must match the route.
+/// Returns the segment at the route's first parameter, or after skipping `skipped` of them. The
+/// segment is as sent, or empty if there is no such parameter. `path` must match the route.
 std::string_view key_segment(const Route& route, std::string_view path, int skipped = 0);
 
 /// Returns true if the request's route needs the body.

@@ -32,7 +32,7 @@ enum class Effect {
 
 constexpr bool is_read(Effect effect) { return effect <= Effect::kLongRead; }
 
-/// What must be loaded from the disk before a read can be answered.
+/// The records to load from the disk before a read is answered.
 struct Needs {
   /// Records that are not cached. They may refer to further ones.
   std::vector<std::string> keys{};

@@ -32,7 +32,7 @@ bool is_decoration(std::string_view line);
 /// Returns true if the line begins with "# ", or is only "#".
 bool is_comment(std::string_view line);
 
-/// Returns true if the cell has a placeholder for a missing value, such as NULL.
+/// Returns true if the cell says that its value is missing, as NULL does.
 bool is_missing(std::string_view cell);
 
 /// Removes the decimals of 7.0 and 7,00, but not of 7.000, which may mean seven thousand.

@@ -255,7 +255,7 @@ inline constexpr OptionRow kOptions[] = {
      "check: ignore numbers that were issued or voided this recently, because the application may "
      "not have stored that yet"},
     {kOfSeries, "all", 0, nullptr, nullptr, kNoField,
-     "resume: end the pause of all remaining series, and of those that are declared later"},
+     "resume: end the pause of all remaining series, including future ones"},
     {kLocking, "no_wait", 0, nullptr, nullptr, kNoField,
      "do not wait: exit with code 75 if someone else holds the lock"},
     {kLocking, "wait", 0, "TIME", nullptr, kNoField,

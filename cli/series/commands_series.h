@@ -16,8 +16,9 @@ int run_series(const SeriesCommand& command, RpcClient& rpc);
 // Defined in commands_resume.cpp.
 int resume_series(const SeriesCommand& command, SeriesClient& client);
 int resume_all_series(const SeriesCommand& command, SeriesClient& client);
-/// These return what `recover` and `restore` say about the pause: before they ask, and at the end.
+/// Returns the text about series that `recover` and `restore` print before they ask.
 std::string series_preview(const replica::RecoveryPlan& plan);
+/// Returns the commands that end the pause, for the last message of `recover` and `restore`.
 std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedCommands& commands);
 
 }  // namespace ticketd::cli

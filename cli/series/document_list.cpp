@@ -54,7 +54,7 @@ bool is_converted_number(std::string_view text) {
 Result<std::string> reference_in(const Cell& cell, bool is_padded) {
   const std::string_view written =
       is_padded && !cell.is_quoted ? without_padding(cell.text) : std::string_view(cell.text);
-  // Other placeholders, such as NA, may be real references.
+  // Other words for a missing value, such as NA, may be real references.
   const bool is_null = !cell.is_quoted && (written == "NULL" || written == "\\N");
   if (written.empty() || is_null) return std::string();
   Result<std::string> reference = unescaped(written);

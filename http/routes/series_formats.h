@@ -16,7 +16,7 @@ nlohmann::ordered_json json_for(const series::Summary& summary);
 nlohmann::ordered_json shown_json(const series::Outcome& shown);
 std::string dumped(const nlohmann::ordered_json& json);
 
-/// These return lines for people, with a newline at the end.
+/// Each of the next four functions returns plain text that ends with a newline.
 std::string line_for(const series::Document& document);
 std::string line_for(const series::Summary& summary);
 std::string definition_line(const series::Summary& summary);

@@ -151,7 +151,7 @@ std::string growth_note(const net::StatusReply& node, std::uint64_t now_s) {
 }
 
 /// The form is not live, so that an update keeps what the user is typing. Without a series there is
-/// only a placeholder, which the page's script can replace.
+/// only an empty element, which the page's script can replace.
 Html series_section(const SeriesView& view) {
   Html out;
   if (view.series.empty() && view.prefix.empty() && !view.more) {

@@ -22,7 +22,7 @@ std::string open_pause_note(const net::StatusReply& node);
 /// Otherwise returns an empty string.
 std::string growth_note(const net::StatusReply& node, std::uint64_t now_s);
 
-/// What a client may see of the series, and what it has searched for.
+/// The series that a client may read, and the result of its search.
 struct SeriesView {
   std::vector<series::Summary> series;
   /// True if there are further series.

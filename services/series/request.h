@@ -94,7 +94,7 @@ struct Used {
   std::string reference{};
 };
 
-/// Adds numbers to the register, and skips those that it has already. Changes nothing if one of
+/// Adds numbers to the register, and skips known numbers. Changes nothing if one of
 /// them contradicts the register, or would leave a hole.
 struct Add {
   std::string series;
@@ -109,7 +109,7 @@ struct Resume {
   std::string series;
 };
 
-/// Ends the pause of all series, including those that are declared later.
+/// Ends the pause of all series, including future ones.
 struct ResumeAll {};
 
 /// Keeps all series from issuing numbers. Written by a recovery or a restore.
@@ -156,7 +156,7 @@ inline bool is_change(const Request& request) {
 
 // --- Outcomes ------------------------------------------------------------------------------------
 
-/// When something was recorded, by the leader's wall clock, and for whom.
+/// The time of a change by the leader's wall clock, and the user who made it.
 struct Stamp {
   std::uint64_t time_s = 0;
   std::string user{};

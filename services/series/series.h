@@ -17,7 +17,7 @@ struct Options {
   std::function<std::uint64_t()> wall_clock_ms = [] { return std::uint64_t{0}; };
 };
 
-/// Issues consecutive numbers, each to one reference, and remembers them for ever. Clients may ask
+/// Issues consecutive numbers, each to one reference, and stores them permanently. Clients may ask
 /// any member. A request must have passed check().
 ///
 ///   series.ask(Take{"invoices", "order-4711", "2026"}, [](Answer answer) { ... });
@@ -64,8 +64,9 @@ bool has_promised_parts(const Request& request, const Outcome& outcome);
 /// recovery may have lost its number. A client must not take either for a valid answer.
 Outcome as_lookup(Outcome found);
 
-/// These return how the metrics count a request and its answer.
+/// Returns the operation under which the metrics count the request.
 const metrics::Operation* operation_of(const Request& request);
+/// Returns the outcome under which the metrics count the answer.
 metrics::Outcome counted_as(const Answer& answer);
 
 }  // namespace ticketd::series

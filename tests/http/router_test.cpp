@@ -99,7 +99,7 @@ TEST_CASE("the response to OPTIONS * lists each supported method once") {
   CHECK(found(kTestRoutes, Method::kPost, "/numbers") == "route 2");
 }
 
-TEST_CASE("key_segment() returns the segment at a placeholder without decoding it") {
+TEST_CASE("key_segment() returns the segment at a parameter without decoding it") {
   const Route route{.path = "/a/{one}/b/{two}/c", .answer = {}};
   CHECK(key_segment(route, "/a/x%2F+/b/y/c") == "x%2F+");
   CHECK(key_segment(route, "/a/x/b/y/c", 1) == "y");
