@@ -45,8 +45,11 @@ class Data(ProcessTest):
         # Start both nodes first, because a restored node delays its first requests.
         restored = {forward: self.new_cluster().add(1) for forward in (1000, 0)}
         for forward, node in restored.items():
-            self.assert_exit(0, ticketd(*node.command_line("restore", backup, "--id", 1, "--yes",
-                                                           "--forward", forward)))
+            answer = ticketd(*node.command_line("restore", backup, "--id", 1, "--yes",
+                                                "--forward", forward))
+            self.assert_exit(0, answer)
+            self.assertEqual(forward == 0, "activates log format 6" in answer.err)
+            self.assertEqual(forward != 0, "ticketd upgrade" in answer.err)
             node.rejoin()
         for forward, node in restored.items():
             with self.subTest(forward=forward):
