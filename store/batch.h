@@ -2,11 +2,10 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <optional>
+#include <string>
 
 #include "raft/entry.h"
-#include "store/changes.h"
 #include "store/disk.h"
 
 namespace ticketd::store {
@@ -25,8 +24,8 @@ struct Batch {
   std::optional<raft::HardState> hard_state;
   /// Entries to store. They replace all stored entries with the same or a higher index.
   raft::Entries entries;
-  /// Null if there are no changes.
-  std::shared_ptr<const Changes> changes;
+  /// Changes of the state table, encoded by write_change().
+  std::string changes;
   /// Position of the state after these changes. Never beyond the end of the log.
   std::optional<AppliedState> applied;
   /// The snapshot to install, if any. It supersedes `entries`, `changes` and `applied`, which are

@@ -1,14 +1,67 @@
 // Changed records that are not in the database yet.
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <map>
+#include <memory>
+#include <memory_resource>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
+
+#include "services/records.h"
+#include "store/hashed_key.h"
+#include "store/state_view.h"
 
 namespace ticketd::store {
 
-/// Maps each changed key to its new value, or to nullopt if the record was removed. Sorted, because
-/// lists are in key order, and because neighboring records share database pages.
-using Changes = std::map<std::string, std::optional<std::string>, std::less<>>;
+/// The newest change of each key since the last checkpoint. Use on the event loop's thread. Once
+/// nothing is set anymore, another thread may call in_order_of_arrival().
+class Changes {
+ public:
+  /// nullopt if the record was removed.
+  using Value = std::optional<std::string>;
+
+  /// Reserves room for this many keys.
+  explicit Changes(std::size_t expected = 0);
+
+  /// Returns null if the key has not changed. The result is valid until set().
+  const Value* find(const HashedKey& key) const;
+  void set(const HashedKey& key, Value value);
+  std::size_t size() const { return entries_.size(); }
+  /// Total size of the keys and values.
+  std::size_t bytes() const { return bytes_; }
+
+  std::vector<Change> in_order_of_arrival() const;
+  /// Starts at the beginning of `range`, but does not stop at its end. Valid until set().
+  std::unique_ptr<RecordWalk> walk(const services::Range& range) const;
+
+ private:
+  class Walk;
+  struct Entry {
+    std::string_view key;
+    Value value;
+  };
+  /// A slot of a hash table with linear probing. Its hash spares most reads of entries.
+  struct Slot {
+    std::uint32_t hash = 0;
+    /// The position in entries_ plus one, or 0 if the slot is free.
+    std::uint32_t entry = 0;
+  };
+
+  /// Returns the position of the key's slot, or of the free slot that it would get.
+  std::size_t slot_of(const HashedKey& key) const;
+  void grow();
+
+  std::pmr::monotonic_buffer_resource keys_;
+  std::vector<Entry> entries_;
+  /// The size is a power of two, and at most half of the slots are used.
+  std::vector<Slot> slots_;
+  /// The positions of the first entries, by key. Only walk() adds the rest: lists are rare.
+  mutable std::map<std::string_view, std::size_t> sorted_;
+  std::size_t bytes_ = 0;
+};
 
 }  // namespace ticketd::store

@@ -83,6 +83,8 @@ struct DiskCounters {
   /// Bytes that checkpoints wrote into LMDB's file.
   std::uint64_t checkpoint_bytes = 0;
   std::uint64_t last_checkpoint_bytes = 0;
+  /// Size of the changes that later checkpoints will merge into the state table.
+  std::uint64_t deferred_bytes = 0;
   std::uint64_t snapshots_made = 0;
   std::uint64_t snapshots_installed = 0;
   metrics::Histogram flush_times{metrics::kFineBuckets};

@@ -8,6 +8,14 @@
 #include "store/journaled_disk.h"
 
 namespace ticketd::store {
+namespace {
+
+/// Reads for followers wait for at most one step of a scan.
+constexpr std::size_t kScannedPerStep = 8'192;
+/// The fixed cost of a scan, so that a small database is not scanned all the time.
+constexpr std::uint64_t kScanCostBytes = 64 << 20;
+
+}  // namespace
 
 void JournaledDisk::prefetch(std::vector<std::string> keys, Done done) {
   start_prefetch({.keys = std::move(keys), .range = std::nullopt, .done = std::move(done)});
@@ -55,6 +63,26 @@ void JournaledDisk::prefetched(const std::vector<Prefetch>& all) {
     overlay_->let_go();
   }
   post_prefetch();
+  scan_if_due();
+}
+
+void JournaledDisk::scan_if_due() {
+  const std::uint64_t misses =
+      (space_.used_bytes + kScanCostBytes) / options_.scanned_bytes_per_miss;
+  if (auto scan = overlay_->begin_scan(misses)) {
+    post_scan_step(std::move(scan), overlay_->generation());
+  }
+}
+
+/// If a snapshot is installed in the meantime, the scan reads the wrong table, and is ignored.
+void JournaledDisk::post_scan_step(std::shared_ptr<KnownKeys::Scan> scan,
+                                   std::uint64_t generation) {
+  reader_.post([this, scan = std::move(scan), generation] {
+    if (!scan->step(*engine_.view(generation), kScannedPerStep)) {
+      return post_scan_step(scan, generation);
+    }
+    post_to_loop([this, scan] { overlay_->end_scan(*scan); });
+  });
 }
 
 }  // namespace ticketd::store

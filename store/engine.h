@@ -41,8 +41,8 @@ struct LogRead {
 
 /// The transactional database of a JournaledDisk. Stores the log, the records and their metadata.
 ///
-/// All functions block, so JournaledDisk calls them on its executors. Only the StateView is used on
-/// the event loop. An I/O error ends the process.
+/// All functions block, so JournaledDisk calls them on its executors. The event loop only reads
+/// through a StateView. An I/O error ends the process.
 ///
 /// LmdbEngine implements it for the server, and the simulator has an implementation in memory. An
 /// engine must outlive its JournaledDisk and all of its views.
@@ -72,7 +72,7 @@ class Engine {
   /// Runs on the prefetcher thread. Reads the pages of these records into memory.
   virtual void page_in(const std::vector<std::string>& keys,
                        const std::optional<services::Range>& range, std::uint64_t generation) = 0;
-  /// Returns a view for use on the event loop. The engine must outlive the view.
+  /// May run on any thread. The engine must outlive the view.
   virtual std::unique_ptr<StateView> view(std::uint64_t generation) = 0;
 };
 

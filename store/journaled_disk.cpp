@@ -190,6 +190,8 @@ void JournaledDisk::applied(const AppliedState& applied) {
   overlay_->settle();
   pending_.applied = applied;
   applied_index_ = applied.position.index;
+  may_defer_ = applied.configuration.configuration.log_format() >= kDeferringSince;
+  scan_if_due();
   if (overlay_->changes() >= kChangesMax || overlay_->change_bytes() >= kChangeBytesMax) {
     checkpoint_due_ = true;
   }
@@ -213,7 +215,7 @@ void JournaledDisk::arm_alarm() {
   });
 }
 
-bool JournaledDisk::has_work() const {
+bool JournaledDisk::has_unstored() const {
   return pending_.hard_state || !pending_.entries.empty() || pending_.applied ||
          overlay_->changes() > 0;
 }
@@ -228,11 +230,23 @@ void JournaledDisk::begin_if_due() {
   }
 }
 
-Batch JournaledDisk::gather() {
-  Batch batch = std::exchange(pending_, Batch());
-  batch.changes = overlay_->freeze();
-  batch.journal_sequence = journal_.last_sequence();
-  return batch;
+JournaledDisk::InFlight JournaledDisk::gather(Done done) {
+  InFlight in_flight{std::exchange(pending_, Batch()), std::move(done)};
+  in_flight.batch.journal_sequence = journal_.last_sequence();
+  const bool has_deferred = overlay_->deferred().bytes() > 0;
+  // Merging frees the rows and applies removals, so it helps if space is low or lists are slow.
+  in_flight.policy = {may_defer_ || has_deferred ? options_.deferred_bytes : 0,
+                      space_.low || overlay_->lists_are_slow()};
+  in_flight.changes = overlay_->freeze();
+  in_flight.generation = overlay_->generation();
+  in_flight.deferred = overlay_->deferred();
+  return in_flight;
+}
+
+void JournaledDisk::prepare(InFlight& in_flight) {
+  if (in_flight.changes == nullptr) return;
+  in_flight.batch.changes = in_flight.deferred.advance(
+      *in_flight.changes, *engine_.view(in_flight.generation), in_flight.policy);
 }
 
 void JournaledDisk::begin_checkpoint(Done done) {
@@ -241,7 +255,7 @@ void JournaledDisk::begin_checkpoint(Done done) {
   // The writer may still be writing a record to the journal half that we are leaving. That is safe:
   // the batch includes that record's save, and the write finishes before the next record is placed.
   journal_.turn();
-  in_flight_ = std::make_shared<InFlight>(InFlight{gather(), std::move(done)});
+  in_flight_ = std::make_shared<InFlight>(gather(std::move(done)));
   submit(false);
 }
 
@@ -255,6 +269,8 @@ void JournaledDisk::run_checkpoint(const std::shared_ptr<InFlight>& in_flight, b
     if (free_space_first) {
       const CommitResult relief = engine_.free_space();
       post_to_loop([this, relief] { space_freed(relief); });
+    } else {
+      prepare(*in_flight);
     }
     const auto began = std::chrono::steady_clock::now();
     const CommitResult result = engine_.store(in_flight->batch);
@@ -291,7 +307,7 @@ void JournaledDisk::committed(const CommitResult& committed, std::chrono::nanose
     applied_index_ = stored_index_;
     switched(committed);
   } else {
-    overlay_->committed();
+    overlay_->committed(std::move(in_flight->deferred));
     if (in_flight->done != nullptr) {
       save_outstanding_ = false;
       in_flight->done();
@@ -376,6 +392,12 @@ void JournaledDisk::watch_space() {
   });
 }
 
+DiskCounters JournaledDisk::counters() const {
+  DiskCounters counters = counters_;
+  counters.deferred_bytes = overlay_ ? overlay_->deferred().bytes() : 0;
+  return counters;
+}
+
 void JournaledDisk::close() {
   if (lifetime_.has_ended()) {
     return;
@@ -400,9 +422,11 @@ void JournaledDisk::store_rest() {
     }
     // Do not store the changes of a partly applied entry. The entry is in the log, so it will be
     // applied again after a restart.
-    if (has_work() && !overlay_->unsettled() && !(in_flight_ && in_flight_->batch.switch_to)) {
-      overlay_->committed();
-      engine_.store(gather());
+    if (has_unstored() && !overlay_->unsettled() && !(in_flight_ && in_flight_->batch.switch_to)) {
+      if (in_flight_) overlay_->committed(std::move(in_flight_->deferred));
+      InFlight last = gather(nullptr);
+      prepare(last);
+      engine_.store(last.batch);
     }
   } catch (const NoRoom&) {
     // Nothing is lost, because the journal contains everything that was saved.

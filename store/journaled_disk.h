@@ -24,7 +24,8 @@ namespace ticketd::store {
 ///   writer        writes and flushes journal records, one at a time
 ///   checkpointer  writes the database: checkpoints, and in between them small steps that load a
 ///                 snapshot or remove an old generation
-///   reader        reads entries and snapshot chunks for followers, makes and receives snapshots
+///   reader        reads entries and snapshot chunks for followers, makes and receives snapshots,
+///                 and scans keys for the filter
 ///   prefetcher    loads records that are about to be needed; separate from the reader, because
 ///                 clients are waiting for them
 ///
@@ -45,6 +46,11 @@ class JournaledDisk final : public Disk {
     Durability durability = Durability::kHigh;
     /// Used to validate the records of a received snapshot.
     const services::StateMachines* machines = nullptr;
+    /// See DeferredChanges::Policy::bytes_max.
+    std::uint64_t deferred_bytes = 0;
+    /// Keys are scanned for the filter once there was a failed lookup for this many bytes of the
+    /// database. Until then the lookups are cheaper than the scan.
+    std::uint64_t scanned_bytes_per_miss = 64 << 10;
   };
   /// The objects that a JournaledDisk uses. They must outlive the JournaledDisk.
   struct Parts {
@@ -63,6 +69,9 @@ class JournaledDisk final : public Disk {
 
   /// Starts background work. Call this once, before all other functions.
   void start();
+  /// Continues to merge deferred changes, without waiting for a save. Do not call this if the state
+  /// may be replaced directly.
+  void resume_merging() { arm_alarm(); }
   /// Call this after writing to the database directly, which is only allowed before the first
   /// save().
   void stored_elsewhere(raft::Index last_index, std::uint64_t checkpoints);
@@ -83,7 +92,7 @@ class JournaledDisk final : public Disk {
   void make_snapshot(std::function<void(Result<bool>)> done) override;
   raft::SnapshotId newest_snapshot() const override { return newest_snapshot_; }
   SpaceReport space() const override { return space_; }
-  DiskCounters counters() const override { return counters_; }
+  DiskCounters counters() const override;
   /// Stops the executors. Afterwards the Parts may be destroyed, and all data is durable.
   void close() override;
 
@@ -93,11 +102,17 @@ class JournaledDisk final : public Disk {
     Done done;
   };
   /// A batch that is being written to the database. Until the write has finished, only the
-  /// checkpointer may use `committed`.
+  /// checkpointer may use `batch.changes`, `deferred` and `committed`.
   struct InFlight {
     Batch batch;
     /// Callback of a save that bypassed the journal.
     Done done;
+    /// Null if a snapshot is installed.
+    std::shared_ptr<const Changes> changes{};
+    std::uint64_t generation = 0;
+    DeferredChanges::Policy policy{};
+    /// The deferred changes before the checkpoint, and those after it once it is prepared.
+    DeferredChanges deferred{};
     bool committed = false;
   };
   /// A verified snapshot that is being loaded into the tables of the next generation.
@@ -144,10 +159,13 @@ class JournaledDisk final : public Disk {
   void remember(raft::Save save);
   void arm_alarm();
   bool can_begin_checkpoint() const { return !in_flight_ && !overlay_->unsettled(); }
-  bool has_work() const;
+  bool has_unstored() const;
+  bool has_work() const { return has_unstored() || overlay_->deferred().bytes() > 0; }
   void begin_if_due();
   void begin_checkpoint(Done done);
-  Batch gather();
+  InFlight gather(Done done);
+  /// Fills `batch.changes`. Call this once, before the batch is stored.
+  void prepare(InFlight& in_flight);
   void submit(bool free_space_first);
   void run_checkpoint(const std::shared_ptr<InFlight>& in_flight, bool free_space_first);
   void committed(const CommitResult& committed, std::chrono::nanoseconds took);
@@ -175,6 +193,8 @@ class JournaledDisk final : public Disk {
   void start_prefetch(Prefetch prefetch);
   void post_prefetch();
   void prefetched(const std::vector<Prefetch>& all);
+  void scan_if_due();
+  void post_scan_step(std::shared_ptr<KnownKeys::Scan> scan, std::uint64_t generation);
 
   // --- Installing (disk_install.cpp) -------------------------------------------------------------
   /// Starts the next step of clearing the other generation, or of loading a snapshot into it. Does
@@ -213,6 +233,8 @@ class JournaledDisk final : public Disk {
   Batch pending_;
   std::shared_ptr<InFlight> in_flight_;
   bool checkpoint_due_ = false;
+  /// True once the applied log format allows deferred changes.
+  bool may_defer_ = false;
   bool alarm_armed_ = false;
   bool flush_armed_ = false;
   bool watch_armed_ = false;

@@ -22,6 +22,10 @@ namespace {
 /// backup must never stop tickets, so its snapshot must leave Snapshots::kOrderedSpareFactor times
 /// as much.
 constexpr std::uint64_t kSpareDivisor = 20;
+/// Deferred changes are merged at this size, or at map_bytes / kDeferredDivisor if that is less.
+/// They take up to 1.5 times as much, in the database and in memory.
+constexpr std::uint64_t kDeferredBytesMax = 32 << 20;
+constexpr std::uint64_t kDeferredDivisor = 30;
 
 /// Returns the newest log format in the configurations of the opened directory.
 raft::LogFormat log_format_of(const Opened& opened) {
@@ -125,6 +129,7 @@ Impl::Impl(DirectoryLock lock, DiskOptions options, Post post, const MakeWriter&
   disk_options.checkpoint_interval_us = options_.checkpoint_interval_us;
   disk_options.durability = options_.durability;
   disk_options.machines = options_.machines;
+  disk_options.deferred_bytes = std::min(kDeferredBytesMax, options_.map_bytes / kDeferredDivisor);
   disk_.emplace(disk_options, std::move(post),
                 JournaledDisk::Parts{*store_->journal, *engine_, *snapshots_, *writer_,
                                      checkpointer_, reader_, prefetcher_},
@@ -137,6 +142,7 @@ Status Impl::start() {
     return tidied;
   }
   disk_->start();
+  if (!store_->opened.must_rejoin) disk_->resume_merging();  // start_over() replaces the state
   return {};
 }
 

@@ -105,13 +105,17 @@ Status prepare_database(const DiskOptions& options) {
 }
 
 /// Fails if --db-size is too small for the database. The log does not count, because it can be
-/// compacted, and a node may have stored more of it than --db-size allows.
+/// compacted, and a node may have stored more of it than --db-size allows. A node that has outgrown
+/// --db-size by itself may start with the same size, and then refuses new data.
 Status check_map(const OpenStore& store, const DiskOptions& options) {
   ReadTransaction view(*store.environment);
   const MapUse use = store.environment->map_use(view);
   const std::uint64_t needed = use.pages * use.page_bytes;
-  if (view.bytes_of(store.tables.state(store.record.generation)) > options.map_bytes ||
-      needed > file_bytes_max(options.map_bytes)) {
+  const auto outgrown = get_value(view, store.tables.meta, kOutgrownKey);
+  const bool fits =
+      view.bytes_of(store.tables.state(store.record.generation)) <= options.map_bytes ||
+      (outgrown && *outgrown == std::to_string(options.map_bytes));
+  if (!fits || needed > file_bytes_max(options.map_bytes)) {
     constexpr std::uint64_t kMegabyte = 1 << 20;
     return Error{"the database in " + options.path + " is larger than --db-size " +
                  std::to_string(options.map_bytes / kMegabyte) +

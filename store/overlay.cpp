@@ -4,40 +4,55 @@
 
 #include "base/check.h"
 #include "services/limits.h"
-#include "store/lmdb/record_walk.h"
+#include "store/deferring/merged_walk.h"
+#include "store/files/durable.h"
 
 namespace ticketd::store {
+namespace {
+
+/// A list that skips more removals than this is slow.
+constexpr std::size_t kSkippedRemovalsMax = 1'000;
+
+DeferredChanges deferred_in(const StateView& view) {
+  Result<DeferredChanges> loaded = DeferredChanges::load(*view.walk(DeferredChanges::rows()));
+  if (!loaded) fatal("the database is damaged: " + loaded.error().message);
+  return *std::move(loaded);
+}
+
+}  // namespace
 
 Overlay::Overlay(std::unique_ptr<StateView> view, std::uint64_t generation, std::size_t cache_bytes)
-    : view_(std::move(view)), generation_(generation), cache_(cache_bytes) {}
+    : view_(std::move(view)),
+      generation_(generation),
+      deferred_(deferred_in(*view_)),
+      cache_(cache_bytes) {}
 
 // --- One record ----------------------------------------------------------------------------------
 
 std::optional<std::string> Overlay::find(std::string_view key) {
-  if (const std::optional<std::string>* cached = cache_.find(key)) {
+  const HashedKey hashed(key);
+  if (known_keys_.is_absent(hashed)) {
+    return std::nullopt;
+  }
+  if (const std::optional<std::string>* cached = cache_.find(hashed)) {
     return *cached;
   }
-  if (const std::optional<std::string>* changed = find_change(key)) {
+  if (const std::optional<std::string>* changed = find_change(hashed)) {
     return *changed;
   }
-  return find_stored(key);
+  return find_stored(hashed);
 }
 
-const std::optional<std::string>* Overlay::find_change(std::string_view key) const {
-  if (const auto found = current_.find(key); found != current_.end()) {
-    return &found->second;
-  }
-  if (frozen_ != nullptr) {
-    if (const auto found = frozen_->find(key); found != frozen_->end()) {
-      return &found->second;
-    }
-  }
-  return nullptr;
+const std::optional<std::string>* Overlay::find_change(const HashedKey& key) const {
+  const std::optional<std::string>* changed = current_->find(key);
+  return changed != nullptr || frozen_ == nullptr ? changed : frozen_->find(key);
 }
 
-std::optional<std::string> Overlay::find_stored(std::string_view key) const {
-  const std::optional<std::string_view> stored = view_->get(key);
-  return stored ? std::optional<std::string>(*stored) : std::nullopt;
+std::optional<std::string> Overlay::find_stored(const HashedKey& key) {
+  const std::optional<Change> deferred = deferred_.find(key);
+  const std::optional<std::string_view> stored = deferred ? deferred->value : view_->get(key.text);
+  if (!stored) known_keys_.missed(key.text);
+  return std::optional<std::string>(stored);
 }
 
 void Overlay::put(std::string_view key, std::string value) {
@@ -48,57 +63,54 @@ void Overlay::put(std::string_view key, std::string value) {
 void Overlay::remove(std::string_view key) { change(key, std::nullopt); }
 
 void Overlay::change(std::string_view key, std::optional<std::string> value) {
-  ENSURE(!key.empty());
+  ENSURE(!key.empty() && key.front() != kReservedKind);
   ENSURE_LE(key.size(), services::kMaxKeyBytes);
   unsettled_ = true;
-  cache_.renew(key, value);
-  change_bytes_ += value ? value->size() : 0;
-  if (const auto found = current_.lower_bound(key);
-      found != current_.end() && found->first == key) {
-    change_bytes_ -= found->second ? found->second->size() : 0;
-    found->second = std::move(value);
-  } else {
-    change_bytes_ += key.size();
-    current_.emplace_hint(found, std::string(key), std::move(value));
-  }
+  const HashedKey hashed(key);
+  value ? known_keys_.add(hashed) : known_keys_.remove(key);
+  cache_.renew(hashed, value);
+  current_->set(hashed, std::move(value));
 }
 
 // --- Lists ---------------------------------------------------------------------------------------
 
 std::vector<services::Record> Overlay::list(const services::Range& range) {
-  const Changes none;
+  Walks walks = deferred_.on_top_of(view_->walk(range), range);
+  if (frozen_ != nullptr) walks.push_back(frozen_->walk(range));
+  walks.push_back(current_->walk(range));
+  MergedWalk merged(std::move(walks), range.prefix);
   std::vector<services::Record> records;
-  const std::unique_ptr<RecordWalk> stored = view_->walk(range);
-  ChangesWalk changes(current_, frozen_ != nullptr ? *frozen_ : none, range);
-  while (records.size() < range.limit && (stored->more() || changes.change() != nullptr)) {
-    const Changes::value_type* change = changes.change();
-    if (change == nullptr || (stored->more() && stored->key() < change->first)) {
-      records.push_back({std::string(stored->key()), std::string(stored->value())});
-      stored->next();
-      continue;
-    }
-    if (stored->more() && stored->key() == change->first) {
-      stored->next();
-    }
-    if (change->second) {
-      records.push_back({change->first, *change->second});
-    }
-    changes.next();
+  while (records.size() < range.limit) {
+    const std::optional<RecordView> record = merged.next_record();
+    if (!record) break;
+    records.push_back({std::string(record->key), std::string(record->value)});
   }
+  lists_are_slow_ = lists_are_slow_ || merged.skipped_removals() > kSkippedRemovalsMax;
   return records;
 }
 
 // --- Cached records ------------------------------------------------------------------------------
 
 bool Overlay::is_cached(std::string_view key) {
-  return cache_.holds(key) || find_change(key) != nullptr;
+  const HashedKey hashed(key);
+  return known_keys_.is_absent(hashed) || cache_.holds(hashed) || find_change(hashed) != nullptr;
 }
 
 void Overlay::prefetch(std::string_view key) {
-  if (cache_.find(key) == nullptr) {
-    const std::optional<std::string>* changed = find_change(key);
-    cache_.keep(key, changed != nullptr ? *changed : find_stored(key));
+  if (const HashedKey hashed(key); cache_.find(hashed) == nullptr) {
+    const std::optional<std::string>* changed = find_change(hashed);
+    cache_.keep(hashed, changed != nullptr ? *changed : find_stored(hashed));
   }
+}
+
+std::shared_ptr<KnownKeys::Scan> Overlay::begin_scan(std::uint64_t misses) {
+  if (!known_keys_.needs_scan(misses)) return nullptr;
+  std::shared_ptr<KnownKeys::Scan> scan = known_keys_.begin_scan(misses, deferred_);
+  for (const Changes* changes : {frozen_.get(), static_cast<const Changes*>(current_.get())}) {
+    if (changes == nullptr) continue;
+    for (const Change& each : changes->in_order_of_arrival()) known_keys_.add(HashedKey(each.key));
+  }
+  return scan;
 }
 
 void Overlay::let_go() {
@@ -122,20 +134,22 @@ void Overlay::settle() {
 std::shared_ptr<const Changes> Overlay::freeze() {
   ENSURE(!unsettled_);
   ENSURE(frozen_ == nullptr);
-  frozen_ = std::make_shared<const Changes>(std::exchange(current_, Changes()));
-  change_bytes_ = 0;
+  frozen_ = std::exchange(current_, std::make_unique<Changes>(current_->size()));
+  lists_are_slow_ = false;
   return frozen_;
 }
 
-void Overlay::committed() {
+void Overlay::committed(DeferredChanges deferred) {
+  deferred_ = std::move(deferred);
   frozen_ = nullptr;
   renew();
 }
 
 void Overlay::reset(std::uint64_t generation) {
   frozen_ = nullptr;
-  current_.clear();
-  change_bytes_ = 0;
+  current_ = std::make_unique<Changes>();
+  deferred_ = {};
+  known_keys_ = {};
   cache_.clear();
   unsettled_ = false;
   generation_ = generation;

@@ -10,6 +10,8 @@
 
 #include "services/records.h"
 #include "store/changes.h"
+#include "store/deferring/deferred_changes.h"
+#include "store/deferring/known_keys.h"
 #include "store/record_cache.h"
 #include "store/state_view.h"
 
@@ -17,14 +19,15 @@ namespace ticketd::store {
 
 /// Changes are collected in the current set. A checkpoint freezes this set and starts a new one.
 /// The frozen set stays readable until the checkpoint is complete and the view of the database is
-/// renewed. A cache holds recently read records with their current values. The cache is searched
-/// first, and may evict any record at any time. Use this class only on the event loop's thread.
+/// renewed. Below both sets lie the deferred changes, and then the table. A cache holds recently
+/// read records with their current values, and may evict any record at any time. A filter knows
+/// that most new keys have no record. Use this class only on the event loop's thread.
 class Overlay : public services::Records {
  public:
   /// Approximate size of the cache.
   static constexpr std::size_t kCacheBytes = 32 << 20;
 
-  /// `view` must show the state of `generation`.
+  /// `view` must show the state of `generation`. Loads its deferred changes.
   Overlay(std::unique_ptr<StateView> view, std::uint64_t generation,
           std::size_t cache_bytes = kCacheBytes);
 
@@ -44,38 +47,47 @@ class Overlay : public services::Records {
   bool unsettled() const { return unsettled_; }
   /// Call this when the changes of an entry are complete.
   void settle();
-  std::size_t changes() const { return current_.size(); }
+  std::size_t changes() const { return current_->size(); }
   /// Total size of the changed keys and values.
-  std::size_t change_bytes() const { return change_bytes_; }
+  std::size_t change_bytes() const { return current_->bytes(); }
   std::uint64_t generation() const { return generation_; }
   std::size_t cached_bytes() const { return cache_.bytes(); }
+  const DeferredChanges& deferred() const { return deferred_; }
+  /// Returns true if a list had to skip many removed records since the last freeze().
+  bool lists_are_slow() const { return lists_are_slow_; }
 
   /// Freezes the current set of changes for a checkpoint. Call settle() first. The previous frozen
   /// set must have been committed.
   std::shared_ptr<const Changes> freeze();
-  /// Call this when the frozen set is in the database.
-  void committed();
+  /// Call this when the frozen set is in the database, which now has these deferred changes.
+  void committed(DeferredChanges deferred);
   /// Switches to the newest state of the database, so that LMDB can reuse old pages.
   void renew() { view_->renew(generation_); }
   /// Drops all changes, and switches to `generation`. Call this when the database contains the
   /// complete state in the tables of that generation.
   void reset(std::uint64_t generation);
 
+  /// Returns null unless the filter needs a scan (see KnownKeys::needs_scan()).
+  std::shared_ptr<KnownKeys::Scan> begin_scan(std::uint64_t misses);
+  void end_scan(KnownKeys::Scan& scan) { known_keys_.end_scan(scan); }
+
  private:
   void change(std::string_view key, std::optional<std::string> value);
   /// Returns the newest change of the key, or null if neither set contains the key.
-  const std::optional<std::string>* find_change(std::string_view key) const;
-  std::optional<std::string> find_stored(std::string_view key) const;
+  const std::optional<std::string>* find_change(const HashedKey& key) const;
+  std::optional<std::string> find_stored(const HashedKey& key);
   void trim();
 
   const std::unique_ptr<StateView> view_;
   std::uint64_t generation_;
-  Changes current_;
-  std::size_t change_bytes_ = 0;
+  std::unique_ptr<Changes> current_ = std::make_unique<Changes>();
   std::shared_ptr<const Changes> frozen_;
+  DeferredChanges deferred_;
+  KnownKeys known_keys_;
   RecordCache cache_;
   bool held_ = false;
   bool unsettled_ = false;
+  bool lists_are_slow_ = false;
 };
 
 }  // namespace ticketd::store

@@ -8,6 +8,9 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "store/deferring/key_filter.h"
+#include "store/hashed_key.h"
+
 namespace ticketd::store {
 
 /// An approximate LRU cache with two generations of records. A record that is used moves to the
@@ -20,14 +23,14 @@ class RecordCache {
 
   explicit RecordCache(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  bool holds(std::string_view key) const;
+  bool holds(const HashedKey& key);
   /// Returns null if the key is not cached. The result points to nullopt if the record is known not
   /// to exist, and is valid until the next call.
-  const std::optional<std::string>* find(std::string_view key);
+  const std::optional<std::string>* find(const HashedKey& key);
   /// Caches the value, and replaces the cached value of this key if there is one.
-  void keep(std::string_view key, std::optional<std::string> value);
+  void keep(const HashedKey& key, std::optional<std::string> value);
   /// Like keep(), but only if the key is cached already.
-  void renew(std::string_view key, const std::optional<std::string>& value);
+  void renew(const HashedKey& key, const std::optional<std::string>& value);
   /// Evicts the least recently used records if the cache is too large. No other function evicts.
   void trim();
   void clear();
@@ -37,13 +40,19 @@ class RecordCache {
  private:
   struct KeyHash {
     using is_transparent = void;
-    std::size_t operator()(std::string_view key) const {
-      return std::hash<std::string_view>{}(key);
-    }
+    std::size_t operator()(const std::string& key) const { return HashedKey(key).hash; }
+    std::size_t operator()(const HashedKey& key) const { return key.hash; }
   };
   using Map = std::unordered_map<std::string, std::optional<std::string>, KeyHash, std::equal_to<>>;
   struct Generation {
+    explicit Generation(std::size_t cache_bytes) : filter(cache_bytes / 2 / kRecordBytes) {}
+    Map::iterator find(const HashedKey& key) {
+      return filter.may_contain(key.hash) ? map.find(key) : map.end();
+    }
+
     Map map;
+    /// Every write looks for its key. Unlike the map, this filter fits into the processor's cache.
+    KeyFilter filter;
     std::size_t bytes = 0;
   };
 
@@ -51,13 +60,13 @@ class RecordCache {
     return kRecordBytes + key.size() + (value ? value->size() : 0);
   }
   /// Finds a record in either generation, and moves it to the recent one.
-  Map::iterator find_recent(std::string_view key);
+  Map::iterator find_recent(const HashedKey& key);
 
   const std::size_t bytes_max_;
-  Generation recent_;
+  Generation recent_{bytes_max_};
   /// May contain outdated values of keys that are also in recent_. The outdated values are ignored.
   /// Removing them on every change would cost more than the space is worth.
-  Generation older_;
+  Generation older_{bytes_max_};
 };
 
 }  // namespace ticketd::store

@@ -10,24 +10,31 @@
 
 namespace ticketd::store {
 
-/// Iterates over sorted records within a range.
+/// The first byte of the keys that the store uses for itself. No service may use it.
+inline constexpr char kReservedKind = '\xff';
+
+/// A record, or its removal if `value` is unset.
+struct Change {
+  std::string_view key;
+  std::optional<std::string_view> value;
+};
+
+/// Iterates over records or changes, in the order of their keys.
 class RecordWalk {
  public:
   virtual ~RecordWalk() = default;
-  virtual bool more() const = 0;
-  /// key() and value() require more(). The returned views are valid until StateView::renew().
-  virtual std::string_view key() const = 0;
-  virtual std::string_view value() const = 0;
-  virtual void next() = 0;
+  /// Returns nullopt at the end. The views are valid until this object is destroyed, or until its
+  /// source changes (StateView::renew()).
+  virtual std::optional<Change> next() = 0;
 };
 
-/// A consistent, read-only view of the records. Not thread-safe. A read error calls fatal().
+/// A consistent, read-only view of the state table. Not thread-safe. A read error calls fatal().
 class StateView {
  public:
   virtual ~StateView() = default;
   /// The returned view is valid until renew().
   virtual std::optional<std::string_view> get(std::string_view key) const = 0;
-  /// `range` must outlive the returned iterator. `range.limit` is ignored.
+  /// `range.limit` is ignored.
   virtual std::unique_ptr<RecordWalk> walk(const services::Range& range) const = 0;
   /// Switches to the newest state of that generation.
   virtual void renew(std::uint64_t generation) = 0;

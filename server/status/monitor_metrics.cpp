@@ -208,6 +208,9 @@ void Monitor::write_disk_metrics(metrics::Page& page) {
             "Time to flush the journal to disk.", counters.flush_times);
   page.only("ticketd_checkpoint_duration_seconds", Kind::kHistogram,
             "Time to write a checkpoint to the database.", counters.checkpoint_times);
+  page.only("ticketd_deferred_bytes", Kind::kGauge,
+            "Changed records that later checkpoints will merge into the database.",
+            counters.deferred_bytes);
   page.family("ticketd_snapshots_total", Kind::kCounter,
               "Snapshots that this node has made or installed.");
   page.value({{"action", "made"}}, counters.snapshots_made);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "store/deferring/change_format.h"
 #include "store/files/durable.h"
 #include "store/files/file.h"
 #include "store/files/layout.h"
@@ -65,12 +66,14 @@ std::uint64_t put_entries(WriteTransaction& transaction, const Tables& tables, M
   return record.log_bytes > before ? record.log_bytes - before : 0;
 }
 
-void put_changes(WriteTransaction& transaction, Table state, const Changes& changes) {
-  for (const auto& [key, value] : changes) {
-    if (value) {
-      transaction.put(state, key, *value);
+void put_changes(WriteTransaction& transaction, Table state, std::string_view changes) {
+  Cursor cursor(transaction, state);
+  ByteReader in(changes);
+  while (const std::optional<Change> change = read_change(in)) {
+    if (change->value) {
+      cursor.put(change->key, *change->value);
     } else {
-      transaction.remove(state, key);
+      transaction.remove(state, change->key);
     }
   }
 }
@@ -147,8 +150,10 @@ CommitResult Checkpointer::store(const Batch& batch) {
     put_switch(transaction, tables_, record, *batch.switch_to);
   } else {
     const std::uint64_t added = put_entries(transaction, tables_, record, batch.entries);
-    if (batch.changes != nullptr) {
-      put_changes(transaction, tables_.state(record.generation), *batch.changes);
+    const Table state = tables_.state(record.generation);
+    put_changes(transaction, state, batch.changes);
+    if (transaction.bytes_of(state) > options_.map_bytes) {
+      put_value(transaction, tables_.meta, kOutgrownKey, std::to_string(options_.map_bytes));
     }
     if (batch.applied) {
       put_applied(transaction, tables_, record, *batch.applied);

@@ -174,6 +174,12 @@ bool Cursor::seek(std::string_view key) {
   return move(MDB_SET_RANGE);
 }
 
+void Cursor::put(std::string_view key, std::string_view value) {
+  key_ = to_val(key);
+  value_ = to_val(value);
+  check(mdb_cursor_put(cursor_, &key_, &value_, 0), "writing the database");
+}
+
 void Cursor::remove() { check(mdb_cursor_del(cursor_, 0), "removing from the database"); }
 
 Environment::Environment(const Options& options) {

@@ -114,6 +114,8 @@ class Cursor {
 
   std::string_view key() const { return view(key_); }
   std::string_view value() const { return view(value_); }
+  /// Like WriteTransaction::put(), but faster if the key is on the same page as the previous one.
+  void put(std::string_view key, std::string_view value);
   /// Removes the current record. The next call of next() moves to the record after it.
   void remove();
 

@@ -102,9 +102,10 @@ void LmdbEngine::page_in(const std::vector<std::string>& keys,
   }
   if (range) {
     StoredWalk walk(prefetch_view_, state, *range);
-    for (std::size_t i = 0; i < range->limit && walk.more(); ++i) {
-      bring_into_memory(walk.value());
-      walk.next();
+    for (std::size_t i = 0; i < range->limit; ++i) {
+      const std::optional<Change> record = walk.next();
+      if (!record) break;
+      bring_into_memory(*record->value);
     }
   }
   prefetch_view_.reset();  // an open view keeps LMDB from reusing pages

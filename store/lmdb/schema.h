@@ -1,9 +1,9 @@
 // The tables in LMDB, and their format. docs/storage.md describes them in detail.
 //
 //   meta       single values by name: schema, identity, record, configuration, configuration.log,
-//              and sometimes readmission, unflushed and noted
+//              and sometimes readmission, unflushed, noted and outgrown
 //   log.0/1    the log entries: (index, part) -> header and payload
-//   state.0/1  the records of all services, unchanged
+//   state.0/1  the records of all services, and the rows of deferred changes
 //
 // The log and the state belong to a generation. Installing a snapshot fills the next generation's
 // tables, and one transaction then makes that generation current. Generations alternate between two
@@ -55,6 +55,8 @@ inline constexpr std::string_view kUnflushedKey = "unflushed";
 /// outdated if the kernel does not support that call, or if the directory was last used by an older
 /// release.
 inline constexpr std::string_view kNotedKey = "noted";
+/// The value of --db-size, in bytes, when accepted writes last made the state larger than that.
+inline constexpr std::string_view kOutgrownKey = "outgrown";
 inline constexpr std::string_view kRecordKey = "record";
 /// Keys of the configuration at the applied index and at the compacted index.
 inline constexpr std::string_view kConfigurationKey = "configuration";

@@ -9,6 +9,7 @@
 #include "store/journaling/journal_format.h"
 #include "store/journaling/recovery.h"
 #include "store/lmdb/log_table.h"
+#include "store/lmdb/record_walk.h"
 #include "store/lmdb/schema.h"
 
 namespace ticketd::store {
@@ -127,13 +128,16 @@ Status verify_state(const Transaction& transaction, const Tables& tables, const 
   const Table table = tables.state(record.generation);
   Count count(on_progress, "records", transaction.stat(table).ms_entries);
   services::Census census;
-  Cursor cursor(transaction, table);
-  for (bool more = cursor.first(); more; more = cursor.next()) {
-    if (!machines.accept(cursor.key(), cursor.value())) {
+  Result<MergedWalk> state = walk_state(transaction, table);
+  if (!state) {
+    return state.error();
+  }
+  while (const std::optional<RecordView> each = state->next_record()) {
+    if (!machines.accept(each->key, each->value)) {
       return Error{"record " + std::to_string(census.records()) +
                    " of the state, in key order, is malformed"};
     }
-    machines.count(cursor.key(), cursor.value(), census);
+    machines.count(each->key, each->value, census);
     count.add();
   }
   return machines.match(census, record.position);

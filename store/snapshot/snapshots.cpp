@@ -9,6 +9,7 @@
 #include "store/files/durable.h"
 #include "store/files/layout.h"
 #include "store/lmdb/log_table.h"
+#include "store/lmdb/record_walk.h"
 #include "store/snapshot/retention.h"
 
 namespace ticketd::store {
@@ -47,8 +48,8 @@ struct Snapshots::Making {
   std::string unfinished_path;
   std::optional<File> file;
   std::optional<SnapshotWriter> writer;
-  std::optional<Cursor> cursor;
-  bool more = false;
+  std::optional<MergedWalk> walk;
+  std::optional<RecordView> next;
   std::uint64_t flushed_bytes = 0;
 };
 
@@ -198,8 +199,11 @@ Status Snapshots::begin(std::uint64_t spare_bytes) {
   }
   making->file = *std::move(file);
   making->writer.emplace(*making->file, making->header);
-  making->cursor.emplace(making->view, making->state);
-  making->more = making->cursor->first();
+  Result<MergedWalk> walk = walk_state(making->view, making->state);
+  if (!walk) {
+    fatal("the database is damaged: " + walk.error().message);
+  }
+  making->next = making->walk.emplace(*std::move(walk)).next_record();
   making_ = std::move(making);
   return {};
 }
@@ -207,11 +211,11 @@ Status Snapshots::begin(std::uint64_t spare_bytes) {
 Result<bool> Snapshots::write_some() {
   Making& making = *making_;
   const std::uint64_t until = making.writer->bytes() + kStepBytes;
-  while (making.more && making.writer->bytes() < until) {
-    if (Status added = making.writer->add(making.cursor->key(), making.cursor->value()); !added) {
+  while (making.next && making.writer->bytes() < until) {
+    if (Status added = making.writer->add(making.next->key, making.next->value); !added) {
       return added.error();
     }
-    making.more = making.cursor->next();
+    making.next = making.walk->next_record();
   }
   if (making.writer->bytes() >= making.flushed_bytes + kFlushBytes) {
     making.flushed_bytes = making.writer->bytes();
@@ -219,7 +223,7 @@ Result<bool> Snapshots::write_some() {
       return flushed.error();
     }
   }
-  if (making.more) {
+  if (making.next) {
     return false;
   }
   if (Status written = making.writer->finish(); !written) {
@@ -250,7 +254,7 @@ void Snapshots::step() {
 
 Status Snapshots::finish() {
   Making& making = *making_;
-  making.cursor.reset();
+  making.walk.reset();
   making.view.reset();
   durable_step("snapshot: sync");
   // The file must be durable before the first chunk is sent, so that the receiver can continue with
@@ -279,7 +283,7 @@ Status Snapshots::finish() {
 }
 
 void Snapshots::give_up() {
-  making_->cursor.reset();
+  making_->walk.reset();
   (void)remove_file(making_->unfinished_path);  // if this fails, the next start removes the file
   making_ = nullptr;
 }

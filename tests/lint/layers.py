@@ -45,8 +45,8 @@ ALLOWED = {
     "tests/sim": {"base", "raft", "services", *SERVICES, "store", "net", "replica"},
     "jepsen": {"base", "client", "net/tls", "zookeeper/jute"},
 }
-# The simulator also runs the example service, which is no part of the product.
-EXAMPLE = ("tests/sim", "tests/counter/counter.h")
+# The simulator also uses the example service and a table in memory, which are not in the product.
+TEST_HEADERS = {("tests/sim", "tests/counter/counter.h"), ("tests/sim", "tests/store/map_table.h")}
 # A library is named after the last part of its folder.
 LIBRARIES = {folder.rsplit("/", 1)[-1]: folder for folder in ALLOWED}
 
@@ -86,7 +86,7 @@ def include_violations(root, folder, path):
             yield f"{place}: an include must name its file"
             continue
         quote, header = included.groups()
-        if (folder, header) == EXAMPLE:
+        if (folder, header) in TEST_HEADERS:
             continue
         other = folder_of(header)
         # <net/if.h> is a system header, unless the tree has such a file.

@@ -238,6 +238,12 @@ void draw_disk(const Plan& plan, Knobs& knobs) {
     knobs.cache_bytes = log_uniform(cold, 1, 20'000);
     knobs.uncached_delay_max = log_uniform(cold, 1'000, 100'000);
   }
+  Random deferring = stream(plan.seed, "deferring");
+  if (deferring.chance(3, 4)) knobs.deferred_bytes = log_uniform(deferring, 100, 20'000);
+  // The simulated database claims about 500 MB, so a scan follows after 1 to 100 failed lookups.
+  if (deferring.chance(1, 2)) {
+    knobs.scanned_bytes_per_miss = 500'000'000 / log_uniform(deferring, 1, 100);
+  }
   Random journal = stream(plan.seed, "journal");
   const bool tiny = plan.faults.has(Fault::kTinyLimits) && journal.chance(2, 3);
   const std::uint64_t blocks = tiny ? log_uniform(journal, 1, 8) : log_uniform(journal, 4, 31);

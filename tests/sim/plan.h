@@ -150,6 +150,9 @@ struct Knobs {
   unsigned bad_file_permille = 0;
   /// Size of the record cache. Records that are not cached must be read from disk.
   std::size_t cache_bytes = 32 << 20;
+  /// See store::JournaledDisk::Options. By default, nothing is deferred or scanned.
+  std::uint64_t deferred_bytes = 0;
+  std::uint64_t scanned_bytes_per_miss = 1;
   unsigned crash_on_write_permille = 0;
   /// Applies to all nodes. With kMedium and kLow, a power cut loses unflushed data, but the death
   /// of a process does not.

@@ -55,7 +55,8 @@ constexpr const char* kOverlapNames[] = {
     "a leader is elected with an uncommitted configuration",
     "a transfer begins with an uncommitted configuration",
     "the log is compacted during a read of the log or of a snapshot",
-    "a snapshot is made while a member reads an earlier one"};
+    "a snapshot is made while a member reads an earlier one",
+    "a checkpoint leaves deferred changes"};
 static_assert(std::size(kOverlapNames) == static_cast<std::size_t>(Overlap::kCount));
 
 }  // namespace

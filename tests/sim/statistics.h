@@ -21,6 +21,7 @@ enum class Overlap : unsigned {
   kHandedOverInChange,        // a transfer begins with an uncommitted configuration
   kCompactedWhileRead,        // the log is compacted while it or a snapshot is read
   kMadeWhileAnotherIsRead,    // a snapshot is made while a member reads an earlier one
+  kDeferredChanges,           // a checkpoint leaves deferred changes
   kCount
 };
 

@@ -1,8 +1,8 @@
 ticketd_library(store_fixture SOURCES fixture.cpp memory_file.cpp LINKS store ticket)
 
 ticketd_test(store
-  SOURCES directory_test.cpp disk_test.cpp install_test.cpp measure_test.cpp model_test.cpp
-          space_test.cpp state_test.cpp worker_test.cpp
+  SOURCES deferring_test.cpp directory_test.cpp disk_test.cpp install_test.cpp measure_test.cpp
+          model_test.cpp space_test.cpp state_test.cpp worker_test.cpp
   LINKS store_fixture store rapidcheck::rapidcheck
   LABELS threads
   TIMEOUT 900)
@@ -10,7 +10,7 @@ ticketd_test(store
 # These start no threads, so they do not run with the thread sanitizer.
 ticketd_test(store_formats
   SOURCES permissions_test.cpp backup_format_test.cpp journal_test.cpp overlay_test.cpp
-          snapshot_format_test.cpp storage_doc_test.cpp
+          deferred_changes_test.cpp snapshot_format_test.cpp storage_doc_test.cpp
   LINKS store_fixture store rapidcheck::rapidcheck
   LABELS store
   TIMEOUT 300)

@@ -116,9 +116,10 @@ raft::Configuration configuration_of(std::uint64_t members) {
   return raft::Configuration(std::move(all));
 }
 
-raft::Entry configuration_entry(std::uint64_t index, std::uint64_t term, std::uint64_t members) {
+raft::Entry configuration_entry(std::uint64_t index, std::uint64_t term, std::uint64_t members,
+                                raft::LogFormat format) {
   return {raft::Index(index), raft::Term(term), raft::EntryType::kConfiguration,
-          raft::Payload(configuration_of(members).encode())};
+          raft::Payload(configuration_of(members).in_format(format).encode())};
 }
 
 raft::Save save_of(raft::Entries entries) {

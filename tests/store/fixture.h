@@ -57,7 +57,8 @@ raft::Entry take_entry(std::uint64_t index, std::uint64_t term,
                        const std::vector<std::string>& sequences, std::uint64_t count = 1);
 /// A command of approximately `bytes` bytes.
 raft::Entry large_entry(std::uint64_t index, std::uint64_t term, std::size_t bytes);
-raft::Entry configuration_entry(std::uint64_t index, std::uint64_t term, std::uint64_t members);
+raft::Entry configuration_entry(std::uint64_t index, std::uint64_t term, std::uint64_t members,
+                                raft::LogFormat format = raft::kOldestLogFormat);
 raft::Configuration configuration_of(std::uint64_t members);
 raft::Save save_of(raft::Entries entries);
 raft::HardState hard_state_of(std::uint64_t term);

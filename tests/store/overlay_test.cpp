@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "store/deferring/change_format.h"
 #include "store/lmdb/lmdb_engine.h"
 #include "store/record_cache.h"
 #include "tests/store/fixture.h"
@@ -31,13 +32,16 @@ struct LoneOverlay {
   }
   /// Writes the frozen changes to the database, as a checkpoint does.
   void commit() {
+    DeferredChanges deferred;
+    const std::string changes =
+        deferred.advance(*frozen, LmdbStateView(environment, tables, 0), {});
     WriteTransaction transaction(environment);
-    for (const auto& [key, value] : *frozen) {
-      value ? transaction.put(tables.state(0), key, *value)
-            : transaction.remove(tables.state(0), key);
+    for (ByteReader in(changes); const std::optional<Change> change = read_change(in);) {
+      change->value ? transaction.put(tables.state(0), change->key, *change->value)
+                    : transaction.remove(tables.state(0), change->key);
     }
     transaction.commit();
-    overlay->committed();
+    overlay->committed(deferred);
   }
   void store() {
     freeze();
@@ -217,22 +221,22 @@ TEST_CASE_FIXTURE(LoneOverlay,
 
 TEST_CASE("the cache evicts records that are not used") {
   RecordCache cache(40 * (RecordCache::kRecordBytes + 4));
-  cache.keep("used", std::nullopt);
-  cache.keep("last", std::nullopt);
+  cache.keep(HashedKey("used"), std::nullopt);
+  cache.keep(HashedKey("last"), std::nullopt);
   for (int i = 100; i < 200; ++i) {
-    cache.keep(std::to_string(i), "v");
+    cache.keep(HashedKey(std::to_string(i)), "v");
     cache.trim();
-    REQUIRE(cache.find("used") != nullptr);
+    REQUIRE(cache.find(HashedKey("used")) != nullptr);
     REQUIRE(cache.bytes() <= 41 * (RecordCache::kRecordBytes + 4));
   }
-  CHECK_FALSE(cache.holds("last"));
-  CHECK_FALSE(cache.holds("100"));
-  CHECK(*cache.find("199") == "v");
-  cache.keep("199", "another");
-  CHECK(*cache.find("199") == "another");
+  CHECK_FALSE(cache.holds(HashedKey("last")));
+  CHECK_FALSE(cache.holds(HashedKey("100")));
+  CHECK(*cache.find(HashedKey("199")) == "v");
+  cache.keep(HashedKey("199"), "another");
+  CHECK(*cache.find(HashedKey("199")) == "another");
   cache.clear();
   CHECK(cache.bytes() == 0);
-  CHECK_FALSE(cache.holds("used"));
+  CHECK_FALSE(cache.holds(HashedKey("used")));
 }
 
 }  // namespace ticketd::store::testing

@@ -203,6 +203,17 @@ BUGS = (
              "    if (record.header.sequence > next && next > flushed + (1 << 20)) {\n"),)),
     Bug("cache-outlives-the-state", "cached records survive the installation of a snapshot", (
         Edit("store/overlay.cpp", "  cache_.clear();\n", ""),)),
+    Bug("change-overtakes-a-deferred-one", "a dense change is written although older ones wait", (
+        Edit("store/deferring/deferred_changes.cpp",
+             "has_kind(static_cast<char>(kind)) || !are_dense(sorted, table);",
+             "(has_kind(static_cast<char>(kind)) && sorted.size() > 1) ||\n"
+             "                        !are_dense(sorted, table);"),)),
+    Bug("deferred-changes-outlive-the-state", "deferred changes survive a snapshot's installation", (
+        Edit("store/overlay.cpp", "  deferred_ = {};\n", ""),)),
+    Bug("filter-misses-new-keys", "keys that are written during a scan are not in the filter", (
+        Edit("store/deferring/known_keys.cpp",
+             "  for (const std::uint64_t hash : std::exchange(added_, {})) filter_.add(hash);\n",
+             "  added_.clear();\n"),)),
     Bug("other-generation-not-cleared", "a snapshot is loaded over records of an earlier one", (
         Edit("store/disk_install.cpp", "    other_generation_empty_ = false;\n    if (!end_loading",
              "    other_generation_empty_ = true;\n    if (!end_loading"),

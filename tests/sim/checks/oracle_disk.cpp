@@ -149,7 +149,7 @@ void Oracle::scan() const {
   for (const DurableState* durable : durable_states_) {
     if (durable == nullptr) continue;
     std::uint64_t digest = machines().counters_hash(durable->applied.position);
-    for (const auto& [key, value] : durable->records) {
+    for (const auto& [key, value] : durable->state()) {
       digest += services::record_hash(key, value);
     }
     require(digest == durable->applied.position.digest, durable->member(),

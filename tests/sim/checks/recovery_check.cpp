@@ -33,7 +33,7 @@ bool check_recovery(const DurableState& durable, const Simulation& simulation) {
   const bool named = durable.newest_configuration().find(durable.member()) != nullptr ||
                      reference.configuration(known).configuration.find(durable.member()) != nullptr;
   if (!shared || !named) return false;
-  CopiedRecords records(durable.records);
+  CopiedRecords records(durable.state());
   const Result<replica::RecoveryPlan> plan =
       replica::plan_recovery(durable.open(), records, 0, machines());
   require(plan.ok(), durable.member(),

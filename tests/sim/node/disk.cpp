@@ -18,7 +18,7 @@ constexpr Micros kColdCachePeriod = 1'000'000;
 
 store::JournaledDisk::Options options_of(const Knobs& knobs) {
   return {knobs.checkpoint_bytes, knobs.checkpoint_interval, knobs.cache_bytes, knobs.durability,
-          &machines()};
+          &machines(), knobs.deferred_bytes, knobs.scanned_bytes_per_miss};
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "tests/store/map_table.h"
 
 namespace ticketd::sim {
 
@@ -102,6 +103,8 @@ void DurableState::switch_to(raft::SnapshotId snapshot_id, const store::Switch& 
 }
 
 // --- Coming back ---------------------------------------------------------------------------------
+
+RecordStore DurableState::state() const { return store::testing::state_in(records); }
 
 store::MetaRecord DurableState::record() const {
   store::MetaRecord record;

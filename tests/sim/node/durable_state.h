@@ -69,6 +69,7 @@ struct DurableState {
   store::JournalShape shape;
   Stored stored;
   store::AppliedState applied;
+  /// The state table. See state().
   RecordStore records;
   std::uint64_t generation = 0;
   /// The inactive set of records: either old records that await deletion, or a snapshot's records
@@ -125,6 +126,8 @@ struct DurableState {
   /// database.
   store::Opened open() const;
 
+  /// Returns the records at `applied`: the state table, with its deferred changes.
+  RecordStore state() const;
   store::MetaRecord record() const;
   /// Returns the hash of the log up to `index`. The entry must be in the database.
   std::uint64_t stored_chain_at(raft::Index index) const {

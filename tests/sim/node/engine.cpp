@@ -7,56 +7,13 @@
 #include "store/files/durable.h"
 #include "tests/sim/node/disk.h"
 #include "tests/sim/simulation.h"
+#include "tests/store/map_table.h"
 
 namespace ticketd::sim {
 
 namespace {
 
 constexpr std::uint64_t kMapBytes = 1'000'000'000;
-
-class ListedWalk final : public store::RecordWalk {
- public:
-  ListedWalk(const RecordStore& listed, const services::Range& range)
-      : range_(range),
-        at_(range.after < range.prefix ? listed.lower_bound(range.prefix)
-                                       : listed.upper_bound(range.after)),
-        end_(listed.end()) {}
-
-  bool more() const override { return at_ != end_ && at_->first.starts_with(range_.prefix); }
-  std::string_view key() const override { return at_->first; }
-  std::string_view value() const override { return at_->second; }
-  void next() override { ++at_; }
-
- private:
-  const services::Range& range_;
-  RecordStore::const_iterator at_;
-  const RecordStore::const_iterator end_;
-};
-
-/// A view that always shows the table's newest state. A change may therefore be visible both in
-/// this view and in the write buffer.
-class TableView final : public store::StateView {
- public:
-  TableView(const DurableState& durable, std::uint64_t generation)
-      : durable_(durable), generation_(generation) {}
-
-  std::optional<std::string_view> get(std::string_view key) const override {
-    const auto found = table().find(key);
-    return found == table().end() ? std::nullopt : std::optional<std::string_view>(found->second);
-  }
-  std::unique_ptr<store::RecordWalk> walk(const services::Range& range) const override {
-    return std::make_unique<ListedWalk>(table(), range);
-  }
-  void renew(std::uint64_t generation) override { generation_ = generation; }
-
- private:
-  const RecordStore& table() const {
-    return generation_ == durable_.generation ? durable_.records : durable_.other_records;
-  }
-
-  const DurableState& durable_;
-  std::uint64_t generation_;
-};
 
 }  // namespace
 
@@ -99,15 +56,9 @@ store::CommitResult SimulatedEngine::store(const store::Batch& batch) {
     durable_.switch_to(snapshot_id, *batch.switch_to);
   } else {
     durable_.store(batch);
-    if (batch.changes != nullptr) {
-      for (const auto& [key, value] : *batch.changes) {
-        if (value) {
-          durable_.records.insert_or_assign(key, *value);
-        } else {
-          durable_.records.erase(key);
-        }
-      }
-    }
+    store::testing::write_into(durable_.records, batch.changes);
+    const bool defers = durable_.records.contains(store::DeferredChanges::rows().prefix);
+    simulation_.statistics.count(Overlap::kDeferredChanges, defers);
     if (batch.applied) durable_.applied = *batch.applied;
     compacted = compact(stored_before, simulation_.knobs.log_tail);
   }
@@ -181,7 +132,10 @@ store::LogRead SimulatedEngine::read_log(raft::Index from, raft::Index to, std::
 }
 
 std::unique_ptr<store::StateView> SimulatedEngine::view(std::uint64_t generation) {
-  return std::make_unique<TableView>(durable_, generation);
+  const auto table_of = [&durable = durable_](std::uint64_t wanted) -> const RecordStore& {
+    return wanted == durable.generation ? durable.records : durable.other_records;
+  };
+  return std::make_unique<store::testing::MapView>(table_of, generation);
 }
 
 }  // namespace ticketd::sim

@@ -89,7 +89,7 @@ void SimulatedSnapshots::make() {
   header.chain = durable_.stored_chain_at(header.snapshot_id().index);
   SimulatedFile file("snapshot");
   store::SnapshotWriter writer(file, header);
-  for (const auto& [key, value] : durable_.records) {
+  for (const auto& [key, value] : durable_.state()) {
     ENSURE(writer.add(key, value).ok());
   }
   ENSURE(writer.finish().ok());

@@ -1,0 +1,79 @@
+#include "store/changes.h"
+
+#include <bit>
+#include <utility>
+
+namespace ticketd::store {
+
+class Changes::Walk final : public RecordWalk {
+ public:
+  Walk(const Changes& changes, const services::Range& range)
+      : changes_(changes),
+        at_(range.after < range.prefix ? changes.sorted_.lower_bound(range.prefix)
+                                       : changes.sorted_.upper_bound(range.after)) {}
+
+  std::optional<Change> next() override {
+    if (at_ == changes_.sorted_.end()) return std::nullopt;
+    const Entry& entry = changes_.entries_[at_++->second];
+    return Change{entry.key, entry.value};
+  }
+
+ private:
+  const Changes& changes_;
+  std::map<std::string_view, std::size_t>::const_iterator at_;
+};
+
+Changes::Changes(std::size_t expected) : slots_(std::bit_ceil(2 * expected + 2)) {
+  entries_.reserve(slots_.size() / 2);
+}
+
+std::size_t Changes::slot_of(const HashedKey& key) const {
+  const auto hash = static_cast<std::uint32_t>(key.hash);
+  for (std::size_t at = hash;; ++at) {
+    at &= slots_.size() - 1;
+    const Slot& slot = slots_[at];
+    if (slot.entry == 0 || (slot.hash == hash && entries_[slot.entry - 1].key == key.text))
+      return at;
+  }
+}
+
+const Changes::Value* Changes::find(const HashedKey& key) const {
+  const Slot& slot = slots_[slot_of(key)];
+  return slot.entry == 0 ? nullptr : &entries_[slot.entry - 1].value;
+}
+
+void Changes::set(const HashedKey& key, Value value) {
+  if (2 * entries_.size() == slots_.size()) grow();
+  Slot& slot = slots_[slot_of(key)];
+  if (slot.entry == 0) {
+    auto* copy = static_cast<char*>(keys_.allocate(key.text.size(), 1));
+    entries_.push_back({{copy, key.text.copy(copy, key.text.size())}, std::nullopt});
+    slot = {static_cast<std::uint32_t>(key.hash), static_cast<std::uint32_t>(entries_.size())};
+    bytes_ += key.text.size();
+  }
+  Value& stored = entries_[slot.entry - 1].value;
+  bytes_ -= stored ? stored->size() : 0;
+  bytes_ += value ? value->size() : 0;
+  stored = std::move(value);
+}
+
+void Changes::grow() {
+  for (const Slot& slot : std::exchange(slots_, std::vector<Slot>(2 * slots_.size()))) {
+    if (slot.entry != 0) slots_[slot_of(HashedKey(entries_[slot.entry - 1].key))] = slot;
+  }
+}
+
+std::vector<Change> Changes::in_order_of_arrival() const {
+  std::vector<Change> all;
+  all.reserve(entries_.size());
+  for (const Entry& entry : entries_) all.push_back({entry.key, entry.value});
+  return all;
+}
+
+std::unique_ptr<RecordWalk> Changes::walk(const services::Range& range) const {
+  for (std::size_t i = sorted_.size(); i < entries_.size(); ++i)
+    sorted_.emplace(entries_[i].key, i);
+  return std::make_unique<Walk>(*this, range);
+}
+
+}  // namespace ticketd::store

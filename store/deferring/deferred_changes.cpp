@@ -1,0 +1,227 @@
+#include "store/deferring/deferred_changes.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "base/hash.h"
+#include "store/deferring/change_format.h"
+
+namespace ticketd::store {
+namespace {
+
+/// Changes are dense if the table has at most this many records between them for each change.
+constexpr std::size_t kRecordsPerDenseChange = 4;
+/// A checkpoint may have one scattered change for this many of Policy::bytes_max, and still count
+/// as quiet. Then writing is cheap, so merging begins.
+constexpr std::uint64_t kBytesPerQuietChange = 128 << 10;
+/// Merging takes at most about this many checkpoints.
+constexpr std::uint64_t kSlices = 128;
+/// A checkpoint merges at least this many bytes for each byte that it defers.
+constexpr std::uint64_t kMergedPerDeferred = 2;
+/// Runs are combined up to this size. Combining needs as much memory again.
+constexpr std::size_t kCombinedBytesMax = 8 << 20;
+/// Eight rows fill a page. Larger values would need adjacent free pages, which become rare.
+constexpr std::size_t kRowBytes = 490;
+constexpr std::string_view kProgressKey(&kReservedKind, 1);
+
+std::string row_key(std::uint64_t row) {
+  std::string key(kProgressKey);
+  for (int shift = 56; shift >= 0; shift -= 8) key += static_cast<char>(row >> shift);
+  return key;
+}
+
+std::string with_checksum(std::string_view bytes) {
+  ByteWriter out;
+  out.u64(hash64(bytes));
+  out.string(bytes);
+  return out.take();
+}
+
+/// Reads what with_checksum() returned, from the value of `first` and the following rows. Adds the
+/// number of these further rows to `row`.
+std::optional<std::string> read_checked(const Change& first, RecordWalk& rows, std::uint64_t& row) {
+  ByteReader in(*first.value);
+  const std::uint64_t checksum = in.u64();
+  const std::uint64_t size = in.varint();
+  std::string bytes(in.bytes(in.remaining()));
+  while (bytes.size() < size) {
+    const std::optional<Change> part = rows.next();
+    if (!part || part->key != row_key(++row)) return std::nullopt;
+    bytes += *part->value;
+  }
+  if (!in.ok() || bytes.size() != size || hash64(bytes) != checksum) return std::nullopt;
+  return bytes;
+}
+
+/// Groups the changes by the first byte of their keys, and sorts each group.
+std::map<unsigned char, std::vector<Change>> by_kind(const Changes& changes) {
+  std::map<unsigned char, std::vector<Change>> kinds;
+  for (const Change& change : changes.in_order_of_arrival()) {
+    kinds[static_cast<unsigned char>(change.key.front())].push_back(change);
+  }
+  for (auto& [kind, sorted] : kinds) {
+    if (!std::ranges::is_sorted(sorted, {}, &Change::key))
+      std::ranges::sort(sorted, {}, &Change::key);
+  }
+  return kinds;
+}
+
+/// Returns true if the sorted changes share few pages, like the new lines of a register.
+bool are_dense(const std::vector<Change>& changes, const StateView& table) {
+  const auto between = table.walk({{}, std::string(changes.front().key)});
+  for (std::size_t seen = 0; seen <= kRecordsPerDenseChange * changes.size(); ++seen) {
+    const std::optional<Change> record = between->next();
+    if (!record || record->key >= changes.back().key) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+// --- Reading -------------------------------------------------------------------------------------
+
+Result<DeferredChanges> DeferredChanges::load(RecordWalk& rows) {
+  const Error damaged{"its deferred changes are malformed"};
+  DeferredChanges all;
+  std::optional<Change> first = rows.next();
+  if (!first) return all;
+  if (first->key != kProgressKey) return damaged;
+  std::uint64_t row = 0;
+  const std::string progress = read_checked(*first, rows, row).value_or("");
+  ByteReader in(progress);
+  all.merging_.first_row = in.u64();
+  all.collecting_.first_row = in.u64();
+  all.next_row_ = in.u64();
+  all.merged_until_ = in.bytes(in.remaining());
+  if (!in.ok()) return damaged;
+  for (row = all.merging_.first_row; (first = rows.next()); ++row) {
+    Round& round = row < all.collecting_.first_row ? all.merging_ : all.collecting_;
+    if (first->key != row_key(row)) return damaged;
+    std::optional<std::string> bytes = read_checked(*first, rows, row);
+    std::shared_ptr<const SortedRun> run = bytes ? SortedRun::of(*std::move(bytes)) : nullptr;
+    if (run == nullptr) return damaged;
+    round.add(std::move(run));
+  }
+  if (row != all.next_row_) return damaged;
+  return all;
+}
+
+std::optional<Change> DeferredChanges::find(const HashedKey& key) const {
+  for (const Round* round : {&collecting_, &merging_}) {
+    for (auto run = round->runs.rbegin(); run != round->runs.rend(); ++run) {
+      if (std::optional<Change> change = (*run)->find(key)) return change;
+    }
+  }
+  return std::nullopt;
+}
+
+Walks DeferredChanges::on_top_of(std::unique_ptr<RecordWalk> table,
+                                 const services::Range& range) const {
+  Walks walks;
+  walks.push_back(std::move(table));
+  merging_.add_walks(range, walks);
+  collecting_.add_walks(range, walks);
+  return walks;
+}
+
+void DeferredChanges::Round::add_walks(const services::Range& range, Walks& walks) const {
+  for (const auto& run : runs) walks.push_back(SortedRun::walk(run, range));
+}
+
+bool DeferredChanges::has_kind(char kind) const {
+  const services::Range range{std::string(1, kind), {}};
+  Walks walks;
+  merging_.add_walks(range, walks);
+  collecting_.add_walks(range, walks);
+  return MergedWalk(std::move(walks), range.prefix).next().has_value();
+}
+
+// --- Checkpoints ---------------------------------------------------------------------------------
+
+/// Combines the run with the preceding ones that are no larger than everything after them, so that
+/// the number of small runs stays logarithmic.
+void DeferredChanges::Round::add(std::shared_ptr<const SortedRun> run) {
+  std::size_t combined_bytes = run->bytes().size();
+  bytes += combined_bytes;
+  Round combined{{std::move(run)}};
+  while (!runs.empty() && runs.back()->bytes().size() <= combined_bytes &&
+         runs.back()->bytes().size() + combined_bytes <= kCombinedBytesMax) {
+    combined_bytes += runs.back()->bytes().size();
+    combined.runs.insert(combined.runs.begin(), std::move(runs.back()));
+    runs.pop_back();
+  }
+  if (combined.runs.size() == 1) return runs.push_back(std::move(combined.runs.front()));
+  Walks walks;
+  combined.add_walks({}, walks);
+  MergedWalk merged(std::move(walks));
+  ByteWriter out;
+  out.reserve(combined_bytes);
+  while (const std::optional<Change> change = merged.next()) write_change(out, *change);
+  runs.push_back(SortedRun::of(out.take()));
+}
+
+std::string DeferredChanges::advance(const Changes& changes, const StateView& table,
+                                     const Policy& policy) {
+  const bool had_rows = bytes() > 0;
+  ByteWriter writes;
+  ByteWriter run;
+  std::uint64_t scattered = 0;
+  for (const auto& [kind, sorted] : by_kind(changes)) {
+    // A change must not overtake a deferred change of its key.
+    const bool defers = has_kind(static_cast<char>(kind)) || !are_dense(sorted, table);
+    for (const Change& change : sorted) write_change(defers ? run : writes, change);
+    scattered += defers ? sorted.size() : 0;
+  }
+  if (run.size() > 0) collecting_.add(SortedRun::of(std::string(run.view())));
+
+  const bool is_quiet = scattered <= policy.bytes_max / kBytesPerQuietChange;
+  const bool begins =
+      merging_.runs.empty() && (policy.hurry || is_quiet || collecting_.bytes >= policy.bytes_max);
+  if (begins) merging_ = std::exchange(collecting_, {.runs = {}, .first_row = next_row_});
+  const std::uint64_t slice = std::max(policy.bytes_max / kSlices, kMergedPerDeferred * run.size());
+  if (merge_slice(slice, writes)) {
+    for (std::uint64_t row = merging_.first_row; row < collecting_.first_row; ++row) {
+      write_change(writes, {row_key(row), std::nullopt});
+    }
+    merging_ = {.runs = {}, .first_row = collecting_.first_row};
+    merged_until_.clear();
+  }
+  if (bytes() == 0) {
+    if (had_rows) write_change(writes, {kProgressKey, std::nullopt});
+    return writes.take();
+  }
+
+  if (run.size() > 0) write_run(run.view(), writes);
+  if (begins) collecting_.first_row = next_row_;
+  ByteWriter progress;
+  for (const auto row : {merging_.first_row, collecting_.first_row, next_row_}) progress.u64(row);
+  progress.bytes(merged_until_);
+  write_change(writes, {kProgressKey, with_checksum(progress.view())});
+  return writes.take();
+}
+
+/// Writes a little more than `bytes` of merging_ into the table. Returns true if nothing remains.
+bool DeferredChanges::merge_slice(std::uint64_t bytes, ByteWriter& writes) {
+  Walks walks;
+  merging_.add_walks({{}, merged_until_}, walks);
+  MergedWalk rest(std::move(walks));
+  const std::uint64_t end = writes.size() + bytes;
+  while (const std::optional<Change> change = rest.next()) {
+    write_change(writes, *change);
+    if (writes.size() > end) {
+      merged_until_ = change->key;
+      return false;
+    }
+  }
+  return true;
+}
+
+void DeferredChanges::write_run(std::string_view run, ByteWriter& writes) {
+  const std::string checked = with_checksum(run);
+  for (std::size_t at = 0; at < checked.size(); at += kRowBytes) {
+    write_change(writes, {row_key(next_row_++), std::string_view(checked).substr(at, kRowBytes)});
+  }
+}
+
+}  // namespace ticketd::store

@@ -1,0 +1,84 @@
+// Changes that are durable, but not yet in their place in the state table.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/result.h"
+#include "raft/log_format.h"
+#include "services/records.h"
+#include "store/changes.h"
+#include "store/deferring/merged_walk.h"
+#include "store/deferring/sorted_run.h"
+#include "store/hashed_key.h"
+#include "store/state_view.h"
+
+namespace ticketd::store {
+
+/// Older releases would not see deferred changes. They refuse a directory with this log format.
+inline constexpr raft::LogFormat kDeferringSince = 6;
+
+/// A B-tree rewrites a page for each changed record, unless many changes share a page. So
+/// checkpoints defer scattered changes: they append them to the table as a sorted run, in rows of
+/// kReservedKind. When enough have been collected, later checkpoints merge them into the table in
+/// key order, a slice each, and the last one deletes their rows. docs/storage.md has the format.
+///
+/// The state is the table, overlaid with the runs from the oldest to the newest. This holds after
+/// every checkpoint, because merging a change does not alter the overlaid result.
+///
+/// All runs are also in memory. Copies share them, so the checkpointer advances a copy while the
+/// event loop reads the original.
+class DeferredChanges {
+ public:
+  /// The range of the rows.
+  static services::Range rows() { return {std::string(1, kReservedKind), {}}; }
+  /// Fails if the rows are damaged.
+  static Result<DeferredChanges> load(RecordWalk& rows);
+
+  /// Size of the runs in the table.
+  std::uint64_t bytes() const { return merging_.bytes + collecting_.bytes; }
+  /// Returns the newest change of the key.
+  std::optional<Change> find(const HashedKey& key) const;
+  /// Returns `table`, which must walk the same range, followed by a walk for each run.
+  Walks on_top_of(std::unique_ptr<RecordWalk> table, const services::Range& range) const;
+
+  struct Policy {
+    /// Merging begins at this size, and ends before half as much is added. 0 defers nothing.
+    std::uint64_t bytes_max = 0;
+    /// Begin merging now.
+    bool hurry = false;
+  };
+  /// Adds the changes of a checkpoint. Returns what it must write into `table` (write_change()).
+  std::string advance(const Changes& changes, const StateView& table, const Policy& policy);
+
+ private:
+  /// The runs of consecutive checkpoints.
+  struct Round {
+    /// Oldest first. Small runs are combined, but only in memory.
+    std::vector<std::shared_ptr<const SortedRun>> runs;
+    std::uint64_t bytes = 0;
+    std::uint64_t first_row = 0;
+
+    void add(std::shared_ptr<const SortedRun> run);
+    void add_walks(const services::Range& range, Walks& walks) const;
+  };
+
+  bool has_kind(char kind) const;
+  bool merge_slice(std::uint64_t bytes, ByteWriter& writes);
+  void write_run(std::string_view run, ByteWriter& writes);
+
+  /// The rows of merging_ end where those of collecting_ begin.
+  Round merging_;
+  Round collecting_;
+  /// The last key of merging_ that is in the table.
+  std::string merged_until_;
+  std::uint64_t next_row_ = 0;
+};
+
+}  // namespace ticketd::store

@@ -1,0 +1,47 @@
+// A Bloom filter for keys.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+namespace ticketd::store {
+
+/// A set of key hashes that never misses a member, but may report other hashes too: one in 200 when
+/// it is full, and one in 10,000 when it is half full. Takes 12 bits for each key of its capacity.
+/// All bits of a key are in one cache line.
+class KeyFilter {
+ public:
+  explicit KeyFilter(std::size_t capacity) : blocks_(capacity * kBitsPerKey / kBlockBits + 1) {}
+
+  void add(std::uint64_t hash) {
+    Block& block = blocks_[block_of(hash)];
+    for (std::size_t i = 0; i < kWords; ++i) block.words[i] |= bit_of(hash, i);
+  }
+  bool may_contain(std::uint64_t hash) const {
+    const Block& block = blocks_[block_of(hash)];
+    std::uint64_t missing = 0;
+    for (std::size_t i = 0; i < kWords; ++i) missing |= ~block.words[i] & bit_of(hash, i);
+    return missing == 0;
+  }
+
+ private:
+  static constexpr std::size_t kBitsPerKey = 12;
+  static constexpr std::size_t kWords = 8;
+  static constexpr std::size_t kBlockBits = 64 * kWords;
+
+  struct alignas(kBlockBits / 8) Block {
+    std::array<std::uint64_t, kWords> words{};
+  };
+
+  std::size_t block_of(std::uint64_t hash) const { return (hash >> 32) * blocks_.size() >> 32; }
+  /// The multiplication makes the bits independent of the block.
+  static std::uint64_t bit_of(std::uint64_t hash, std::size_t word) {
+    return std::uint64_t{1} << (hash * 0x9e3779b97f4a7c15 >> (16 + 6 * word) & 63);
+  }
+
+  std::vector<Block> blocks_;
+};
+
+}  // namespace ticketd::store

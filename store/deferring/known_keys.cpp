@@ -1,0 +1,70 @@
+#include "store/deferring/known_keys.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "services/records.h"
+#include "store/deferring/merged_walk.h"
+
+namespace ticketd::store {
+
+bool KnownKeys::Scan::step(const StateView& table, std::size_t limit) {
+  if (!filter_) filter_.emplace(capacity_);
+  for (; kind_ < kinds_.size(); ++kind_) {
+    if (!kinds_[kind_]) continue;
+    const services::Range range{std::string(1, static_cast<char>(kind_)), last_key_};
+    MergedWalk keys(deferred_.on_top_of(table.walk(range), range), range.prefix);
+    while (const std::optional<Change> change = keys.next()) {
+      filter_->add(HashedKey(change->key).hash);
+      ++keys_;
+      if (--limit == 0) {
+        last_key_ = change->key;
+        return false;
+      }
+    }
+  }
+  return true;
+}
+
+void KnownKeys::add(const HashedKey& key) {
+  if (scan_ != nullptr && scan_->kinds_[kind_of(key.text)]) added_.push_back(key.hash);
+  if (is_absent(key)) {
+    filter_.add(key.hash);
+    ++keys_;
+  }
+}
+
+void KnownKeys::missed(std::string_view key) {
+  if (!covered_[kind_of(key)]) misses_max_ = std::max(misses_max_, ++misses_[kind_of(key)]);
+}
+
+bool KnownKeys::needs_scan(std::uint64_t misses) const {
+  return scan_ == nullptr && (keys_ > capacity_ || misses_max_ > misses);
+}
+
+std::shared_ptr<KnownKeys::Scan> KnownKeys::begin_scan(std::uint64_t misses,
+                                                       const DeferredChanges& deferred) {
+  Kinds kinds = covered_;
+  for (std::size_t kind = 0; kind < kinds.size(); ++kind) {
+    if (misses_[kind] > misses) kinds.set(kind);
+  }
+  // The size of a new kind is unknown. If it is large, the filter is full at once, and built again.
+  const std::size_t expected = std::max<std::size_t>(keys_ - std::min(keys_, removed_), misses);
+  scan_ = std::make_shared<Scan>(kinds, 2 * expected, deferred);
+  removed_ = 0;
+  return scan_;
+}
+
+void KnownKeys::end_scan(Scan& scan) {
+  if (&scan != scan_.get()) return;
+  covered_ = scan.kinds_;
+  filter_ = std::move(scan.filter_).value();
+  capacity_ = scan.capacity_;
+  keys_ = scan.keys_ + added_.size();
+  for (const std::uint64_t hash : std::exchange(added_, {})) filter_.add(hash);
+  misses_ = {};
+  misses_max_ = 0;
+  scan_ = nullptr;
+}
+
+}  // namespace ticketd::store

@@ -1,0 +1,19 @@
+// A key with its hash, so that one lookup in several tables and filters hashes it only once.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string_view>
+
+namespace ticketd::store {
+
+struct HashedKey {
+  explicit HashedKey(std::string_view key) : text(key), hash(std::hash<std::string_view>{}(key)) {}
+  bool operator==(std::string_view other) const { return text == other; }
+
+  std::string_view text;
+  /// Not stored on the disk.
+  std::uint64_t hash;
+};
+
+}  // namespace ticketd::store

@@ -1,0 +1,259 @@
+// Deferred changes and the filter of keys, on a table in memory.
+#include "store/deferring/deferred_changes.h"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/hash.h"
+#include "base/random.h"
+#include "store/deferring/key_filter.h"
+#include "store/overlay.h"
+#include "tests/services/map_records.h"
+#include "tests/store/map_table.h"
+
+namespace ticketd::store::testing {
+namespace {
+
+/// An overlay and its table. Checkpoints have two steps, so that changes can come in between.
+struct DeferringTable {
+  DeferringTable() { restart(); }
+
+  void restart() { overlay.emplace(std::make_unique<MapView>(table), 0, 500); }
+  void freeze() {
+    overlay->settle();
+    frozen = overlay->freeze();
+  }
+  void commit() {
+    DeferredChanges deferred = overlay->deferred();
+    write_into(table, deferred.advance(*std::exchange(frozen, nullptr), MapView(table), policy));
+    overlay->committed(std::move(deferred));
+  }
+  void checkpoint() {
+    freeze();
+    commit();
+  }
+  std::string random_key(char kind) { return kind + std::to_string(random.next()); }
+  void put_scattered(char kind, int count) {
+    while (count-- > 0) overlay->put(random_key(kind), "v");
+  }
+  /// Fills the table, so that later changes are scattered.
+  void fill(char kind) {
+    put_scattered(kind, 5'000);
+    checkpoint();
+    REQUIRE(deferred_bytes() == 0);
+  }
+  void scan(std::uint64_t misses) {
+    while (const auto next = overlay->begin_scan(misses)) {
+      REQUIRE(next->step(MapView(table), 1'000'000));
+      overlay->end_scan(*next);
+    }
+  }
+  std::uint64_t deferred_bytes() const { return overlay->deferred().bytes(); }
+
+  Random random{1};
+  MapTable table;
+  DeferredChanges::Policy policy{.bytes_max = 100'000};
+  std::optional<Overlay> overlay;
+  std::shared_ptr<const Changes> frozen;
+};
+
+/// Does everything at random, and compares the overlay with a std::map.
+class RandomDeferring : public DeferringTable {
+ public:
+  explicit RandomDeferring(std::uint64_t seed) {
+    random = Random(seed);
+    policy.bytes_max = 1ULL << random.between(6, 14);
+  }
+
+  void step() {
+    for (std::uint64_t i = random.below(12); i > 0; --i) change();
+    read();
+    if (random.chance(1, 2)) frozen == nullptr ? freeze_model() : commit_model();
+    if (scan_ == nullptr) scan_ = overlay->begin_scan(random.between(1, 20));
+    if (scan_ != nullptr && scan_->step(MapView(table), random.between(1, 200))) {
+      overlay->end_scan(*std::exchange(scan_, nullptr));
+    }
+    if (random.chance(1, 50)) crash();
+  }
+
+  int deferring_checkpoints = 0;
+  int filtered_lookups = 0;
+
+ private:
+  std::string any_key() {
+    return std::string(1, "\0a\xfe"[random.below(3)]) + std::to_string(random.below(300));
+  }
+  void change() {
+    const std::string key = any_key();
+    if (random.chance(1, 4)) {
+      overlay->remove(key);
+      return model_.remove(key);
+    }
+    const std::string value(random.below(random.chance(1, 50) ? 1'500 : 10), key.back());
+    overlay->put(key, value);
+    model_.put(key, value);
+  }
+  void read() {
+    for (int i = 0; i < 10; ++i) {
+      const std::string key = any_key();
+      if (random.chance(1, 4)) overlay->prefetch(key);
+      REQUIRE(overlay->find(key) == model_.find(key));
+    }
+    filtered_lookups += overlay->is_cached(random_key('a')) ? 1 : 0;
+    const services::Range range{any_key().substr(0, random.below(3)),
+                                random.chance(1, 2) ? any_key() : "", random.below(30)};
+    REQUIRE(overlay->list(range) == model_.list(range));
+  }
+  void freeze_model() {
+    freeze();
+    frozen_model_ = model_.records;
+  }
+  void commit_model() {
+    policy.hurry = random.chance(1, 20);
+    commit();
+    stored_model_ = frozen_model_;
+    REQUIRE(state_in(table) == stored_model_);
+    REQUIRE(deferred_in(table)->bytes() == deferred_bytes());
+    deferring_checkpoints += deferred_bytes() > 0 ? 1 : 0;
+  }
+  /// A scan of the earlier overlay goes on, and must be ignored.
+  void crash() {
+    frozen = nullptr;
+    model_.records = stored_model_;
+    restart();
+  }
+
+  services::MapRecords model_;
+  MapTable frozen_model_;
+  MapTable stored_model_;
+  std::shared_ptr<KnownKeys::Scan> scan_;
+};
+
+}  // namespace
+
+TEST_CASE("deferring, merging, filtering and restarting never change what is read") {
+  int deferring_checkpoints = 0;
+  int filtered_lookups = 0;
+  for (std::uint64_t seed = 0; seed < 20; ++seed) {
+    CAPTURE(seed);
+    RandomDeferring run(seed);
+    for (int i = 0; i < 400; ++i) run.step();
+    deferring_checkpoints += run.deferring_checkpoints;
+    filtered_lookups += run.filtered_lookups;
+  }
+  CHECK(deferring_checkpoints > 1'000);
+  CHECK(filtered_lookups > 1'000);
+}
+
+TEST_CASE_FIXTURE(DeferringTable, "scattered changes are deferred, and appended ones are not") {
+  fill('k');
+  put_scattered('k', 10);
+  for (const char* key : {"o1", "o2", "o3"}) overlay->put(key, "v");
+  checkpoint();
+  CHECK(deferred_bytes() > 0);
+  CHECK(std::ranges::count(table, 'k', [](const auto& each) { return each.first[0]; }) == 5'000);
+  CHECK(table.contains("o3"));
+}
+
+TEST_CASE_FIXTURE(DeferringTable, "without a size for deferred changes, no row is ever written") {
+  policy.bytes_max = 0;
+  fill('k');
+  for (const int count : {1, 10, 1'000}) {
+    put_scattered('k', count);
+    checkpoint();
+    CHECK(state_in(table) == table);
+  }
+}
+
+TEST_CASE_FIXTURE(DeferringTable,
+                  "deferred changes stay bounded despite restarts, and are merged when idle") {
+  fill('k');
+  std::uint64_t most = 0;
+  for (int i = 0; i < 400; ++i) {
+    put_scattered('k', 50);
+    checkpoint();
+    most = std::max(most, deferred_bytes());
+    if (i % 5 == 0) restart();
+  }
+  CHECK(most > policy.bytes_max);
+  CHECK(most < policy.bytes_max * 16 / 10);
+  for (int i = 0; i < 200; ++i) checkpoint();
+  CHECK(deferred_bytes() == 0);
+  CHECK(table.size() == 25'000);
+}
+
+TEST_CASE_FIXTURE(DeferringTable, "a changed or missing row of deferred changes is noticed") {
+  fill('k');
+  for (int i = 0; i < 3; ++i) {
+    put_scattered('k', 30);
+    checkpoint();
+  }
+  MapTable rows(table.lower_bound(DeferredChanges::rows().prefix), table.end());
+  REQUIRE(rows.size() == 7);
+  REQUIRE(deferred_in(rows).ok());
+  for (auto& [key, value] : rows) {
+    for (char& byte : value) {
+      byte = static_cast<char>(byte ^ 4);
+      REQUIRE_FALSE(deferred_in(rows).ok());
+      byte = static_cast<char>(byte ^ 4);
+    }
+    MapTable fewer = rows;
+    fewer.erase(key);
+    CHECK_FALSE(deferred_in(fewer).ok());
+  }
+}
+
+TEST_CASE_FIXTURE(DeferringTable, "a list that skips many removals asks for a merge") {
+  fill('k');
+  for (const services::Record& record : overlay->list({"k", "", 2'000}))
+    overlay->remove(record.key);
+  CHECK_FALSE(overlay->lists_are_slow());
+  CHECK(overlay->list({"k", "", 1}).size() == 1);
+  CHECK(overlay->lists_are_slow());
+  checkpoint();
+  CHECK_FALSE(overlay->lists_are_slow());
+}
+
+TEST_CASE_FIXTURE(DeferringTable, "after many failed lookups, new keys of that kind need no disk") {
+  fill('k');
+  const auto uncached = [&](char kind) {
+    int count = 0;
+    for (int i = 0; i < 1'000; ++i) count += overlay->is_cached(random_key(kind)) ? 0 : 1;
+    return count;
+  };
+  for (int i = 0; i <= 100; ++i) {
+    CHECK(overlay->begin_scan(100) == nullptr);
+    overlay->prefetch(random_key('k'));
+  }
+  scan(100);
+  CHECK(uncached('k') <= 2);
+  CHECK(uncached('s') == 1'000);
+  for (int i = 0; i < 50; ++i) {
+    put_scattered('k', 1'000);
+    checkpoint();
+    scan(100);
+    CHECK(uncached('k') <= 20);
+  }
+}
+
+TEST_CASE("a full key filter has every member, and reports fewer than 1 % of other keys") {
+  constexpr int kKeys = 20'000;
+  KeyFilter filter(kKeys);
+  const auto hash_of = [](int key) { return hash64(std::to_string(key)); };
+  for (int key = 0; key < kKeys; ++key) filter.add(hash_of(key));
+  int members = 0;
+  int others = 0;
+  for (int key = 0; key < kKeys; ++key) {
+    members += filter.may_contain(hash_of(key)) ? 1 : 0;
+    others += filter.may_contain(hash_of(kKeys + key)) ? 1 : 0;
+  }
+  CHECK(members == kKeys);
+  CHECK(others < kKeys / 100);
+}
+
+}  // namespace ticketd::store::testing

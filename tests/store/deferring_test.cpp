@@ -1,0 +1,110 @@
+// Deferred changes in a real data directory.
+#include <doctest/doctest.h>
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/random.h"
+#include "store/read_only.h"
+#include "tests/store/fixture.h"
+
+namespace ticketd::store::testing {
+namespace {
+
+/// A disk that makes a checkpoint for each entry, and no others unless the test waits.
+struct ScatteredDisk {
+  ScatteredDisk() { options.checkpoint_interval_us = 3'600'000'000; }
+
+  void start(raft::LogFormat format, int sequences = 20'000) {
+    replica.emplace(options);
+    add(configuration_entry(1, 1, 1, format));
+    create(sequences);
+  }
+  void add(const raft::Entry& entry) {
+    log.push_back(entry);
+    replica->append_and_apply({entry});
+  }
+  /// Creates sequences with random names. The large entry makes a checkpoint due.
+  void create(int count) {
+    std::vector<std::string> names;
+    while (count-- > 0) names.push_back(std::to_string(random.next()));
+    add(take_entry(log.size() + 1, 1, names));
+    const std::uint64_t before = replica->disk().counters().checkpoints;
+    add(large_entry(log.size() + 1, 1, 2 * options.checkpoint_bytes));
+    replica->loop().run_until([&] { return replica->disk().counters().checkpoints > before; });
+  }
+  std::uint64_t deferred_bytes() { return replica->disk().counters().deferred_bytes; }
+  void reopen() {
+    replica.reset();
+    replica.emplace(options);
+  }
+
+  TemporaryDirectory directory;
+  DiskOptions options = small_options(directory.path());
+  std::optional<TestReplica> replica;
+  raft::Entries log;
+  Random random{7};
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(ScatteredDisk, "every reader of a directory sees its deferred changes") {
+  start(raft::kNewestLogFormat);
+  for (int i = 0; i < 5; ++i) create(500);
+  reopen();
+  REQUIRE(deferred_bytes() > 0);
+  CHECK(difference(replica->disk(), log) == "");
+  const RecordMap expected = state_at(log, log.back().index).records;
+
+  const TemporaryDirectory other;
+  TestReplica receiver(small_options(other.path()));
+  const std::vector<raft::SnapshotChunk> chunks = replica->fetch_snapshot();
+  for (const raft::SnapshotChunk& chunk : chunks) receiver.stage(chunk);
+  REQUIRE(receiver.install(chunks.front().snapshot_id).ok());
+  CHECK(receiver.records() == expected);
+
+  REQUIRE(deferred_bytes() > 0);
+  receiver.close();
+  replica.reset();
+  RecordMap offline;  // read_directory() also verifies the database
+  const auto read = [&](const Opened&, services::Records& state) { offline = records_of(state); };
+  CHECK(read_directory(directory.path(), machines(), read).ok());
+  CHECK(offline == expected);
+}
+
+TEST_CASE_FIXTURE(ScatteredDisk, "a restarted node merges its deferred changes while it is idle") {
+  start(raft::kNewestLogFormat);
+  for (int i = 0; i < 3; ++i) create(500);
+  options.checkpoint_interval_us = 1'000;
+  reopen();
+  REQUIRE(deferred_bytes() > 0);
+  replica->loop().run_until([&] { return deferred_bytes() == 0; });
+  reopen();
+  CHECK(deferred_bytes() == 0);
+  CHECK(difference(replica->disk(), log) == "");
+}
+
+TEST_CASE_FIXTURE(ScatteredDisk, "nothing is deferred while an older release may open the data") {
+  start(5);
+  for (int i = 0; i < 3; ++i) {
+    create(500);
+    CHECK(deferred_bytes() == 0);
+  }
+}
+
+TEST_CASE_FIXTURE(ScatteredDisk, "a node that has outgrown --db-size starts with that size again") {
+  options.map_bytes = 2 << 20;
+  start(raft::kNewestLogFormat, 25'000);
+  create(25'000);
+  create(10'000);
+  reopen();
+  CHECK(replica->disk().space().used_bytes > options.map_bytes);
+  CHECK(replica->disk().space().low);
+  CHECK(difference(replica->disk(), log) == "");
+  replica.reset();
+  options.map_bytes -= 4096;
+  CHECK_THROWS_WITH(replica.emplace(options), doctest::Contains("larger than --db-size"));
+}
+
+}  // namespace ticketd::store::testing
