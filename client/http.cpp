@@ -48,6 +48,8 @@ bool read_header(std::string_view line, HttpAnswer& answer, Length& body_bytes) 
     answer.redirect = host_of(value);
   } else if (equals_ignoring_case(name, "Connection")) {
     answer.close = equals_ignoring_case(value, "close");
+  } else if (equals_ignoring_case(name, "Idempotency-Replayed")) {
+    answer.is_replayed = value == "true";
   }
   return true;
 }

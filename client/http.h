@@ -38,6 +38,8 @@ struct HttpAnswer {
   bool is_chunked = false;
   /// True if the server closes the connection after this answer.
   bool close = false;
+  /// True if an earlier request has already had this effect (Idempotency-Replayed).
+  bool is_replayed = false;
 };
 Parsed take_http_answer(std::string_view& input, HttpAnswer& answer);
 

@@ -289,13 +289,13 @@ void Generator::take_reply(Client& client, const Reply& reply, Nanos at) {
 
 /// Handles the reply to one of a connection's initial requests (opening_). Any reply other than a
 /// redirect normally comes from the leader. Redis AUTH is the exception, because followers answer
-/// it too.
+/// it too. Over the Redis protocol, only a load with a series has a probe after it.
 void Generator::take_opening_reply(Client& client, const Reply& reply, Nanos at) {
   --client.opening;
   if (reply.outcome == Outcome::kDone || reply.outcome == Outcome::kRefused) {
     if (client.opening != 0) {
       continue_opening(client, at);
-    } else if (options_.work.protocol != Protocol::kRedis) {
+    } else if (options_.work.protocol != Protocol::kRedis || !options_.work.series.empty()) {
       found(client);
     }
     return;
@@ -331,9 +331,11 @@ void Generator::search_elsewhere(Client& client, const Reply& reply, Nanos at) {
 }
 
 /// Checks that the tickets on each connection increase. The requests of a connection are processed
-/// in order, so a lower ticket means that the server has a bug.
+/// in order, so a lower ticket means that the server has a bug, or has replayed an answer.
+/// Pipelined requests for a series may overtake each other when a node repeats them.
 void Generator::check_increasing(Client& client, const Reply& reply) {
-  if (!options_.work.takes_tickets() || options_.work.keys != 1) {
+  const bool is_ordered = options_.work.series.empty() || options_.pipeline == 1;
+  if (!reply.has_tickets || options_.work.keys != 1 || !is_ordered) {
     return;
   }
   if (client.ticket && reply.first <= *client.ticket) {

@@ -14,9 +14,17 @@ namespace {
 using client::Parsed;
 
 bool take_tickets(const Work& work, std::uint64_t first, std::uint64_t last, Reply& reply) {
+  reply.has_tickets = true;
   reply.first = first;
   reply.last = last;
   return first <= last && last - first == std::max<std::uint64_t>(work.count, 1) - 1;
+}
+
+/// The format of a series may put any text around the number.
+bool take_series_number(const Work& work, std::string_view text, Reply& reply) {
+  const auto number = client::parse_number<std::uint64_t>(text);
+  return number ? take_tickets(work, *number, *number, reply)
+                : text.find_first_of("0123456789") != std::string_view::npos;
 }
 
 Outcome outcome_of(bool is_expected) { return is_expected ? Outcome::kDone : Outcome::kUnexpected; }
@@ -38,6 +46,8 @@ Outcome outcome_of_http(const Work& work, const client::HttpAnswer& answer, Repl
   if (!work.takes_tickets()) {
     return outcome_of(answer.body.find(work.expect) != std::string_view::npos);
   }
+  if (answer.is_replayed) return Outcome::kUnexpected;
+  if (!work.series.empty()) return outcome_of(take_series_number(work, answer.body, reply));
   const auto tickets = client::parse_tickets(answer.body);
   return outcome_of(tickets && tickets->is_range == (work.count != 0) &&
                     take_tickets(work, tickets->first, tickets->last, reply));
@@ -71,6 +81,7 @@ Outcome outcome_of_error(std::string_view text, Reply& reply) {
 /// Reads the tickets in a reply. The reply is a single number, or the array [first, last] if the
 /// request had a COUNT.
 bool read_tickets(const Work& work, const client::RedisReply& said, Reply& reply) {
+  if (!work.series.empty()) return said.type == '$' && take_series_number(work, said.text, reply);
   if (work.count == 0) {
     const auto ticket = client::parse_number<std::uint64_t>(said.text);
     return ticket && take_tickets(work, *ticket, *ticket, reply);

@@ -23,7 +23,7 @@ enum class Outcome : std::uint8_t {
   kRefused,
   /// The server reports that the outcome is unknown.
   kUnknown,
-  /// An answer that does not match the request.
+  /// An answer that does not match the request, such as a replayed one.
   kUnexpected,
   /// The connection broke before the answer, so the outcome is unknown.
   kBroken,
@@ -37,7 +37,9 @@ inline constexpr std::array<const char*, kOutcomes> kOutcomeNames{
 
 struct Reply {
   Outcome outcome = Outcome::kUnexpected;
-  /// The first and last ticket, if the request has taken tickets.
+  /// True if the reply has tickets, which are then `first` to `last`. The number of a series counts
+  /// as a ticket if its text has only digits.
+  bool has_tickets = false;
   std::uint64_t first = 0;
   std::uint64_t last = 0;
   /// The leader's HOST:PORT, if the outcome is kMoved.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <numeric>
+#include <random>
 #include <sstream>
 #include <vector>
 
@@ -14,13 +15,34 @@
 namespace ticketd::load {
 namespace {
 
+/// A UUID of version 4. Each x stands for a random hexadecimal digit, and y for 8, 9, a or b.
+constexpr std::string_view kUuidPattern = "xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx";
+
+/// Stand-ins for the parts that differ between requests.
+struct Placeholders {
+  /// Every digit of the key index.
+  char digit = '0';
+  std::string uuid = std::string(kUuidPattern.size(), '0');
+};
+
 /// Returns the sequence name. If there are several keys, appends `digit` kKeyDigits times as a
 /// placeholder for the key index, as in "orders-00000000".
 std::string name_with(const Work& work, char digit) {
   return work.keys == 1 ? work.sequence : work.sequence + "-" + std::string(kKeyDigits, digit);
 }
 
-std::string http_request(const Work& work, std::string_view host, char digit) {
+std::string series_path(const Work& work) {
+  return "/series/" + client::escape_segment(work.series);
+}
+
+std::string http_put(const Work& work, std::string_view host, std::string_view target,
+                     std::string_view body = "") {
+  return to_string(client::HttpRequest{
+      .method = "PUT", .target = target, .host = host, .token = work.token, .body = body});
+}
+
+std::string http_request(const Work& work, std::string_view host, const Placeholders& with) {
+  if (!work.series.empty()) return http_put(work, host, series_path(work) + "/refs/" + with.uuid);
   client::HttpRequest request{.host = host, .token = work.token};
   if (!work.takes_tickets()) {
     request.method = work.method;
@@ -29,10 +51,14 @@ std::string http_request(const Work& work, std::string_view host, char digit) {
     return to_string(request);
   }
   std::string target = "/";
-  if (!work.sequence.empty()) target += "seq/" + client::escape_segment(name_with(work, digit));
+  if (!work.sequence.empty()) {
+    target += "seq/" + client::escape_segment(name_with(work, with.digit));
+  }
   if (work.count != 0) target += "?count=" + std::to_string(work.count);
+  const std::string headers = work.idempotent ? "Idempotency-Key: " + with.uuid + "\r\n" : "";
   request.method = "POST";
   request.target = target;
+  request.headers = headers;
   return to_string(request);
 }
 
@@ -41,11 +67,13 @@ std::vector<std::string> words_of(const std::string& command) {
   return {std::istream_iterator<std::string>(in), {}};
 }
 
-std::string redis_request(const Work& work, char digit) {
+std::string redis_request(const Work& work, const Placeholders& with) {
+  if (!work.series.empty()) return client::redis_command({"SERIES.TAKE", work.series, with.uuid});
   if (!work.takes_tickets()) return client::redis_command(words_of(work.command));
   std::vector<std::string> words{"TICKET"};
-  if (!work.sequence.empty()) words.push_back(name_with(work, digit));
+  if (!work.sequence.empty()) words.push_back(name_with(work, with.digit));
   if (work.count != 0) words.insert(words.end(), {"COUNT", std::to_string(work.count)});
+  if (work.idempotent) words.insert(words.end(), {"IDEMPOTENT", with.uuid});
   return client::redis_command(words);
 }
 
@@ -59,10 +87,31 @@ std::string zookeeper_request(const Work& work) {
                                                         client::open_acl(), client::kSequential));
 }
 
-std::string request_with(const Work& work, std::string_view host, char digit) {
+std::string request_with(const Work& work, std::string_view host, const Placeholders& with) {
   if (work.protocol == Protocol::kZookeeper) return zookeeper_request(work);
-  return work.protocol == Protocol::kHttp ? http_request(work, host, digit)
-                                          : redis_request(work, digit);
+  return work.protocol == Protocol::kHttp ? http_request(work, host, with)
+                                          : redis_request(work, with);
+}
+
+std::size_t first_difference(const std::string& request, const std::string& other) {
+  return static_cast<std::size_t>(std::ranges::mismatch(request, other).in1 - request.begin());
+}
+
+std::uint64_t fresh_seed() {
+  std::random_device device;
+  return std::uint64_t{device()} << 32 | device();
+}
+
+/// Overwrites kUuidPattern.size() bytes at `out`.
+void write_uuid(Random& random, char* out) {
+  constexpr std::string_view kHexDigits = "0123456789abcdef";
+  std::uint64_t bits = 0;
+  for (std::size_t i = 0; i < kUuidPattern.size(); ++i, bits >>= 4) {
+    if (i % 16 == 0) bits = random.next();
+    const char wanted = kUuidPattern[i];
+    const std::uint64_t digit = wanted == 'y' ? 8 + bits % 4 : bits % 16;
+    out[i] = wanted == 'x' || wanted == 'y' ? kHexDigits[digit] : wanted;
+  }
 }
 
 std::uint64_t scattering_stride(std::uint64_t keys) {
@@ -78,13 +127,17 @@ std::uint64_t scattering_stride(std::uint64_t keys) {
 RequestWriter::RequestWriter(const Work& work, std::string_view host)
     : keys_(work.keys),
       stride_(scattering_stride(work.keys)),
-      request_(request_with(work, host, '0')) {
+      request_(request_with(work, host, {})),
+      random_(fresh_seed()) {
   ENSURE(keys_ >= 1 && keys_ <= kKeysMax);
   if (keys_ > 1) {
     ENSURE(work.takes_tickets() && !work.sequence.empty());
-    const std::string other = request_with(work, host, '9');
-    digits_at_ = static_cast<std::size_t>(
-        std::mismatch(request_.begin(), request_.end(), other.begin()).first - request_.begin());
+    digits_at_ = first_difference(request_, request_with(work, host, {.digit = '9'}));
+  }
+  if (work.idempotent || !work.series.empty()) {
+    ENSURE(work.takes_tickets() && work.protocol != Protocol::kZookeeper);
+    const Placeholders other{.uuid = std::string(kUuidPattern)};
+    uuid_at_ = first_difference(request_, request_with(work, host, other));
   }
 }
 
@@ -96,6 +149,9 @@ std::uint64_t RequestWriter::next_key() {
 void RequestWriter::append_to(std::string& out) {
   const std::size_t begin = out.size();
   out += request_;
+  if (uuid_at_) {
+    write_uuid(random_, &out[begin + *uuid_at_]);
+  }
   if (keys_ == 1) {
     return;
   }
@@ -108,23 +164,29 @@ void RequestWriter::append_to(std::string& out) {
 std::string leader_probe(const Work& work, std::string_view host) {
   constexpr std::int32_t kSessionTimeoutMs = 30'000;
   if (work.protocol == Protocol::kZookeeper) return client::greeting({}, 0, kSessionTimeoutMs);
-  // Followers forward /seq requests instead of redirecting them, so the client would never find the
-  // leader. Send a PUT to / first, which followers do redirect. This PUT is harmless, because
-  // advancing a sequence to 0 changes nothing.
-  const bool needed =
-      work.protocol == Protocol::kHttp && work.takes_tickets() && !work.sequence.empty();
-  if (!needed) return "";
-  return to_string(
-      client::HttpRequest{.method = "PUT", .host = host, .token = work.token, .body = "0"});
+  // Followers forward requests for series and for /seq instead of redirecting them, so the client
+  // would never find the leader. First send a request that followers do redirect.
+  if (work.protocol == Protocol::kRedis) {
+    return work.series.empty() ? "" : client::redis_command({"TICKET.GET", work.series});
+  }
+  // This PUT is harmless, because advancing a sequence to 0 changes nothing.
+  const bool needed = work.takes_tickets() && !(work.sequence.empty() && work.series.empty());
+  return needed ? http_put(work, host, "/", "0") : "";
 }
 
 std::vector<std::string> opening(const Work& work, std::string_view host) {
   std::vector<std::string> requests;
+  if (!work.token.empty() && work.protocol == Protocol::kRedis) {
+    requests.push_back(client::redis_command({"AUTH", work.token}));
+  }
   if (std::string probe = leader_probe(work, host); !probe.empty()) {
     requests.push_back(std::move(probe));
   }
-  if (!work.token.empty() && work.protocol == Protocol::kRedis) {
-    requests.push_back(client::redis_command({"AUTH", work.token}));
+  // A declaration without parameters leaves an existing series as it is.
+  if (!work.series.empty()) {
+    requests.push_back(work.protocol == Protocol::kRedis
+                           ? client::redis_command({"SERIES.CREATE", work.series})
+                           : http_put(work, host, series_path(work)));
   }
   if (!work.token.empty() && work.protocol == Protocol::kZookeeper) {
     requests.push_back(client::message(kZookeeperXid, client::authenticate(":" + work.token)));
@@ -133,11 +195,10 @@ std::vector<std::string> opening(const Work& work, std::string_view host) {
 }
 
 Work opening_work(const Work& work) {
-  Work asked = work;
-  if (work.protocol == Protocol::kRedis) {
-    asked.command = "AUTH";
-    asked.expect.clear();
-  }
+  // The replies to a custom command need not contain tickets.
+  Work asked;
+  asked.protocol = work.protocol;
+  asked.command = "any";
   return asked;
 }
 

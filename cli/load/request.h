@@ -3,15 +3,17 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/random.h"
 #include "cli/load/work.h"
 
 namespace ticketd::load {
 
-/// Writes requests one after the other, without allocations.
+/// Writes requests one after the other, without allocations. Each writer draws its own UUIDs.
 class RequestWriter {
  public:
   /// `host` goes into the Host header.
@@ -30,6 +32,9 @@ class RequestWriter {
   std::string request_;
   /// Position of the key's index in request_, if there are several keys.
   std::size_t digits_at_ = 0;
+  /// Position of the idempotency key or the reference in request_, if it has one.
+  std::optional<std::size_t> uuid_at_;
+  Random random_;
 };
 
 /// Returns a harmless request that makes a follower redirect to the leader. Returns an empty string

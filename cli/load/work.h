@@ -8,9 +8,9 @@ namespace ticketd::load {
 
 enum class Protocol : std::uint8_t { kHttp, kRedis, kZookeeper };
 
-/// Describes the request to send. Successive requests differ at most in the sequence name. If
-/// `command` and `target` are empty, the requests take tickets. Otherwise the given command or
-/// target is sent, and the answer is only checked for the text `expect`.
+/// Describes the request to send. Successive requests differ at most in the sequence name and in a
+/// UUID. If `command` and `target` are empty, the requests take tickets. Otherwise the given
+/// command or target is sent, and the answer is only checked for the text `expect`.
 struct Work {
   Protocol protocol = Protocol::kHttp;
   /// Secret for authentication. May be empty.
@@ -24,6 +24,11 @@ struct Work {
   std::uint64_t keys = 1;
   /// Number of tickets per request. If 0, requests omit the count and take one ticket each.
   std::uint64_t count = 0;
+  /// If true, each request has a random UUID as its idempotency key.
+  bool idempotent = false;
+  /// Name of a series to use instead of a sequence. Each request has a random UUID as its
+  /// reference. Excludes the four fields above.
+  std::string series{};
 
   /// For Redis, the command to send, with spaces between the words. For ZooKeeper, either
   /// "create PATH" to create sequential nodes, or "get PATH" to read a node.

@@ -196,7 +196,11 @@ latency. After a failover it continues with the new leader. The tickets are used
 to standard error. The command exits with 1 if nobody answers, or if the numbers on a connection
 do not grow. To measure any other server, use --command or --target.
 
+Use --idempotent and --series only on a test cluster. The keys count toward --idempotency-keys until
+they expire. A series is declared if it is missing, and can never be deleted after the run.
+
   ticketd bench --clients 64
+  ticketd bench --clients 64 --series test
   ticketd bench --clients 64 --rate 20000 --time 60 --sequence orders -o json
   ticketd bench --redis 127.0.0.1:6379 --command "INCR k" --clients 64 --pipeline 64
 )"},

@@ -305,6 +305,10 @@ inline constexpr OptionRow kOptions[] = {
     {kBenchmark, "keys", 0, "N", "1",
      FIELD(bench.load.work.keys, .least = 1, .most = load::kKeysMax),
      "spread the requests over N sequences, KEY-00000000 and so on, up to 100000000"},
+    {kBenchmark, "idempotent", 0, nullptr, nullptr, FIELD(bench.load.work.idempotent),
+     "send a random UUID as the idempotency key of each request"},
+    {kBenchmark, "series", 0, "NAME", nullptr, FIELD(bench.load.work.series),
+     "use this series, with a random UUID as each reference; it keeps these numbers forever"},
     {kBenchmark, "locks", 0, "N", nullptr,
      FIELD(bench.load.work.locks, .least = 1, .most = load::kClientsMax),
      "benchmark locks instead of tickets, with N locks shared by the clients; add --target /v3 for "

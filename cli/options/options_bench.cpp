@@ -4,6 +4,7 @@
 
 #include "base/unix_address.h"
 #include "cli/options/option_values.h"
+#include "services/series/checks.h"
 
 namespace ticketd::cli {
 namespace {
@@ -23,7 +24,8 @@ void exclude(Option option, Option other, Values& values) {
 }
 
 void check_zookeeper(const std::string& command, Values& values) {
-  constexpr Option kOthers[] = {"http", "redis", "target", "sequence", "count", "expect"};
+  constexpr Option kOthers[] = {"http",  "redis",  "target",     "sequence",
+                                "count", "expect", "idempotent", "series"};
   for (const Option other : kOthers) exclude("zookeeper", other, values);
   if (!command.empty() && !command.starts_with("create /") && !command.starts_with("get /")) {
     values.wrong("--command: must be \"create PATH\" or \"get PATH\" with --zookeeper");
@@ -42,13 +44,26 @@ void check_together(Values& values) {
   require("expect", general, values);
   exclude(general, "sequence", values);
   exclude(general, "count", values);
-  // In the Redis command TICKET, a count must follow a sequence name.
-  if (is_redis) require("count", "sequence", values);
+  exclude(general, "idempotent", values);
+  // In the Redis command TICKET, a count or a key must follow a sequence name.
+  if (is_redis) {
+    require("count", "sequence", values);
+    require("idempotent", "sequence", values);
+  }
+}
+
+void check_series(const std::string& name, Values& values) {
+  constexpr Option kOthers[] = {"sequence", "keys", "count", "idempotent", "command", "target"};
+  for (const Option other : kOthers) exclude("series", other, values);
+  if (name.empty()) return;
+  if (const Status valid = series::check(series::Declare{name}); !valid) {
+    values.wrong("--series: " + valid.error().message);
+  }
 }
 
 void check_locks(Values& values) {
   constexpr Option kOthers[] = {"pipeline", "rate",   "sequence", "keys",  "count",
-                                "command",  "method", "body",     "expect"};
+                                "command",  "method", "body",     "expect", "idempotent", "series"};
   for (const Option other : kOthers) exclude("locks", other, values);
 }
 
@@ -85,6 +100,7 @@ BenchCommand bench_command(Values& values) {
   load::Options& load = command.load;
   load::Work& work = load.work;
   check_locks(values);
+  check_series(work.series, values);
   if (given.has("zookeeper")) {
     check_zookeeper(work.command, values);
     work.protocol = load::Protocol::kZookeeper;

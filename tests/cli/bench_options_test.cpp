@@ -41,6 +41,9 @@ TEST_CASE("the options of the bench command are parsed, and missing ones get def
   const auto page = parsed<BenchCommand>("bench --target /x?y --method POST --body {} --expect o");
   CHECK(page.load.work.target == "/x?y");
   CHECK(page.load.work.method == "POST");
+  CHECK_FALSE(bare.load.work.idempotent);
+  CHECK(parsed<BenchCommand>("bench --idempotent").load.work.idempotent);
+  CHECK(parsed<BenchCommand>("bench --redis a:1 --series s").load.work.series == "s");
 }
 
 TEST_CASE("the bench command refuses invalid options and invalid combinations of options") {
@@ -74,6 +77,19 @@ TEST_CASE("the bench command refuses invalid options and invalid combinations of
       {"--locks 0", "--locks"},
       {"--locks 1 --pipeline 2", "--locks cannot be combined with --pipeline"},
       {"--locks 1 --rate 2", "--locks cannot be combined with --rate"},
+      {"--redis a:1 --idempotent", "--idempotent needs --sequence"},
+      {"--idempotent --target /", "--target cannot be combined with --idempotent"},
+      {"--idempotent --locks 1", "--locks cannot be combined with --idempotent"},
+      {"--idempotent --zookeeper a:1", "--zookeeper cannot be combined with --idempotent"},
+      {"--series s --idempotent", "--series cannot be combined with --idempotent"},
+      {"--series s --sequence k", "--series cannot be combined with --sequence"},
+      {"--series s --keys 2", "--series cannot be combined with --keys"},
+      {"--series s --count 2", "--series cannot be combined with --count"},
+      {"--series s --target /", "--series cannot be combined with --target"},
+      {"--series s --redis a:1 --command X", "--series cannot be combined with --command"},
+      {"--series s --locks 1", "--locks cannot be combined with --series"},
+      {"--series s --zookeeper a:1", "--zookeeper cannot be combined with --series"},
+      {"--series ..", "--series: the name of a series must not be . or .."},
       {"-o xml", "--output"},
   };
   for (const auto& [line, expected] : lines) {

@@ -27,7 +27,7 @@ class Loads(ProcessTest):
     def setUpClass(cls):
         cls.cluster = Cluster()
         cls.addClassCleanup(close_cleanly, cls.cluster)
-        cls.cluster.begin(3, zookeeper=True)
+        cls.cluster.begin(3, redis=True, zookeeper=True)
 
     def measure(self, *arguments):
         return json.loads(self.assert_exit(0, bench(*arguments)).out)
@@ -60,6 +60,37 @@ class Loads(ProcessTest):
                      "--sequence", "many", "--keys", 200)
         listed = self.assert_exit(0, self.cluster[1].ticketd("list", "--prefix", "many-")).out
         self.assertEqual([f"many-{key:08}\t1" for key in range(200)], listed.splitlines())
+
+    def followers_addresses(self):
+        follower = self.cluster.followers()[0]
+        return [("--http", follower.http), ("--redis", follower.redis_address)]
+
+    def test_bench_sends_a_new_idempotency_key_with_each_request(self):
+        for server in self.followers_addresses():
+            self.measure(*server, "--sequence", "keyed", "--idempotent", "--requests", 100,
+                         "--clients", 2, "--pipeline", 4)
+        # Over the Redis protocol, bench takes one more number to find the leader.
+        self.assertEqual(201, self.cluster.leader().status()["keys"])
+        self.assertEqual(200, self.last_given("keyed"))
+
+    def test_bench_declares_a_series_and_sends_a_new_reference_with_each_request(self):
+        for option, address in self.followers_addresses():
+            name = "new" + option
+            for pipeline in (1, 4):
+                found = self.measure(option, address, "--series", name, "--requests", 50,
+                                     "--clients", 2, "--pipeline", pipeline)
+                # The third connection was the one to the follower.
+                self.assertEqual((50, 3), (found["operations"], found["connects"]))
+            self.assert_exit(0, shown := self.cluster[1].ticketd("series", "get", name))
+            self.assertIn("last 100, 100 issued", shown.out)
+
+    def test_bench_keeps_the_definition_of_an_existing_series(self):
+        node = self.cluster[1]
+        for option, address in self.followers_addresses():
+            name = "old" + option
+            self.assert_exit(0, node.ticketd("series", "create", name, "--format", "A-{number}"))
+            self.measure(option, address, "--series", name, "--requests", 3)
+            self.assertIn("last A-3,", node.ticketd("series", "get", name).out)
 
     def test_bench_sends_requests_at_the_given_rate(self):
         found = self.measure("--http", self.cluster[1].http, "--rate", 500, "--requests", 500,
@@ -130,9 +161,9 @@ class Failures(ProcessTest):
         self.assert_exit(1, bench("--http", dead, "--request_timeout", 500), "Connection refused")
 
 
-class FaultyLocks(ProcessTest):
+class FaultyServers(ProcessTest):
     def serve(self, numbers, release_statuses):
-        """Starts a server that grants every lock at once. Returns its address."""
+        """Starts a server that answers every take at once. Returns its address."""
         class Handler(http.server.BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"
 
@@ -141,6 +172,10 @@ class FaultyLocks(ProcessTest):
                     f"HTTP/1.1 {status} X\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
 
             def do_POST(self):  # pylint: disable=invalid-name
+                self.answer(200, str(next(numbers)))
+
+            def do_PUT(self):  # pylint: disable=invalid-name
+                self.rfile.read(int(self.headers["Content-Length"]))
                 self.answer(200, str(next(numbers)))
 
             def do_DELETE(self):  # pylint: disable=invalid-name
@@ -161,6 +196,10 @@ class FaultyLocks(ProcessTest):
     def test_bench_fails_if_the_fencing_numbers_of_a_lock_decrease(self):
         server = self.serve(itertools.count(9, -1), itertools.repeat(200))
         self.assert_exit(1, bench("--http", server, "--locks", 1), "8 came after 9")
+
+    def test_bench_fails_if_a_series_gives_two_references_the_same_number(self):
+        server = self.serve(itertools.repeat(7), None)
+        self.assert_exit(1, bench("--http", server, "--series", "s"), "7 came after 7")
 
     def test_bench_counts_a_lost_lock_as_a_failure(self):
         server = self.serve(itertools.count(1), itertools.cycle([200, 409]))

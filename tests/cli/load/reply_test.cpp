@@ -4,6 +4,8 @@
 
 #include <vector>
 
+#include "cli/load/request.h"
+
 namespace ticketd::load {
 namespace {
 
@@ -71,6 +73,7 @@ Parsed parsed(const Work& work, const std::string& bytes) {
 
 void check_tickets(const Reply& reply, std::uint64_t first, std::uint64_t last) {
   CHECK(reply.outcome == Outcome::kDone);
+  CHECK(reply.has_tickets);
   CHECK(reply.first == first);
   CHECK(reply.last == last);
 }
@@ -124,6 +127,31 @@ TEST_CASE("a ticket is parsed from an HTTP response, wherever the response is sp
   check_tickets(whole(http(), answer("200 OK", "42")), 42, 42);
   check_tickets(whole(with_count(http(), 3), answer("200 OK", "7-9")), 7, 9);
   check_tickets(whole(http(), "HTTP/1.1 200 OK\r\nCONTENT-LENGTH:1\r\n\r\n0"), 0, 0);
+}
+
+TEST_CASE("the number of a series may have any format") {
+  Work over_http = http(), over_redis = redis();
+  over_http.series = over_redis.series = "s";
+  check_tickets(whole(over_http, answer("200 OK", "0042")), 42, 42);
+  check_tickets(whole(over_redis, "$2\r\n42\r\n"), 42, 42);
+  const Reply formatted = whole(over_redis, "$6\r\nINV-42\r\n");
+  CHECK(formatted.outcome == Outcome::kDone);
+  CHECK_FALSE(formatted.has_tickets);
+  CHECK(whole(over_http, answer("200 OK", "INV-42")).outcome == Outcome::kDone);
+  CHECK(whole(over_http, answer("200 OK", "")).outcome == Outcome::kUnexpected);
+  for (const std::string bytes : {"$-1\r\n", "+OK\r\n", "*1\r\n:1\r\n"}) {
+    CHECK(whole(over_redis, bytes).outcome == Outcome::kUnexpected);
+  }
+}
+
+TEST_CASE("a replayed HTTP response counts as unexpected") {
+  Work with_key = http(), of_series = http();
+  with_key.idempotent = true;
+  of_series.series = "s";
+  const std::string replayed = answer("200 OK", "42", "Idempotency-Replayed: true\r\n");
+  CHECK(whole(with_key, replayed).outcome == Outcome::kUnexpected);
+  CHECK(whole(of_series, replayed).outcome == Outcome::kUnexpected);
+  CHECK(whole(opening_work(of_series), replayed).outcome == Outcome::kDone);
 }
 
 TEST_CASE("HTTP status codes are mapped to outcomes") {

@@ -3,6 +3,8 @@
 #include <doctest/doctest.h>
 
 #include <set>
+#include <string>
+#include <vector>
 
 namespace ticketd::load {
 namespace {
@@ -70,6 +72,73 @@ TEST_CASE("a benchmark uses every key once before it repeats any key") {
       CHECK(std::stoull(*names.rbegin()) == keys - 1);
     }
   }
+}
+
+/// Returns the UUID in `text`, and replaces it with "UUID".
+std::string cut_uuid(std::string& text) {
+  constexpr std::size_t kBytes = 36;
+  std::size_t at = 0;
+  while (text.substr(at, kBytes).find_first_not_of("0123456789abcdef-") != std::string::npos) ++at;
+  std::string uuid = text.substr(at, kBytes);
+  text.replace(at, kBytes, "UUID");
+  return uuid;
+}
+
+std::string without_uuid(const Work& work) {
+  std::string text = request(work);
+  cut_uuid(text);
+  return text;
+}
+
+TEST_CASE("a benchmark can send an idempotency key with each request") {
+  Work work;
+  work.idempotent = true;
+  CHECK(without_uuid(work) ==
+        "POST / HTTP/1.1\r\nHost: h:1\r\nContent-Length: 0\r\nIdempotency-Key: UUID\r\n\r\n");
+  work.protocol = Protocol::kRedis;
+  work.sequence = "k";
+  work.keys = 2;
+  CHECK(without_uuid(work) ==
+        "*4\r\n$6\r\nTICKET\r\n$10\r\nk-00000001\r\n$10\r\nIDEMPOTENT\r\n$36\r\nUUID\r\n");
+}
+
+TEST_CASE("a benchmark of a series finds the leader, declares the series, and sends references") {
+  Work work;
+  work.series = "a/b";
+  const std::string rest = " HTTP/1.1\r\nHost: h:1\r\nContent-Length: 0\r\n\r\n";
+  CHECK(without_uuid(work) == "PUT /series/a%2Fb/refs/UUID" + rest);
+  CHECK(opening(work, "h:1") == std::vector{leader_probe(work, "h:1"), "PUT /series/a%2Fb" + rest});
+  work.protocol = Protocol::kRedis;
+  work.token = "t";
+  CHECK(without_uuid(work) == "*3\r\n$11\r\nSERIES.TAKE\r\n$3\r\na/b\r\n$36\r\nUUID\r\n");
+  CHECK(opening(work, "h:1") ==
+        std::vector<std::string>{"*2\r\n$4\r\nAUTH\r\n$1\r\nt\r\n",
+                                 "*2\r\n$10\r\nTICKET.GET\r\n$3\r\na/b\r\n",
+                                 "*2\r\n$13\r\nSERIES.CREATE\r\n$3\r\na/b\r\n"});
+}
+
+TEST_CASE("the UUIDs of a benchmark are of version 4, and differ between requests and runs") {
+  Work work;
+  work.series = "s";
+  std::set<std::string> uuids;
+  std::vector<std::set<char>> seen(36);
+  for (int run = 0; run < 2; ++run) {
+    RequestWriter writer(work, "h:1");
+    for (int i = 0; i < 500; ++i) {
+      std::string out;
+      writer.append_to(out);
+      const std::string uuid = cut_uuid(out);
+      uuids.insert(uuid);
+      for (std::size_t at = 0; at < uuid.size(); ++at) seen[at].insert(uuid[at]);
+    }
+  }
+  CHECK(uuids.size() == 1000);
+  std::string pattern;
+  for (const std::set<char>& characters : seen) {
+    const std::string all(characters.begin(), characters.end());
+    pattern += all == "0123456789abcdef" ? "x" : all;
+  }
+  CHECK(pattern == "xxxxxxxx-xxxx-4xxx-89abxxx-xxxxxxxxxxxx");
 }
 
 TEST_CASE("each request is appended to the previous one in the output buffer") {
