@@ -1,4 +1,4 @@
-"""Processor time, written bytes, memory, system calls and allocations of a process."""
+"""Processor time, system calls and allocations of a process."""
 
 import os
 import shutil
@@ -14,25 +14,6 @@ def cpu_us(pid):
     """Processor time of all threads so far. The resolution is a clock tick, some milliseconds."""
     fields = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rsplit(")", 1)[1].split()
     return (int(fields[11]) + int(fields[12])) * TICK_US
-
-
-def written_bytes(pid):
-    """Bytes written to files so far. ticketd writes whole blocks, so this equals the bytes that
-    reach the disk, apart from file system metadata. Reads wchar rather than write_bytes, which
-    overcounts: it adds a whole page cache folio even if only one block changed. wchar excludes
-    ticketd's socket traffic, which does not go through write()."""
-    for line in Path(f"/proc/{pid}/io").read_text(encoding="utf-8").splitlines():
-        if line.startswith("wchar:"):
-            return int(line.split()[1])
-    return 0
-
-
-def memory_kib(pid, field):
-    """A field of /proc/PID/status: VmRSS, RssAnon, RssFile."""
-    for line in Path(f"/proc/{pid}/status").read_text(encoding="utf-8").splitlines():
-        if line.startswith(field + ":"):
-            return int(line.split()[1])
-    return 0
 
 
 def allocations(path):

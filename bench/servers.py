@@ -39,12 +39,13 @@ def name(port: int) -> str:
     return f"{HOST}:{port}"
 
 
-def wait_until(condition: Callable[[], Any], what: str, timeout_s: float = START_TIMEOUT_S) -> Any:
+def wait_until(condition: Callable[[], Any], what: str, timeout_s: float = START_TIMEOUT_S,
+               interval_s: float = 0.02) -> Any:
     deadline = time.monotonic() + timeout_s
     while not (value := condition()):
         if time.monotonic() > deadline:
             raise Failed(f"timed out after {timeout_s} s waiting for {what}")
-        time.sleep(0.02)
+        time.sleep(interval_s)
     return value
 
 
@@ -89,6 +90,12 @@ class Processes:
             if process.poll() is not None:
                 last = "\n".join(self.log(label).splitlines()[-5:])
                 raise Failed(f"{label} ended with {process.returncode}: {last}")
+
+    def kill(self, label: str) -> None:
+        [process] = [process for each, process in self.started if each == label]
+        self.started.remove((label, process))
+        process.kill()
+        process.wait()
 
     def end(self) -> None:
         for _, process in self.started:
@@ -169,7 +176,8 @@ class Ticketd(Server):
 
     label = "ticketd, 3 nodes"
     protocol = "HTTP"
-    binary = Path()
+    # The programs for the nodes, and for `ticketd bench`.
+    binary = generator = Path()
     size = 3
     # An option that older binaries may lack.
     needed_option = "--http-port"
@@ -184,11 +192,13 @@ class Ticketd(Server):
         self.redis: list[str] = []
         self.zookeeper: list[str] = []
         self.pids: list[int] = []
+        self._options: list[list[Any]] = []
 
     @classmethod
     def missing(cls) -> str:
-        if not cls.binary.exists():
-            return f"{cls.binary}: build it"
+        for program in (cls.binary, cls.generator):
+            if not program.exists():
+                return f"{program}: build it"
         return "" if cls.has_option(cls.needed_option) else f"a ticketd with {cls.needed_option}"
 
     @staticmethod
@@ -209,17 +219,25 @@ class Ticketd(Server):
         label = f"node{node}"
         http_port, peer_port, redis_port, zookeeper_port = free_ports(4)
         begin = ["start"] if node == 1 else ["join", self.peer[0]]
-        options = [*begin, "--id", node, "--path", self.directory / label, "--http-port", http_port,
+        options = ["--path", self.directory / label, "--http-port", http_port,
                    "--raft-port", peer_port, *self.options_of(node)]
         for front_end, port in (("redis", redis_port), ("zookeeper", zookeeper_port)):
             if front_end in self.front_ends and self.has_option(f"--{front_end}-port"):
                 options += [f"--{front_end}-port", port]
-        process = self.processes.start(label, [self.binary, *options])
+        process = self.processes.start(label, [self.binary, *begin, "--id", node, *options])
+        self._options.append(options)
         self.http.append(name(http_port))
         self.peer.append(name(peer_port))
         self.redis.append(name(redis_port))
         self.zookeeper.append(name(zookeeper_port))
         self.pids.append(process.pid)
+        self.processes.wait_for_log(label, "serving:")
+
+    def kill_and_restart(self, place: int) -> None:
+        """Ends a node with SIGKILL, and starts it again with the same data and ports."""
+        label = f"node{place + 1}"
+        self.processes.kill(label)
+        self.pids[place] = self.processes.start(label, [self.binary, *self._options[place]]).pid
         self.processes.wait_for_log(label, "serving:")
 
     def options_of(self, node: int) -> list[Any]:

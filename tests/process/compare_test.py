@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""bench/compare works in a directory whose path is too long for a Unix socket."""
+"""The parts of bench/compare and bench/cost that their smoke tests in CI do not reach."""
 
 import subprocess
 import sys
@@ -19,6 +19,17 @@ class Compare(ProcessTest):
         for protocol in ("HTTP", "Redis"):
             self.assertRegex(done.stdout, rf"ticketd, 3 nodes.*{protocol}, Unix socket.*\d")
         self.assertEqual([], list(directory.iterdir()))
+
+    def test_cost_fills_a_series_and_restarts_the_leader(self):
+        directory = self.new_cluster().directory / "cost"
+        done = subprocess.run(
+            [sys.executable, "-B", ROOT / "bench/cost", "--only", "references", "--rounds", "1",
+             "--references", "1000", "--cycle", "200", "--ticketd", TICKETD, "--directory",
+             directory], capture_output=True, text=True, check=False)
+        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertRegex(done.stdout, r"\n\| 0 \|.*\n\| 1,0\d\d \|")
+        self.assertRegex(done.stdout, r"until it serves \|\n.*\n\| [\d,]+ \| \d+ \| [\d.]+ \|\n")
+        self.assertRegex(done.stdout, r"its own MiB \|\n.*\n(\| \d \| [1-9]\d* \|\n){3}")
 
 
 if __name__ == "__main__":

@@ -1,0 +1,74 @@
+"""What processes use, according to the kernel: written bytes, memory and TCP segments."""
+
+import contextlib
+import re
+import subprocess
+import threading
+from pathlib import Path
+from typing import Iterator
+
+MIB = 1 << 20
+SAMPLE_S = 0.02
+
+
+def written_bytes(pid: int) -> int:
+    """Bytes written to files so far. ticketd writes whole blocks, so this equals the bytes that
+    reach the disk, apart from file system metadata. Reads wchar rather than write_bytes, which
+    overcounts: it adds a whole page cache folio even if only one block changed. wchar excludes
+    ticketd's socket traffic, which does not go through write()."""
+    for line in Path(f"/proc/{pid}/io").read_text(encoding="utf-8").splitlines():
+        if line.startswith("wchar:"):
+            return int(line.split()[1])
+    return 0
+
+
+class Writes:  # pylint: disable=too-few-public-methods
+    """Counts the bytes that processes write to files from now on."""
+
+    def __init__(self, pids: list[int]) -> None:
+        self.before = {pid: written_bytes(pid) for pid in pids}
+
+    def most(self) -> int:
+        """Returns the bytes of the process that has written most."""
+        return max(written_bytes(pid) - before for pid, before in self.before.items())
+
+
+def memory_kib(pid: int, field: str) -> int:
+    """A field of /proc/PID/status: VmRSS, RssAnon, RssFile."""
+    for line in Path(f"/proc/{pid}/status").read_text(encoding="utf-8").splitlines():
+        if line.startswith(field + ":"):
+            return int(line.split()[1])
+    return 0
+
+
+@contextlib.contextmanager
+def peak_memory(pids: list[int]) -> Iterator[list[int]]:
+    """Yields a list with the most anonymous memory of each process so far, in KiB. The caller may
+    replace a process in `pids`. Takes samples, because the kernel's own peak includes mapped
+    files."""
+    peaks = [0] * len(pids)
+    ended = threading.Event()
+
+    def sample() -> None:
+        while not ended.wait(SAMPLE_S):
+            for place, pid in enumerate(pids):
+                with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                    peaks[place] = max(peaks[place], memory_kib(pid, "RssAnon"))
+
+    sampler = threading.Thread(target=sample)
+    sampler.start()
+    try:
+        yield peaks
+    finally:
+        ended.set()
+        sampler.join()
+
+
+def sent_segments(addresses: list[str]) -> int:
+    """Returns the TCP segments, including bare acknowledgments, that both ends of the open
+    connections to these addresses have sent. Reads each socket's own counter with `ss`, so other
+    traffic does not count."""
+    ends = " or ".join(f"src {address} or dst {address}" for address in addresses)
+    sockets = subprocess.run(["ss", "--tcp", "--info", "--numeric", "state", "established", ends],
+                             capture_output=True, text=True, check=True).stdout
+    return sum(map(int, re.findall(r"\bsegs_out:(\d+)", sockets)))
