@@ -308,6 +308,9 @@ void JournaledDisk::committed(const CommitResult& committed, std::chrono::nanose
     switched(committed);
   } else {
     overlay_->committed(std::move(in_flight->deferred));
+    // An idle node merges without pauses.
+    const bool was_idle = in_flight->batch.entries.empty() && in_flight->changes->size() == 0;
+    if (was_idle && !has_unstored() && has_work()) checkpoint_due_ = true;
     if (in_flight->done != nullptr) {
       save_outstanding_ = false;
       in_flight->done();
