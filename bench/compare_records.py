@@ -112,7 +112,8 @@ class RecordTable:
     def _measure_ticketd(self, row: Row, directory: Path) -> None:
         assert row.kind
         given = self.given
-        most = given.filled + sum(load.cycles + 1 for load in LOADS) * given.cycle
+        cycle = given.cycle * row.kind.cycle
+        most = given.filled + sum(load.cycles + 1 for load in LOADS) * cycle
         with row.cluster(directory, node_options=room_for(most)) as cluster:
             records = Records(cluster, row.kind, given.cycle, waits=not given.quick)
             records.fill(given.filled)
@@ -142,7 +143,7 @@ class RecordTable:
         lines = markdown(["Numbers/s (p99 ms)", "1 client", str(MANY), str(PIPELINED),
                           f"bytes per number: {MANY}", str(PIPELINED)], rows)
         lines += ["", f"- rounds: {self.rounds}; {self.given.filled:,} records at the start of a "
-                  f"row; cycles of {self.given.cycle:,} numbers; other loads run for "
+                  f"row; cycles of {self.given.cycle:,} keys; other loads run for "
                   f"{self.given.seconds:g} s"]
         if loads := self.found.get(PostgreSQL.label, {}):
             best = max(loads, key=lambda load: rate(loads[load]))

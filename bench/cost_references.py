@@ -19,7 +19,7 @@ def restart_under_load(records: Records) -> tuple[float, float]:
     that were deferred just before the kill."""
     cluster = records.cluster
     records.wait_until_idle()
-    records.add(records.cycle)  # a node has most to apply again at the end of a cycle
+    records.add(records.cycle)  # a node has most to read at the end of a cycle
     count = records.count()
     with cluster.loaded(*SERIES.options, "--clients", CLIENTS):
         wait_until(lambda: records.count() > count + CLIENTS, "the load to begin")
@@ -42,7 +42,7 @@ def rate_row(count: int, found: Any, empty: Any) -> list[str]:
 
 def cost_by_references(given: argparse.Namespace, directory: Path) -> None:
     rounds = given.rounds or 3
-    options = room_for(given.references + (4 + 2 * rounds) * given.cycle)
+    options = room_for(given.references + (4 + 2 * rounds) * given.cycle * SERIES.cycle)
     with (given.cluster(directory / "references", node_options=options) as cluster,
           usage.peak_memory(cluster.pids) as peaks_kib):
         records = Records(cluster, SERIES, given.cycle)

@@ -10,8 +10,8 @@ import usage
 from clusters import Cluster
 from servers import Failed, wait_until
 
-# The approximate number of requests between two merges.
-CYCLE = 500_000
+# The approximate number of idempotency keys between two merges.
+CYCLE = 700_000
 # The bytes that a node has yet to merge. Older nodes lack this metric, and defer nothing.
 DEFERRED = "ticketd_deferred_bytes"
 IDLE_TIMEOUT_S = 120
@@ -27,10 +27,12 @@ class Kind(NamedTuple):
     options: tuple[str, ...]
     # The metric that counts these records.
     metric: str
+    # The length of a cycle in units of CYCLE. A reference is half as large as a key.
+    cycle: int = 1
 
 
 KEYS = Kind("idempotency keys", ("--sequence", "a", "--idempotent"), "ticketd_idempotency_keys")
-SERIES = Kind("series", ("--series", "a"), 'ticketd_series_numbers{state="issued"}')
+SERIES = Kind("series", ("--series", "a"), 'ticketd_series_numbers{state="issued"}', 2)
 
 
 def room_for(records: int) -> tuple[Any, ...]:
@@ -44,7 +46,8 @@ class Records:
     which is good only for a smoke test."""
 
     def __init__(self, cluster: Cluster, kind: Kind, cycle: int, waits: bool = True) -> None:
-        self.cluster, self.kind, self.cycle, self.waits = cluster, kind, cycle, waits
+        self.cluster, self.kind, self.waits = cluster, kind, waits
+        self.cycle = cycle * kind.cycle
 
     def _highest(self, metric: str) -> float:
         return max(self.cluster.metric(place, metric) for place in range(self.cluster.size))
