@@ -80,7 +80,7 @@ struct NodeOptions {
   /// Minimum time for which an idempotency key is remembered.
   raft::Micros idempotency_age = 3'600'000'000;
   /// Maximum number of remembered idempotency keys.
-  std::uint64_t idempotency_keys = 1'000'000;
+  std::uint64_t idempotency_keys = 2'000'000;
   /// The --cluster list: peer addresses of all nodes, including this one. May be empty.
   std::vector<std::string> cluster;
   /// If true, the node founds a new cluster when all nodes on the list are empty.

@@ -134,7 +134,7 @@ inline constexpr OptionRow kOptions[] = {
     {kReloadedNode, "idempotency_age", 0, "TIME", "1h",
      FIELD(node.idempotency_age, .least = 1, .unit = 1'000'000),
      "minimum time to remember an idempotency key: seconds, or a number with s, m, h or d"},
-    {kReloadedNode, "idempotency_keys", 0, "N", "1000000",
+    {kReloadedNode, "idempotency_keys", 0, "N", "2000000",
      FIELD(node.idempotency_keys, .most = 100'000'000),
      "maximum number of idempotency keys to remember; 0 refuses requests with a key"},
     {kNode, "allow_delete", 0, nullptr, nullptr, FIELD(node.allow_delete),

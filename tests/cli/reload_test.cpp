@@ -51,7 +51,7 @@ TEST_CASE("a reload applies the options that a running node can change, and logs
   CHECK(options->idempotency_age == 120'000'000);
   CHECK(options->idempotency_keys == 5);
   CHECK(contains(node.log, "idempotency_age = 2m (no/such/file:1), previously 1m: applied"));
-  CHECK(contains(node.log, "idempotency_keys = 5 (no/such/file:2), previously 1000000: applied"));
+  CHECK(contains(node.log, "idempotency_keys = 5 (no/such/file:2), previously 2000000: applied"));
   CHECK_FALSE(node.change("idempotency_age = 2m\nidempotency_keys = 5\n"));
   CHECK(contains(node.log, "no option has changed"));
 }
