@@ -51,16 +51,10 @@ const llhttp_settings_t& Parser::callbacks() {
 
 Parsed Parser::next(std::string_view& input) {
   ENSURE(phase_ != Phase::kFailed);
-  if (phase_ == Phase::kHead) {
-    Parsed parsed = next_head(input);
-    if (phase_ != Phase::kBody || std::holds_alternative<ExpectsContinue>(parsed)) {
-      return parsed;
-    }
-  }
-  return next_body(input);
+  return phase_ == Phase::kHead ? next_head(input) : next_body(input);
 }
 
-Parsed Parser::next_head(std::string_view& input) {
+[[gnu::flatten]] Parsed Parser::next_head(std::string_view& input) {
   if (head_was_read_) {
     forget_request();
   }
@@ -84,12 +78,11 @@ Parsed Parser::next_head(std::string_view& input) {
     const bool whole = found == LineScanner::Found::kEmptyLine;
     const std::string_view taken = seen.substr(0, offset);
     input.remove_prefix(offset);
-    if (whole && head_.empty()) {
-      return read_head(taken, input);
+    if (!whole || !head_.empty()) {
+      head_.append(taken);
     }
-    head_.append(taken);
     if (whole) {
-      return read_head(head_, input);
+      return read_head(head_.empty() ? taken : head_, input);
     }
     if (head_.size() == limits_.header_bytes) {
       return fail(Status::kHeadersTooLarge, "the request line and headers are larger than " +
@@ -106,12 +99,12 @@ void Parser::forget_request() {
   clear_keeping(body_, kBytesKept);
 }
 
-Parsed Parser::read_head(std::string_view head, std::string_view rest) {
-  if (!read_request_line(head.substr(0, head.find('\r')))) {
-    return fail(error_.status, std::move(error_.message));
+Parsed Parser::read_head(std::string_view head, std::string_view& input) {
+  const std::string_view request_line = head.substr(0, head.find('\r'));
+  if (!read_request_line(request_line)) {
+    return fail(error_.status, error_.message);
   }
-  llhttp_reset(&llhttp_);
-  const llhttp_errno_t outcome = execute_head(head);
+  const llhttp_errno_t outcome = execute_head(head, request_line.size());
   head_was_read_ = true;
   if (fields_.complete && !refused_) {
     return complete();
@@ -119,21 +112,47 @@ Parsed Parser::read_head(std::string_view head, std::string_view rest) {
   if (refused_ || outcome != HPE_OK || !fields_.has_body) {
     return llhttp_failure();
   }
+  return begin_body(input);
+}
+
+Parsed Parser::begin_body(std::string_view& input) {
   keep_views();
   fields_.keeps_body = wants_body_ != nullptr && wants_body_(fields_.request);
   phase_ = Phase::kBody;
   lines_.reset();
   framing_bytes_ = 0;
   empty_line_due_ = false;
-  if (fields_.expects_continue && rest.empty()) {
+  if (fields_.expects_continue && input.empty()) {
     return ExpectsContinue{};
   }
-  return NeedMore{};
+  return next_body(input);
 }
 
-/// llhttp rejects minor versions above 1, so replace them with 1.
-llhttp_errno_t Parser::execute_head(std::string_view head) {
-  const std::size_t minor = head.find('\r') - 1;
+/// Returns the state of llhttp between the request line and the first header.
+const llhttp_t& Parser::after_request_line() {
+  static const llhttp_t state = [] {
+    constexpr std::string_view kLine = "POST / HTTP/1.1\r\n";
+    llhttp_t parser;
+    llhttp_init(&parser, HTTP_REQUEST, &callbacks());
+    ENSURE(llhttp_execute(&parser, kLine.data(), kLine.size()) == HPE_OK);
+    return parser;
+  }();
+  return state;
+}
+
+llhttp_errno_t Parser::execute_head(std::string_view head, std::size_t request_line_bytes) {
+  // We have checked the request line. llhttp needs to see it only if we do not know the method, or
+  // if the target is not a path.
+  const Request& request = fields_.request;
+  if (request.method != Method::kOther && fields_.authority.empty() && request.target != "*") {
+    llhttp_ = after_request_line();
+    llhttp_.data = this;
+    head.remove_prefix(request_line_bytes + 2);
+    return llhttp_execute(&llhttp_, head.data(), head.size());
+  }
+  llhttp_reset(&llhttp_);
+  // llhttp rejects minor versions above 1, so replace them with 1.
+  const std::size_t minor = request_line_bytes - 1;
   if (head[minor] > '1') {
     llhttp_execute(&llhttp_, head.data(), minor);
     llhttp_execute(&llhttp_, "1", 1);
@@ -185,14 +204,14 @@ Parsed Parser::complete() {
   return fields_.request;
 }
 
-Parsed Parser::fail(Status status, std::string message) {
+Parsed Parser::fail(Status status, std::string_view message) {
   phase_ = Phase::kFailed;
-  return RequestError{status, std::move(message), fields_.request.origin};
+  return RequestError{status, std::string(message), fields_.request.origin};
 }
 
 Parsed Parser::llhttp_failure() {
   if (refused_) {
-    return fail(error_.status, std::move(error_.message));
+    return fail(error_.status, error_.message);
   }
   const llhttp_errno_t outcome = llhttp_get_errno(&llhttp_);
   // We have already validated the request line, so only the method can be unknown here.
@@ -204,10 +223,10 @@ Parsed Parser::llhttp_failure() {
               std::string("malformed request: ") + (reason != nullptr ? reason : "unknown"));
 }
 
-bool Parser::refuse(Status status, std::string message) {
+bool Parser::refuse(Status status, std::string_view message) {
   if (!refused_) {
     refused_ = true;
-    error_ = {status, std::move(message)};
+    error_ = {status, std::string(message)};
   }
   return false;
 }

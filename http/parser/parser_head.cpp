@@ -26,10 +26,18 @@ constexpr std::array<bool, 256> letters_digits_and(std::string_view others) {
 constexpr std::string_view kForm = "application/x-www-form-urlencoded";
 constexpr auto kToken = letters_digits_and("!#$%&'*+-.^_`|~");
 constexpr auto kHost = letters_digits_and("-._~%!$&'()*+,;=:[]");
+/// Visible ASCII without '#'.
+constexpr auto kTarget = letters_digits_and("!\"$%&'()*+,-./:;<=>?@[\\]^_`{|}~");
+
+/// Returns the number of characters at the start of `text` that are in the table.
+std::size_t leading(std::string_view text, const std::array<bool, 256>& table) {
+  const auto end = std::find_if_not(text.begin(), text.end(),
+                                    [&](char c) { return table[static_cast<unsigned char>(c)]; });
+  return static_cast<std::size_t>(end - text.begin());
+}
 
 bool consists_of(std::string_view text, const std::array<bool, 256>& table) {
-  return std::all_of(text.begin(), text.end(),
-                     [&](char c) { return table[static_cast<unsigned char>(c)]; });
+  return leading(text, table) == text.size();
 }
 
 bool is_token(std::string_view text) { return !text.empty() && consists_of(text, kToken); }
@@ -54,7 +62,8 @@ bool Parser::read_request_line(std::string_view line) {
   }
   const std::string_view method = line.substr(0, first);
   const std::string_view target = line.substr(first + 1, last - first - 1);
-  if (!is_token(method)) {
+  fields_.request.method = method_named(method);
+  if (fields_.request.method == Method::kOther && !is_token(method)) {
     return refuse(Status::kBadRequest, "malformed method");
   }
   if (!read_version(line.substr(last + 1))) {
@@ -63,7 +72,6 @@ bool Parser::read_request_line(std::string_view line) {
   if (method == "CONNECT") {
     return refuse(Status::kNotImplemented, "this is not a proxy");
   }
-  fields_.request.method = method_named(method);
   return read_target(target);
 }
 
@@ -82,8 +90,8 @@ bool Parser::read_version(std::string_view version) {
 }
 
 bool Parser::read_target(std::string_view target) {
-  for (const char c : target) {
-    if (c > ' ' && c < 0x7f && c != '#') continue;
+  if (const std::size_t valid = leading(target, kTarget); valid < target.size()) {
+    const char c = target[valid];
     const char* advice = c == ' '   ? "write a space as %20"
                          : c == '#' ? "write # as %23"
                                     : "percent-encode all bytes that are not visible ASCII, as in "
@@ -115,7 +123,7 @@ bool Parser::read_target(std::string_view target) {
   return true;
 }
 
-bool Parser::on_header_field(std::string_view name) {
+[[gnu::flatten]] bool Parser::on_header_field(std::string_view name) {
   // Remember the names of headers only. Trailers are ignored, and their names may arrive in pieces.
   fields_.name = phase_ == Phase::kHead ? name : std::string_view();
   if (!consists_of(name, kToken)) {
@@ -124,7 +132,7 @@ bool Parser::on_header_field(std::string_view name) {
   return true;
 }
 
-bool Parser::on_header_value(std::string_view value) {
+[[gnu::flatten]] bool Parser::on_header_value(std::string_view value) {
   return phase_ != Phase::kHead || read_header(fields_.name, trimmed(value));
 }
 
@@ -189,7 +197,7 @@ void Parser::read_connection(std::string_view value) {
   }
 }
 
-bool Parser::read_end_of_head() {
+[[gnu::flatten]] bool Parser::read_end_of_head() {
   Request& request = fields_.request;
   if (!request.http10 && fields_.hosts == 0) {
     return refuse(Status::kBadRequest, "the Host header is missing");

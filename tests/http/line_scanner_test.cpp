@@ -53,6 +53,20 @@ TEST_CASE("control characters are refused, because other parsers may treat them 
   check_all_pieces("a\x7f\r\n", {Found::kRefused});
 }
 
+TEST_CASE("every byte is judged correctly at every position of a long line") {
+  for (int byte = 0; byte < 256; ++byte) {
+    const bool is_text = byte == '\t' || (byte >= ' ' && byte != 0x7f);
+    for (const char filler : {'a', '~', '\xff', '\t'}) {
+      for (std::size_t at = 1; at < 20; ++at) {
+        std::string line = "a" + std::string(20, filler) + "\r\n";
+        line[at] = static_cast<char>(byte);
+        CAPTURE(line);
+        CHECK(scan(line, line.size()) == std::vector{is_text ? Found::kLine : Found::kRefused});
+      }
+    }
+  }
+}
+
 TEST_CASE("a folded line and a header without a name are refused") {
   check_all_pieces("a: b\r\n c\r\n", {Found::kLine, Found::kRefused});
   check_all_pieces("a: b\r\n\tc\r\n", {Found::kLine, Found::kRefused});

@@ -114,6 +114,21 @@ TEST_CASE("an absolute target is reduced to its path, and its host replaces the 
   }
 }
 
+TEST_CASE("a target may contain visible ASCII except #, whether or not llhttp sees the method") {
+  const auto accepts = [](const std::string& method, int byte) {
+    const std::string target = {'/', static_cast<char>(byte), '?', static_cast<char>(byte)};
+    return parse_whole(method + " " + target + " HTTP/1.1\r\n" + kHost + "\r\n")
+        .at(0)
+        .ends_with(target + " host=h:80 keep");
+  };
+  for (int byte = 0; byte < 256; ++byte) {
+    CAPTURE(byte);
+    const bool is_valid = byte > ' ' && byte < 0x7f && byte != '#';
+    CHECK(accepts("POST", byte) == is_valid);
+    CHECK(accepts("PATCH", byte) == is_valid);
+  }
+}
+
 TEST_CASE("the target * is accepted") {
   CHECK(parse_whole("OPTIONS * HTTP/1.1\r\n" + kHost + "\r\n") ==
         std::vector<std::string>{"OPTIONS * host=h:80 keep"});
