@@ -1,5 +1,6 @@
 #include "http/router.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -10,22 +11,26 @@ namespace ticketd::http {
 
 namespace {
 
-/// Removes the first segment from `path`, and returns it with the slash before it.
-std::string_view take_segment(std::string_view& path) {
-  const std::string_view segment = path.substr(0, path.find('/', 1));
-  path.remove_prefix(segment.size());
-  return segment;
+/// Returns the position of the next slash from `at` on, or the size of `path`.
+std::size_t end_of_segment(std::string_view path, std::size_t at) {
+  return std::min(path.find('/', at), path.size());
 }
 
-bool is_path_parameter(std::string_view segment) { return segment.starts_with("/{"); }
-
 bool matches(const Route& route, std::string_view path) {
-  for (std::string_view pattern = route.path; !pattern.empty();) {
-    const std::string_view wanted = take_segment(pattern);
-    const std::string_view given = take_segment(path);
-    if (is_path_parameter(wanted) ? given.size() < 2 : given != wanted) return false;
+  const std::string_view pattern = route.path;
+  std::size_t wanted = route.prefix_bytes;
+  if (wanted == pattern.size()) return path == pattern;
+  if (!path.starts_with(pattern.substr(0, wanted))) return false;
+  std::size_t given = wanted;
+  while (wanted < pattern.size() && given < path.size()) {
+    if (pattern[wanted] == '{' && path[given] != '/') {
+      wanted = end_of_segment(pattern, wanted);
+      given = end_of_segment(path, given);
+    } else if (pattern[wanted++] != path[given++]) {
+      return false;
+    }
   }
-  return path.empty();
+  return wanted == pattern.size() && given == path.size();
 }
 
 /// Returns the methods of a path, or of all paths for "*" (RFC 9110, 9.3.7). Returns an empty
@@ -43,7 +48,7 @@ std::string allowed_methods(std::span<const Route> routes, std::string_view path
   return allow;
 }
 
-const Route* route_of(std::span<const Route> routes, const Request& request) {
+[[gnu::flatten]] const Route* route_of(std::span<const Route> routes, const Request& request) {
   const std::string_view path = request.path();
   const Method method = request.method == Method::kHead ? Method::kGet : request.method;
   for (const Route& route : routes) {
@@ -94,10 +99,15 @@ std::variant<const Route*, Response> find_route(std::span<const Route> routes,
   return method_not_allowed(path, std::move(allow), origin(request.host, request.secure));
 }
 
-std::string_view key_segment(const Route& route, std::string_view path, int skipped) {
-  for (std::string_view pattern = route.path; !pattern.empty();) {
-    const std::string_view given = take_segment(path);
-    if (is_path_parameter(take_segment(pattern)) && skipped-- == 0) return given.substr(1);
+[[gnu::flatten]] std::string_view key_segment(const Route& route, std::string_view path,
+                                              int skipped) {
+  std::string_view pattern = route.path;
+  // The path equals the pattern up to the next parameter.
+  for (std::size_t begin = route.prefix_bytes; begin < pattern.size(); begin = pattern.find('{')) {
+    const std::size_t end = end_of_segment(path, begin);
+    if (skipped-- == 0) return path.substr(begin, end - begin);
+    pattern.remove_prefix(end_of_segment(pattern, begin));
+    path.remove_prefix(end);
   }
   return {};
 }

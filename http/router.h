@@ -1,6 +1,8 @@
 // Maps methods and paths to their handlers.
 #pragma once
 
+#include <algorithm>
+#include <cstddef>
 #include <functional>
 #include <optional>
 #include <span>
@@ -34,6 +36,8 @@ struct Route {
   bool is_essential = false;
   /// The service's own operations that `answer` counts. The metrics list them from the start.
   std::vector<const metrics::Operation*> operations{};
+  /// Length of `path` up to its first parameter. Do not set this.
+  std::size_t prefix_bytes = std::min(path.find('{'), path.size());
 };
 
 /// Returns the method's name as it appears in a request line. Requires a method other than kOther.

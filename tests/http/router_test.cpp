@@ -51,6 +51,7 @@ TEST_CASE("each path accepts only its own methods, whatever the query") {
                          {"/seq/a", "/seq/{key}", "POST, GET, HEAD, PUT, DELETE"},
                          {"/seq/a%2Fb?c/d", "/seq/{key}", "POST, GET, HEAD, PUT, DELETE"},
                          {"/seq/..", "/seq/{key}", "POST, GET, HEAD, PUT, DELETE"},
+                         {"/seq/{k", "/seq/{key}", "POST, GET, HEAD, PUT, DELETE"},
                          {"/openapi.json", "/openapi.json", "GET, HEAD"}}) {
     for (const Method method : {Method::kGet, Method::kHead, Method::kPost, Method::kPut,
                                 Method::kDelete, Method::kOptions}) {
