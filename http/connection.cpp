@@ -152,6 +152,7 @@ std::string Connection::written(const Response& response, Framing framing) {
 }
 
 std::string_view Connection::known_site(std::string_view origin) const {
+  if (origin.empty()) return {};
   const std::vector<std::string>& known = owner_.options().web_pages;
   const auto site = std::find(known.begin(), known.end(), origin);
   return site == known.end() ? std::string_view() : *site;
@@ -170,7 +171,11 @@ access::Principal& Connection::principal_of(const Request& request) {
 
 bool Connection::begin_answer(std::uint64_t place, metrics::Outcome outcome) {
   if (!connection_.serving()) return false;
-  if (outcome != metrics::Outcome::kRedirected) tell_if_slow(place);
+  serve::SlowRequests* slow = owner_.options().slow_requests;
+  if (outcome != metrics::Outcome::kRedirected && slow != nullptr &&
+      slow->is_slow(pipeline_.counted(place))) {
+    log_slow(*slow, place);
+  }
   pipeline_.end_as(place, outcome);
   return true;
 }
@@ -179,19 +184,17 @@ void Connection::write_answer(std::uint64_t place, const Response& response) {
   pipeline_.answer_written(place, written(response, pipeline_.framing(place)));
 }
 
-void Connection::tell_if_slow(std::uint64_t place) {
-  serve::SlowRequests* slow = owner_.options().slow_requests;
-  if (slow == nullptr || !slow->is_slow(pipeline_.counted(place))) return;
+void Connection::log_slow(serve::SlowRequests& slow, std::uint64_t place) {
   const std::string_view target = pipeline_.target(place);
   const std::string_view key =
       key_segment(pipeline_.route(place), target.substr(0, target.find('?')));
   // The first segment says what the key names.
   const std::string_view kind = target.substr(1, target.find_first_of("/?", 1) - 1);
-  slow->log({.counted = pipeline_.counted(place),
-              .protocol = is_secure() ? "https" : "http",
-              .client = connection_.client().address(),
-              .subject = {kind.empty() || kind == "seq" ? "sequence" : kind,
-                          percent_decoded(key, Plus::kPlus).value()}});
+  slow.log({.counted = pipeline_.counted(place),
+            .protocol = is_secure() ? "https" : "http",
+            .client = connection_.client().address(),
+            .subject = {kind.empty() || kind == "seq" ? "sequence" : kind,
+                        percent_decoded(key, Plus::kPlus).value()}});
 }
 
 }  // namespace ticketd::http

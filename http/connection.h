@@ -17,6 +17,7 @@
 #include "net/access/principal.h"
 #include "net/serve/connection.h"
 #include "net/serve/protocol.h"
+#include "net/serve/slow_requests.h"
 
 namespace ticketd::http {
 
@@ -87,7 +88,7 @@ class Connection final : public serve::Protocol {
   void write_answer(std::uint64_t place, const Response& response);
   /// May destroy the connection.
   void end_answer() { connection_.call_ended(); }
-  void tell_if_slow(std::uint64_t place);
+  [[gnu::cold, gnu::noinline]] void log_slow(serve::SlowRequests& slow, std::uint64_t place);
 
   serve::Connection& connection_;
   Owner& owner_;

@@ -16,7 +16,7 @@ void Reply::send(const Response& response, metrics::Outcome outcome) const {
   connection_->end_answer();
 }
 
-void Reply::send_number(std::uint64_t number) const {
+[[gnu::flatten]] void Reply::send_number(std::uint64_t number) const {
   if (connection_->begin_answer(place_, metrics::Outcome::kDone)) {
     connection_->pipeline_.answer_ticket(place_, number);
   }
@@ -67,9 +67,9 @@ void Exchange::answer(const Response& response, const metrics::Operation* refuse
       {refused, metrics::Outcome::kRefused, connection_.connection_.batch_time()});
 }
 
-Reply Exchange::later(const metrics::Operation* counted, std::size_t bytes) const {
-  const std::uint64_t place = connection_.pipeline_.push(route_, request_.target, bytes, framing_);
-  connection_.pipeline_.count_last(
+[[gnu::flatten]] Reply Exchange::later(const metrics::Operation* counted, std::size_t bytes) const {
+  const std::uint64_t place = connection_.pipeline_.push(
+      route_, request_.target, bytes, framing_,
       {.operation = counted, .came = connection_.connection_.batch_time()});
   connection_.connection_.call_begun();
   return {connection_, place};

@@ -8,24 +8,25 @@
 namespace ticketd::http {
 
 std::uint64_t Pipeline::push(const Route& route, std::string_view target, std::size_t bytes,
-                             Framing framing) {
-  Slot& slot = push_slot(framing, target.size() + bytes);
+                             Framing framing, metrics::Request counted) {
+  Slot& slot = push_slot(framing, target.size() + bytes, counted);
   slot.state = Slot::State::kWaiting;
   slot.route = &route;
-  slot.text.assign(target);
+  slot.text.append(target);  // pop() has cleared it
   return ring_.end() - 1;
 }
 
 void Pipeline::push_written(std::string bytes, Framing framing) {
-  Slot& slot = push_slot(framing, bytes.size());
+  Slot& slot = push_slot(framing, bytes.size(), {});
   slot.state = Slot::State::kWritten;
   slot.text = std::move(bytes);
 }
 
-Pipeline::Slot& Pipeline::push_slot(Framing framing, std::size_t held_bytes) {
+Pipeline::Slot& Pipeline::push_slot(Framing framing, std::size_t held_bytes,
+                                    metrics::Request counted) {
   Slot& slot = ring_.at(ring_.push());
   slot.framing = framing;
-  slot.counted = {};
+  slot.counted = counted;
   slot.held_bytes = held_bytes;
   held_bytes_ += held_bytes;
   return slot;
@@ -52,7 +53,7 @@ Pipeline::Slot& Pipeline::answer(std::uint64_t place, Slot::State state, std::si
 
 void Pipeline::close_after_last() { ring_.back().framing.persistent = false; }
 
-void Pipeline::take_ready(std::string& out, const ResponseWriter& writer,
+[[gnu::flatten]] void Pipeline::take_ready(std::string& out, const ResponseWriter& writer,
                           metrics::Requests& requests, metrics::Clock::time_point now) {
   while (!ring_.empty() && ring_.front().state != Slot::State::kWaiting) {
     Slot& slot = ring_.front();

@@ -17,9 +17,10 @@ namespace ticketd::http {
 class Pipeline {
  public:
   /// Adds a pending request and returns its place. Copies `target` for a possible redirect. `bytes`
-  /// is an upper bound for the memory that the request and its response need.
+  /// is an upper bound for the memory that the request and its response need. `counted` is
+  /// added to the metrics when the response is written.
   std::uint64_t push(const Route& route, std::string_view target, std::size_t bytes,
-                     Framing framing);
+                     Framing framing, metrics::Request counted = {});
   /// Adds a response that is complete already.
   void push_written(std::string bytes, Framing framing);
   /// Marks the newest request to be counted in the metrics when its response is written. Unmarked
@@ -68,7 +69,7 @@ class Pipeline {
     std::string text;
   };
 
-  Slot& push_slot(Framing framing, std::size_t held_bytes);
+  Slot& push_slot(Framing framing, std::size_t held_bytes, metrics::Request counted);
   Slot& answer(std::uint64_t place, Slot::State state, std::size_t held_bytes);
   void pop();
 

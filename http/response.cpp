@@ -1,7 +1,7 @@
 #include "http/response.h"
 
 #include <array>
-#include <charconv>
+#include <cstring>
 
 #include "base/check.h"
 
@@ -26,23 +26,56 @@ std::string http_date(std::time_t now) {
 /// Formats a number without allocating memory.
 class Decimal {
  public:
-  explicit Decimal(std::uint64_t number)
-      : end_(std::to_chars(digits_.data(), digits_.data() + digits_.size(), number).ptr) {}
-  std::string_view view() const {
-    return {digits_.data(), static_cast<std::size_t>(end_ - digits_.data())};
+  explicit Decimal(std::uint64_t number) {
+    do {
+      digits_[--first_] = static_cast<char>('0' + number % 10);
+      number /= 10;
+    } while (number != 0);
   }
+  std::string_view view() const { return {digits_.data() + first_, digits_.size() - first_}; }
 
  private:
   std::array<char, 20> digits_;
-  const char* end_;
+  std::size_t first_ = digits_.size();
 };
 
-void write_header(std::string& out, std::string_view name, std::string_view value) {
+/// Collects the short pieces of a response on the stack, so that the string grows only once. Call
+/// flush() at the end.
+class Pieces {
+ public:
+  explicit Pieces(std::string& out) : out_(out) {}
+
+  Pieces& append(std::string_view piece) {
+    if (piece.size() > buffer_.size() - size_) [[unlikely]] {
+      append_long(piece);
+    } else if (!piece.empty()) {
+      std::memcpy(buffer_.data() + size_, piece.data(), piece.size());
+      size_ += piece.size();
+    }
+    return *this;
+  }
+  void flush() {
+    out_.append(buffer_.data(), size_);
+    size_ = 0;
+  }
+
+ private:
+  [[gnu::noinline]] void append_long(std::string_view piece) {
+    flush();
+    out_.append(piece);
+  }
+
+  std::string& out_;
+  std::size_t size_ = 0;
+  std::array<char, 512> buffer_;
+};
+
+void write_header(Pieces& out, std::string_view name, std::string_view value) {
   out.append(name).append(": ").append(value).append("\r\n");
 }
 
 /// Writes the Connection header, and the CORS headers that let a web page read the answer.
-void write_framing(std::string& out, Framing framing) {
+void write_framing(Pieces& out, Framing framing) {
   if (!framing.persistent) {
     out.append("Connection: close\r\n");
   } else if (framing.http10) {
@@ -128,8 +161,7 @@ std::string_view reason_phrase(Status status) {
   UNREACHABLE("a status without a reason phrase");
 }
 
-ResponseWriter::ResponseWriter(std::string_view server) {
-  write_header(server_, "Server", server);
+ResponseWriter::ResponseWriter(std::string_view server) : server_(server) {
   set_time(0);
 }
 
@@ -138,11 +170,12 @@ void ResponseWriter::set_time(std::time_t now) {
     return;
   }
   time_ = now;
-  common_ = server_;
-  write_header(common_, "Date", http_date(now));
+  common_ = "Server: " + server_ + "\r\nDate: " + http_date(now) + "\r\n";
 }
 
-void ResponseWriter::write_ticket(std::string& out, std::uint64_t number, Framing framing) const {
+[[gnu::flatten]] void ResponseWriter::write_ticket(std::string& bytes, std::uint64_t number,
+                                                   Framing framing) const {
+  Pieces out(bytes);
   const Decimal body(number);
   out.append("HTTP/1.1 200 OK\r\n").append(common_);
   write_framing(out, framing);
@@ -151,9 +184,12 @@ void ResponseWriter::write_ticket(std::string& out, std::uint64_t number, Framin
   if (!framing.without_body) {
     out.append(body.view());
   }
+  out.flush();
 }
 
-void ResponseWriter::write(std::string& out, const Response& response, Framing framing) const {
+[[gnu::flatten]] void ResponseWriter::write(std::string& bytes, const Response& response,
+                                            Framing framing) const {
+  Pieces out(bytes);
   const std::string_view reason =
       response.reason.empty() ? reason_phrase(response.status) : response.reason;
   out.append("HTTP/1.1 ").append(Decimal(static_cast<std::uint64_t>(response.status)).view());
@@ -209,6 +245,7 @@ void ResponseWriter::write(std::string& out, const Response& response, Framing f
   if (!framing.without_body) {
     out.append(response.body);
   }
+  out.flush();
 }
 
 }  // namespace ticketd::http

@@ -54,6 +54,17 @@ TEST_CASE_FIXTURE(Responses,
   CHECK(out.ends_with("\r\n\r\n"));
 }
 
+TEST_CASE_FIXTURE(Responses, "a header and a body of any length are written completely") {
+  for (std::size_t size = 1; size < 1'200; ++size) {
+    const std::string text(size, 'x');
+    std::string expected = "HTTP/1.1 200 OK\r\n" + kCommon;
+    expected.append("Location: ").append(text).append("\r\nCache-Control: no-store\r\n");
+    expected.append("Content-Type: text/plain\r\nContent-Length: ").append(std::to_string(size));
+    expected.append("\r\n\r\n").append(text);
+    REQUIRE(write({.body = text, .location = text}) == expected);
+  }
+}
+
 TEST_CASE_FIXTURE(Responses, "the response '503 Leader unavailable' has no body") {
   CHECK(write(leader_unavailable()) == "HTTP/1.1 503 Leader unavailable\r\n" + kCommon +
                                            "Retry-After: 1\r\nCache-Control: no-store\r\n"
