@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 
@@ -191,16 +192,17 @@ class Call : public StrictParameters {
 
   std::string name() { return segment(0, "the name of the series"); }
   std::string reference() { return segment(1, "the reference"); }
-  std::string segment(int skipped, const std::string& what) {
+  std::string segment(int skipped, std::string_view what) {
     Result<std::string> decoded = percent_decoded(exchange_.key(skipped), Plus::kPlus);
     if (decoded) return *std::move(decoded);
-    fail(what + " " + decoded.error().message);
+    fail(std::string(what) + " " + decoded.error().message);
     return {};
   }
   std::string period() {
     std::optional<std::string> label = text("period");
-    if (label) require(series::check_period(*label));
-    return label.value_or("");
+    if (!label) return {};
+    require(series::check_period(*label));
+    return *std::move(label);
   }
   std::uint64_t limit() { return number("limit", 1, series::kPageMax).value_or(kPageDefault); }
   std::string user() const { return exchange_.principal().user_name(); }
@@ -215,13 +217,14 @@ class Call : public StrictParameters {
     return response.has_value();
   }
 
-  /// `elements` is the maximum number of documents, periods or series in the response.
-  void ask(series::Series& service, const series::Request& request, Permission needed,
+  /// `elements` is the maximum number of documents, periods or series in the response. `subject`
+  /// may point into `request`.
+  void ask(series::Series& service, series::Request&& request, Permission needed,
            const access::Subject& subject, Format format, std::size_t elements = 1) {
     if (refuse(request, needed, subject)) return;
-    service.ask(request,
-                [reply = exchange_.later(series::operation_of(request), elements * kElementBytes),
-                 format = std::move(format), wants_json = exchange_.request().prefers_json](
+    const Reply reply = exchange_.later(series::operation_of(request), elements * kElementBytes);
+    service.ask(std::move(request),
+                [reply, format = std::move(format), wants_json = exchange_.request().prefers_json](
                     const series::Answer& answer) { respond(reply, answer, format, wants_json); });
   }
 
@@ -254,8 +257,9 @@ void remove(const Exchange& exchange, series::Series& service) {
 
 void take(const Exchange& exchange, series::Series& service) {
   Call call(exchange, {"period"});
-  const series::Take request{call.name(), call.reference(), call.period(), call.user()};
-  call.ask(service, request, Permission::kTake, {request.series}, numbered);
+  series::Request request = series::Take{call.name(), call.reference(), call.period(), call.user()};
+  const access::Subject subject{std::get<series::Take>(request).series};
+  call.ask(service, std::move(request), Permission::kTake, subject, numbered);
 }
 
 void make_void(const Exchange& exchange, series::Series& service) {

@@ -19,16 +19,15 @@ constexpr std::size_t kShownNameBytes = 60;
 }  // namespace
 
 StrictParameters::StrictParameters(const Request& request,
-                                   std::initializer_list<std::string_view> known)
-    : known_(known) {
-  add_form(request.query());
+                                   std::initializer_list<std::string_view> known) {
+  add_form(request.query(), known);
   const std::size_t first = request.body.find_first_not_of(" \t\r\n");
   if (first == std::string_view::npos) return;
   // curl calls every body a form, so the content decides.
   if (request.body[first] == '{') {
-    add_json(request.body);
+    add_json(request.body, known);
   } else if (request.form) {
-    add_form(request.body);
+    add_form(request.body, known);
   } else {
     fail(
         "Send the parameters in the query, as a JSON object, or as a form with the Content-Type "
@@ -37,11 +36,11 @@ StrictParameters::StrictParameters(const Request& request,
   }
 }
 
-void StrictParameters::add_form(std::string_view form) {
+void StrictParameters::add_form(std::string_view form, Names known) {
   while (const auto parameter = take_parameter(form)) {
     const Result<std::string> name = percent_decoded(parameter->name, Plus::kSpace);
     if (!name) return fail("the name of a parameter " + name.error().message);
-    check_known(*name);
+    check_known(*name, known);
     if (refusal_) return;
     Result<std::string> value = percent_decoded(parameter->value, Plus::kSpace);
     if (!value) return fail(*name + " " + value.error().message);
@@ -49,13 +48,13 @@ void StrictParameters::add_form(std::string_view form) {
   }
 }
 
-void StrictParameters::add_json(std::string_view body) {
+void StrictParameters::add_json(std::string_view body, Names known) {
   using nlohmann::json;
   std::set<std::string> names;
   const auto on_event = [&](int depth, json::parse_event_t event, const json& parsed) {
     if (depth == 1 && event == json::parse_event_t::key) {
       const auto& name = parsed.get_ref<const std::string&>();
-      check_known(name);
+      check_known(name, known);
       if (!names.insert(name).second) fail(name + " is given more than once");
     }
     return true;
@@ -71,10 +70,10 @@ void StrictParameters::add_json(std::string_view body) {
   }
 }
 
-void StrictParameters::check_known(const std::string& name) {
-  if (refusal_ || std::ranges::find(known_, name) != known_.end()) return;
+void StrictParameters::check_known(const std::string& name, Names known) {
+  if (refusal_ || std::ranges::find(known, name) != known.end()) return;
   std::string list;
-  for (const std::string_view each : known_) list.append(list.empty() ? "" : ", ").append(each);
+  for (const std::string_view each : known) list.append(list.empty() ? "" : ", ").append(each);
   fail("unknown parameter '" + escaped(name.substr(0, kShownNameBytes)) + "': this request takes " +
        (list.empty() ? "none" : list));
 }
@@ -83,7 +82,7 @@ void StrictParameters::add(const std::string& name, std::string value) {
   if (!values_.emplace(name, std::move(value)).second) fail(name + " is given more than once");
 }
 
-std::optional<std::string> StrictParameters::text(const std::string& name) const {
+std::optional<std::string> StrictParameters::text(std::string_view name) const {
   const auto found = values_.find(name);
   return found == values_.end() ? std::nullopt : std::optional(found->second);
 }

@@ -2,12 +2,12 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <initializer_list>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "http/request.h"
 #include "http/response.h"
@@ -23,7 +23,7 @@ class StrictParameters {
 
   bool empty() const { return values_.empty(); }
   /// Both return nullopt if the parameter is missing.
-  std::optional<std::string> text(const std::string& name) const;
+  std::optional<std::string> text(std::string_view name) const;
   std::optional<std::uint64_t> number(const std::string& name, std::uint64_t least,
                                       std::uint64_t most);
 
@@ -31,13 +31,14 @@ class StrictParameters {
   const std::optional<Response>& refusal() const { return refusal_; }
 
  private:
-  void add_form(std::string_view form);
-  void add_json(std::string_view body);
-  void add(const std::string& name, std::string value);
-  void check_known(const std::string& name);
+  using Names = std::initializer_list<std::string_view>;
 
-  const std::vector<std::string_view> known_;
-  std::map<std::string, std::string> values_;
+  void add_form(std::string_view form, Names known);
+  void add_json(std::string_view body, Names known);
+  void add(const std::string& name, std::string value);
+  void check_known(const std::string& name, Names known);
+
+  std::map<std::string, std::string, std::less<>> values_;
   std::optional<Response> refusal_;
 };
 

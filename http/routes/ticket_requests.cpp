@@ -32,24 +32,33 @@ Result<std::string> key_of(std::string_view text, Plus plus) {
   return key;
 }
 
-/// Decodes the name of the sequence from the route. Empty for the unnamed sequence.
-Result<std::string> sequence_of(std::string_view key) {
-  return key.empty() ? Result<std::string>(std::string()) : key_of(key, Plus::kPlus);
+/// Decodes the name of the sequence from the route into `name`, which must be empty. It stays empty
+/// for the unnamed sequence.
+ticketd::Status read_name(std::string_view key, std::string& name) {
+  if (key.empty()) return {};
+  if (key.find('%') == std::string_view::npos) return ticket::check_name(name.append(key));
+  auto decoded = key_of(key, Plus::kPlus);
+  if (!decoded) return std::move(decoded).error();
+  name = *std::move(decoded);
+  return {};
 }
 
-/// Returns the idempotency key. The standard requires quotes around it, but many clients omit them.
-/// An unquoted key may itself contain quotes.
-Result<std::string> idempotency_key_of(const Request& request) {
+/// Copies the idempotency key, if there is one, into `key`, which must be empty. The standard
+/// requires quotes around it, but many clients omit them. An unquoted key may itself contain
+/// quotes.
+ticketd::Status read_idempotency_key(const Request& request, std::string& key) {
+  if (request.idempotency_keys == 0) return {};
   if (request.idempotency_keys > 1) {
     return Error{"Idempotency-Key is given more than once"};
   }
-  std::string key =
-      unquoted(request.idempotency_key).value_or(std::string(request.idempotency_key));
-  if (request.idempotency_keys == 1 && !ticket::is_key(key)) {
-    return Error{"Idempotency-Key must be 1 to " + std::to_string(ticket::kMaxKeyBytes) +
-                 " visible ASCII characters"};
+  if (auto contents = unquoted(request.idempotency_key)) {
+    key = std::move(*contents);
+  } else {
+    key.append(request.idempotency_key);
   }
-  return key;
+  if (ticket::is_key(key)) return {};
+  return Error{"Idempotency-Key must be 1 to " + std::to_string(ticket::kMaxKeyBytes) +
+               " visible ASCII characters"};
 }
 
 Result<bool> is_stale(std::string_view query) {
@@ -122,58 +131,60 @@ std::optional<std::uint64_t> count_in(std::string_view body) {
   return number(std::string_view(bare).substr(std::string_view("count=").size()));
 }
 
+ticketd::Status read_take(const Request& request, std::string_view key, ParsedRequest& asked) {
+  auto& take = std::get<ticket::Request>(asked.what);
+  if (auto valid = read_name(key, take.sequence); !valid) return valid;
+  if (const std::string_view query = request.query(); !query.empty()) {
+    const auto count = single_number(query, "count", 1, ticket::kMaxCount);
+    if (!count) return count.error();
+    take.value = count->value_or(1);
+    if (count->has_value()) asked.shape = Shape::kRange;
+  }
+  if (request.prefers_json) asked.shape = Shape::kTicketJson;
+  // The client would use numbers that it did not get, and that others get too.
+  if (const auto meant = count_in(request.body); meant && *meant != take.value) {
+    return Error{"count belongs in the query, not in the body: add ?count=" +
+                 std::to_string(*meant) + " to the URL"};
+  }
+  return read_idempotency_key(request, take.key);
+}
+
 }  // namespace
 
 std::variant<ParsedRequest, Response> take_numbers(const Request& request, std::string_view key) {
-  auto sequence = sequence_of(key);
-  if (!sequence) return bad_request(sequence.error());
-  const auto count = single_number(request.query(), "count", 1, ticket::kMaxCount);
-  if (!count) return bad_request(count.error());
-  // The client would use numbers that it did not get, and that others get too.
-  if (const auto meant = count_in(request.body); meant && *meant != count->value_or(1)) {
-    return bad_request(Error{"count belongs in the query, not in the body: add ?count=" +
-                             std::to_string(*meant) + " to the URL"});
+  // Build the result in place, because moving its strings would cost more than parsing them.
+  std::variant<ParsedRequest, Response> parsed;
+  if (const auto valid = read_take(request, key, std::get<ParsedRequest>(parsed)); !valid) {
+    parsed = bad_request(valid.error());
   }
-  auto once = idempotency_key_of(request);
-  if (!once) return bad_request(once.error());
-  const Shape shape = request.prefers_json ? Shape::kTicketJson
-                      : count->has_value() ? Shape::kRange
-                                           : Shape::kNumber;
-  return ParsedRequest{.what = ticket::Request{.kind = ticket::Kind::kTake,
-                                               .sequence = std::move(*sequence),
-                                               .value = count->value_or(1),
-                                               .key = std::move(*once)},
-                       .shape = shape};
+  return parsed;
 }
 
 std::variant<ParsedRequest, Response> advance_sequence(const Request& request,
                                                        std::string_view key) {
-  auto sequence = sequence_of(key);
-  if (!sequence) return bad_request(sequence.error());
-  auto once = idempotency_key_of(request);
-  if (!once) return bad_request(once.error());
+  ticket::Request advance{.kind = ticket::Kind::kAdvance};
+  if (auto valid = read_name(key, advance.sequence); !valid) return bad_request(valid.error());
+  if (auto valid = read_idempotency_key(request, advance.key); !valid) {
+    return bad_request(valid.error());
+  }
   const auto last = number_in(request.body);
   if (!last) return bad_request(last.error());
-  return ParsedRequest{.what = ticket::Request{.kind = ticket::Kind::kAdvance,
-                                               .sequence = std::move(*sequence),
-                                               .value = *last,
-                                               .key = std::move(*once)}};
+  advance.value = *last;
+  return ParsedRequest{.what = std::move(advance)};
 }
 
 std::variant<ParsedRequest, Response> remove_sequence(const Request& /*request*/,
                                                       std::string_view key) {
-  auto sequence = sequence_of(key);
-  if (!sequence) return bad_request(sequence.error());
-  return ParsedRequest{.what = ticket::Request{.kind = ticket::Kind::kRemove,
-                                               .sequence = std::move(*sequence),
-                                               .value = 0,
-                                               .key = {}},
-                       .shape = Shape::kRemoved};
+  ticket::Request removal{.kind = ticket::Kind::kRemove, .value = 0};
+  if (auto valid = read_name(key, removal.sequence); !valid) return bad_request(valid.error());
+  return ParsedRequest{.what = std::move(removal), .shape = Shape::kRemoved};
 }
 
 std::variant<ParsedRequest, Response> read_sequence(const Request& request, std::string_view key) {
-  auto sequence = sequence_of(key);
-  if (!sequence) return bad_request(sequence.error());
+  ticket::Lookup lookup;
+  if (auto valid = read_name(key, lookup.sequences.emplace_back()); !valid) {
+    return bad_request(valid.error());
+  }
   const auto stale = is_stale(request.query());
   if (!stale) return bad_request(stale.error());
   const auto at_least = single(request.query(), "at_least");
@@ -182,7 +193,7 @@ std::variant<ParsedRequest, Response> read_sequence(const Request& request, std:
   if (*at_least && !wanted) {
     return bad_request(Error{"at_least must be a whole number from 0 to 18446744073709551615"});
   }
-  return ParsedRequest{.what = ticket::Read{ticket::Lookup{{std::move(*sequence)}}, *stale, wanted},
+  return ParsedRequest{.what = ticket::Read{std::move(lookup), *stale, wanted},
                        .shape = Shape::kLast};
 }
 

@@ -79,11 +79,12 @@ class Handler {
     if (const auto refusal = refuse(exchange, route_.needs, *asked)) {
       return exchange.answer(*refusal, route_.counted);
     }
-    ask(exchange, std::move(*asked));
+    ask(exchange, *asked);
   }
 
  private:
-  void ask(const Exchange& exchange, ParsedRequest asked) const {
+  /// Moves from `asked`.
+  void ask(const Exchange& exchange, ParsedRequest& asked) const {
     // Redirect only if this node is a follower when the request arrives. If it is the leader and
     // loses leadership later, forward the request, because a client that chose the leader may not
     // expect a redirect.
