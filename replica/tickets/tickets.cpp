@@ -116,8 +116,8 @@ std::function<void(Answer)> Tickets::with_leader_address(ticket::IfFollower if_f
 }
 
 template <class Change, class Answer>
-void Tickets::change(Change asked, ticket::IfFollower if_follower,
-                     std::function<void(Answer)> done) {
+void Tickets::change(Change& asked, ticket::IfFollower if_follower,
+                     std::function<void(Answer)>&& done) {
   const raft::Micros timeout = replica_.timeout();
   if (!replica_.leads()) return forwarder_.add(std::move(asked), timeout, std::move(done));
   const raft::Time began = replica_.now();
@@ -135,9 +135,13 @@ void Tickets::change(Change asked, ticket::IfFollower if_follower,
 
 void Tickets::ask(ticket::Request request, ticket::IfFollower if_follower,
                   ticket::AnswerDone done) {
+  // The usual case needs no search, so avoid moving the request into a callback.
+  if (leads() && finding_leader_ == 0 && if_follower == ticket::IfFollower::kForward) {
+    return change(request, if_follower, std::move(done));
+  }
   find_leader(if_follower, std::move(done),
               [this, if_follower, request = std::move(request)](ticket::AnswerDone then) mutable {
-                change(std::move(request), if_follower, std::move(then));
+                change(request, if_follower, std::move(then));
               });
 }
 
@@ -145,7 +149,7 @@ void Tickets::ask(std::vector<ticket::Request> requests, ticket::IfFollower if_f
                   ticket::GroupDone done) {
   find_leader(if_follower, std::move(done),
               [this, if_follower, requests = std::move(requests)](ticket::GroupDone then) mutable {
-                change(std::move(requests), if_follower, std::move(then));
+                change(requests, if_follower, std::move(then));
               });
 }
 

@@ -50,9 +50,9 @@ class Tickets final : public ticket::Api {
   template <class Answer>
   std::function<void(Answer)> with_leader_address(ticket::IfFollower if_follower, raft::Time latest,
                                                   std::function<void(Answer)> done);
-  /// `Change` is a ticket::Request, or a vector of them.
+  /// `Change` is a ticket::Request, or a vector of them. Moves from `asked`.
   template <class Change, class Answer>
-  void change(Change asked, ticket::IfFollower if_follower, std::function<void(Answer)> done);
+  void change(Change& asked, ticket::IfFollower if_follower, std::function<void(Answer)>&& done);
   void read(ticket::Query query, ticket::IfFollower if_follower, ticket::QueryDone done);
   void await(ticket::Read read, ticket::QueryDone done);
 
