@@ -1,5 +1,7 @@
 #include "base/percent.h"
 
+#include <algorithm>
+
 #include "base/utf8.h"
 
 namespace ticketd {
@@ -23,9 +25,10 @@ bool is_plain(char c) {
 }  // namespace
 
 Result<std::string> percent_decoded(std::string_view text, Plus plus) {
-  std::string decoded;
-  decoded.reserve(text.size());
-  for (std::size_t at = 0; at < text.size(); ++at) {
+  const std::size_t plain =
+      std::min({text.find('%'), plus == Plus::kSpace ? text.find('+') : text.size(), text.size()});
+  std::string decoded(text.substr(0, plain));
+  for (std::size_t at = plain; at < text.size(); ++at) {
     if (text[at] == '+' && plus == Plus::kSpace) {
       decoded.push_back(' ');
     } else if (text[at] != '%') {

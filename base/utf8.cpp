@@ -45,6 +45,8 @@ std::size_t character_bytes(std::string_view text) {
 }  // namespace
 
 bool is_utf8(std::string_view text) {
+  // Most texts are ASCII.
+  while (!text.empty() && is_between(text[0], 0x00, 0x7f)) text.remove_prefix(1);
   while (!text.empty()) {
     const std::size_t bytes = character_bytes(text);
     if (bytes == 0) {

@@ -15,6 +15,7 @@ void Patterns::add_prefix(std::string prefix) {
 }
 
 bool Patterns::cover(const Subject& subject) const {
+  if (!prefixes_.empty() && prefixes_.begin()->empty()) return true;  // the usual grant: all names
   if (!subject.is_prefix && names_.contains(subject.name)) return true;
   const auto after = prefixes_.upper_bound(subject.name);
   return after != prefixes_.begin() && subject.name.starts_with(*std::prev(after));

@@ -126,12 +126,12 @@ Result<Batch> read_batch(ByteReader& in) {
 }  // namespace
 
 Status check_name(std::string_view name) {
-  const std::string most = std::to_string(kMaxNameBytes);
+  const auto most = [] { return std::to_string(kMaxNameBytes); };
   if (name.empty()) {
-    return Error{"the key is empty: it must be 1 to " + most + " bytes"};
+    return Error{"the key is empty: it must be 1 to " + most() + " bytes"};
   }
   if (name.size() > kMaxNameBytes) {
-    return Error{"the key has " + std::to_string(name.size()) + " bytes: the limit is " + most};
+    return Error{"the key has " + std::to_string(name.size()) + " bytes: the limit is " + most()};
   }
   if (!is_utf8(name)) {
     return Error{"the key is not UTF-8"};
