@@ -1,5 +1,7 @@
 #include "services/ticket/records.h"
 
+#include <utility>
+
 #include "base/bytes.h"
 #include "base/check.h"
 #include "services/position.h"
@@ -10,12 +12,12 @@ namespace {
 
 /// A reserved key, used to hash Counters::beginning. No record's key starts with this byte.
 constexpr char kBeginning = 'b';
+/// The numbers and lengths in a KeyRecord rarely take more bytes than this.
+constexpr std::size_t kUsualNumberBytes = 20;
 
 std::string prefixed(char kind, std::string_view rest) {
-  std::string key;
-  key.reserve(1 + rest.size());
-  key.push_back(kind);
-  key.append(rest);
+  std::string key(1 + rest.size(), kind);
+  rest.copy(key.data() + 1, rest.size());
   return key;
 }
 
@@ -58,6 +60,7 @@ std::string encode_ordinal(std::uint64_t ordinal) {
 std::string encode_key_record(const KeyRecord& record) {
   ENSURE(may_be_remembered(record.outcome.result));
   ByteWriter out;
+  out.reserve(record.sequence.size() + record.key.size() + kUsualNumberBytes);
   out.varint(record.expires_us);
   out.u8(static_cast<std::uint8_t>(record.kind));
   out.string(record.sequence);
@@ -101,7 +104,7 @@ std::optional<KeyRecord> decode_key_record(std::string_view value) {
   const bool valid = in.at_end() && is_key(record.key) &&
                      may_be_remembered(record.outcome.result) &&
                      (record.kind == Kind::kTake || record.kind == Kind::kAdvance);
-  return valid ? std::optional(record) : std::nullopt;
+  return valid ? std::optional(std::move(record)) : std::nullopt;
 }
 
 bool is_record(std::string_view record_key, std::string_view value) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <limits>
+#include <utility>
 
 #include "base/check.h"
 
@@ -23,7 +24,15 @@ std::array<std::uint64_t, 4> to_array(const Counters& counters) {
   return {counters.sequences, counters.oldest_key, counters.next_key, counters.beginning};
 }
 
-/// Applies the operations of one batch.
+KeyRecord key_record(const std::optional<std::string>& stored) {
+  ENSURE(stored);
+  std::optional<KeyRecord> record = decode_key_record(*stored);
+  ENSURE(record);
+  return *std::move(record);
+}
+
+/// Applies the operations of one batch. Each request with a key is an operation of its own, so a
+/// sequence is read and written once for all consecutive operations on it.
 class Execution {
  public:
   explicit Execution(services::StateStore& state)
@@ -32,24 +41,36 @@ class Execution {
   std::vector<Outcome> run(const Batch& batch);
 
  private:
+  struct OpenSequence {
+    /// Points into the batch.
+    std::string_view name;
+    /// The last number in the record, and the current one. Unset if the sequence does not exist.
+    std::optional<std::uint64_t> stored;
+    std::optional<std::uint64_t> last;
+  };
+
   void apply(const Operation& operation, std::vector<Outcome>& outcomes);
-  Outcome apply_once(const Operation& operation, const KeyLimits& limits);
-  std::optional<KeyRecord> remembered(std::string_view key) const;
-  KeyRecord key_record(std::uint64_t ordinal) const;
+  void apply_once(const Operation& operation, const KeyLimits& limits,
+                  std::vector<Outcome>& outcomes);
+  std::optional<KeyRecord> remembered(std::string_view record_key) const;
   void forget_old_keys();
-  void remember(const Operation& operation, const KeyLimits& limits, const Outcome& outcome);
+  void remember(std::string_view record_key, const Operation& operation, const KeyLimits& limits,
+                const Outcome& outcome);
   void take(const Operation& operation, std::vector<Outcome>& outcomes);
   Outcome advance(const Operation& operation);
   Outcome remove(const Operation& operation);
   Outcome raise_beginning(std::uint64_t to);
   std::optional<std::uint64_t> next_number(std::string_view sequence,
                                            std::optional<std::uint64_t> last) const;
-  void set_last(std::string_view sequence, std::optional<std::uint64_t> before, std::uint64_t last);
-  void add(std::string_view key, const std::string& value);
-  void erase(std::string_view key, const std::string& value);
+  std::optional<std::uint64_t>& last_of(std::string_view sequence);
+  void set_last(std::string_view sequence, std::uint64_t last);
+  void write_sequence();
 
   services::StateStore& state_;
   Counters counters_;
+  std::optional<OpenSequence> open_;
+  /// False once the oldest key was found to be too young. Time stands still during a batch.
+  bool may_forget_ = true;
 };
 
 std::vector<Outcome> Execution::run(const Batch& batch) {
@@ -60,9 +81,10 @@ std::vector<Outcome> Execution::run(const Batch& batch) {
     if (operation.key.empty()) {
       apply(operation, outcomes);
     } else {
-      outcomes.push_back(apply_once(operation, batch.limits));
+      apply_once(operation, batch.limits, outcomes);
     }
   }
+  write_sequence();
   state_.set_counters(to_array(counters_),
                       beginning_hash(counters_.beginning) - beginning_hash(beginning));
   return outcomes;
@@ -85,62 +107,56 @@ void Execution::apply(const Operation& operation, std::vector<Outcome>& outcomes
 
 // --- Idempotency keys ----------------------------------------------------------------------------
 
-Outcome Execution::apply_once(const Operation& operation, const KeyLimits& limits) {
-  if (const std::optional<KeyRecord> before = remembered(operation.key)) {
+void Execution::apply_once(const Operation& operation, const KeyLimits& limits,
+                           std::vector<Outcome>& outcomes) {
+  const std::string record_key = idempotency_key(operation.key);
+  if (const std::optional<KeyRecord> before = remembered(record_key)) {
     if (before->kind != operation.kind || before->sequence != operation.sequence ||
         before->value != operation.values.front()) {
-      return {.result = Outcome::Result::kKeyReused};
+      return outcomes.push_back({.result = Outcome::Result::kKeyReused});
     }
-    Outcome outcome = before->outcome;
-    outcome.replayed = true;
-    return outcome;
+    outcomes.emplace_back(before->outcome).replayed = true;
+    return;
   }
   forget_old_keys();
   if (counters_.keys() >= limits.keys) {
-    return {.result = Outcome::Result::kKeysFull};
+    return outcomes.push_back({.result = Outcome::Result::kKeysFull});
   }
-  std::vector<Outcome> outcomes;
   apply(operation, outcomes);
-  remember(operation, limits, outcomes.front());
-  return outcomes.front();
+  remember(record_key, operation, limits, outcomes.back());
 }
 
-std::optional<KeyRecord> Execution::remembered(std::string_view key) const {
-  const std::optional<std::string> stored = state_.find(idempotency_key(key));
+std::optional<KeyRecord> Execution::remembered(std::string_view record_key) const {
+  const std::optional<std::string> stored = state_.find(record_key);
   if (!stored) {
     return std::nullopt;
   }
   const std::optional<std::uint64_t> ordinal = decode_ordinal(*stored);
   ENSURE(ordinal);
-  return key_record(*ordinal);
-}
-
-KeyRecord Execution::key_record(std::uint64_t ordinal) const {
-  const std::optional<std::string> stored = state_.find(ordinal_key(ordinal));
-  ENSURE(stored);
-  std::optional<KeyRecord> record = decode_key_record(*stored);
-  ENSURE(record);
-  return *std::move(record);
+  return key_record(state_.find(ordinal_key(*ordinal)));
 }
 
 void Execution::forget_old_keys() {
-  for (std::uint64_t i = 0; i < kForgottenForEach && counters_.keys() > 0; ++i) {
-    const std::uint64_t ordinal = counters_.oldest_key;
-    const KeyRecord record = key_record(ordinal);
+  for (std::uint64_t i = 0; may_forget_ && i < kForgottenForEach && counters_.keys() > 0; ++i) {
+    const std::string oldest = ordinal_key(counters_.oldest_key);
+    const std::optional<std::string> stored = state_.find(oldest);
+    const KeyRecord record = key_record(stored);
     if (record.expires_us > state_.position().time_us) {
+      may_forget_ = false;
       return;
     }
-    erase(ordinal_key(ordinal), encode_key_record(record));
-    erase(idempotency_key(record.key), encode_ordinal(ordinal));
+    state_.change(oldest, stored, std::nullopt);
+    state_.change(idempotency_key(record.key), encode_ordinal(counters_.oldest_key), std::nullopt);
     ++counters_.oldest_key;
   }
 }
 
-void Execution::remember(const Operation& operation, const KeyLimits& limits,
-                         const Outcome& outcome) {
+void Execution::remember(std::string_view record_key, const Operation& operation,
+                         const KeyLimits& limits, const Outcome& outcome) {
   const std::uint64_t ordinal = counters_.next_key++;
-  add(idempotency_key(operation.key), encode_ordinal(ordinal));
-  add(ordinal_key(ordinal),
+  state_.change(record_key, std::nullopt, encode_ordinal(ordinal));
+  state_.change(
+      ordinal_key(ordinal), std::nullopt,
       encode_key_record({.expires_us = saturating_sum(state_.position().time_us, limits.age_us),
                          .kind = operation.kind,
                          .sequence = operation.sequence,
@@ -161,7 +177,7 @@ std::optional<std::uint64_t> Execution::next_number(std::string_view sequence,
 }
 
 void Execution::take(const Operation& operation, std::vector<Outcome>& outcomes) {
-  const std::optional<std::uint64_t> before = last_number(state_, operation.sequence);
+  const std::optional<std::uint64_t> before = last_of(operation.sequence);
   std::optional<std::uint64_t> reached = before;
   for (const std::uint64_t count : operation.values) {
     const std::optional<std::uint64_t> first = next_number(operation.sequence, reached);
@@ -174,12 +190,12 @@ void Execution::take(const Operation& operation, std::vector<Outcome>& outcomes)
     outcomes.push_back({.first = *first, .count = count});
   }
   if (reached != before) {
-    set_last(operation.sequence, before, *reached);
+    set_last(operation.sequence, *reached);
   }
 }
 
 Outcome Execution::advance(const Operation& operation) {
-  const std::optional<std::uint64_t> before = last_number(state_, operation.sequence);
+  const std::optional<std::uint64_t> before = last_of(operation.sequence);
   const std::uint64_t target = operation.values.front();
   if (before && *before > target) {
     return {.result = Outcome::Result::kBehind, .first = *before};
@@ -194,17 +210,16 @@ Outcome Execution::advance(const Operation& operation) {
   // The unnamed sequence starts at 1, so advancing it to 0 does not need to create a record.
   const bool is_there = before == target || (!before && operation.sequence.empty() && target == 0);
   if (!is_there) {
-    set_last(operation.sequence, before, target);
+    set_last(operation.sequence, target);
   }
   return {.first = target};
 }
 
 Outcome Execution::remove(const Operation& operation) {
-  const std::optional<std::uint64_t> before = last_number(state_, operation.sequence);
+  const std::optional<std::uint64_t> before = std::exchange(last_of(operation.sequence), {});
   if (!before) {
     return {};
   }
-  erase(sequence_key(operation.sequence), encode_last(*before));
   --counters_.sequences;
   return {.first = *before, .count = 1};
 }
@@ -214,23 +229,29 @@ Outcome Execution::raise_beginning(std::uint64_t to) {
   return {.first = counters_.beginning};
 }
 
-void Execution::set_last(std::string_view sequence, std::optional<std::uint64_t> before,
-                         std::uint64_t last) {
-  std::optional<std::string> stored;
-  if (before) {
-    stored = encode_last(*before);
-  } else {
+std::optional<std::uint64_t>& Execution::last_of(std::string_view sequence) {
+  if (!open_ || open_->name != sequence) {
+    write_sequence();
+    const std::optional<std::uint64_t> stored = last_number(state_, sequence);
+    open_ = OpenSequence{sequence, stored, stored};
+  }
+  return open_->last;
+}
+
+void Execution::set_last(std::string_view sequence, std::uint64_t last) {
+  if (!std::exchange(last_of(sequence), last)) {
     ++counters_.sequences;
   }
-  state_.change(sequence_key(sequence), stored, encode_last(last));
 }
 
-void Execution::add(std::string_view key, const std::string& value) {
-  state_.change(key, std::nullopt, value);
-}
-
-void Execution::erase(std::string_view key, const std::string& value) {
-  state_.change(key, value, std::nullopt);
+void Execution::write_sequence() {
+  if (!open_ || open_->last == open_->stored) {
+    return;
+  }
+  const auto value = [](std::optional<std::uint64_t> last) {
+    return last ? std::optional(encode_last(*last)) : std::nullopt;
+  };
+  state_.change(sequence_key(open_->name), value(open_->stored), value(open_->last));
 }
 
 }  // namespace
@@ -270,24 +291,37 @@ void BatchCommand::missing(const services::StateStore& state,
     }
   };
   std::uint64_t old_keys = 0;
+  const std::string* previous = nullptr;
   for (const Operation& operation : batch_.operations) {
     if (operation.kind == Kind::kRaiseBeginning) {
       continue;
     }
-    add_if_missing(sequence_key(operation.sequence));
+    if (previous == nullptr || *previous != operation.sequence) {
+      add_if_missing(sequence_key(operation.sequence));
+    }
+    previous = &operation.sequence;
     if (operation.key.empty()) {
       continue;
     }
     old_keys += kForgottenForEach;
-    const std::string key = idempotency_key(operation.key);
+    std::string key = idempotency_key(operation.key);
     if (!state.is_cached(key)) {
-      keys.push_back(key);
+      keys.push_back(std::move(key));
     } else if (const auto stored = state.find(key)) {
       add_if_missing(ordinal_key(decode_ordinal(*stored).value()));
     }
   }
   const Counters counters = counters_of(state.position());
   const std::uint64_t end = std::min(counters.next_key, counters.oldest_key + old_keys);
+  if (end == counters.oldest_key) {
+    return;
+  }
+  // Keys are forgotten in order. So while the oldest is too young, no other one is read.
+  const std::string oldest = ordinal_key(counters.oldest_key);
+  const std::uint64_t now_us = std::max(state.position().time_us, time_us());
+  if (state.is_cached(oldest) && key_record(state.find(oldest)).expires_us > now_us) {
+    return;
+  }
   for (std::uint64_t ordinal = counters.oldest_key; ordinal < end; ++ordinal) {
     add_if_missing(ordinal_key(ordinal));
   }

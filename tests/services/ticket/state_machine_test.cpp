@@ -287,6 +287,20 @@ TEST_CASE_FIXTURE(Fixture,
   CHECK(missing() == std::vector{ordinal_key(2)});
 }
 
+TEST_CASE_FIXTURE(Fixture, "a batch needs no other old key while the oldest one has not expired") {
+  apply_all({take("a", {1}, "1"), take("a", {1}, "2")}, 10);
+  records.uncached.insert(ordinal_key(1));
+  const auto missing_at = [&](std::uint64_t stamp_us) {
+    std::vector<std::string> keys;
+    BatchCommand({stamp_us, kLimits, {take("a", {1}, "3")}}).missing(state, keys);
+    return keys;
+  };
+  CHECK(missing_at(109).empty());
+  CHECK(missing_at(110) == std::vector{ordinal_key(1)});
+  apply(take("a", {1}), 110);
+  CHECK(missing_at(0) == std::vector{ordinal_key(1)});
+}
+
 TEST_CASE_FIXTURE(Fixture, "raising the start value reads no record") {
   records.uncached.insert(sequence_key(""));
   std::vector<std::string> keys;

@@ -89,8 +89,8 @@ BUGS = (
              "    if (!next_expiry_ || now.value > 0) return expired;\n"),)),
     Bug("key-not-remembered", "a request with a known idempotency key is executed again", (
         Edit("services/ticket/state_machine.cpp",
-             "  if (const std::optional<KeyRecord> before = remembered(operation.key)) {",
-             "  if (const std::optional<KeyRecord> before = remembered(operation.key);\n"
+             "  if (const std::optional<KeyRecord> before = remembered(record_key)) {",
+             "  if (const std::optional<KeyRecord> before = remembered(record_key);\n"
              "      before && counters_.next_key % 16 != 0) {"),)),
     Bug("keys-forgotten-early", "idempotency keys are forgotten too early", (
         Edit("services/ticket/state_machine.cpp",
