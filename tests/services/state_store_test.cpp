@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/bytes.h"
+#include "base/hash.h"
 #include "services/state_machine.h"
 #include "tests/services/map_records.h"
 
@@ -77,6 +79,18 @@ TEST_CASE_FIXTURE(StoreFixture, "an entry without a command changes only index a
   expected.term = raft::Term(7);
   state_store.apply(raft::Index(2), raft::Term(7), nullptr);
   CHECK(state_store.position() == expected);
+}
+
+TEST_CASE("the hash of a record of any size covers the key with its length, then the value") {
+  for (std::size_t key_bytes = 120; key_bytes < 132; ++key_bytes) {
+    for (const std::string value : {"", "v", "value"}) {
+      const std::string key(key_bytes, 'k');
+      ByteWriter record;
+      record.string(key);
+      record.bytes(value);
+      CHECK(record_hash(key, value) == hash64(record.view()));
+    }
+  }
 }
 
 }  // namespace
