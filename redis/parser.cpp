@@ -29,6 +29,7 @@ std::optional<std::int64_t> signed_number(std::string_view text) {
   return value;
 }
 
+bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_visible(char c) { return c > ' ' && c <= '~'; }
 /// Replaces invisible characters with a question mark, for messages.
 char shown(char c) { return is_visible(c) ? c : '?'; }
@@ -129,25 +130,33 @@ Parser::Step Parser::scan(std::string_view text) {
   return step;
 }
 
-Parser::Step Parser::take_line(std::string_view text, std::string_view fault,
-                               std::string_view& line) {
+inline Parser::Step Parser::take_number(std::string_view text, std::string_view fault,
+                                        std::optional<std::int64_t>& number) {
+  // Nearly all numbers have one or two digits.
+  if (const char* line = text.data() + at_; text.size() >= at_ + 5 && is_digit(line[1])) {
+    const std::size_t end = is_digit(line[2]) ? 3 : 2;
+    if (line[end] == '\r' && line[end + 1] == '\n') {
+      number = end == 2 ? line[1] - '0' : (line[1] - '0') * 10 + (line[2] - '0');
+      at_ += end + 2;
+      return Step::kWhole;
+    }
+  }
   const std::string_view window = text.substr(at_, kNumberLineBytes);
   const std::size_t end = window.find('\n');
   if (end == std::string_view::npos) {
     return window.size() < kNumberLineBytes ? Step::kMore : wrong(std::string(fault));
   }
-  // If the CR is missing, return an empty line, so that parsing it as a number fails.
-  line = end > 0 && window[end - 1] == '\r' ? window.substr(0, end - 1) : std::string_view();
+  if (end > 1 && window[end - 1] == '\r') number = signed_number(window.substr(1, end - 2));
   at_ += end + 1;
   return Step::kWhole;
 }
 
 Parser::Step Parser::scan_count(std::string_view text) {
-  std::string_view line;
-  if (const Step step = take_line(text, "too big mbulk count string", line); step != Step::kWhole) {
+  std::optional<std::int64_t> count;
+  const Step step = take_number(text, "too big mbulk count string", count);
+  if (step != Step::kWhole) {
     return step;
   }
-  const auto count = signed_number(line.substr(std::min<std::size_t>(1, line.size())));
   if (!count || *count > static_cast<std::int64_t>(limits_.arguments)) {
     return wrong("invalid multibulk length");
   }
@@ -163,11 +172,11 @@ Parser::Step Parser::scan_length(std::string_view text) {
   if (text[at_] != '$') {
     return wrong(std::string("expected '$', got '") + shown(text[at_]) + "'");
   }
-  std::string_view line;
-  if (const Step step = take_line(text, "too big bulk count string", line); step != Step::kWhole) {
+  std::optional<std::int64_t> length;
+  const Step step = take_number(text, "too big bulk count string", length);
+  if (step != Step::kWhole) {
     return step;
   }
-  const auto length = signed_number(line.substr(std::min<std::size_t>(1, line.size())));
   if (!length || *length < 0 || *length > static_cast<std::int64_t>(limits_.argument_bytes)) {
     return wrong("invalid bulk length");
   }

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -63,9 +64,11 @@ class Parser {
   Step scan_length(std::string_view text);
   Step scan_data(std::string_view text);
   Step scan_inline(std::string_view text);
-  /// Reads the line at offset `at_` into `line`, without the newline, and advances `at_` to the
-  /// next line. Fails with the message `fault` if the line is too long.
-  Step take_line(std::string_view text, std::string_view fault, std::string_view& line);
+  /// Reads the number that follows the first character of the line at offset `at_`, and advances
+  /// `at_` to the next line. `number` is unset if it is malformed. Fails with the message `fault`
+  /// if the line is too long.
+  Step take_number(std::string_view text, std::string_view fault,
+                   std::optional<std::int64_t>& number);
   Step wrong(std::string message);
   Parsed result(std::string_view text);
   void reset();
