@@ -9,6 +9,7 @@
 // The reader gets untrusted bytes, and rejects values outside the limits.
 #pragma once
 
+#include <algorithm>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -82,8 +83,10 @@ struct FieldWriter {
 
 struct FieldReader {
   void text(std::string& text, std::size_t most = kFieldBytesMax) {
-    text = in.string(most);
-    require(is_utf8(text));
+    const std::string_view read = in.string(most);
+    if (read.empty()) return text.clear();
+    require(is_utf8(read));
+    text = read;
   }
   void name(std::string& name) {
     text(name);
@@ -117,6 +120,7 @@ struct FieldReader {
   void list(std::vector<T>& all, std::size_t most) {
     std::uint64_t size = 0;
     number(size, 0, most);
+    all.reserve(std::min<std::size_t>(size, in.remaining()));
     while (in.ok() && all.size() < size) nested(all.emplace_back());
   }
 

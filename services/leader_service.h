@@ -1,10 +1,12 @@
 // The base class of a service whose clients may ask any member.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,6 +14,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/check.h"
 #include "base/lifetime.h"
 #include "services/call_encoding.h"
 #include "services/proposer.h"
@@ -49,6 +52,8 @@ class LeaderService : public Proposer<Request, Outcome> {
  public:
   using Answer = services::Answer<Outcome>;
   using Done = std::function<void(Answer)>;
+  using Answers = std::vector<Answer>;
+  using GroupDone = std::function<void(Answers)>;
 
   LeaderService(Codec<Request> requests, Codec<Outcome> outcomes)
       : requests_(requests), outcomes_(outcomes) {}
@@ -59,22 +64,29 @@ class LeaderService : public Proposer<Request, Outcome> {
     send(std::move(request), host().now() + host().timeout(), std::move(done));
   }
 
+  /// Like ask(), for changes that must take effect in this order. They share a log entry, and are
+  /// only repeated together. Requires 1 to kGroupRequestsMax changes that size_in_group() accepts.
+  void ask_together(std::vector<Request> changes, GroupDone done) {
+    ENSURE(!changes.empty() && changes.size() <= kGroupRequestsMax && size_of_group(changes));
+    begin_call(std::move(changes), host().now() + host().timeout(), std::move(done));
+  }
+
   /// Answers a read from this member's state, which may be old. Needs no leader.
   void read_here(Request request, Done done) { load_and_read(std::move(request), std::move(done)); }
 
   bool serve(std::string_view bytes, raft::Micros timeout,
              std::function<void(LeaderReply)> reply) final {
-    std::optional<Request> request = requests_.decode(bytes);
-    if (!request) return false;
-    Done done = [codec = outcomes_, reply = std::move(reply)](const Answer& answer) {
-      reply(encode_answer(answer, codec));
+    std::vector<Request> asked = decode_requests(bytes, requests_);
+    if (asked.empty() || (asked.size() > 1 && !size_of_group(asked))) return false;
+    GroupDone done = [codec = outcomes_, reply = std::move(reply)](const Answers& answers) {
+      reply(encode_answers(answers, codec));
     };
     if (auto refusal = this->closed()) {
-      done(*std::move(refusal));
-    } else if (is_read(effect_of(*request))) {
-      serve_read(*std::move(request), std::move(done));
+      done(Answers(asked.size(), *refusal));
+    } else if (is_read(effect_of(asked.front()))) {
+      serve_reads(std::move(asked), std::move(done));
     } else {
-      serve_change(*std::move(request), bytes.size(), timeout, std::move(done));
+      serve_changes(std::move(asked), bytes.size(), timeout, std::move(done));
     }
     return true;
   }
@@ -99,6 +111,12 @@ class LeaderService : public Proposer<Request, Outcome> {
   /// Returns true if the change may be a repetition that read() can answer. If there is no space
   /// for the change, read() gets it then.
   virtual bool may_be_repetition(const Request& /*change*/) const { return false; }
+  /// Returns an upper bound for the encoded size, if the request is an idempotent change that may
+  /// be part of a group. refuse() and may_be_repetition() see only a group's first change. The
+  /// leader does not decode such changes of its own clients, so callers must have validated them.
+  virtual std::optional<std::size_t> size_in_group(const Request& /*request*/) const {
+    return std::nullopt;
+  }
   /// Returns false if the leader's outcome lacks something that the request's callers rely on.
   virtual bool is_complete(const Request& /*request*/, const Outcome& /*outcome*/) const {
     return true;
@@ -112,45 +130,31 @@ class LeaderService : public Proposer<Request, Outcome> {
   using Proposer<Request, Outcome>::host;
   /// Ends with close(). The leader's replies may arrive later.
   const Lifetime& lifetime() const { return lifetime_; }
-  /// Like ask(), with a deadline. `may_be_done` is set if an earlier attempt may have taken effect.
-  void send(Request request, raft::Time deadline, Done done, bool may_be_done = false) {
-    // Until it has applied an entry, a member does not know the log format. In that case, only the
-    // leader checks that the format allows the service. The same holds for a retry: a member that
-    // is catching up may see an old format by then, and its refusal would deny the first attempt.
-    if (!may_be_done && host().state().position().index != raft::Index(0)) {
-      std::string old = this->machine().obstacle(host().log_format());
-      if (!old.empty()) return done(Refusal{Reason::kBusy, std::move(old)});
-    }
-    std::string bytes = requests_.encode(request);
-    const Effect effect = effect_of(request);
-    auto answered = [this, exists = existence_.token(), codec = outcomes_, effect, deadline,
-                     may_be_done, request = std::move(request),
-                     done = std::move(done)](const LeaderReply& reply) {
-      Answer answer = decode_answer(reply, codec);
-      const auto* outcome = std::get_if<Outcome>(&answer);
-      if (outcome != nullptr && (!exists || !is_complete(request, *outcome))) {
-        answer = Unknown{exists ? kUndecodableReply : "this node shut down"};
-      }
-      const auto* unknown = std::get_if<Unknown>(&answer);
-      if (unknown == nullptr) {
-        if (may_be_done && (outcome == nullptr || hides_first_attempt(request, *outcome))) {
-          return done(Unknown{"the leader did not answer the first attempt"});
-        }
-        return done(std::move(answer));
-      }
-      const bool is_open = exists && !lifetime_.has_ended();
-      if (effect != Effect::kNotIdempotent && is_open && host().now() < deadline) {
-        return send(request, deadline, done, !is_read(effect));
-      }
-      done(is_read(effect) ? Refusal{Reason::kNoLeader, unknown->message} : answer);
-    };
-    const raft::Time now = host().now();
-    // The host must not repeat the request itself, because it cannot judge the outcome.
-    host().ask_leader(this->machine(), std::move(bytes), deadline > now ? deadline - now : 0, false,
-                      std::move(answered));
+  /// Like ask(), with a deadline.
+  void send(Request request, raft::Time deadline, Done done) {
+    std::vector<Request> one;
+    one.push_back(std::move(request));
+    begin_call(std::move(one), deadline,
+               [done = std::move(done)](Answers answers) { done(std::move(answers.front())); });
   }
 
  private:
+  /// A request or a group on the client's member, until it is answered.
+  struct Call {
+    std::vector<Request> requests;
+    Effect effect = Effect::kRead;
+    raft::Time deadline;
+    GroupDone done;
+    /// True if an earlier attempt may have taken effect.
+    bool may_be_done = false;
+  };
+  /// The answers that the leader has collected for a call.
+  struct Collected {
+    Answers answers;
+    std::size_t missing = 0;
+    GroupDone done;
+  };
+
   /// Maximum size of all unanswered changes, and therefore of a log entry.
   static constexpr std::size_t kPendingBytesMax = 4 << 20;
   /// Maximum number of reads that wait for a confirmation.
@@ -162,6 +166,97 @@ class LeaderService : public Proposer<Request, Outcome> {
   /// After this many rounds of loading, a read waits for the disk. The cache is too small for it.
   static constexpr int kLoadingRoundsMax = 6;
 
+  // --- On the client's member --------------------------------------------------------------------
+  std::optional<std::size_t> size_of_group(const std::vector<Request>& requests) const {
+    std::size_t sum = 0;
+    for (const Request& request : requests) {
+      const std::optional<std::size_t> size = size_in_group(request);
+      if (!size) return std::nullopt;
+      sum += *size;
+    }
+    return sum;
+  }
+  raft::Micros time_left(const Call& call) const {
+    const raft::Time now = host().now();
+    return call.deadline > now ? call.deadline - now : 0;
+  }
+  static bool lacks_leader(const Answer& answer) {
+    const auto* refusal = std::get_if<Refusal>(&answer);
+    return refusal != nullptr && refusal->why == Reason::kNoLeader;
+  }
+  static bool is_unknown(const Answer& answer) { return std::holds_alternative<Unknown>(answer); }
+
+  void begin_call(std::vector<Request> requests, raft::Time deadline, GroupDone done) {
+    // Until it has applied an entry, a member does not know the log format. In that case, only the
+    // leader checks that the format allows the service. The same holds for a retry: a member that
+    // is catching up may see an old format by then, and its refusal would deny the first attempt.
+    if (host().state().position().index != raft::Index(0)) {
+      const std::string old = this->machine().obstacle(host().log_format());
+      if (!old.empty()) return done(Answers(requests.size(), Refusal{Reason::kBusy, old}));
+    }
+    const Effect effect = effect_of(requests.front());
+    const auto call =
+        std::make_shared<Call>(Call{std::move(requests), effect, deadline, std::move(done)});
+    const std::optional<std::size_t> bytes = size_of_group(call->requests);
+    if (!bytes || !host().leads() || lifetime_.has_ended() || this->closed()) return attempt(call);
+    // This member leads, so nothing needs to be encoded. The call keeps its requests for a retry.
+    serve_changes(call->requests, *bytes, time_left(*call), [this, call](Answers answers) {
+      if (std::ranges::any_of(answers, lacks_leader) && may_repeat(*call)) return attempt(call);
+      attempted(this, call, std::move(answers));
+    });
+  }
+  void attempt(const std::shared_ptr<Call>& call) {
+    auto answered = [this, exists = existence_.token(), codec = outcomes_,
+                     call](const LeaderReply& reply) {
+      Answers answers = decode_answers(reply, call->requests.size(), codec);
+      for (std::size_t i = 0; i < answers.size(); ++i) {
+        const auto* outcome = std::get_if<Outcome>(&answers[i]);
+        if (outcome != nullptr && (!exists || !is_complete(call->requests[i], *outcome))) {
+          answers[i] = Unknown{exists ? kUndecodableReply : "this node shut down"};
+        }
+      }
+      attempted(exists ? this : nullptr, call, std::move(answers));
+    };
+    // The host must not repeat the request itself, because it cannot judge the outcome.
+    host().ask_leader(this->machine(), encode_requests(call->requests, requests_), time_left(*call),
+                      false, std::move(answered));
+  }
+  bool may_repeat(const Call& call) const {
+    return call.effect != Effect::kNotIdempotent && !lifetime_.has_ended() && time_left(call) > 0;
+  }
+  /// Repeats the call, or ends it. `service` is null if it no longer exists.
+  static void attempted(LeaderService* service, const std::shared_ptr<Call>& call,
+                        Answers answers) {
+    if (std::ranges::any_of(answers, is_unknown) && service && service->may_repeat(*call)) {
+      call->may_be_done = !is_read(call->effect);
+      return service->attempt(call);
+    }
+    for (std::size_t i = 0; i < answers.size(); ++i) {
+      const auto* outcome = std::get_if<Outcome>(&answers[i]);
+      if (const auto* unknown = std::get_if<Unknown>(&answers[i])) {
+        if (is_read(call->effect)) answers[i] = Refusal{Reason::kNoLeader, unknown->message};
+      } else if (call->may_be_done && (outcome == nullptr || service == nullptr ||
+                                       service->hides_first_attempt(call->requests[i], *outcome))) {
+        answers[i] = Unknown{"the leader did not answer the first attempt"};
+      }
+    }
+    call->done(std::move(answers));
+  }
+
+  // --- At the leader -----------------------------------------------------------------------------
+  static std::shared_ptr<Collected> collect(std::size_t count, GroupDone done) {
+    return std::make_shared<Collected>(Collected{Answers(count), count, std::move(done)});
+  }
+  static Done part_of(const std::shared_ptr<Collected>& all, std::size_t index) {
+    return [all, index](Answer&& answer) {
+      all->answers[index] = std::move(answer);
+      if (--all->missing == 0) all->done(std::move(all->answers));
+    };
+  }
+  void serve_reads(std::vector<Request> reads, GroupDone done) {
+    const auto all = collect(reads.size(), std::move(done));
+    for (std::size_t i = 0; i < reads.size(); ++i) serve_read(std::move(reads[i]), part_of(all, i));
+  }
   void serve_read(Request request, Done done) {
     const std::size_t is_long = effect_of(request) == Effect::kLongRead ? 1 : 0;
     if (pending_reads_ >= kPendingReadsMax ||
@@ -198,21 +293,29 @@ class LeaderService : public Proposer<Request, Outcome> {
     if (has_keys) return host().cache(std::move(needs.keys), std::move(loaded));
     host().cache(*std::move(needs.range), std::move(loaded));
   }
-  void serve_change(Request request, std::size_t bytes, raft::Micros timeout, Done done) {
-    if (pending_bytes_ + bytes > kPendingBytesMax) {
-      return done(Refusal{Reason::kBusy, "too many pending requests; try again"});
-    }
-    if (auto refusal = refuse(request)) {
-      const bool reads = refusal->why == Reason::kNoSpace && may_be_repetition(request);
-      return reads ? serve_read(std::move(request), std::move(done)) : done(*std::move(refusal));
+  void serve_changes(std::vector<Request> changes, std::size_t bytes, raft::Micros timeout,
+                     GroupDone done) {
+    const std::size_t count = changes.size();
+    std::optional<Refusal> refusal =
+        pending_bytes_ + bytes > kPendingBytesMax
+            ? Refusal{Reason::kBusy, "too many pending requests; try again"}
+            : refuse(changes.front());
+    if (!refusal) refusal = this->full(count, false);
+    if (refusal) {
+      const bool reads = refusal->why == Reason::kNoSpace && may_be_repetition(changes.front());
+      return reads ? serve_reads(std::move(changes), std::move(done))
+                   : done(Answers(count, *refusal));
     }
     pending_bytes_ += bytes;
-    auto answered = [this, bytes, done = std::move(done)](Answer answer) {
+    const auto all = collect(count, [this, bytes, done = std::move(done)](Answers answers) {
       pending_bytes_ -= bytes;
-      done(std::move(answer));
-    };
-    const raft::Time now = host().now();
-    this->enqueue(now, std::move(request), {std::move(answered), now + timeout});
+      done(std::move(answers));
+    });
+    const raft::Time deadline = host().now() + timeout;
+    std::vector<Waiter<Answer>> waiters;
+    waiters.reserve(count);
+    for (std::size_t i = 0; i < count; ++i) waiters.push_back({part_of(all, i), deadline});
+    this->enqueue_together(std::move(changes), std::move(waiters));
   }
 
   const Codec<Request> requests_;

@@ -39,14 +39,16 @@ class Execution {
   Effects run() {
     const std::uint64_t bytes_before = totals_.bytes;
     Effects effects;
-    effects.outcomes.reserve(batch_.requests.size());
+    effects.decisions.reserve(batch_.requests.size());
     for (const Request& request : batch_.requests) {
-      effects.outcomes.push_back(
+      effects.decisions.push_back(
           std::visit([this](const auto& typed) { return dispatch(typed); }, request));
     }
     if (totals_.bytes != bytes_before) take_sample(bytes_before);
     for (const auto& [name, series] : series_) {
       write(series_key(name), series ? std::optional(encode(series->stored)) : std::nullopt);
+      // The format of a series that has issued a number never changes.
+      if (series) effects.formats.emplace(name, series->format);
     }
     for (const auto& [key, period] : periods_) {
       if (period) write(key, encode(*period));
@@ -69,9 +71,13 @@ class Execution {
   }
 
   std::optional<StoredPeriod>& period_of(const OpenSeries& series, std::string_view label) {
-    const auto [at, is_new] = periods_.try_emplace(period_key(series.stored.id, label));
-    if (is_new) at->second = find_record<StoredPeriod>(state_, at->first);
-    return at->second;
+    const std::uint64_t id = series.stored.id;
+    if (recent_.period == nullptr || recent_.id != id || recent_.label != label) {
+      const auto [at, is_new] = periods_.try_emplace(period_key(id, label));
+      if (is_new) at->second = find_record<StoredPeriod>(state_, at->first);
+      recent_ = {id, std::string(label), &at->second};
+    }
+    return *recent_.period;
   }
 
   std::uint64_t next_number(const OpenSeries& series, std::string_view label) {
@@ -85,13 +91,13 @@ class Execution {
   }
 
   /// Writes a record that is known not to exist.
-  void insert(const std::string& key, std::string value, std::uint64_t page_percent = 100) {
+  void insert(std::string_view key, std::string value, std::uint64_t page_percent = 100) {
     totals_.bytes += (key.size() + value.size() + kRecordOverheadBytes) * 100 / page_percent;
     state_.change(key, std::nullopt, std::move(value));
   }
 
-  void insert_link(const OpenSeries& series, std::string_view reference, const Link& link) {
-    insert(link_key(series.stored.id, reference), encode(link), kLinkPagePercent);
+  void insert_link(std::string_view key, const Link& link) {
+    insert(key, encode(link), kLinkPagePercent);
   }
 
   /// Calls `change` with the counts of the period, of the series and of all series.
@@ -117,13 +123,14 @@ class Execution {
     return *period;
   }
 
-  /// Adds the next number of the period to the register.
-  void append(OpenSeries& series, const std::string& period, const Used& used, const Line& line) {
-    ENSURE_EQ(used.number, next_number(series, period));
-    set_last(series, period, used.number, !line.is_recovered);
-    insert(line_key(series.stored.id, period, used.number), encode(line));
+  /// Adds the next number of the period to the register. `link` is the key for its reference.
+  void append(OpenSeries& series, const std::string& period, std::uint64_t number, const Key& link,
+              const Line& line) {
+    ENSURE_EQ(number, next_number(series, period));
+    set_last(series, period, number, !line.is_recovered);
+    insert(line_key(series.stored.id, period, number), encode(line));
     const bool is_lost = line.state == State::kLost;
-    if (!is_lost) insert_link(series, used.reference, {used.number, period});
+    if (!is_lost) insert_link(link, {number, period});
     count(series, period, [is_lost](Counts& counts) { ++(is_lost ? counts.lost : counts.issued); });
   }
 
@@ -138,7 +145,7 @@ class Execution {
   // --- Requests ----------------------------------------------------------------------------------
 
   template <class Typed>
-  Outcome dispatch(const Typed& request) {
+  Decision dispatch(const Typed& request) {
     if constexpr (requires { this->apply(request); }) {
       return apply(request);
     } else if constexpr (requires(OpenSeries & series) { this->apply(series, request); }) {
@@ -219,20 +226,22 @@ class Execution {
     return {};
   }
 
-  Outcome apply(OpenSeries& series, const Take& take) {
-    if (auto known = series.repeat(state_, take)) return *std::move(known);
-    if (series.stored.is_paused(totals_))
-      return {Verdict::kPaused, pause_text(series.summary(totals_))};
+  Decision apply(OpenSeries& series, const Take& take) {
+    const Key link = link_key(series.stored.id, take.reference);
+    if (state_.find(link)) return series.repeat(state_, take).value();
+    if (series.stored.is_paused(totals_)) {
+      return Outcome{Verdict::kPaused, pause_text(series.summary(totals_))};
+    }
     const std::uint64_t number = next_number(series, take.period);
     if (number > series.stored.definition.max) {
       return conflict(name_of(series, take.period) + " has reached its max of " +
                       std::to_string(series.stored.definition.max) +
                       ": declare the series again with a higher max");
     }
-    Line line{.packed_reference = packed(take.reference), .recorded = stamp(take.user)};
-    append(series, take.period, {number, take.reference}, line);
+    append(series, take.period, number, link,
+           {.packed_reference = std::string(link.rest()), .recorded = stamp(take.user)});
     ++taken_;
-    return with_document(Verdict::kDone, series.document(take.period, number, std::move(line)));
+    return number;
   }
 
   Outcome apply(OpenSeries& series, const Void& request) {
@@ -241,7 +250,7 @@ class Execution {
       return with_document(Verdict::kRepeated, *std::move(known));
     }
     if (known) {
-      const std::string key = line_key(series.stored.id, known->period, *known->number);
+      const Key key = line_key(series.stored.id, known->period, *known->number);
       Line line = find_record<Line>(state_, key).value();
       line.state = State::kVoid;
       line.reason = request.reason;
@@ -255,7 +264,7 @@ class Execution {
       // The reference may have a number that Add has yet to bring back.
       if (series.stored.is_paused(totals_))
         return {Verdict::kPaused, pause_text(series.summary(totals_))};
-      insert_link(series, request.reference,
+      insert_link(link_key(series.stored.id, request.reference),
                   {.reason = request.reason, .voided = stamp(request.user)});
     }
     return with_document(Verdict::kDone, series.find(state_, request.reference).value());
@@ -292,13 +301,14 @@ class Execution {
                       .packed_reference = packed(used.reference),
                       .recorded = stamp(add.user),
                       .is_recovered = true};
-      const std::string key = line_key(series.stored.id, add.period, used.number);
+      const Key key = line_key(series.stored.id, add.period, used.number);
       const std::optional<Line> known = find_record<Line>(state_, key);
+      const Key link = link_key(series.stored.id, used.reference);
       if (!known) {
-        append(series, add.period, used, line);
+        append(series, add.period, used.number, link, line);
       } else if (known->state == State::kLost && line.state != State::kLost) {
         write(key, encode(line));
-        insert_link(series, used.reference, {used.number, add.period});
+        insert_link(link, {used.number, add.period});
         count(series, add.period, [](Counts& counts) {
           --counts.lost;
           ++counts.issued;
@@ -358,12 +368,33 @@ class Execution {
   /// The keys point into batch_. A value is unset if the record does not exist.
   std::map<std::string_view, std::optional<OpenSeries>> series_;
   std::map<std::string, std::optional<StoredPeriod>> periods_;
+  /// The last result of period_of(), which a take calls several times.
+  struct {
+    std::uint64_t id = 0;
+    std::string label;
+    std::optional<StoredPeriod>* period = nullptr;
+  } recent_;
 };
 
 }  // namespace
 
 Effects apply_batch(services::StateStore& state, const Batch& batch) {
   return Execution(state, batch).run();
+}
+
+Outcome outcome_of(const Batch& batch, const Effects& effects, std::size_t index) {
+  const Decision& decision = effects.decisions.at(index);
+  if (const auto* complete = std::get_if<Outcome>(&decision)) return *complete;
+  const std::uint64_t number = std::get<std::uint64_t>(decision);
+  const auto& take = std::get<Take>(batch.requests[index]);
+  Outcome outcome;
+  Document& document = outcome.documents.emplace_back();
+  document.reference = take.reference;
+  document.period = take.period;
+  document.number = number;
+  document.text = effects.formats.at(take.series).text(take.period, number);
+  document.recorded = {batch.wall_clock_s, take.user};
+  return outcome;
 }
 
 }  // namespace ticketd::series

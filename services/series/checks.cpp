@@ -12,25 +12,26 @@ namespace ticketd::series {
 
 namespace {
 
-Status check_text(const std::string& what, std::string_view text, std::size_t bytes_max) {
+Status check_text(std::string_view what, std::string_view text, std::size_t bytes_max) {
   if (text.empty() || text.size() > bytes_max) {
-    return Error{what + " must be 1 to " + std::to_string(bytes_max) + " bytes long, not " +
-                 std::to_string(text.size())};
+    return Error{std::string(what) + " must be 1 to " + std::to_string(bytes_max) +
+                 " bytes long, not " + std::to_string(text.size())};
   }
-  if (!is_utf8(text)) return Error{what + " must be UTF-8"};
+  if (!is_utf8(text)) return Error{std::string(what) + " must be UTF-8"};
   return {};
 }
 
 /// Clients remove "." and ".." from a path, so HTTP could never reach such a name.
-Status check_segment(const std::string& what, std::string_view text, std::size_t bytes_max) {
-  if (text == "." || text == "..") return Error{what + " must not be . or .."};
+Status check_segment(std::string_view what, std::string_view text, std::size_t bytes_max) {
+  if (text == "." || text == "..") return Error{std::string(what) + " must not be . or .."};
   return check_text(what, text, bytes_max);
 }
 
 /// Formats and periods become part of the text that clients print as it is.
-Status check_visible(const std::string& what, std::string_view text) {
+Status check_visible(std::string_view what, std::string_view text) {
   if (!has_raw_bytes(text) && hidden_blank_in(text).empty()) return {};
-  return Error{what + " '" + escaped_with_blanks(text) + "' has an invisible character: remove it"};
+  return Error{std::string(what) + " '" + escaped_with_blanks(text) +
+               "' has an invisible character: remove it"};
 }
 
 Status check_own(const Declare& declare) {

@@ -18,7 +18,7 @@ class MissingRecords {
  public:
   MissingRecords(const services::StateStore& state, std::vector<std::string>& keys)
       : state_(state), keys_(keys) {
-    is_cached(std::string(kTotalsKey));
+    is_cached(kTotalsKey);
   }
 
   template <class Typed>
@@ -26,7 +26,10 @@ class MissingRecords {
     if constexpr (requires { request.series; }) {
       if (!open(request.series)) return;
     }
-    if constexpr (requires { request.period; }) is_cached(period_key(*id_, request.period));
+    if constexpr (requires { request.period; }) {
+      if (period_ != request.period) is_cached(period_key(*id_, request.period));
+      period_ = request.period;
+    }
     if constexpr (requires { request.reference; }) add_reference(request.reference);
     if constexpr (requires { request.references; }) {
       for (const std::string& reference : request.references) add_reference(reference);
@@ -40,13 +43,13 @@ class MissingRecords {
   }
 
  private:
-  bool is_cached(const std::string& key) {
+  bool is_cached(std::string_view key) {
     if (state_.is_cached(key)) return true;
-    keys_.push_back(key);
+    keys_.emplace_back(key);
     return false;
   }
   template <class Record>
-  std::optional<Record> cached(const std::string& key) {
+  std::optional<Record> cached(std::string_view key) {
     return is_cached(key) ? find_record<Record>(state_, key) : std::nullopt;
   }
 
@@ -54,6 +57,7 @@ class MissingRecords {
     if (std::exchange(name_, name) != name) {
       const auto series = cached<StoredSeries>(series_key(name));
       id_ = series ? std::optional(series->id) : std::nullopt;
+      period_.reset();
     }
     return id_.has_value();
   }
@@ -67,9 +71,10 @@ class MissingRecords {
 
   const services::StateStore& state_;
   std::vector<std::string>& keys_;
-  /// The series of the previous request.
+  /// The series and the period of the previous request.
   std::string_view name_;
   std::optional<std::uint64_t> id_;
+  std::optional<std::string_view> period_;
 };
 
 // Each range has one record more than its page, to find out whether another page follows.
@@ -83,8 +88,8 @@ services::Range page_of(const Show& show, std::uint64_t id) {
 }
 
 services::Range page_of(const Numbers& numbers, std::uint64_t id) {
-  return {lines_prefix(id, numbers.period),
-          numbers.from == 0 ? "" : line_key(id, numbers.period, numbers.from - 1),
+  return {std::string(lines_prefix(id, numbers.period)),
+          numbers.from == 0 ? "" : std::string(line_key(id, numbers.period, numbers.from - 1)),
           numbers.limit + 1};
 }
 

@@ -1,9 +1,11 @@
 #include "services/series/records.h"
 
+#include <algorithm>
+#include <array>
 #include <bit>
 #include <cstddef>
 
-#include "base/bytes.h"
+#include "base/check.h"
 
 namespace ticketd::series {
 
@@ -11,62 +13,96 @@ namespace {
 
 constexpr std::string_view kUuidShape = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
 constexpr std::size_t kPackedUuidBytes = 17;
+/// The position of each pair of digits in kUuidShape.
+constexpr std::array<std::uint8_t, 16> kUuidPairs{0,  2,  4,  6,  9,  11, 14, 16,
+                                                  19, 21, 24, 26, 28, 30, 32, 34};
+/// Too large for a byte, even as the lower digit.
+constexpr std::uint16_t kNoDigit = 0x100;
 
 struct UuidCase {
+  constexpr UuidCase(char its_tag, std::string_view its_digits) : tag(its_tag), digits(its_digits) {
+    values.fill(kNoDigit);
+    std::uint16_t value = 0;
+    for (const char digit : digits) values[static_cast<unsigned char>(digit)] = value++;
+  }
+  unsigned value_of(char digit) const { return values[static_cast<unsigned char>(digit)]; }
+
   char tag;
   std::string_view digits;
+  std::array<std::uint16_t, 256> values{};
 };
 constexpr UuidCase kUuidCases[] = {{'\xff', "0123456789abcdef"}, {'\xfe', "0123456789ABCDEF"}};
 
-std::optional<std::string> packed_uuid(std::string_view text, const UuidCase& spelling) {
-  if (text.size() != kUuidShape.size()) return std::nullopt;
-  std::string bytes(kPackedUuidBytes, '\0');
-  bytes[0] = spelling.tag;
-  std::size_t nibbles = 0;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (kUuidShape[at] == '-') {
-      if (text[at] != '-') return std::nullopt;
-      continue;
-    }
-    const std::size_t digit = spelling.digits.find(text[at]);
-    if (digit == std::string_view::npos) return std::nullopt;
-    char& byte = bytes[1 + nibbles++ / 2];
-    byte = static_cast<char>(std::size_t{static_cast<unsigned char>(byte)} << 4 | digit);
-  }
-  return bytes;
-}
+using PackedUuid = std::array<char, kPackedUuidBytes>;
 
-ByteWriter key_with_id(char tag, std::uint64_t id) {
-  ByteWriter key;
-  key.u8(static_cast<std::uint8_t>(tag));
-  key.varint(id);
-  return key;
+/// Returns packed(text), as a view of `text` or of `room`.
+std::string_view pack_into(PackedUuid& room, std::string_view text) {
+  if (text.size() != kUuidShape.size() || text[8] != '-' || text[13] != '-' || text[18] != '-' ||
+      text[23] != '-') {
+    return text;
+  }
+  for (const UuidCase& spelling : kUuidCases) {
+    room[0] = spelling.tag;
+    unsigned all_bits = 0;
+#pragma GCC unroll 16
+    for (std::size_t i = 0; i < kUuidPairs.size(); ++i) {
+      const std::size_t at = kUuidPairs[i];
+      const unsigned byte = spelling.value_of(text[at]) << 4 | spelling.value_of(text[at + 1]);
+      all_bits |= byte;
+      room[1 + i] = static_cast<char>(byte);
+    }
+    if (all_bits < kNoDigit) return {room.data(), room.size()};
+  }
+  return text;
 }
 
 }  // namespace
 
+Key::Key(char tag, std::uint64_t id) {
+  bytes_[0] = tag;
+  append_varint(id);
+  id_end_ = size_;
+}
+
+void Key::append(std::string_view bytes) {
+  ENSURE_LE(size_ + bytes.size(), bytes_.size());
+  std::copy(bytes.begin(), bytes.end(), bytes_.data() + size_);
+  size_ += bytes.size();
+}
+
+void Key::append_varint(std::uint64_t number) {
+  for (; number >= 0x80; number >>= 7) bytes_.at(size_++) = static_cast<char>(number | 0x80);
+  bytes_.at(size_++) = static_cast<char>(number);
+}
+
 std::string series_key(std::string_view name) { return std::string(1, kSeriesTag).append(name); }
 
 std::string period_key(std::uint64_t id, std::string_view period) {
-  return key_with_id(kPeriodTag, id).take().append(period);
+  return std::string(Key(kPeriodTag, id)).append(period);
 }
 
-std::string link_key(std::uint64_t id, std::string_view reference) {
-  return key_with_id(kLinkTag, id).take().append(packed(reference));
+Key link_key(std::uint64_t id, std::string_view reference) {
+  PackedUuid room;
+  Key key(kLinkTag, id);
+  key.append(pack_into(room, reference));
+  return key;
 }
 
-std::string lines_prefix(std::uint64_t id, std::string_view period) {
-  ByteWriter key = key_with_id(kLineTag, id);
-  key.string(period);
-  return key.take();
+Key lines_prefix(std::uint64_t id, std::string_view period) {
+  Key key(kLineTag, id);
+  key.append_varint(period.size());
+  key.append(period);
+  return key;
 }
 
 /// A number is its length, then its bytes with the highest first, so that keys sort like numbers.
-std::string line_key(std::uint64_t id, std::string_view period, std::uint64_t number) {
-  std::string key = lines_prefix(id, period);
-  int bytes = (64 - std::countl_zero(number) + 7) / 8;
-  key += static_cast<char>(bytes);
-  while (bytes-- > 0) key += static_cast<char>(number >> (8 * bytes));
+Key line_key(std::uint64_t id, std::string_view period, std::uint64_t number) {
+  std::array<char, 1 + sizeof number> encoded{};
+  const auto length = static_cast<std::size_t>((64 - std::countl_zero(number) + 7) / 8);
+  encoded[0] = static_cast<char>(length);
+  for (std::size_t i = length; i > 0; --i, number >>= 8) encoded[i] = static_cast<char>(number);
+  Key key = lines_prefix(id, period);
+  key.append({encoded.data(), 1 + length});
   return key;
 }
 
@@ -77,10 +113,8 @@ std::uint64_t number_in_key(std::string_view rest) {
 }
 
 std::string packed(std::string_view reference) {
-  for (const UuidCase& spelling : kUuidCases) {
-    if (auto bytes = packed_uuid(reference, spelling)) return *std::move(bytes);
-  }
-  return std::string(reference);
+  PackedUuid room;
+  return std::string(pack_into(room, reference));
 }
 
 std::string unpacked(std::string_view bytes) {

@@ -10,11 +10,14 @@
 // period are in the order of their numbers. References that are UUIDs take 17 bytes instead of 36.
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "services/limits.h"
 #include "services/series/request.h"
 
 namespace ticketd::series {
@@ -91,12 +94,29 @@ struct Line {
   Stamp voided{};
 };
 
+/// The key of a record that belongs to a series. Each take needs several, so it does not allocate.
+class Key {
+ public:
+  Key(char tag, std::uint64_t id);
+  void append(std::string_view bytes);
+  void append_varint(std::uint64_t number);
+
+  operator std::string_view() const { return {bytes_.data(), size_}; }
+  /// Returns the part after the id. For a link, that is the packed reference.
+  std::string_view rest() const { return {bytes_.data() + id_end_, size_ - id_end_}; }
+
+ private:
+  std::array<char, services::kMaxKeyBytes> bytes_;
+  std::size_t size_ = 1;
+  std::size_t id_end_ = 0;
+};
+
 std::string series_key(std::string_view name);
 std::string period_key(std::uint64_t id, std::string_view period);
-std::string link_key(std::uint64_t id, std::string_view reference);
+Key link_key(std::uint64_t id, std::string_view reference);
 /// Returns the part that the keys of all lines of a period share.
-std::string lines_prefix(std::uint64_t id, std::string_view period);
-std::string line_key(std::uint64_t id, std::string_view period, std::uint64_t number);
+Key lines_prefix(std::uint64_t id, std::string_view period);
+Key line_key(std::uint64_t id, std::string_view period, std::uint64_t number);
 /// Returns the number in a line's key, given the part after lines_prefix().
 std::uint64_t number_in_key(std::string_view rest);
 

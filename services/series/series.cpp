@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <span>
 #include <utility>
 #include <variant>
 
@@ -12,6 +13,9 @@
 namespace ticketd::series {
 
 namespace {
+
+/// The code of a Take, and the lengths of its four texts.
+constexpr std::size_t kTakeFramingBytesMax = 7;
 
 template <class... Kinds>
 bool is_one_of(const Request& request) {
@@ -46,6 +50,15 @@ services::Effect Series::effect_of(const Request& request) const {
   const auto* find = std::get_if<Find>(&request);
   return find != nullptr && find->references.size() <= 1 ? services::Effect::kRead
                                                          : services::Effect::kLongRead;
+}
+
+/// Only takes form groups. If a take and a void of its reference were repeated together, the take
+/// would be refused because of the later void.
+std::optional<std::size_t> Series::size_in_group(const Request& request) const {
+  const auto* take = std::get_if<Take>(&request);
+  if (take == nullptr) return std::nullopt;
+  return kTakeFramingBytesMax + take->series.size() + take->reference.size() + take->period.size() +
+         take->user.size();
 }
 
 bool Series::is_complete(const Request& request, const Outcome& outcome) const {
@@ -91,10 +104,13 @@ Series::Entry Series::make_entry(Group& group, std::uint64_t time_us) {
 }
 
 void Series::on_applied(services::LogPosition place, const services::Command& command) {
-  const Effects& effects = static_cast<const BatchCommand&>(command).effects();
+  const auto& batch = static_cast<const BatchCommand&>(command);
+  const Effects& effects = batch.effects();
   totals_ = effects.totals;
   numbers_applied_ += effects.taken;
-  answer_entry(place, effects.outcomes);
+  answer_entry(place, effects.decisions, [&](std::span<const Decision> own) {
+    return batch.outcome(static_cast<std::size_t>(own.data() - effects.decisions.data()));
+  });
 }
 
 void Series::write_metrics(metrics::Page& page) const {

@@ -1,6 +1,7 @@
 // The series service.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -18,7 +19,7 @@ struct Options {
 };
 
 /// Issues consecutive numbers, each to one reference, and stores them permanently. Clients may ask
-/// any member. A request must have passed check().
+/// any member. A request must have passed check(). ask_together() accepts only takes.
 ///
 ///   series.ask(Take{"invoices", "order-4711", "2026"}, [](Answer answer) { ... });
 ///
@@ -39,6 +40,7 @@ class Series final : public services::LeaderService<Request, Outcome> {
 
  private:
   services::Effect effect_of(const Request& request) const override;
+  std::optional<std::size_t> size_in_group(const Request& request) const override;
   bool is_complete(const Request& request, const Outcome& outcome) const override;
   bool hides_first_attempt(const Request& change, const Outcome& outcome) const override;
   std::optional<services::Refusal> refuse(const Request& change) const override;

@@ -1,6 +1,7 @@
 // Connects the series service's log entries and records to the replica.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -26,6 +27,8 @@ class BatchCommand final : public services::Command {
   void apply(services::StateStore& state) override { effects_ = apply_batch(state, batch_); }
   /// Empty until the command is applied.
   const Effects& effects() const { return effects_; }
+  /// Returns the outcome of the request at `index`. Requires that the command was applied.
+  Outcome outcome(std::size_t index) const { return outcome_of(batch_, effects_, index); }
 
  private:
   const Batch batch_;

@@ -21,7 +21,10 @@ struct Applied {
   std::vector<Outcome> apply_entry(const std::string& entry) {
     const std::unique_ptr<services::Command> command = machine.decode(entry).value();
     state.apply(state.position().index + 1, raft::Term(1), command.get());
-    return static_cast<const BatchCommand&>(*command).effects().outcomes;
+    const auto& batch = static_cast<const BatchCommand&>(*command);
+    std::vector<Outcome> outcomes(batch.effects().decisions.size());
+    for (std::size_t i = 0; i < outcomes.size(); ++i) outcomes[i] = batch.outcome(i);
+    return outcomes;
   }
   std::vector<Outcome> apply_all(std::vector<Request> requests) {
     return apply_entry(encode(Batch{1, wall_clock_s, std::move(requests)}));

@@ -56,6 +56,24 @@ TEST_CASE("references that differ only in how a UUID is spelled are different") 
   CHECK(packed(references[1]).size() == 17);
 }
 
+TEST_CASE("keys have the layout of records.h, also with a long id or period") {
+  using namespace std::string_literals;
+  const std::string period(200, 'p');
+  CHECK(std::string(line_key(300, period, 0x1ff)) == "N\xac\x02\xc8\x01" + period + "\x02\x01\xff");
+  CHECK(std::string(line_key(0, "", 0)) == "N\0\0\0"s);
+  const Key link = link_key(300, "00010203-0405-0607-0809-0A0B0C0D0EFF");
+  CHECK(std::string(link) == "R\xac\x02" + std::string(link.rest()));
+  CHECK(std::string(link.rest()) == "\xfe\0\1\2\3\4\5\6\7\x08\x09\x0a\x0b\x0c\x0d\x0e\xff"s);
+}
+
+TEST_CASE("a text that differs from a UUID in any one character is not packed") {
+  for (std::size_t at = 0; at < 36; ++at) {
+    std::string text = "123e4567-e89b-12d3-a456-426614174000";
+    text[at] = 'g';
+    CHECK(packed(text) == text);
+  }
+}
+
 TEST_CASE("a void is final, keeps its first reason, and also blocks a take that comes later") {
   Declared series;
   series.take("a");

@@ -58,6 +58,7 @@ TEST_CASE("the records that reads wait for are limited, and the limit is release
 /// Returns the answer to a request whose first reply is lost, and whose second has `second`.
 Answer after_lost_reply(const Request& request, const Outcome& second) {
   struct Host : tree::Alone {
+    bool leads() const override { return false; }
     void ask_leader(const services::StateMachine& /*machine*/, std::string /*request*/,
                     raft::Micros /*timeout*/, bool /*idempotent*/,
                     std::function<void(services::LeaderReply)> done) override {

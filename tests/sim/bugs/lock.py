@@ -21,7 +21,7 @@ BUGS = (
              "    if (wait.has_left()) {\n      end_wait("),), CLIENTS),
     Bug("lock-retry-reported-as-not-done",
         "the refusal of a retry hides that the first attempt may have been carried out", (
-        Edit("services/leader_service.h", "if (may_be_done && (outcome", "if (false && (outcome"),),
+        Edit("services/leader_service.h", "(call->may_be_done && (outcome", "(false && (outcome"),),
         CLIENTS),
     Bug("lock-table-kept-over-snapshot", "a snapshot does not remove old locks from the table", (
         Edit("services/lock/locks.cpp", "  table_ = {};\n", ""),), CLIENTS),

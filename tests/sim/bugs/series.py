@@ -10,7 +10,7 @@ BUGS = (
     Bug("series-link-forgotten", "a repeated take gets a second number", (
         Edit(CHANGES, "if (!is_lost) insert_link(", "if (false) insert_link("),), CLIENTS),
     Bug("series-early-void-forgotten", "a void of a reference without a number is not recorded", (
-        Edit(CHANGES, "      insert_link(series, request.reference,\n"
+        Edit(CHANGES, "      insert_link(link_key(series.stored.id, request.reference),\n"
              "                  {.reason = request.reason, .voided = stamp(request.user)});\n",
              "      return with_document(Verdict::kDone,\n"
              "          {.state = State::kVoid, .reference = request.reference,\n"
@@ -18,12 +18,12 @@ BUGS = (
              "           .voided = stamp(request.user)});\n"),), CLIENTS),
     Bug("series-refusal-uses-a-number",
         "a take that is refused for its other period leaves a hole in that period", (
-        Edit(CHANGES, "    if (auto known = series.repeat(state_, take))",
+        Edit(CHANGES, "    if (state_.find(link))",
              "    if (auto known = series.find(state_, take.reference);\n"
              "        known && known->state == State::kIssued && known->period != take.period) {\n"
              "      set_last(series, take.period, next_number(series, take.period), false);\n"
              "    }\n"
-             "    if (auto known = series.repeat(state_, take))"),), CLIENTS),
+             "    if (state_.find(link))"),), CLIENTS),
     Bug("series-escapes-the-pause", "a series that is declared after a recovery is not paused", (
         Edit(CHANGES, "{.id = totals_.next_id++}",
              "{.id = totals_.next_id++, .resumed = totals_.pauses}"),), CLIENTS),

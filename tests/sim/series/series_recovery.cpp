@@ -60,7 +60,7 @@ class RecoveredSeries {
   series::Outcome ask(const series::Request& change) {
     series::BatchCommand command(series::Batch{state_.position().time_us, 0, {change}});
     state_.apply(state_.position().index + 1, state_.position().term, &command);
-    return command.effects().outcomes.at(0);
+    return command.outcome(0);
   }
   static void verify(bool holds, const series::Request& request, const series::Outcome& outcome,
                      const std::string& expected) {

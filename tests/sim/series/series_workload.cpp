@@ -121,8 +121,9 @@ class SeriesWorkload final : public Workload {
     const auto* batch = dynamic_cast<const series::BatchCommand*>(&command);
     if (batch == nullptr) return;
     const ReferenceLog& reference = simulation_.oracle.reference;
-    audit_.committed(reference.last(), series::decode_batch(reference.payload()).value(),
-                     batch->effects().outcomes);
+    std::vector<series::Outcome> outcomes(batch->effects().decisions.size());
+    for (std::size_t i = 0; i < outcomes.size(); ++i) outcomes[i] = batch->outcome(i);
+    audit_.committed(reference.last(), series::decode_batch(reference.payload()).value(), outcomes);
   }
   void stop() override { is_stopped_ = true; }
   WorkloadCounts counts() const override {

@@ -29,7 +29,7 @@ struct SeriesHistory {
   series::Outcome apply(const series::Request& change) {
     series::BatchCommand command(series::Batch{0, 0, {change}});
     state.apply(state.position().index + 1, raft::Term(1), &command);
-    return command.effects().outcomes.at(0);
+    return command.outcome(0);
   }
   series::Outcome commit(const series::Request& change) {
     series::Outcome outcome = apply(change);
