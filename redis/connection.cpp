@@ -83,10 +83,13 @@ void Connection::carry_out(const Command& command, Arguments arguments, std::str
     return ask(std::move(*asked));
   }
   if (command.id == CommandId::kOfService) {
-    auto call = owner_.service_commands().at(command.name)(arguments, principal_);
-    if (!call) return refuse_asked(command, call.error().message);
-    call->operation = command.counted;
-    return ask(ParsedCommand{*std::move(call)});
+    const ServiceCommand& of_service = owner_.service_commands().at(command.name);
+    auto request = of_service.parse(arguments, principal_);
+    if (!request) return refuse_asked(command, request.error().message);
+    // write_ready() starts the call, when the rest of the input has been parsed and can join it.
+    pipeline_.push({ServiceCall{&of_service, *std::move(request), command.counted}},
+                   session_.protocol, connection_.batch_time());
+    return;
   }
   if (is_lock_command(command)) return ask_locks(command, arguments);
   if (command.keys == Command::Keys::kCounted) return ask_script(command, arguments);

@@ -32,9 +32,10 @@ namespace ticketd::redis {
 ///
 /// Commands take effect in the order in which they were sent. Consecutive writes run in parallel,
 /// and so do consecutive reads. But a read waits for all earlier writes, and a write waits for all
-/// earlier reads. Commands of other services run alone. When forwarding to the leader, the
-/// connection sends consecutive writes as one group, one group at a time. Separate writes could be
-/// reordered when they are retried after a change of leader.
+/// earlier reads. Commands of other services run alone, or as a group of the same command (see
+/// ServiceCommand). When forwarding to the leader, the connection sends consecutive writes as one
+/// group too. Only one group runs at a time, because separate writes could be reordered when they
+/// are retried after a change of leader.
 class Connection final : public serve::Protocol, private Clients {
  public:
   /// The interface that a connection uses to call its server.
@@ -76,6 +77,7 @@ class Connection final : public serve::Protocol, private Clients {
     return {pipeline_.size(), pipeline_.held_bytes(), parser_.in_request()};
   }
   void write_ready(std::string& out) override {
+    ask_next();
     pipeline_.take_ready(out, owner_.counted_requests(connection_.transport()),
                          connection_.batch_time());
   }
@@ -117,7 +119,7 @@ class Connection final : public serve::Protocol, private Clients {
   void ask_next();
   void hand_over(std::uint64_t place);
   void ask_service(std::uint64_t place, ParsedCommand asked);
-  void run_alone(std::uint64_t place, const ServiceCall& call);
+  void run_calls(std::uint64_t place, ServiceCall first);
   void forward(std::uint64_t place, ticket::Request first);
   /// Calls `on_leader` as soon as a leader is known, or when the wait times out.
   template <class OnLeader>

@@ -1,5 +1,6 @@
 // The connection's calls into the service and the node.
 #include <algorithm>
+#include <any>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -44,7 +45,7 @@ void Connection::hand_over(std::uint64_t place) {
   if (const auto* locking = std::get_if<Locking>(&asked.what)) {
     return transact(place, locking->call);
   }
-  if (const auto* call = std::get_if<ServiceCall>(&asked.what)) return run_alone(place, *call);
+  if (auto* call = std::get_if<ServiceCall>(&asked.what)) return run_calls(place, std::move(*call));
   if (const auto* view = std::get_if<ClusterView>(&asked.what)) {
     return find_leader([this, place, view = *view](const services::Leader&) {
       answer(place, [&](ReplyWriter& writer) {
@@ -117,21 +118,33 @@ void Connection::ask_service(std::uint64_t place, ParsedCommand asked) {
   operations.remove_server(std::move(std::get<RemoveServer>(asked.what)), on_changed(place));
 }
 
-void Connection::run_alone(std::uint64_t place, const ServiceCall& call) {
+/// Runs `first` and the requests for the same command that follow it. Blocks all later requests.
+void Connection::run_calls(std::uint64_t place, ServiceCall first) {
+  const ServiceCommand& command = *first.command;
+  std::size_t count = 1;
+  while (count < command.together_max && pipeline_.is_call_of(command, place + count)) ++count;
+  std::vector<std::any> requests;
+  requests.reserve(count);
+  requests.push_back(std::move(first.request));
+  for (std::uint64_t next = place + 1; next < place + count; ++next) {
+    requests.push_back(std::get<ServiceCall>(pipeline_.take_asked(next).what).request);
+  }
   call_begun();
   ++reads_;
   ++changes_;
-  call.run([this, place](metrics::Outcome outcome, const auto& write) {
-    --reads_;
-    --changes_;
-    if (serving()) {
-      tell_if_slow(place);
-      pipeline_.end_as(place, outcome);
-      answer(place, write);
-      ask_next();
-    }
-    call_ended();
-  });
+  command.run(requests,
+              [this, place, count](std::size_t index, metrics::Outcome outcome, const auto& write) {
+                if (serving()) {
+                  tell_if_slow(place + index);
+                  pipeline_.end_as(place + index, outcome);
+                  answer(place + index, write);
+                }
+                if (index + 1 < count) return;
+                --reads_;
+                --changes_;
+                ask_next();
+                call_ended();
+              });
 }
 
 /// Passes `first` and the changes that follow it to the service, as one group.

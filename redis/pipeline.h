@@ -32,7 +32,7 @@ class Pipeline {
   bool is_asked(std::uint64_t place) { return ring_.at(place).state == Slot::State::kAsked; }
   /// Returns true if the request only reads. Requires is_asked().
   bool reads(std::uint64_t place) { return only_reads(ring_.at(place).asked); }
-  /// Returns true if no other request may run at the same time. Requires is_asked().
+  /// Returns true if the request must wait for all earlier ones. Requires is_asked().
   bool runs_alone(std::uint64_t place) {
     const auto& what = ring_.at(place).asked.what;
     return std::holds_alternative<Locking>(what) || std::holds_alternative<ServiceCall>(what);
@@ -41,6 +41,13 @@ class Pipeline {
   /// is_asked().
   const ticket::Request* change_at(std::uint64_t place) {
     return std::get_if<ticket::Request>(&ring_.at(place).asked.what);
+  }
+  /// Returns true if `place` holds a request for `command` that has not been passed on yet. Accepts
+  /// any place from begin() on.
+  bool is_call_of(const ServiceCommand& command, std::uint64_t place) {
+    if (place >= end() || !is_asked(place)) return false;
+    const auto* call = std::get_if<ServiceCall>(&ring_.at(place).asked.what);
+    return call != nullptr && call->command == &command;
   }
   /// Moves the request out of the queue, to pass it to the service. Requires is_asked().
   ParsedCommand take_asked(std::uint64_t place);

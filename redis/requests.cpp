@@ -144,7 +144,7 @@ std::size_t bytes_at_most(const ParsedCommand& asked) {
     return exec->transaction->reply_bytes_at_most();
   }
   if (const auto* locking = std::get_if<Locking>(&asked.what)) return locking->bytes;
-  if (const auto* call = std::get_if<ServiceCall>(&asked.what)) return call->bytes;
+  if (const auto* call = std::get_if<ServiceCall>(&asked.what)) return call->command->bytes;
   const bool cluster = std::holds_alternative<ClusterView>(asked.what);
   return cluster ? kClusterBytes : kReplyBytes + ticket::kMaxNameBytes;
 }

@@ -1,10 +1,13 @@
 #include "redis/series_commands.h"
 
 #include <algorithm>
+#include <any>
 #include <map>
+#include <span>
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "redis/commands.h"
 #include "redis/replies/replies.h"
@@ -32,7 +35,9 @@ Result<Keywords> keywords_of(Arguments pairs, std::initializer_list<std::string_
   return given;
 }
 
-Result<series::Request> parse_declare(Arguments arguments, access::Principal& principal) {
+// Each parser fills in a request where it will stay, because moving its strings is not free.
+
+Status parse_declare(Arguments arguments, access::Principal& principal, series::Request& request) {
   const Result<Keywords> given = keywords_of(arguments.subspan(2), {"FORMAT", "START", "MAX"});
   if (!given) return given.error();
   series::Declare declare{.series = std::string(arguments[1]), .is_explicit = !given->empty()};
@@ -50,30 +55,38 @@ Result<series::Request> parse_declare(Arguments arguments, access::Principal& pr
     (keyword == "START" ? declare.definition.start : declare.definition.max) =
         static_cast<std::uint64_t>(number);
   }
-  return series::Request(std::move(declare));
+  request = std::move(declare);
+  return {};
 }
 
-Result<series::Request> parse_take(Arguments arguments, access::Principal& principal) {
-  Result<Keywords> given = keywords_of(arguments.subspan(3), {"PERIOD"});
-  if (!given) return given.error();
-  if (!given->empty()) {
-    if (Status valid = series::check_period(given->at("PERIOD")); !valid) return valid.error();
+Status parse_take(Arguments arguments, access::Principal& principal, series::Request& request) {
+  auto& take = request.emplace<series::Take>();
+  if (arguments.size() > 3) {
+    if (arguments.size() != 5 || !equals_ignoring_case(arguments[3], "PERIOD")) {
+      return Error{"syntax error"};
+    }
+    take.period = arguments[4];
+    if (Status valid = series::check_period(take.period); !valid) return valid;
   }
-  return series::Request(series::Take{std::string(arguments[1]), std::string(arguments[2]),
-                                      (*given)["PERIOD"], principal.user_name()});
+  take.series = arguments[1];
+  take.reference = arguments[2];
+  take.user = principal.user_name();
+  return {};
 }
 
-Result<series::Request> parse_find(Arguments arguments, access::Principal& /*principal*/) {
-  return series::Request(series::Find{std::string(arguments[1]), {std::string(arguments[2])}});
+Status parse_find(Arguments arguments, access::Principal& /*principal*/, series::Request& request) {
+  request = series::Find{std::string(arguments[1]), {std::string(arguments[2])}};
+  return {};
 }
 
 /// The reason may follow the keyword REASON, as a period follows PERIOD.
-Result<series::Request> parse_void(Arguments arguments, access::Principal& principal) {
+Status parse_void(Arguments arguments, access::Principal& principal, series::Request& request) {
   if (equals_ignoring_case(arguments[3], "REASON") != (arguments.size() == 5)) {
     return Error{"syntax error: the reason must be one argument"};
   }
-  return series::Request(series::Void{std::string(arguments[1]), std::string(arguments[2]),
-                                      std::string(arguments.back()), principal.user_name()});
+  request = series::Void{std::string(arguments[1]), std::string(arguments[2]),
+                         std::string(arguments.back()), principal.user_name()};
+  return {};
 }
 
 std::string error_code(series::Verdict verdict) {
@@ -94,8 +107,27 @@ std::string error_code(series::Verdict verdict) {
   }
 }
 
-void reply_series(const series::Request& request, const series::Answer& answer,
-                  ReplyWriter& reply) {
+void reply_number(const series::Outcome& outcome, ReplyWriter& reply) {
+  if (outcome.documents.empty()) return reply.null();
+  const series::Document& document = outcome.documents.front();
+  document.number ? reply.bulk(document.text) : reply.null();
+}
+
+void reply_declared(const series::Outcome& /*outcome*/, ReplyWriter& reply) { reply.ok(); }
+
+void reply_refused(const series::Outcome& outcome, ReplyWriter& reply) {
+  reply.error(error_code(outcome.verdict) + outcome.message);
+}
+
+void reply_lookup(const series::Outcome& found, ReplyWriter& reply) {
+  const series::Outcome outcome = as_lookup(found);
+  outcome.is_refused() ? reply_refused(outcome, reply) : reply_number(outcome, reply);
+}
+
+/// Writes the reply for an outcome that is not a refusal.
+using ReplyOutcome = void(const series::Outcome&, ReplyWriter&);
+
+void reply_series(const series::Answer& answer, ReplyOutcome* write, ReplyWriter& reply) {
   if (const auto* refused = std::get_if<services::Refusal>(&answer)) {
     return reply_not_done(*refused, reply);
   }
@@ -103,37 +135,53 @@ void reply_series(const series::Request& request, const series::Answer& answer,
     return reply.error("UNKNOWN outcome unknown: " + unknown->message +
                        ". The request may still take effect. Repeat it at any node.");
   }
-  series::Outcome outcome = std::get<series::Outcome>(answer);
-  if (std::holds_alternative<series::Find>(request)) outcome = as_lookup(std::move(outcome));
-  if (outcome.is_refused()) return reply.error(error_code(outcome.verdict) + outcome.message);
-  if (std::holds_alternative<series::Declare>(request)) return reply.ok();
-  if (outcome.documents.empty()) return reply.null();
-  const series::Document& document = outcome.documents.front();
-  document.number ? reply.bulk(document.text) : reply.null();
+  const auto& outcome = std::get<series::Outcome>(answer);
+  outcome.is_refused() ? reply_refused(outcome, reply) : write(outcome, reply);
+}
+
+series::Request&& request_in(std::any& parsed) {
+  return std::move(std::any_cast<series::Request&>(parsed));
 }
 
 }  // namespace
 
 ServiceCommands series_commands(series::Series& series) {
-  const auto with = [&series](auto parse) {
-    return
-        [&series, parse](Arguments arguments, access::Principal& principal) -> Result<ServiceCall> {
-          Result<series::Request> request = parse(arguments, principal);
-          const Status valid = request ? series::check(*request) : request.error();
-          if (!valid) return Error{"ERR " + valid.error().message};
-          auto run = [&series, asked = *std::move(request)](ServiceCall::Done done) {
-            series.ask(asked, [asked, done = std::move(done)](const series::Answer& answer) {
-              done(series::counted_as(answer),
-                   [&](ReplyWriter& reply) { reply_series(asked, answer, reply); });
-            });
-          };
-          return ServiceCall{std::move(run), kSeriesCallBytes};
-        };
+  const auto checked = [](auto parse) {
+    return [parse](Arguments arguments, access::Principal& principal) -> Result<std::any> {
+      std::any parsed;
+      auto& request = parsed.emplace<series::Request>();
+      Status valid = parse(arguments, principal, request);
+      if (valid) valid = series::check(request);
+      if (!valid) return Error{"ERR " + valid.error().message};
+      return parsed;
+    };
   };
-  return {{"SERIES.CREATE", with(parse_declare)},
-          {"SERIES.TAKE", with(parse_take)},
-          {"SERIES.GET", with(parse_find)},
-          {"SERIES.VOID", with(parse_void)}};
+  const auto alone = [&series](ReplyOutcome* write) {
+    return [&series, write](std::span<std::any> one, ServiceCommand::Done done) {
+      series.ask(request_in(one.front()),
+                 [write, done = std::move(done)](const series::Answer& answer) {
+                   done(0, series::counted_as(answer),
+                        [&](ReplyWriter& reply) { reply_series(answer, write, reply); });
+                 });
+    };
+  };
+  const auto together = [&series](std::span<std::any> all, ServiceCommand::Done done) {
+    std::vector<series::Request> takes;
+    takes.reserve(all.size());
+    for (std::any& each : all) takes.push_back(request_in(each));
+    series.ask_together(
+        std::move(takes), [done = std::move(done)](const series::Series::Answers& answers) {
+          for (std::size_t i = 0; i < answers.size(); ++i) {
+            done(i, series::counted_as(answers[i]),
+                 [&](ReplyWriter& reply) { reply_series(answers[i], reply_number, reply); });
+          }
+        });
+  };
+  return {{"SERIES.CREATE", {checked(parse_declare), alone(reply_declared), kSeriesCallBytes}},
+          {"SERIES.TAKE",
+           {checked(parse_take), together, kSeriesCallBytes, services::kGroupRequestsMax}},
+          {"SERIES.GET", {checked(parse_find), alone(reply_lookup), kSeriesCallBytes}},
+          {"SERIES.VOID", {checked(parse_void), alone(reply_number), kSeriesCallBytes}}};
 }
 
 }  // namespace ticketd::redis

@@ -31,7 +31,7 @@ void Server::start(ticket::Api& service, Operations& operations, Transact transa
   operations_ = &operations;
   transact_ = std::move(transact);
   service_commands_ = std::move(service_commands);
-  for (const auto& [name, parse] : service_commands_) count({find_command(name)->counted});
+  for (const auto& [name, command] : service_commands_) count({find_command(name)->counted});
   serve::Server::start();
 }
 

@@ -5,7 +5,9 @@ import csv
 import io
 import json
 import shlex
+import threading
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import quote, urlencode
 
 from support import isolation, redis_client
@@ -51,6 +53,10 @@ class SeriesTest(ProcessTest):
                 connection.send(b"".join(
                     request_bytes("PUT", f"/series/{self.name}/refs/{each}") for each in some))
                 self.assertEqual({200}, {connection.response().status for _ in some})
+
+    def redis_takes(self, count):
+        return b"".join(
+            redis_client.request("SERIES.TAKE", self.name, uuid.uuid4()) for _ in range(count))
 
     def series(self, node, action, *arguments):
         return node.ticketd("series", action, self.name, *arguments)
@@ -128,6 +134,17 @@ class SharedCluster(SeriesTest):
                 redis.send(redis_client.request(f"SERIES.{action}", self.name, *words))
             for command, pattern in commands:
                 self.assertRegex(str(redis.reply()), f"^{pattern}$", command)
+
+    def test_pipelined_takes_share_entries_and_get_their_numbers_in_order(self):
+        self.ask("PUT", self.nodes[0])
+        for position, node in enumerate(self.nodes):
+            numbers = range(200 * position + 1, 200 * position + 201)
+            before = self.cluster.leader().status()["applied_index"]
+            with redis_client.Connection((node.host, node.redis_port)) as redis:
+                redis.send(self.redis_takes(len(numbers)))
+                self.assertEqual([b"%d" % each for each in numbers],
+                                 [redis.reply() for _ in numbers])
+            self.assertLess(self.cluster.leader().status()["applied_index"] - before, 20)
 
     def test_the_register_is_complete_in_every_form(self):
         node = self.cluster.followers()[0]
@@ -216,6 +233,50 @@ class OwnCluster(SeriesTest):
         for user, may_see in ((web, True), (guest, False)):
             page = curl(*HTML, *user, f"{node.url}status?document=a").text
             self.assertEqual(may_see, self.name in page)
+
+    def takes_during(self, fault, node):
+        """Keeps takes in one connection's pipeline while `fault` runs. Returns their replies."""
+        replies, ended = [], threading.Event()
+
+        def take_until_ended():
+            with redis_client.Connection((node.host, node.redis_port)) as redis:
+                redis.send(self.redis_takes(100))
+                while not ended.is_set():
+                    redis.send(self.redis_takes(100))
+                    replies.extend(redis.reply() for _ in range(100))
+                replies.extend(redis.reply() for _ in range(100))
+
+        with ThreadPoolExecutor(1) as pool:
+            taking = pool.submit(take_until_ended)
+            try:
+                wait_until(lambda: replies, "the first replies")
+                fault()
+            finally:
+                ended.set()
+            taking.result()
+        return replies
+
+    def test_pipelined_takes_keep_their_order_while_the_leader_changes(self):
+        cluster = self.new_cluster(3, redis=True)
+        first, second, third = cluster.leader(), *cluster.followers()
+        self.ask("PUT", first)
+
+        def replace_leader():
+            second.kill()
+            cluster.leader()
+
+        # The client's node hands over the leadership, and then loses its leader.
+        replies = self.takes_during(lambda: cluster.lead(second), first)
+        replies += self.takes_during(replace_leader, first)
+        last = int(self.take(third, "last").text)
+        # A slow election may make takes fail, but it never reorders them.
+        errors = [each for each in replies if isinstance(each, redis_client.ReplyError)]
+        for error in errors:
+            self.assertRegex(str(error), "^(UNKNOWN|CLUSTERDOWN|TRYAGAIN) ")
+        numbers = [int(each) for each in replies if isinstance(each, bytes)]
+        self.assertEqual(sorted(set(numbers)), numbers)
+        unknown = sum(str(error).startswith("UNKNOWN") for error in errors)
+        self.assertIn(last - 1 - len(numbers), range(unknown + 1))
 
     def test_after_a_restore_a_series_is_paused_until_it_is_resumed_without_a_contradiction(self):
         cluster = self.new_cluster(1)

@@ -13,6 +13,7 @@ ticketd_test(redis
     server_locks_test.cpp
     server_monitoring_test.cpp
     server_pipelining_test.cpp
+    server_services_test.cpp
     server_tickets_test.cpp
     server_transactions_test.cpp
   LINKS redis lock serve ticket rapidcheck::rapidcheck)

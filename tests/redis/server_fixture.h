@@ -100,7 +100,7 @@ struct ServerFixture {
     Result<std::unique_ptr<Server>> opened = Server::open(loop, std::move(options));
     REQUIRE(opened.ok());
     server = std::move(*opened);
-    server->start(service, operations, transact);
+    server->start(service, operations, transact, service_commands);
   }
   /// Starts the server with these limits for its connections.
   void start_limited(const serve::Limits& limits) {
@@ -128,8 +128,9 @@ struct ServerFixture {
   asio::io_context loop{1};
   FakeService service;
   FakeOperations operations{service};
-  /// Tests that use locks set this before start().
+  /// Tests that use locks or other services set these before start().
   Server::Transact transact;
+  ServiceCommands service_commands;
   std::unique_ptr<Server> server;
 };
 
