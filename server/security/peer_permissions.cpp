@@ -112,7 +112,10 @@ class PrincipalRights final : public net::CallerRights {
   Refused authorize(net::ServiceCall& call) {
     if (call.service == series::kServiceNumber) {
       auto request = series::decode_request(call.request);
-      if (!request) return needs(Permission::kAdmin);
+      if (!request) {
+        call.request.clear();  // only members may send a group, whose users nobody checks
+        return needs(Permission::kAdmin);
+      }
       Refused refusal = std::visit([this](auto& each) { return authorize_series(each); }, *request);
       call.request = series::encode(*request);
       return refusal;
