@@ -1,10 +1,10 @@
 #include "net/connection.h"
 
 #include <algorithm>
-#include <asio/buffer.hpp>
-#include <asio/defer.hpp>
+#include <asio/post.hpp>
+#include <cerrno>
+#include <system_error>
 
-#include "base/check.h"
 #include "base/memory.h"
 #include "net/sockets.h"
 
@@ -17,12 +17,16 @@ constexpr std::size_t kFirstReadBytes = 4 << 10;
 /// Empty buffers that have grown beyond this size are freed.
 constexpr std::size_t kKeptBytes = 1 << 20;
 
+std::string last_error() { return std::generic_category().message(errno); }
+
 }  // namespace
 
-Connection::Connection(asio::ip::tcp::socket socket, Expected expected, Clock::duration stall_limit,
+Connection::Connection(asio::ip::tcp::socket socket, std::shared_ptr<serve::ReadySet> ready_set,
+                       Expected expected, Clock::duration stall_limit,
                        std::shared_ptr<Warnings> warnings)
-    : socket_(std::move(socket)),
-      remote_(remote_name(socket_)),
+    : ready_set_(std::move(ready_set)),
+      socket_(std::move(socket), *this),
+      remote_(remote_name(socket_.client())),
       warnings_(std::move(warnings)),
       decoder_(expected),
       read_bytes_(kFirstReadBytes),
@@ -30,12 +34,18 @@ Connection::Connection(asio::ip::tcp::socket socket, Expected expected, Clock::d
       stall_limit_(stall_limit),
       progress_at_(last_heard_),
       swept_at_(last_heard_) {
-  send_at_once(socket_);
+  send_at_once(socket_.descriptor());
 }
 
 void Connection::start(std::shared_ptr<ConnectionHandler> handler) {
   handler_ = std::move(handler);
-  speech_ == Speech::kHandshake ? shake_hands({}) : read();
+  if (!socket_.join(*ready_set_)) {
+    return asio::post(ready_set_->loop(), [self = shared_from_this(), reason = last_error()] {
+      self->fail("cannot wait for the socket: " + reason);
+    });
+  }
+  socket_.set_urgent(true);
+  if (speech_ == Speech::kHandshake) shake_hands({});
 }
 
 void Connection::expect(Expected expected, std::size_t read_bytes) {
@@ -56,8 +66,7 @@ void Connection::finish(Clock::time_point deadline) {
 
 void Connection::close() {
   handler_.reset();
-  asio::error_code ignored;
-  socket_.close(ignored);
+  socket_.close();
 }
 
 void Connection::fail(const std::string& reason) {
@@ -71,29 +80,44 @@ void Connection::fail(const std::string& reason) {
   }
 }
 
+/// Reads once and then writes, so that a busy peer cannot hold up the loop.
+void Connection::on_ready(bool /*writable_again*/) {
+  // Keeps this object alive, because the handler may release it.
+  const std::shared_ptr<Connection> self = shared_from_this();
+  waking_ = false;
+  if (may_read()) read();
+  write();
+  if (may_read()) wake();
+}
+
+/// Calls on_ready() after the current batch of events.
+void Connection::wake() {
+  if (!std::exchange(waking_, true)) socket_.notify_later();
+}
+
 // --- Reading -------------------------------------------------------------------------------------
 
+bool Connection::may_read() const {
+  const bool paused = speech_ == Speech::kHandshake && !channel_;  // see shake_hands()
+  return is_open() && socket_.readable() && !paused;
+}
+
 void Connection::read() {
+  using Read = serve::Socket::Read;
   const FrameDecoder::Space space = decoder_.prepare(read_bytes_);
-  socket_.async_read_some(
-      asio::buffer(space.data, space.size),
-      [self = shared_from_this(), data = space.data](const asio::error_code& error,
-                                                     std::size_t bytes) {
-        if (!self->is_open()) {
-          return;
-        }
-        if (error) {
-          const char* closed = self->speech_ == Speech::kHandshake
-                                   ? "the peer closed the connection instead of speaking TLS"
-                                   : "the other side closed it";
-          return self->fail(error == asio::error::eof ? closed : error.message());
-        }
-        self->take_read({data, bytes});
-        const bool waits = self->speech_ == Speech::kHandshake && !self->channel_;
-        if (self->is_open() && !waits) {
-          self->read();
-        }
-      });
+  const auto [outcome, bytes] = socket_.read({space.data, space.size});
+  switch (outcome) {
+    case Read::Outcome::kBytes:
+      return take_read(bytes);
+    case Read::Outcome::kNothing:
+      return;
+    case Read::Outcome::kEnd:
+      return fail(speech_ == Speech::kHandshake
+                      ? "the peer closed the connection instead of speaking TLS"
+                      : "the other side closed it");
+    case Read::Outcome::kFailure:
+      return fail(last_error());
+  }
 }
 
 void Connection::take_read(std::string_view received) {
@@ -140,63 +164,40 @@ void Connection::take_frames() {
 // --- Writing -------------------------------------------------------------------------------------
 
 /// Defers the write until the current batch of events is handled, so that all their messages are
-/// sent together.
+/// sent together. If the socket is full, it reports when there is room again.
 void Connection::schedule_write() {
-  if (write_scheduled_ || !sending_.empty() || !is_open()) {
-    return;
-  }
-  write_scheduled_ = true;
-  asio::defer(socket_.get_executor(), [self = shared_from_this()] {
-    self->write_scheduled_ = false;
-    if (self->is_open()) {
-      self->write_gathered();
-    }
-  });
+  if (!socket_.full_since()) wake();
 }
 
-void Connection::write_gathered() {
-  ENSURE(sending_.empty());
+/// Moves the next bytes to send into sending_. Returns false if there are none.
+bool Connection::take_gathered() {
+  sent_ = 0;
+  clear_keeping(sending_, kKeptBytes);
   if (speech_ == Speech::kTls && !gathering_.empty()) {
     channel_->seal(gathering_, sealed_);
     clear_keeping(gathering_, kKeptBytes);
   }
   if (!sealed_.empty()) {
     sealed_.swap(sending_);
-    write();
   } else if (speech_ == Speech::kHandshake) {
-    return;
+    return false;
   } else if (!gathering_.empty()) {
     gathering_.swap(sending_);
-    write();
-  } else if (finishing_) {
-    asio::error_code ignored;
-    socket_.shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
+  } else if (finishing_ && !std::exchange(ended_writing_, true)) {
+    socket_.end_writing();  // only once, because each call causes another event
   }
+  return !sending_.empty();
 }
 
 void Connection::write() {
-  socket_.async_write_some(
-      asio::buffer(sending_.data() + sent_, sending_.size() - sent_),
-      [self = shared_from_this()](const asio::error_code& error, std::size_t bytes) {
-        if (!self->is_open()) {
-          return;
-        }
-        if (error) {
-          return self->fail(error.message());
-        }
-        self->take_written(bytes);
-      });
-}
-
-void Connection::take_written(std::size_t bytes) {
-  sent_ += bytes;
-  written_ += bytes;
-  if (sent_ < sending_.size()) {
-    return write();
+  while (is_open() && !socket_.full_since() && (sent_ < sending_.size() || take_gathered())) {
+    const auto bytes = socket_.write(std::string_view(sending_).substr(sent_));
+    if (!bytes) {
+      return fail(last_error());
+    }
+    sent_ += *bytes;
+    written_ += *bytes;
   }
-  sent_ = 0;
-  clear_keeping(sending_, kKeptBytes);
-  write_gathered();
 }
 
 // --- Timeouts ------------------------------------------------------------------------------------
@@ -219,7 +220,7 @@ void Connection::sweep(Clock::time_point now) {
     progress_at_ = now;
     return;
   }
-  const std::size_t due = unacknowledged_bytes(socket_).value_or(0);
+  const std::size_t due = unacknowledged_bytes(socket_.descriptor()).value_or(0);
   const std::uint64_t acknowledged = written_ - std::min<std::uint64_t>(due, written_);
   const bool progress = acknowledged > acknowledged_ || (due == 0 && unsent() == 0);
   acknowledged_ = std::max(acknowledged_, acknowledged);

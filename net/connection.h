@@ -9,6 +9,8 @@
 #include <utility>
 
 #include "net/clock.h"
+#include "net/serve/ready_set.h"
+#include "net/serve/socket.h"
 #include "net/tls/handshakes.h"
 #include "net/warnings.h"
 #include "net/wire/codec.h"
@@ -37,13 +39,14 @@ class ConnectionHandler {
 /// With TLS, frames are encrypted when the buffers are swapped. So the byte counters count
 /// encrypted bytes, and match the kernel's counters.
 ///
-/// Use only on the event loop's thread. Keeps itself and its handler alive while open.
-class Connection : public std::enable_shared_from_this<Connection> {
+/// Use only on the event loop's thread. Keeps its handler alive while open.
+class Connection final : public std::enable_shared_from_this<Connection>,
+                         private serve::Socket::User {
  public:
   /// The connection is closed if the peer acknowledges nothing for `stall_limit` while data is
   /// outstanding.
-  Connection(asio::ip::tcp::socket socket, Expected expected, Clock::duration stall_limit,
-             std::shared_ptr<Warnings> warnings);
+  Connection(asio::ip::tcp::socket socket, std::shared_ptr<serve::ReadySet> ready_set,
+             Expected expected, Clock::duration stall_limit, std::shared_ptr<Warnings> warnings);
 
   /// Enables TLS on an accepted connection if the peer starts a TLS handshake. Call this before
   /// start(). See tls::Channel::accept() for `members` and `callers`; if both are null, TLS is
@@ -56,6 +59,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   /// before start().
   void dial_tls(std::unique_ptr<tls::Channel> channel, tls::Handshakes& handshakes);
 
+  /// Call this before send(). The socket starts out as urgent (ReadySet::set_urgent()).
   void start(std::shared_ptr<ConnectionHandler> handler);
 
   /// Sets the accepted frame types, starting with the next frame. Also sets the size of each read.
@@ -64,6 +68,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   /// Sets the protocol version in which send() encodes messages. The default is the newest version.
   void speak(std::uint8_t version) { version_ = version; }
+  std::uint8_t version() const { return version_; }
   /// Makes send() use the protocol version of the peer's last frame.
   void speak_as_heard() { speak(decoder_.version()); }
 
@@ -104,7 +109,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool uses_tls() const { return speech_ >= Speech::kHandshake; }
   /// Null for plain text and during the handshake.
   const tls::Channel* channel() const { return speech_ == Speech::kTls ? channel_.get() : nullptr; }
-  asio::ip::tcp::socket& socket() { return socket_; }
+  serve::Socket& socket() { return socket_; }
 
  private:
   enum class Speech {
@@ -115,13 +120,15 @@ class Connection : public std::enable_shared_from_this<Connection> {
     kTls,
   };
 
+  void on_ready(bool writable_again) override;
+  bool may_read() const;
   void read();
   void take_read(std::string_view received);
   void take_frames();
   void schedule_write();
-  void write_gathered();
+  void wake();
+  bool take_gathered();
   void write();
-  void take_written(std::size_t bytes);
   void fail(const std::string& reason);
 
   // Defined in connection_tls.cpp.
@@ -130,7 +137,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void take_step(const std::string& received, tls::Handshakes::Step step);
   void decrypt(std::string_view received);
 
-  asio::ip::tcp::socket socket_;
+  const std::shared_ptr<serve::ReadySet> ready_set_;
+  serve::Socket socket_;
   std::string remote_;
   std::shared_ptr<ConnectionHandler> handler_;
   std::shared_ptr<Warnings> warnings_;
@@ -143,7 +151,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::string sending_;
   /// Number of bytes at the front of sending_ that were sent already.
   std::size_t sent_ = 0;
-  bool write_scheduled_ = false;
+  /// True from wake() until the next on_ready().
+  bool waking_ = false;
 
   Clock::duration stall_limit_;
   /// written_ counts the bytes that were passed to the kernel. acknowledged_ counts the bytes that
@@ -154,6 +163,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Clock::time_point swept_at_;
 
   bool finishing_ = false;
+  bool ended_writing_ = false;
   Clock::time_point finish_by_;
 
   Speech speech_ = Speech::kPlain;

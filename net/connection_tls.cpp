@@ -71,14 +71,11 @@ void Connection::take_step(const std::string& received, tls::Handshakes::Step st
   } else {
     // Send the TLS alert, so that the peer can log the reason too. The alert is small enough to fit
     // into the socket buffer.
-    ::send(socket_.native_handle(), step.to_send.data(), step.to_send.size(),
+    ::send(socket_.descriptor(), step.to_send.data(), step.to_send.size(),
            MSG_DONTWAIT | MSG_NOSIGNAL);
     return fail(describe_failure(step.status.error(), *step.channel, received));
   }
-  if (is_open()) {
-    schedule_write();
-    read();
-  }
+  wake();
 }
 
 void Connection::decrypt(std::string_view received) {

@@ -62,7 +62,7 @@ class Exchange {
       return Error{"no node answers at " + name_ + " (" + error.message() +
                    "): check that it is running"};
     }
-    send_at_once(socket_);
+    send_at_once(socket_.native_handle());
     connected_ = true;
     return {};
   }

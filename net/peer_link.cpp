@@ -175,9 +175,10 @@ void PeerLink::connected() {
     // the kernel picks that same port as the source port.
     return attempt_failed("connection refused");
   }
-  break_when_unacknowledged(*socket_, core_->election_timeout());
-  connection_ = std::make_shared<Connection>(std::move(*socket_), Expected::kHelloAnswer,
-                                             core_->election_timeout(), core_->warnings());
+  break_when_unacknowledged(socket_->native_handle(), core_->election_timeout());
+  connection_ = std::make_shared<Connection>(std::move(*socket_), core_->ready_set(),
+                                             Expected::kHelloAnswer, core_->election_timeout(),
+                                             core_->warnings());
   socket_.reset();
   state_ = State::kHandshake;
   deadline_ = Clock::now() + core_->election_timeout();
@@ -210,7 +211,8 @@ void PeerLink::welcomed(const Welcome& welcome) {
     const LogEvent event("member_connected", {{"peer", peer_.id.node.value}});
     spdlog::info("connected to {}{}{}", name(), key.empty() ? "" : " by TLS with ", key);
   }
-  connection_->expect(Expected::kResponses, kLinkReadBytes);
+  connection_->expect(lane_ == Lane::kControl ? Expected::kControlResponses : Expected::kResponses,
+                      kLinkReadBytes);
   core_->is_ready(*this);
   if (!backlog_.empty()) {
     connection_->send_encoded(backlog_);
@@ -289,6 +291,9 @@ void PeerLink::on_frame(Frame frame) {
   }
   if (auto* response = std::get_if<Response>(&frame)) {
     return answered(std::move(*response));
+  }
+  if (auto* message = std::get_if<raft::Message>(&frame)) {
+    return core_->events()->on_message({peer_.id, hello_.from, std::move(*message)});
   }
   if (const auto* welcome = std::get_if<Welcome>(&frame)) {
     return welcomed(*welcome);
@@ -381,7 +386,8 @@ void PeerLink::sweep(Clock::time_point now) {
   if (lane_ == Lane::kBulk &&
       (now - last_sent_ > to_duration(core_->options().idle_timeout) / 2 ||
        protection() != core_->security().outgoing_protection()) &&
-      connection_->unsent() == 0 && unacknowledged_bytes(connection_->socket()).value_or(0) == 0) {
+      connection_->unsent() == 0 &&
+      unacknowledged_bytes(connection_->socket().descriptor()).value_or(0) == 0) {
     connection_->close();
     let_go();
     state_ = State::kRest;

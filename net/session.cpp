@@ -17,18 +17,13 @@ constexpr std::size_t kClientReadBytes = 4 << 10;
 /// Time for a refused peer to read the reason before the connection is closed.
 constexpr std::chrono::seconds kGoodbye{1};
 
-std::string machine_of(const asio::ip::tcp::socket& socket) {
-  asio::error_code gone;
-  return socket.remote_endpoint(gone).address().to_string();
-}
-
 }  // namespace
 
 Session::Session(std::shared_ptr<TransportCore> core, asio::ip::tcp::socket socket)
     : core_(std::move(core)),
-      connection_(std::make_shared<Connection>(std::move(socket), Expected::kHello, kClientStall,
-                                               core_->warnings())),
-      machine_(machine_of(connection_->socket())),
+      connection_(std::make_shared<Connection>(std::move(socket), core_->ready_set(),
+                                               Expected::kHello, kClientStall, core_->warnings())),
+      machine_(connection_->socket().client().address().to_string()),
       accepted_at_(Clock::now()) {
   const Security& security = core_->security();
   connection_->accept_tls(security.accepts_tls() ? security.context : nullptr, security.callers,
@@ -128,7 +123,7 @@ void Session::take(Hello hello) {
     return refuse(*refused);
   }
   member_ = Member{hello.from, hello.to, hello.lane, machine() + " " + hello.addresses.peer};
-  break_when_unacknowledged(connection_->socket(), core_->election_timeout());
+  break_when_unacknowledged(connection_->socket().descriptor(), core_->election_timeout());
   connection_->set_stall_limit(core_->election_timeout());
   welcome(hello.lane == Lane::kBulk ? Expected::kBulk : Expected::kControl, kMemberReadBytes);
   core_->welcomed(shared_from_this());
@@ -145,6 +140,7 @@ void Session::take(const ClientHello& hello) {
     return refuse_at_start();
   }
   is_client_ = true;
+  connection_->socket().set_urgent(false);
   welcome(Expected::kRequests, kClientReadBytes);
 }
 
@@ -252,6 +248,11 @@ void Session::take(Request request) {
                                   self->respond(id, std::move(reply));
                                 }
                               });
+}
+
+bool Session::acknowledge(const raft::Message& response) {
+  return connection_->version() >= kOldestVersionOfAcknowledgments &&
+         connection_->send(response, kUnreadBytesMax);
 }
 
 void Session::refused_by_decoder() { UNREACHABLE("the decoder accepted an unexpected frame"); }

@@ -64,6 +64,14 @@ class Session : public ConnectionHandler, public std::enable_shared_from_this<Se
   /// Returns true if this connection has the same member id and lane as `member`. Works even after
   /// make_way().
   bool is_of(const Member& member) const;
+  /// Returns true if this is the member's active connection on the control lane.
+  bool is_control_of(raft::MemberId id) const {
+    return member_ && member_->id == id && member_->lane == Lane::kControl &&
+           connection_->is_open();
+  }
+  /// Sends an AppendResponse to the member. Returns false if the member runs an older release, or
+  /// if the queue is full.
+  bool acknowledge(const raft::Message& response);
   /// See protection_of() in net/security.h.
   std::string protection() const { return protection_of(connection_->channel()); }
   /// Closes the connection because the new security settings do not allow it.

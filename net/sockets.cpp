@@ -4,6 +4,7 @@
 #include <netdb.h>
 #include <netinet/tcp.h>
 #include <sys/ioctl.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <asio/io_context.hpp>
@@ -15,31 +16,29 @@ namespace ticketd::net {
 
 using asio::ip::tcp;
 
-void send_at_once(tcp::socket& socket) {
-  asio::error_code ignored;  // ignored, because a broken socket fails at its next use
-  socket.set_option(tcp::no_delay(true), ignored);
+// Errors of setsockopt() are ignored, because a broken socket fails at its next use.
+
+void send_at_once(int socket) {
+  const int on = 1;
+  ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
 }
 
-void break_when_unacknowledged(tcp::socket& socket, Clock::duration limit) {
+void break_when_unacknowledged(int socket, Clock::duration limit) {
   const auto limit_ms = std::chrono::duration_cast<std::chrono::milliseconds>(limit).count();
-  const asio::detail::socket_option::integer<IPPROTO_TCP, TCP_USER_TIMEOUT> option(
-      static_cast<int>(std::clamp<std::int64_t>(limit_ms, 1, 3'600'000)));
-  asio::error_code ignored;
-  socket.set_option(option, ignored);
+  const int option = static_cast<int>(std::clamp<std::int64_t>(limit_ms, 1, 3'600'000));
+  ::setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &option, sizeof option);
 }
 
-std::optional<std::size_t> unacknowledged_bytes(tcp::socket& socket) {
+std::optional<std::size_t> unacknowledged_bytes(int socket) {
   int bytes = 0;
-  if (!socket.is_open() || ::ioctl(socket.native_handle(), SIOCOUTQ, &bytes) != 0 || bytes < 0) {
+  if (::ioctl(socket, SIOCOUTQ, &bytes) != 0 || bytes < 0) {
     return std::nullopt;
   }
   return static_cast<std::size_t>(bytes);
 }
 
-std::string remote_name(const tcp::socket& socket) {
-  asio::error_code error;
-  const tcp::endpoint endpoint = socket.remote_endpoint(error);
-  if (error) {
+std::string remote_name(const tcp::endpoint& endpoint) {
+  if (endpoint.port() == 0) {
     return "a disconnected peer";
   }
   return to_string(Address{endpoint.address().to_string(), endpoint.port()});

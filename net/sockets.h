@@ -18,18 +18,18 @@ using Endpoints = std::vector<asio::ip::tcp::endpoint>;
 using Resolve = std::function<void(const Address&, std::function<void(Result<Endpoints>)>)>;
 
 /// Sends small messages immediately (TCP_NODELAY).
-void send_at_once(asio::ip::tcp::socket& socket);
+void send_at_once(int socket);
 
 /// Makes the kernel close the connection if data is not acknowledged for this long
 /// (TCP_USER_TIMEOUT). By default, the kernel waits for a quarter of an hour.
-void break_when_unacknowledged(asio::ip::tcp::socket& socket, Clock::duration limit);
+void break_when_unacknowledged(int socket, Clock::duration limit);
 
 /// Number of bytes in the kernel that the peer has not acknowledged (SIOCOUTQ), or nullopt if the
 /// socket is broken.
-std::optional<std::size_t> unacknowledged_bytes(asio::ip::tcp::socket& socket);
+std::optional<std::size_t> unacknowledged_bytes(int socket);
 
-/// Returns HOST:PORT of the peer, for log and error messages.
-std::string remote_name(const asio::ip::tcp::socket& socket);
+/// Returns HOST:PORT of the peer, for log and error messages. Port 0 means that it is unknown.
+std::string remote_name(const asio::ip::tcp::endpoint& endpoint);
 
 /// Returns the endpoint without a name lookup. Returns nullopt if `address` has a host name instead
 /// of an IP address.

@@ -62,9 +62,9 @@ struct PeerCounters {
 };
 
 /// Keeps two outgoing connections to each peer: one for the control lane, and one for the bulk lane
-/// if there are snapshots or large entries to send. Receives Raft messages only on accepted
-/// connections. Neither dials nor accepts peers before set_self(). Use only on the event loop's
-/// thread.
+/// if there are snapshots or large entries to send. Receives Raft messages on accepted
+/// connections, and AppendResponses on outgoing ones too. Neither dials nor accepts peers before
+/// set_self(). Use only on the event loop's thread.
 class TcpTransport : public Transport {
  public:
   /// Listens immediately, and fails if the port is in use. Accepts and dials connections only after

@@ -61,7 +61,7 @@ class TransportEvents {
 
 /// Sends messages to the other members. Messages may be lost, because queues are limited and
 /// connections break, but they are never changed or duplicated. Messages to one peer on the same
-/// lane arrive in order.
+/// lane arrive in order, except for AppendResponses, which may take another connection.
 class Transport {
  public:
   virtual ~Transport() = default;

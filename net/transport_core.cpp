@@ -2,11 +2,9 @@
 
 #include <algorithm>
 #include <asio/post.hpp>
-#include <iterator>
 #include <utility>
 
 #include "base/check.h"
-#include "base/client_network.h"
 #include "net/peer_link.h"
 #include "net/session.h"
 
@@ -46,7 +44,12 @@ Status TransportCore::listen() {
   if (!listener) {
     return listener.error();
   }
+  auto ready_set = serve::ReadySet::open(loop_);
+  if (!ready_set) {
+    return ready_set.error();
+  }
   listener_ = std::move(*listener);
+  ready_set_ = std::move(*ready_set);
   return {};
 }
 
@@ -61,6 +64,7 @@ void TransportCore::turn_away() {
   if (std::exchange(accepts_, true)) {
     return;
   }
+  ready_set_->start();
   listener_->start([core = weak_from_this()](asio::ip::tcp::socket socket) {
     if (const auto self = core.lock()) {
       self->accepted(std::move(socket));
@@ -156,7 +160,11 @@ void TransportCore::send(const raft::Envelope& envelope) {
     count_drop();
     return;
   }
-  const Links& links = found->second;
+  Links& links = found->second;
+  if (std::holds_alternative<raft::AppendResponse>(envelope.message) &&
+      acknowledge(links, envelope)) {
+    return;
+  }
   const bool bulk = std::holds_alternative<raft::SnapshotRequest>(envelope.message) ||
                     (envelope.bulk && links.control->speaks(kBulkEntriesVersion));
   PeerLink& link = bulk ? *links.bulk : *links.control;
@@ -192,100 +200,7 @@ std::string TransportCore::unreachable(raft::MemberId peer) const {
   return found == links_.end() ? std::string() : found->second.control->fault();
 }
 
-// --- Accepted connections ------------------------------------------------------------------------
-
-void TransportCore::accepted(asio::ip::tcp::socket socket) {
-  if (closed_) {
-    return;  // the destructor of the socket closes it
-  }
-  limit_unknown_connections();
-  const auto session = std::make_shared<Session>(shared_from_this(), std::move(socket));
-  sessions_.insert(session);
-  session->start();
-}
-
-void TransportCore::limit_unknown_connections() {
-  struct Crowd {
-    std::size_t size = 0;
-    std::shared_ptr<Session> oldest;
-  };
-  std::map<asio::ip::address, Crowd> crowds;
-  std::size_t unknown = 0;
-  for (const std::shared_ptr<Session>& session : sessions_) {
-    if (session->is_welcome()) {
-      continue;
-    }
-    ++unknown;
-    asio::error_code closed;
-    Crowd& crowd = crowds[network_of(asio::ip::make_address(session->machine(), closed))];
-    ++crowd.size;
-    if (!crowd.oldest || session->accepted_at() < crowd.oldest->accepted_at()) {
-      crowd.oldest = session;
-    }
-  }
-  if (unknown < kUnknownConnectionsMax) {
-    return;
-  }
-  const auto is_smaller = [](const auto& one, const auto& other) {
-    const Crowd& a = one.second;
-    const Crowd& b = other.second;
-    return a.size < b.size ||
-           (a.size == b.size && a.oldest->accepted_at() > b.oldest->accepted_at());
-  };
-  std::max_element(crowds.begin(), crowds.end(), is_smaller)->second.oldest->make_room();
-}
-
-bool TransportCore::has_room_for(const Hello& hello) const {
-  const auto others = std::count_if(
-      sessions_.begin(), sessions_.end(), [&hello](const std::shared_ptr<Session>& session) {
-        const auto& member = session->member();
-        const bool replaced = member && member->id == hello.from && member->lane == hello.lane;
-        return session->is_welcome() && !replaced;
-      });
-  return static_cast<std::size_t>(others) < options_.max_connections;
-}
-
-bool TransportCore::has_room_for_client() const {
-  const std::size_t reserve = std::min(kMemberReserve, options_.max_connections / 2);
-  const auto clients =
-      std::count_if(sessions_.begin(), sessions_.end(),
-                    [](const std::shared_ptr<Session>& session) { return session->is_client(); });
-  return static_cast<std::size_t>(clients) < options_.max_connections - reserve;
-}
-
-void TransportCore::welcomed(const std::shared_ptr<Session>& session) {
-  const auto& member = session->member();
-  for (auto each = sessions_.begin(); each != sessions_.end();) {
-    const bool is_older = *each != session && (*each)->is_of(*member);
-    each = is_older && !(*each)->make_way(*member) ? sessions_.erase(each) : std::next(each);
-  }
-  if (const auto links = links_.find(member->id); links != links_.end()) {
-    links->second.control->nudge();
-    links->second.bulk->nudge();
-  }
-}
-
-void TransportCore::ended(const std::shared_ptr<Session>& session) {
-  const bool known = sessions_.erase(session) > 0;
-  const auto& member = session->member();
-  if (known && member && member->lane == Lane::kControl) {
-    // Fall back to the member's previous connection, if it is still open. A member that opened two
-    // connections at once may have closed the newer one and kept the older one.
-    std::shared_ptr<Session> older;
-    for (const std::shared_ptr<Session>& each : sessions_) {
-      if (each->is_of(*member) && (!older || each->accepted_at() > older->accepted_at())) {
-        older = each;
-      }
-    }
-    if (older) older->come_back();
-    later([this, id = member->id] {
-      if (events_ != nullptr && links_.contains(id)) {
-        events_->on_answers_lost(id);
-      }
-    });
-    disconnected(member->id);
-  }
-}
+// --- Lost peers ----------------------------------------------------------------------------------
 
 bool TransportCore::has_connection(raft::MemberId peer) {
   const PeerLink* link = control_link(peer);
@@ -350,6 +265,7 @@ void TransportCore::schedule_sweep() {
 void TransportCore::sweep() {
   const Clock::time_point now = Clock::now();
   std::vector<std::shared_ptr<PeerLink>> links;
+  links.reserve(2 * links_.size());
   for (const auto& [id, each] : links_) {
     links.push_back(each.control);
     links.push_back(each.bulk);
@@ -419,6 +335,7 @@ void TransportCore::close() {
   if (const auto successor = std::exchange(successor_, nullptr)) {
     successor->close();
   }
+  ready_set_->stop();
   handshakes_.reset();
   run_later();
 }
@@ -441,7 +358,7 @@ PeerCounters TransportCore::counters(raft::MemberId peer) const {
   if (found == links_.end()) {
     return {};
   }
-  const auto& [control, bulk] = found->second;
+  const auto& [control, bulk, incoming] = found->second;
   return {control->is_ready(), control->sent_bytes() + bulk->sent_bytes(),
           control->messages_dropped() + bulk->messages_dropped()};
 }

@@ -18,6 +18,7 @@
 #include "net/clock.h"
 #include "net/security.h"
 #include "net/serve/listener.h"
+#include "net/serve/ready_set.h"
 #include "net/sockets.h"
 #include "net/tcp_transport.h"
 #include "net/tls/handshakes.h"
@@ -66,6 +67,7 @@ class TransportCore final : public TcpTransport,
 
   // --- For PeerLink and Session ------------------------------------------------------------------
   asio::io_context& loop() { return loop_; }
+  const std::shared_ptr<serve::ReadySet>& ready_set() const { return ready_set_; }
   const TcpOptions& options() const { return options_; }
   Clock::duration election_timeout() const { return to_duration(options_.election_timeout); }
   /// Interval between two calls of sweep(), which checks all deadlines. A small fraction of the
@@ -114,6 +116,8 @@ class TransportCore final : public TcpTransport,
   struct Links {
     std::shared_ptr<PeerLink> control;
     std::shared_ptr<PeerLink> bulk;
+    /// The peer's own control connection, as acknowledge() last found it. May be outdated.
+    std::weak_ptr<Session> incoming;
   };
   /// Shared with threads that resolve names, because they may outlive the loop.
   struct Mailbox {
@@ -121,8 +125,6 @@ class TransportCore final : public TcpTransport,
     asio::io_context* loop = nullptr;
   };
 
-  void accepted(asio::ip::tcp::socket socket);
-  void limit_unknown_connections();
   void schedule_sweep();
   void sweep();
   void run_later();
@@ -130,6 +132,11 @@ class TransportCore final : public TcpTransport,
   PeerLink* control_link(raft::MemberId to);
   /// Returns true if there is a connection on the control lane with that peer, in either direction.
   bool has_connection(raft::MemberId peer);
+
+  // Defined in transport_sessions.cpp.
+  void accepted(asio::ip::tcp::socket socket);
+  void limit_unknown_connections();
+  bool acknowledge(Links& links, const raft::Envelope& envelope);
 
   // The functions below replace open connections after the security settings have changed. They are
   // defined in transport_renewal.cpp.
@@ -151,6 +158,7 @@ class TransportCore final : public TcpTransport,
   bool accepts_ = false;
   std::optional<Hello> self_;
   std::shared_ptr<serve::Listener> listener_;
+  std::shared_ptr<serve::ReadySet> ready_set_;
   std::map<raft::MemberId, Links> links_;
   std::unordered_set<std::shared_ptr<Session>> sessions_;
 

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "base/log_event.h"
+#include "net/serve/event_loop.h"
 #include "net/tcp_transport.h"
 #include "replica/local_member.h"
 #include "replica/members/old_members.h"
@@ -110,7 +111,7 @@ class NodeProcess {
   Signals& signals_;
   std::function<void()> serving_;
 
-  asio::io_context context_{1};
+  serve::EventLoop context_;
   asio::executor_work_guard<asio::io_context::executor_type> work_{context_.get_executor()};
   AsioLoop loop_{context_};
   StallWatch stalls_{context_};

@@ -1,35 +1,44 @@
 #include "net/serve/ready_set.h"
 
 #include <sys/epoll.h>
+#include <unistd.h>
 
-#include <array>
 #include <asio/error.hpp>
+#include <asio/post.hpp>
 #include <cerrno>
 #include <cstring>
+#include <span>
 #include <string>
 
 #include "base/check.h"
+#include "net/serve/event_loop.h"
 
 namespace ticketd::serve {
 
 namespace {
 
-/// Maximum number of events to handle before the loop runs other handlers.
-constexpr std::size_t kEventsAtOnce = 128;
 constexpr int kSlotBits = 32;
 constexpr std::uint32_t kInputEvents = EPOLLIN | EPOLLPRI | EPOLLRDHUP | EPOLLET;
 
 }  // namespace
 
 Result<std::shared_ptr<ReadySet>> ReadySet::open(asio::io_context& loop) {
+  if (std::shared_ptr<ReadySet> shared = EventLoop::ready_set_of(loop)) {
+    return shared;
+  }
   const int epoll = epoll_create1(EPOLL_CLOEXEC);
   if (epoll < 0) {
     return Error{std::string("cannot wait for sockets: ") + std::strerror(errno)};
   }
-  return std::make_shared<ReadySet>(loop, epoll);
+  auto set = std::make_shared<ReadySet>(loop, epoll);
+  set->nested_.emplace(loop, epoll);
+  return set;
 }
 
-ReadySet::ReadySet(asio::io_context& loop, int epoll) : epoll_(loop, epoll) {}
+ReadySet::~ReadySet() {
+  stop();
+  ::close(epoll_);
+}
 
 bool ReadySet::add(int socket, Member& member, Ticket& ticket) {
   if (free_.empty()) {
@@ -41,7 +50,7 @@ bool ReadySet::add(int socket, Member& member, Ticket& ticket) {
   epoll_event event{};
   event.events = kInputEvents | EPOLLOUT;
   event.data.u64 = ticket;
-  if (epoll_ctl(epoll_.native_handle(), EPOLL_CTL_ADD, socket, &event) != 0) {
+  if (epoll_ctl(epoll_, EPOLL_CTL_ADD, socket, &event) != 0) {
     return false;
   }
   free_.pop_back();
@@ -53,11 +62,29 @@ void ReadySet::watch_writable(int socket, Ticket ticket, bool reports) {
   epoll_event event{};
   event.events = reports ? kInputEvents | EPOLLOUT : kInputEvents;
   event.data.u64 = ticket;
-  ENSURE_EQ(epoll_ctl(epoll_.native_handle(), EPOLL_CTL_MOD, socket, &event), 0);
+  ENSURE_EQ(epoll_ctl(epoll_, EPOLL_CTL_MOD, socket, &event), 0);
+}
+
+void ReadySet::set_urgent(Ticket ticket, bool urgent) {
+  std::erase(urgent_, ticket);
+  if (urgent) urgent_.push_back(ticket);
+}
+
+void ReadySet::notify_later(Ticket ticket) {
+  later_.push_back(ticket);
+  if (later_.size() > 1) return;
+  asio::post(loop_, [self = shared_from_this()] {
+    self->notifying_ = self->later_;
+    self->later_.clear();
+    for (const Ticket each : self->notifying_) {
+      if (Member* member = self->find(each)) member->ready(false, false, false);
+    }
+  });
 }
 
 void ReadySet::remove(Ticket ticket) {
   ENSURE(find(ticket) != nullptr);
+  set_urgent(ticket, false);
   Slot& slot = slots_[static_cast<std::uint32_t>(ticket)];
   slot.member = nullptr;
   ++slot.generation;
@@ -72,34 +99,42 @@ ReadySet::Member* ReadySet::find(Ticket ticket) const {
 void ReadySet::start() { wait(); }
 
 void ReadySet::stop() {
-  asio::error_code ignored;
-  epoll_.close(ignored);
+  if (nested_) nested_->release();
+  nested_.reset();
 }
 
 void ReadySet::wait() {
-  epoll_.async_wait(asio::posix::stream_descriptor::wait_read,
-                    [self = shared_from_this()](const asio::error_code& error) {
-                      if (!self->epoll_.is_open()) {
-                        return;  // stop() was called
-                      }
-                      ENSURE_MSG(!error, error.message());
-                      self->notify_members();
-                      if (self->epoll_.is_open()) {
+  if (!nested_) return;
+  nested_->async_wait(asio::posix::stream_descriptor::wait_read,
+                      [self = shared_from_this()](const asio::error_code& error) {
+                        if (!self->nested_) {
+                          return;  // stop() was called
+                        }
+                        ENSURE_MSG(!error, error.message());
+                        self->collect(0);
+                        self->notify_members();
                         self->wait();
-                      }
-                    });
+                      });
+}
+
+void ReadySet::collect(int timeout_ms) {
+  const int count = epoll_wait(epoll_, batch_.data(), static_cast<int>(batch_.size()), timeout_ms);
+  ENSURE(count >= 0 || errno == EINTR);
+  batch_size_ = count < 0 ? 0 : static_cast<std::size_t>(count);
 }
 
 void ReadySet::notify_members() {
-  std::array<epoll_event, kEventsAtOnce> events;
-  const int count =
-      epoll_wait(epoll_.native_handle(), events.data(), static_cast<int>(events.size()), 0);
-  ENSURE(count >= 0 || errno == EINTR);
   read_clock();
-  for (int i = 0; i < count; ++i) {
+  if (batch_is_full()) {
+    notifying_ = urgent_;
+    for (const Ticket each : notifying_) {
+      if (Member* member = find(each)) member->ready(true, true, false);
+    }
+  }
+  for (const epoll_event& event : std::span(batch_).first(batch_size_)) {
     // Skip events of members that an earlier callback has removed, even if the slot was reused.
-    if (Member* member = find(events[static_cast<std::size_t>(i)].data.u64)) {
-      const std::uint32_t seen = events[static_cast<std::size_t>(i)].events;
+    if (Member* member = find(event.data.u64)) {
+      const std::uint32_t seen = event.events;
       const bool broken = (seen & (EPOLLHUP | EPOLLERR)) != 0;
       // EPOLLRDHUP only means that the client has stopped sending, so it makes the socket readable
       // but not writable.

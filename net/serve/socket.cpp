@@ -54,6 +54,14 @@ bool Socket::join(ReadySet& set) {
   return true;
 }
 
+void Socket::set_urgent(bool urgent) {
+  if (ready_set_ != nullptr) ready_set_->set_urgent(ticket_, urgent);
+}
+
+void Socket::notify_later() {
+  if (ready_set_ != nullptr) ready_set_->notify_later(ticket_);
+}
+
 /// Turns "writable" events on or off for a Unix socket, which would otherwise cause a wakeup each
 /// time the client reads. Does nothing for TCP, which reports such events only after its buffer was
 /// full.

@@ -1,4 +1,4 @@
-// A non-blocking client socket.
+// A non-blocking socket of a client or a member.
 #pragma once
 
 #include <asio/ip/tcp.hpp>
@@ -55,10 +55,14 @@ class Socket final : private ReadySet::Member {
   /// Starts to report events to the user. `set` must live until close(). Returns false if the
   /// kernel cannot register another socket.
   [[nodiscard]] bool join(ReadySet& set);
+  /// See ReadySet. These functions do nothing before join() and after close().
+  void set_urgent(bool urgent);
+  void notify_later();
 
   /// Returns true if read() may return data. In that case call read(), because no further event
   /// will report this data.
   bool readable() const { return readable_; }
+  /// Sets errno if the outcome is kFailure.
   Read read(std::span<char> buffer);
   /// Returns true if the socket must be read until it is empty (see ReadySet::Member).
   bool reads_on() const { return read_on_; }
@@ -66,6 +70,7 @@ class Socket final : private ReadySet::Member {
   bool ended() const { return ended_; }
 
   /// Returns the number of bytes that the kernel accepted, or nullopt if the connection is broken.
+  /// In that case errno has the reason.
   std::optional<std::size_t> write(std::string_view bytes);
   /// Returns the time at which the socket buffer became full, or nullopt if there is room.
   /// check_progress() resets this time whenever it detects progress.
@@ -80,6 +85,9 @@ class Socket final : private ReadySet::Member {
   /// Makes close() reset a TCP connection, which drops unsent data.
   void reset_on_close();
   void close();
+  bool is_open() const { return socket_ >= 0; }
+  /// For socket options. -1 after close().
+  int descriptor() const { return socket_; }
 
   /// The result of client_of() when the socket was created.
   const asio::ip::tcp::endpoint& client() const { return client_; }

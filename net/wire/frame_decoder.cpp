@@ -34,6 +34,8 @@ bool may_come(Expected expected, FrameType type) {
       return type == FrameType::kRequest;
     case Expected::kResponses:
       return type == FrameType::kResponse;
+    case Expected::kControlResponses:
+      return type == FrameType::kResponse || type == FrameType::kAppendResponse;
   }
   UNREACHABLE("unknown value of Expected");
 }
@@ -50,6 +52,7 @@ std::size_t payload_max(Expected expected) {
     case Expected::kRequests:
       return kClientBytesMax;
     case Expected::kResponses:
+    case Expected::kControlResponses:
       return kResponseBytesMax;
   }
   UNREACHABLE("unknown value of Expected");

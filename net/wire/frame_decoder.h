@@ -29,6 +29,8 @@ enum class Expected : std::uint8_t {
   kRequests,
   /// The dialer awaits Response, after it has received Welcome.
   kResponses,
+  /// A member that has dialed the control lane awaits Response and AppendResponse.
+  kControlResponses,
 };
 
 /// Accepts input in chunks of any size, and returns complete, validated frames. Buffers at most one

@@ -16,5 +16,7 @@ inline constexpr std::uint8_t kOldestVersionOverTls = 3;
 inline constexpr std::uint8_t kOldestVersionOfProbes = 3;
 /// The first version that supports ForwardCall.
 inline constexpr std::uint8_t kOldestVersionOfForwardCalls = 4;
+/// The first version in which a dialer accepts an AppendResponse from the listener.
+inline constexpr std::uint8_t kOldestVersionOfAcknowledgments = 5;
 
 }  // namespace ticketd::net

@@ -1,5 +1,6 @@
 ticketd_test(net
   SOURCES
+    acknowledgments_test.cpp
     bounds_test.cpp
     call_test.cpp
     codec_test.cpp

@@ -4,6 +4,9 @@
 #include <doctest/doctest.h>
 #include <netinet/tcp.h>
 
+#include <asio/executor_work_guard.hpp>
+
+#include "net/serve/event_loop.h"
 #include "net/sockets.h"
 #include "tests/net/network.h"
 
@@ -29,7 +32,8 @@ struct Bench {
   Bench() : listener(loop, 16 << 10) {
     asio::ip::tcp::socket socket(loop);
     socket.connect({asio::ip::address_v4::loopback(), listener.port()});
-    connection = std::make_shared<Connection>(std::move(socket), Expected::kResponses, kStall,
+    connection = std::make_shared<Connection>(std::move(socket), *serve::ReadySet::open(loop),
+                                              Expected::kControl, kStall,
                                               std::make_shared<Warnings>());
     connection->start(handler);
     REQUIRE(run_until(loop, [&] { return (peer = listener.accept()).has_value(); }));
@@ -42,9 +46,10 @@ struct Bench {
   }
   /// Number of bytes that the peer's kernel has not acknowledged, including those that were not
   /// sent yet.
-  std::size_t due() {
-    return connection->unsent() + unacknowledged_bytes(connection->socket()).value_or(0);
+  std::size_t due() const {
+    return connection->unsent() + unacknowledged_bytes(descriptor()).value_or(0);
   }
+  int descriptor() const { return connection->socket().descriptor(); }
   /// Advances the clock in steps, and calls sweep() after each.
   void pass(milliseconds span) {
     for (milliseconds passed{0}; passed < span; passed += kSweep) {
@@ -53,7 +58,8 @@ struct Bench {
     }
   }
 
-  asio::io_context loop;
+  serve::EventLoop loop;
+  asio::executor_work_guard<asio::io_context::executor_type> work{loop.get_executor()};
   BareListener listener;
   std::shared_ptr<Handler> handler = std::make_shared<Handler>();
   std::shared_ptr<Connection> connection;
@@ -79,7 +85,7 @@ TEST_CASE("a connection breaks if the peer acknowledges no data for too long") {
 
 TEST_CASE("a connection times out even if all unacknowledged data is in the kernel's buffer") {
   Bench bench;
-  for (int i = 0; i < 100 && unacknowledged_bytes(bench.connection->socket()) == 0; ++i) {
+  for (int i = 0; i < 100 && unacknowledged_bytes(bench.descriptor()) == 0; ++i) {
     bench.queue(2000);
   }
   bench.pass(2 * kStall);
@@ -130,17 +136,33 @@ TEST_CASE("finish() delivers the last message even if the peer is still sending"
   // The connection stays open until the peer closes it or the deadline passes.
   CHECK(bench.connection->is_open());
   CHECK(bench.handler->frames.empty());
+  // Meanwhile the loop comes to rest.
+  CHECK(run_until(bench.loop, [&] { return bench.loop.run_one_for(milliseconds(2)) == 0; }));
   bench.pass(kStall + 2 * kSweep);
   CHECK(bench.handler->broken.size() == 1);
 }
 
+TEST_CASE("a connection notices its end even if that arrives together with the last frames") {
+  for (const std::uint64_t count :
+       {std::uint64_t{1}, std::uint64_t{300}}) {  // one read, or several
+    Bench bench;
+    std::string frames;
+    for (std::uint64_t i = 0; i < count; ++i) encode(numbered(i), frames);
+    bench.peer->write(frames);
+    bench.peer->close();
+    REQUIRE(run_until(bench.loop, [&] { return !bench.handler->broken.empty(); }));
+    CHECK(bench.handler->frames.size() == count);
+    CHECK(bench.handler->broken == std::vector<std::string>{"the other side closed it"});
+  }
+}
+
 TEST_CASE("connections use TCP_USER_TIMEOUT and TCP_NODELAY") {
   Bench bench;
-  break_when_unacknowledged(bench.connection->socket(), milliseconds(1234));
+  break_when_unacknowledged(bench.descriptor(), milliseconds(1234));
   int limit_ms = 0;
   int no_delay = 0;
   socklen_t size = sizeof limit_ms;
-  const int descriptor = bench.connection->socket().native_handle();
+  const int descriptor = bench.descriptor();
   REQUIRE(getsockopt(descriptor, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms, &size) == 0);
   REQUIRE(getsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &no_delay, &size) == 0);
   CHECK(limit_ms == 1234);

@@ -44,6 +44,12 @@ TEST_CASE("each state of a connection accepts only certain messages") {
                                       "AppendResponse",    "MemberStatus",     "HeartbeatRequest",
                                       "HeartbeatResponse", "SnapshotResponse", "TimeoutNowRequest"};
   control.insert(control.end(), requests.begin(), requests.end());
+  const std::vector<std::string> responses = {
+      "Response Change", "Response Query",    "Response Status", "Response Members",
+      "Response Join",   "Response Done",     "Response Error",  "Response Service",
+      "Response Backup", "Response Overview", "Response Forward"};
+  std::vector<std::string> control_responses = responses;
+  control_responses.emplace_back("AppendResponse");
   const std::vector<Stage> stages = {
       {Expected::kHello, {"Hello", "ClientHello", "Probe"}},
       {Expected::kHelloAnswer, {"Welcome", "Refused"}},
@@ -51,10 +57,8 @@ TEST_CASE("each state of a connection accepts only certain messages") {
       {Expected::kControl, control},
       {Expected::kBulk, {"SnapshotRequest", "AppendRequest"}},
       {Expected::kRequests, requests},
-      {Expected::kResponses,
-       {"Response Change", "Response Query", "Response Status", "Response Members", "Response Join",
-        "Response Done", "Response Error", "Response Service",
-        "Response Backup", "Response Overview", "Response Forward"}}};
+      {Expected::kResponses, responses},
+      {Expected::kControlResponses, control_responses}};
   for (const Stage& stage : stages) {
     for (const Sample& each : samples()) {
       CAPTURE(static_cast<int>(stage.expected));

@@ -53,7 +53,7 @@ std::optional<Expected> after(Expected expected, const Frame& frame) {
     return Expected::kRequests;
   }
   if (std::holds_alternative<Welcome>(frame)) {
-    return Expected::kResponses;
+    return Expected::kControlResponses;
   }
   const bool last = std::holds_alternative<Refused>(frame) || std::holds_alternative<Probe>(frame) ||
                     std::holds_alternative<Probed>(frame);
@@ -86,6 +86,9 @@ void check_expected(Expected expected, const Frame& frame) {
       return;
     case Expected::kResponses:
       ENSURE(type == FrameType::kResponse);
+      return;
+    case Expected::kControlResponses:
+      ENSURE(type == FrameType::kResponse || type == FrameType::kAppendResponse);
       return;
   }
 }

@@ -96,6 +96,22 @@ TEST_CASE("pending events of a removed socket are dropped, even if its slot is r
   CHECK(third.events == "w ");
 }
 
+TEST_CASE("notify_later() calls a member from the loop, unless it was removed meanwhile") {
+  Set set;
+  Pair one, two;
+  Listener kept, removed;
+  REQUIRE(set.set->add(one.ends[0], kept, kept.ticket));
+  REQUIRE(set.set->add(two.ends[0], removed, removed.ticket));
+  set.run_loop();
+  set.set->notify_later(removed.ticket);
+  set.set->notify_later(kept.ticket);
+  set.set->remove(removed.ticket);
+  CHECK(kept.events == "w ");
+  set.run_loop();
+  CHECK(kept.events == "w  ");
+  CHECK(removed.events == "w ");
+}
+
 TEST_CASE("adding an invalid descriptor fails") {
   Set set;
   Listener member;

@@ -1,0 +1,141 @@
+#include "net/serve/event_loop.h"
+
+#include <doctest/doctest.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <asio/executor_work_guard.hpp>
+#include <asio/post.hpp>
+#include <asio/steady_timer.hpp>
+#include <chrono>
+#include <functional>
+#include <list>
+#include <memory>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "net/serve/ready_set.h"
+
+namespace ticketd::serve {
+namespace {
+
+/// A descriptor in a ReadySet that becomes readable on request.
+class Source final : public ReadySet::Member {
+ public:
+  Source(ReadySet& set, std::function<void()> on_readable)
+      : set_(set), on_readable_(std::move(on_readable)) {
+    REQUIRE(set_.add(descriptor_, *this, ticket_));
+    set_.watch_writable(descriptor_, ticket_, false);
+  }
+  ~Source() {
+    set_.remove(ticket_);
+    close(descriptor_);
+  }
+
+  void signal() const { CHECK(eventfd_write(descriptor_, 1) == 0); }
+  void make_urgent() { set_.set_urgent(ticket_, true); }
+
+ private:
+  void ready(bool readable, bool /*writable*/, bool /*read_on*/) override {
+    if (readable) on_readable_();
+  }
+
+  ReadySet& set_;
+  const std::function<void()> on_readable_;
+  const int descriptor_ = eventfd(0, EFD_CLOEXEC);
+  ReadySet::Ticket ticket_ = 0;
+};
+
+struct RunningLoop {
+  std::function<void()> note(const std::string& name) {
+    return [this, name] { events.push_back(name); };
+  }
+  void start_timer() {
+    timer.expires_after(std::chrono::microseconds(1));
+    timer.async_wait([this](asio::error_code) { events.emplace_back("timer"); });
+  }
+  void run_until_there_are(std::size_t count) {
+    while (events.size() < count) REQUIRE(loop.run_one_for(std::chrono::seconds(10)) == 1);
+  }
+  auto position_of(const std::string& name) const {
+    return std::find(events.begin(), events.end(), name) - events.begin();
+  }
+
+  EventLoop loop;
+  asio::executor_work_guard<asio::io_context::executor_type> work{loop.get_executor()};
+  std::shared_ptr<ReadySet> set = *ReadySet::open(loop);
+  asio::steady_timer timer{loop};
+  std::vector<std::string> events;
+};
+
+TEST_CASE_FIXTURE(RunningLoop, "all users of an event loop share a set, and none can stop it") {
+  const std::shared_ptr<ReadySet> other = *ReadySet::open(loop);
+  CHECK(other == set);
+  other->start();
+  other->stop();
+  const Source source(*set, note("socket"));
+  source.signal();
+  run_until_there_are(1);
+  CHECK(events == std::vector<std::string>{"socket"});
+}
+
+TEST_CASE_FIXTURE(RunningLoop, "other threads wake a waiting event loop, and can stop it") {
+  // Each step starts a thread and returns, so the loop has nothing to do until that thread acts.
+  std::jthread thread;
+  int left = 200;
+  std::function<void()> step = [&] {
+    thread = std::jthread([&, last = --left == 0] {
+      last ? loop.stop() : static_cast<void>(asio::post(loop, step));
+    });
+  };
+  asio::post(loop, step);
+  loop.run();
+  thread.join();
+  CHECK(left == 0);
+}
+
+TEST_CASE_FIXTURE(RunningLoop, "handlers that never end do not keep out sockets and timers") {
+  const std::function<void()> spin = [&] { asio::post(loop, spin); };
+  spin();
+  for (int i = 0; i < 10; ++i) loop.run_one();
+  const Source source(*set, note("socket"));
+  source.signal();
+  start_timer();
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  while (events.size() < 2 && std::chrono::steady_clock::now() < deadline) loop.run_one();
+  CHECK(events == std::vector<std::string>{"socket", "timer"});
+}
+
+TEST_CASE_FIXTURE(RunningLoop, "a socket comes before a timer that expired earlier") {
+  const Source source(*set, note("socket"));
+  start_timer();
+  std::this_thread::sleep_until(timer.expiry());
+  source.signal();
+  run_until_there_are(2);
+  CHECK(events == std::vector<std::string>{"socket", "timer"});
+}
+
+TEST_CASE_FIXTURE(RunningLoop, "urgent sockets and timers do not wait behind a crowd") {
+  constexpr int kCrowd = 500;
+  std::list<Source> crowd;
+  for (int i = 0; i < kCrowd; ++i) crowd.emplace_back(*set, note("client"));
+  Source member(*set, note("member"));
+  member.make_urgent();
+  asio::post(loop, note("start"));
+  run_until_there_are(1);
+  for (const Source& client : crowd) client.signal();
+  member.signal();
+  start_timer();
+  std::this_thread::sleep_until(timer.expiry());
+  while (std::count(events.begin(), events.end(), "client") < kCrowd) {
+    run_until_there_are(events.size() + 1);
+  }
+  CHECK(position_of("member") == 1);
+  CHECK(position_of("timer") < kCrowd);
+}
+
+}  // namespace
+}  // namespace ticketd::serve
