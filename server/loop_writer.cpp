@@ -63,9 +63,13 @@ void LoopWriter::take_turn() {
     jobs_.pop_front();
     busy_ = true;
   }
-  set_timer(limits_.timeout);
+  // Setting the timer is a system call, so one setting covers many jobs. If the timer fires between
+  // two jobs, the standby thread ignores it.
+  if (const Clock::time_point now = Clock::now(); timer_fires_at_ < now + limits_.timeout) {
+    timer_fires_at_ = now + 2 * limits_.timeout;
+    set_timer(2 * limits_.timeout);
+  }
   do_and_time(std::move(job));
-  set_timer(std::chrono::nanoseconds(0));
   std::unique_lock lock(mutex_);
   busy_ = false;
   if (on_standby_) wake_standby();

@@ -21,10 +21,10 @@ namespace ticketd::server {
 ///
 /// Handing a save to another thread and back costs two wake-ups. On idle cores, each wake-up takes
 /// about a fifth as long as a flush. The loop has little else to do during a flush, so it might as
-/// well wait for the disk. But a disk can hang at any time. If a job takes longer than `timeout`, a
-/// standby thread runs the loop until the job is done, so that the node can still step down and
-/// answer clients. Exactly one thread runs the loop at any time. While jobs take longer than
-/// `quick` on average, they run on a worker thread.
+/// well wait for the disk. But a disk can hang at any time. Once a job has taken between one and
+/// two times `timeout`, a standby thread runs the loop until the job is done, so that the node can
+/// still step down and answer clients. Exactly one thread runs the loop at any time. While jobs
+/// take longer than `quick` on average, they run on a worker thread.
 ///
 /// io_uring with O_DIRECT would need no thread. But it was not measurably faster with 1, 64 or 256
 /// clients, and most containers forbid it.
@@ -60,7 +60,7 @@ class LoopWriter final : public store::Executor {
   void post_turn();
   void take_turn();
   void do_and_time(Job job);
-  /// Wakes the standby thread after this delay. Zero disables the timer.
+  /// Wakes the standby thread after this delay.
   void set_timer(std::chrono::nanoseconds delay);
   void stand_by();
   void run_loop();
@@ -73,6 +73,8 @@ class LoopWriter final : public store::Executor {
   /// the event loop. Use only on the event loop's thread.
   Lifetime lifetime_;
   int timer_ = -1;
+  /// timer_ fires at this time or shortly after. Use only in take_turn().
+  Clock::time_point timer_fires_at_;
 
   std::mutex mutex_;
   std::condition_variable changed_;

@@ -9,11 +9,14 @@ namespace ticketd::store {
 namespace {
 
 constexpr std::chrono::milliseconds kPauseWhileFull(200);
+/// Checking that the file still exists is a system call, so writes in quick succession share one
+/// check. This adds little to the damage, because a deletion loses all earlier writes as well.
+constexpr std::chrono::milliseconds kBetweenNameChecks(2);
 
 }  // namespace
 
 Status JournalFile::write(std::uint64_t offset, std::string_view bytes) {
-  if (!file_.has_name()) {
+  if (was_deleted()) {
     return lost(Error{name() + " was deleted while the node was running, so all writes since then "
                                "are lost"});
   }
@@ -41,6 +44,13 @@ Status JournalFile::sync() {
   }
   full_ = false;
   return error == 0 ? Status() : lost(system_error("sync", name(), error));
+}
+
+bool JournalFile::was_deleted() {
+  const auto now = std::chrono::steady_clock::now();
+  if (now < next_name_check_) return false;
+  next_name_check_ = now + kBetweenNameChecks;
+  return !file_.has_name();
 }
 
 int JournalFile::write_when_there_is_space(std::uint64_t offset, std::string_view bytes) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -34,6 +35,7 @@ class JournalFile final : public BlockFile {
   void give_up() { giving_up_ = true; }
 
  private:
+  bool was_deleted();
   int write_when_there_is_space(std::uint64_t offset, std::string_view bytes);
   bool wait_for_space(int error);
   Error lost(Error why);
@@ -41,6 +43,7 @@ class JournalFile final : public BlockFile {
   File file_;
   const Durability durability_;
   const std::string failure_mark_;
+  std::chrono::steady_clock::time_point next_name_check_;
   std::uint64_t last_offset_ = 0;
   std::string_view last_bytes_;
   std::atomic<bool> full_ = false;

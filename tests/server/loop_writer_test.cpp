@@ -7,10 +7,13 @@
 #include <asio/steady_timer.hpp>
 #include <functional>
 #include <future>
+#include <memory>
 #include <optional>
 #include <string>
 #include <thread>
 #include <vector>
+
+#include "net/serve/event_loop.h"
 
 namespace ticketd::server {
 namespace {
@@ -21,7 +24,7 @@ constexpr microseconds kEver = std::chrono::hours(1);
 constexpr microseconds kNever{-1};
 
 struct Fixture {
-  asio::io_context loop{1};
+  serve::EventLoop loop;
   std::vector<std::string> done;
   std::vector<std::thread::id> threads;
 
@@ -75,6 +78,28 @@ TEST_CASE_FIXTURE(Fixture, "while a job hangs, another thread runs the loop") {
   CHECK(threads[0] != own);
   CHECK(threads[1] == own);
   CHECK(threads[2] == own);
+}
+
+TEST_CASE_FIXTURE(Fixture, "a hanging job is noticed after any number of fast ones") {
+  LoopWriter writer(loop, {.timeout = microseconds(200), .quick = kEver});
+  auto work = asio::make_work_guard(loop);
+  constexpr std::size_t kHangs = 20;
+  std::size_t rescues = 0;
+  for (std::size_t fast = 0; fast < kHangs; ++fast) {
+    for (std::size_t i = 0; i < fast; ++i) writer.post([] {});
+    writer.post([&] {
+      const auto disk = std::make_shared<std::promise<void>>();
+      std::future<void> done_on_loop = disk->get_future();
+      post_event([&rescues, disk] {
+        ++rescues;
+        disk->set_value();
+      });
+      done_on_loop.wait();
+    });
+  }
+  writer.post([&] { work.reset(); });
+  loop.run();
+  CHECK(rescues == kHangs);
 }
 
 TEST_CASE_FIXTURE(Fixture, "while a job hangs, timers fire, but the next job waits") {
