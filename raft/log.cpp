@@ -167,7 +167,22 @@ Entries Log::slice(Index from, Index to, std::size_t max_bytes) const {
     }
     ++end;
   }
-  return Entries(begin, end);
+  Entries entries;
+  if (!spare_.empty()) {
+    entries = std::move(spare_.back());
+    spare_.pop_back();
+  }
+  entries.assign(begin, end);
+  return entries;
+}
+
+void Log::reuse(Entries entries) {
+  constexpr std::size_t kKeptEntries = 16;
+  if (!entries.empty() && entries.capacity() <= kKeptEntries &&
+      spare_.size() < Configuration::kMaxMembers) {
+    entries.clear();
+    spare_.push_back(std::move(entries));
+  }
 }
 
 void Log::evict(Index limit, std::size_t max_bytes) {

@@ -56,6 +56,8 @@ class Log {
   /// Returns the cached entries [from, to]. Stops early to stay within max_bytes, but always
   /// returns at least one entry. Requires cached_first() <= from <= to <= last.
   Entries slice(Index from, Index to, std::size_t max_bytes) const;
+  /// Takes back a result of slice() that is no longer needed, so that slice() can reuse its memory.
+  void reuse(Entries entries);
   /// Drops the oldest cached entries until at most max_bytes are left, but keeps all entries after
   /// `limit`.
   void evict(Index limit, std::size_t max_bytes);
@@ -77,6 +79,8 @@ class Log {
   std::vector<ConfigurationAt> configurations_;
   std::deque<Entry> cached_;                     // consecutive, ends at last_
   std::size_t cached_bytes_ = 0;                 // the sum of charge() over cached_
+  /// Empty vectors for slice().
+  mutable std::vector<Entries> spare_;
 };
 
 }  // namespace ticketd::raft

@@ -166,6 +166,16 @@ Ready Node::take_ready() {
   return ready;
 }
 
+void Node::recycle(Ready& ready) {
+  for (Envelope& envelope : ready.messages) {
+    if (auto* append = std::get_if<AppendRequest>(&envelope.message)) {
+      state_->log.reuse(std::move(append->entries));
+    }
+  }
+  state_->log.reuse(std::move(ready.committed));
+  ready.clear();
+}
+
 MemberId Node::self() const { return state_->self(); }
 Role Node::role() const { return state_->role; }
 Term Node::current_term() const { return state_->current_term(); }

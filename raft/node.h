@@ -186,6 +186,8 @@ class Node {
   /// allocations.
   void take_ready(Ready& ready);
   Ready take_ready();
+  /// Empties a Ready that was carried out, and keeps some of its memory for later ones.
+  void recycle(Ready& ready);
 
   // --- Views (references are valid until the next non-const call) --------------------------------
   MemberId self() const;

@@ -95,7 +95,7 @@ void Replica::turn() {
     if (ready_.empty()) break;
     more = !ready_.nothing_but_messages();  // sending messages creates no new work for this turn
     carry_out(ready_);
-    ready_.clear();
+    node_.recycle(ready_);
   }
   if (!context_.has_ended()) follow_changes();
   if (!context_.has_ended()) waits_.attempt_all();

@@ -32,7 +32,8 @@ class InFlight {
   std::size_t room() const { return kMaxHeld - held_; }
 
   /// Adds the waiters of an entry, in the order of its outcomes. Requires room() for all of them.
-  void add(LogPosition log_position, Waiters waiters) {
+  /// Returns an empty list, whose memory the caller may reuse.
+  Waiters add(LogPosition log_position, Waiters waiters) {
     ENSURE(!waiters.empty());
     std::size_t size = 0;
     for (const Waiter& waiter : waiters) {
@@ -42,9 +43,14 @@ class InFlight {
     ENSURE_LE(size, room());
     held_ += size;
     waiting_ += size;
-    const bool fresh =
-        proposals_.try_emplace(log_position, Proposal{std::move(waiters), size}).second;
-    ENSURE(fresh);
+    ENSURE(!proposals_.contains(log_position));
+    if (spare_) {
+      spare_.key() = log_position;
+      proposals_.insert(std::exchange(spare_, {}));
+    }
+    Proposal& proposal = proposals_[log_position];
+    proposal.size = size;
+    return std::exchange(proposal.waiters, std::move(waiters));
   }
 
   bool empty() const { return proposals_.empty(); }
@@ -58,7 +64,7 @@ class InFlight {
   template <class Outcome, class ToAnswer>
   void applied(LogPosition log_position, const std::vector<Outcome>& outcomes, ToAnswer to_answer) {
     while (!proposals_.empty() && proposals_.begin()->first.index <= log_position.index) {
-      const auto node = proposals_.extract(proposals_.begin());
+      auto node = proposals_.extract(proposals_.begin());
       // Entries are applied in order, so no proposal with a lower index is left.
       ENSURE_EQ(node.key().index, log_position.index);
       if (node.key() != log_position) {
@@ -69,6 +75,8 @@ class InFlight {
       settle(node.mapped(), [&](std::size_t first, std::size_t times) {
         return to_answer(std::span(outcomes).subspan(first, times));
       });
+      node.mapped().waiters.clear();
+      spare_ = std::move(node);
     }
   }
   /// Call this when a snapshot has replaced the state up to `index`. Requests that were proposed up
@@ -151,6 +159,8 @@ class InFlight {
   /// loses the leadership, regains it, and proposes index 12 again in term 4. Either proposal may
   /// still be committed.
   std::map<LogPosition, Proposal> proposals_;
+  /// The last proposal that was applied, without its waiters. add() reuses its memory.
+  typename std::map<LogPosition, Proposal>::node_type spare_;
   std::optional<raft::Time> next_expiry_;
   std::size_t waiting_ = 0;  // <= held_
   std::size_t held_ = 0;     // <= kMaxHeld

@@ -42,12 +42,14 @@ class Proposer : public Service {
     if (batch_delay_.wait(host_->now())) return;
     batch_delay_.proposed();
     while (!queue_.empty() && in_flight_.room() >= Queue::kMaxGroup) {
-      Group group = queue_.next_group();
+      Group group = queue_.next_group(std::exchange(spare_group_, {}));
       Entry entry = make_entry(group, host_->time_us());
       const Result<LogPosition> place = host_->propose(std::move(entry.bytes));
       if (place) {
-        in_flight_.add(*place, std::move(group.waiters));
-        cache_records(*entry.command);
+        group.requests.clear();
+        spare_group_ = {std::move(group.requests),
+                        in_flight_.add(*place, std::move(group.waiters))};
+        if (entry.command) cache_records(*entry.command);
       } else {
         refuse_all(group.waiters, Reason::kBusy, place.error().message);
       }
@@ -85,7 +87,8 @@ class Proposer : public Service {
  protected:
   struct Entry {
     std::string bytes;
-    /// The command that `bytes` decodes to. Its records are loaded during the replication.
+    /// The command that `bytes` decodes to. Its records are loaded during the replication. May be
+    /// null if they are in memory.
     std::unique_ptr<const Command> command;
   };
 
@@ -167,6 +170,8 @@ class Proposer : public Service {
 
   Host* host_ = nullptr;
   Queue queue_;
+  /// Empty. Kept to reuse its memory.
+  Group spare_group_;
   BatchDelay batch_delay_;
   InFlight<Answer> in_flight_;
   std::uint64_t applied_ = 0;

@@ -68,9 +68,9 @@ class RequestQueue {
   }
 
   /// Removes the oldest requests, as many as fit into one entry. Requires a non-empty queue.
-  Group next_group() {
-    ENSURE(!empty());
-    Group group;
+  /// Reuses the memory of `group`, which must be empty.
+  Group next_group(Group group = {}) {
+    ENSURE(!empty() && group.requests.empty() && group.waiters.empty());
     std::size_t left = kMaxGroup;
     while (next_ < waiting_.size() && waiting_[next_].together <= left) {
       Waiting& next = waiting_[next_++];

@@ -90,25 +90,16 @@ void JournaledDisk::start_waiting_save() {
 void JournaledDisk::write_waiting_save() {
   WaitingSave waiting = *std::exchange(waiting_save_, std::nullopt);
   const bool flush = options_.durability == Durability::kHigh || promises(waiting.save);
-  Journal::Placed placed = journal_.place(waiting.save, checkpoints_);
+  writing_.placed = journal_.place(waiting.save, checkpoints_);
+  writing_.done = std::move(waiting.done);
+  writing_.sequence = journal_.last_sequence();
   remember(std::move(waiting.save));
-  auto job = [this, placed = std::move(placed), done = std::move(waiting.done), flush,
-              sequence = journal_.last_sequence()]() mutable {
-    journal_.write(placed);
-    const std::chrono::nanoseconds took = flush ? this->flush() : std::chrono::nanoseconds(0);
-    post_to_loop(
-        [this, record = std::move(placed.record), done = std::move(done), flush, sequence,
-         took]() mutable {
-          counters_.journal_bytes += record.size();
-          journal_.reuse(std::move(record));
-          save_outstanding_ = false;
-          if (flush) {
-            flushed(sequence, took);
-          }
-          done();
-        });
+  auto job = [this, flush] {
+    journal_.write(writing_.placed);
+    if (flush) writing_.flush_time = this->flush();
+    post_to_loop([this, flush] { written(flush); });
   };
-  writer_.post(std::move(job));
+  writer_.post(job);
   if (!flush) {
     arm_flush();
   }
@@ -130,6 +121,16 @@ bool JournaledDisk::promises(const raft::Save& save) const {
   return std::any_of(save.entries.begin(), save.entries.end(), [](const raft::Entry& entry) {
     return entry.type == raft::EntryType::kConfiguration;
   });
+}
+
+void JournaledDisk::written(bool was_flushed) {
+  counters_.journal_bytes += writing_.placed.record.size();
+  journal_.reuse(std::move(writing_.placed.record));
+  save_outstanding_ = false;
+  if (was_flushed) {
+    flushed(writing_.sequence, writing_.flush_time);
+  }
+  std::exchange(writing_.done, nullptr)();
 }
 
 std::chrono::nanoseconds JournaledDisk::flush() {

@@ -101,6 +101,13 @@ class JournaledDisk final : public Disk {
     raft::Save save;
     Done done;
   };
+  /// A save that is being written to the journal. The writer owns it until it has reported back.
+  struct Writing {
+    Journal::Placed placed;
+    Done done;
+    std::uint64_t sequence = 0;
+    std::chrono::nanoseconds flush_time{0};
+  };
   /// A batch that is being written to the database. Until the write has finished, only the
   /// checkpointer may use `batch.changes`, `deferred` and `committed`.
   struct InFlight {
@@ -147,6 +154,7 @@ class JournaledDisk final : public Disk {
   // --- Saving and checkpoints (journaled_disk.cpp) -----------------------------------------------
   void start_waiting_save();
   void write_waiting_save();
+  void written(bool was_flushed);
   /// Returns true if the save contains a promise (a term, vote or configuration), which must be
   /// flushed at every durability level.
   bool promises(const raft::Save& save) const;
@@ -228,6 +236,7 @@ class JournaledDisk final : public Disk {
   /// The last saved hard state.
   raft::HardState hard_state_;
   std::optional<WaitingSave> waiting_save_;
+  Writing writing_;
   bool save_outstanding_ = false;
   /// Everything saved and applied since the last batch.
   Batch pending_;

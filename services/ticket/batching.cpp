@@ -1,8 +1,9 @@
 #include "services/ticket/batching.h"
 
-#include <iterator>
+#include <algorithm>
 #include <memory>
-#include <unordered_map>
+#include <numeric>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -15,51 +16,8 @@ namespace {
 static_assert(kMaxTimes <= Proposer::Queue::kMaxGroup);
 static_assert(kMaxGroup <= Proposer::Queue::kMaxGroup);
 
-/// Adds requests to a batch one by one.
-class BatchBuilder {
- public:
-  void add(Request request, Waiter waiter) {
-    const bool plain = request.kind == Kind::kTake && request.key.empty();
-    const auto open = open_.find(request.sequence);
-    if (plain && open != open_.end()) {
-      auto& values = operations_[open->second].values;
-      values.insert(values.end(), request.times, request.value);
-      waiters_[open->second].push_back(std::move(waiter));
-      return;
-    }
-    if (plain) {
-      open_.emplace(request.sequence, operations_.size());
-    } else if (open != open_.end()) {
-      // Stop merging into the earlier operation, so that later requests cannot overtake this one.
-      open_.erase(open);
-    }
-    keyed_ = keyed_ || !request.key.empty();
-    operations_.push_back({request.kind, std::move(request.sequence),
-                           std::vector<std::uint64_t>(request.times, request.value),
-                           std::move(request.key)});
-    waiters_.emplace_back().push_back(std::move(waiter));
-  }
-
-  Batched finish(std::uint64_t stamp_us, KeyLimits limits) {
-    Batched batched;
-    batched.batch.stamp_us = stamp_us;
-    if (keyed_) batched.batch.limits = limits;
-    batched.batch.operations = std::move(operations_);
-    // Avoids a copy if there is only one sequence, which is the usual case.
-    batched.waiters = std::move(waiters_.front());
-    for (auto more = waiters_.begin() + 1; more != waiters_.end(); ++more) {
-      std::move(more->begin(), more->end(), std::back_inserter(batched.waiters));
-    }
-    return batched;
-  }
-
- private:
-  std::vector<Operation> operations_;
-  std::vector<Waiters> waiters_;  // one list for each operation
-  /// For each sequence, the index of the operation that later kTake requests can be merged into.
-  std::unordered_map<std::string, std::size_t> open_;
-  bool keyed_ = false;
-};
+/// Returns true if a Request or an Operation can be merged with others of its sequence.
+bool is_mergeable(const auto& change) { return change.kind == Kind::kTake && change.key.empty(); }
 
 struct PendingGroup {
   std::vector<Answer> answers;
@@ -77,13 +35,53 @@ GroupAnswer as_one(std::vector<Answer> answers) {
 
 }  // namespace
 
-Batched to_batch(Proposer::Group group, std::uint64_t stamp_us, KeyLimits limits) {
-  BatchBuilder builder;
+Batch& BatchBuilder::build(Proposer::Group& group, std::uint64_t stamp_us, KeyLimits limits) {
+  batch_.operations.clear();
+  batch_.stamp_us = stamp_us;
+  batch_.limits = {};
+  operation_of_.clear();
   for (std::size_t i = 0; i < group.requests.size(); ++i) {
     ENSURE_EQ(group.requests[i].times, group.waiters[i].times);
-    builder.add(std::move(group.requests[i]), std::move(group.waiters[i]));
+    if (!group.requests[i].key.empty()) batch_.limits = limits;
+    operation_of_.push_back(add(group.requests[i]));
   }
-  return builder.finish(stamp_us, limits);
+  if (!open_.empty()) open_.clear();  // clear() visits all buckets, even if they are empty
+  if (!std::is_sorted(operation_of_.begin(), operation_of_.end())) sort(group.waiters);
+  return batch_;
+}
+
+/// Returns the index of the request's operation.
+std::size_t BatchBuilder::add(Request& request) {
+  std::vector<Operation>& operations = batch_.operations;
+  const auto merge_into = [&](std::size_t index) {
+    operations[index].values.push_back(request.value, request.times);
+    return index;
+  };
+  const bool last_is_open = !operations.empty() && is_mergeable(operations.back());
+  const bool continues_last = last_is_open && operations.back().sequence == request.sequence;
+  if (continues_last && is_mergeable(request)) return merge_into(operations.size() - 1);
+  if (const auto open = open_.find(request.sequence); open != open_.end()) {
+    if (is_mergeable(request)) return merge_into(open->second);
+    // Stop merging into the earlier operation, so that later requests cannot overtake this one.
+    open_.erase(open);
+  }
+  if (last_is_open && !continues_last) {
+    open_.emplace(operations.back().sequence, operations.size() - 1);
+  }
+  operations.push_back({request.kind, std::move(request.sequence), {}, std::move(request.key)});
+  return merge_into(operations.size() - 1);
+}
+
+/// A stable counting sort by operation.
+void BatchBuilder::sort(Waiters& waiters) const {
+  std::vector<std::size_t> next(batch_.operations.size() + 1);
+  for (const std::size_t operation : operation_of_) ++next[operation + 1];
+  std::partial_sum(next.begin(), next.end(), next.begin());
+  Waiters sorted(waiters.size());
+  for (std::size_t i = 0; i < waiters.size(); ++i) {
+    sorted[next[operation_of_[i]]++] = std::move(waiters[i]);
+  }
+  waiters = std::move(sorted);
 }
 
 std::size_t count(std::span<const Request> requests) {

@@ -5,6 +5,9 @@
 #include <cstdint>
 #include <functional>
 #include <span>
+#include <string>
+#include <unordered_map>
+#include <vector>
 
 #include "services/proposer.h"
 #include "services/ticket/answers.h"
@@ -19,16 +22,28 @@ using Waiter = services::Waiter<Answer>;
 using Waiters = std::vector<Waiter>;
 using AnswerDone = std::function<void(Answer)>;
 
-struct Batched {
-  Batch batch;
-  /// The waiters, in the order of the batch's outcomes.
-  Waiters waiters;
-};
-
 /// Merges all requests that take numbers from the same sequence into one operation. The size of an
 /// entry then depends on the number of sequences, not of requests. Requests with an idempotency key
 /// are not merged. The requests for each sequence keep their order.
-Batched to_batch(Proposer::Group group, std::uint64_t stamp_us, KeyLimits limits);
+///
+/// Keeps its memory from one entry to the next. Owned by the Issuer.
+class BatchBuilder {
+ public:
+  /// Moves from the group's requests, and sorts its waiters into the order of the batch's outcomes.
+  /// The caller may move from the result, which is valid until the next call.
+  Batch& build(Proposer::Group& group, std::uint64_t stamp_us, KeyLimits limits);
+
+ private:
+  std::size_t add(Request& request);
+  void sort(Waiters& waiters) const;
+
+  Batch batch_;
+  /// For each request, the index of its operation.
+  std::vector<std::size_t> operation_of_;
+  /// For each sequence, the index of the operation that later requests can be merged into. The last
+  /// operation is not listed until another one follows, so a single sequence needs no hashing.
+  std::unordered_map<std::string, std::size_t> open_;
+};
 
 using GroupDone = std::function<void(GroupAnswer)>;
 

@@ -80,7 +80,6 @@ Operation read_operation(ByteReader& in, std::size_t& requests_left) {
     return operation;
   }
   requests_left -= static_cast<std::size_t>(count);
-  operation.values.reserve(static_cast<std::size_t>(count));
   for (std::uint64_t i = 0; i < count; ++i) {
     operation.values.push_back(operation.kind == Kind::kRemove ? 0 : in.varint());
   }
@@ -109,6 +108,8 @@ Result<Batch> read_batch(ByteReader& in) {
   if (operations == 0 || operations > requests_left || has_limits > 1) {
     in.fail();
   }
+  // The count is not verified yet, but each operation takes at least two bytes.
+  batch.operations.reserve(std::min<std::uint64_t>(operations, in.remaining() / 2));
   for (std::uint64_t i = 0; i < operations && in.ok(); ++i) {
     batch.operations.push_back(read_operation(in, requests_left));
   }

@@ -8,6 +8,7 @@
 
 #include "base/result.h"
 #include "services/ticket/change.h"
+#include "services/ticket/values.h"
 
 namespace ticketd::ticket {
 
@@ -27,7 +28,7 @@ struct Operation {
   ///   kCreate          the same
   ///   kRemove          0; exactly one value
   ///   kRaiseBeginning  the new first number; exactly one value, and `sequence` is empty
-  std::vector<std::uint64_t> values;
+  Values values;
   /// The idempotency key, or empty. Allowed only for kTake and kAdvance, and only if there is
   /// exactly one value.
   std::string key;

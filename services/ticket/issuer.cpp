@@ -1,5 +1,6 @@
 #include "services/ticket/issuer.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -7,6 +8,7 @@
 #include "base/check.h"
 #include "base/metrics/page.h"
 #include "services/ticket/import.h"
+#include "services/ticket/records.h"
 
 namespace ticketd::ticket {
 namespace {
@@ -75,9 +77,15 @@ std::optional<Refusal> Issuer::refusal_of(std::span<const Request> requests) {
 }
 
 Issuer::Entry Issuer::make_entry(Group& group, std::uint64_t time_us) {
-  Batched batched = to_batch(std::move(group), time_us, options_.key_limits);
-  group = {{}, std::move(batched.waiters)};
-  return {encode(batched.batch), std::make_unique<const BatchCommand>(std::move(batched.batch))};
+  Batch& batch = builder_.build(group, time_us, options_.key_limits);
+  Entry entry{encode(batch), nullptr};
+  const auto may_need_disk = [this](const Operation& operation) {
+    return !operation.key.empty() || !host().state().is_cached(sequence_key(operation.sequence));
+  };
+  if (std::any_of(batch.operations.begin(), batch.operations.end(), may_need_disk)) {
+    entry.command = std::make_unique<const BatchCommand>(std::exchange(batch, {}));
+  }
+  return entry;
 }
 
 // --- From the log to the answer ------------------------------------------------------------------

@@ -1,6 +1,6 @@
 // The ticket service on one member of the cluster.
 //
-// A services::Proposer writes changes to the log, after to_batch() has combined them. The class
+// A services::Proposer writes changes to the log, after a BatchBuilder has merged them. The class
 // Queries answers reads, which need no log entry.
 #pragma once
 
@@ -79,6 +79,7 @@ class Issuer final : public Proposer {
 
   IssuerOptions options_;
   const StateMachine machine_;
+  BatchBuilder builder_;
   std::optional<Queries> queries_;
   /// Totals of the entries that this member has applied since it started. numbers_issued_ includes
   /// only entries that were applied while this member was the leader.

@@ -11,7 +11,7 @@ namespace ticketd {
 /// Returns a batch of `requests` requests. Each takes one number from the unnamed sequence.
 inline ticket::Batch take_batch(std::uint64_t requests) {
   ticket::Operation operation;
-  operation.values.assign(requests, 1);
+  operation.values.push_back(1, requests);
   return {1'000'000, {}, {operation}};
 }
 

@@ -13,11 +13,20 @@ Request taking(std::string sequence, std::uint64_t count, std::string key = {}) 
   return {Kind::kTake, std::move(sequence), count, std::move(key)};
 }
 
+struct Batched {
+  Batch batch;
+  Waiters waiters;
+};
+
 /// A request queue whose next_group() returns the requests as a batch.
 struct RequestQueue : Proposer::Queue {
   Batched next_group(std::uint64_t stamp_us, KeyLimits limits) {
-    return to_batch(Proposer::Queue::next_group(), stamp_us, limits);
+    Group group = Proposer::Queue::next_group();
+    const Batch& batch = builder.build(group, stamp_us, limits);
+    return {batch, std::move(group.waiters)};
   }
+
+  BatchBuilder builder;
 };
 
 Waiter waiter(std::vector<int>& answered, int name, std::uint64_t deadline = 100) {
@@ -186,6 +195,46 @@ TEST_CASE(
                               {Kind::kRemove, "a", {0}, ""}}});
   for (Waiter& each : group.waiters) each.done(Done{});
   CHECK(answered == std::vector<int>{0, 1, 7, 2, 3, 4, 5, 6, 8});
+}
+
+TEST_CASE("every short list of requests is merged as by a plain search, with one reused builder") {
+  const std::vector<Request> kinds = {taking("a", 1),
+                                      taking("b", 1),
+                                      taking("c", 1),
+                                      taking("a", 1, "key"),
+                                      {Kind::kAdvance, "b", 1, ""}};
+  constexpr int kLength = 5;
+  constexpr std::size_t kLists = 3'125;  // kinds.size() to the power of kLength
+  const auto is_plain = [](const auto& each) {
+    return each.kind == Kind::kTake && each.key.empty();
+  };
+  RequestQueue queue;
+  for (std::size_t list = 0; list < kLists; ++list) {
+    std::vector<int> answered;
+    std::vector<Operation> expected;
+    std::vector<std::vector<int>> names;
+    std::size_t digits = list;
+    for (int name = 1; name <= kLength; ++name, digits /= kinds.size()) {
+      Request request = kinds[digits % kinds.size()];
+      request.value = static_cast<std::uint64_t>(name);
+      std::size_t end = expected.size();
+      while (end > 0 && expected[end - 1].sequence != request.sequence) --end;
+      if (end == 0 || !is_plain(request) || !is_plain(expected[end - 1])) {
+        expected.push_back({request.kind, request.sequence, {}, request.key});
+        names.emplace_back();
+        end = expected.size();
+      }
+      expected[end - 1].values.push_back(request.value);
+      names[end - 1].push_back(name);
+      queue.add(std::move(request), waiter(answered, name));
+    }
+    const Batched group = queue.next_group(0, kKeyLimits);
+    REQUIRE(group.batch.operations == expected);
+    for (const Waiter& each : group.waiters) each.done(Done{});
+    std::vector<int> order;
+    for (const auto& some : names) order.insert(order.end(), some.begin(), some.end());
+    REQUIRE(answered == order);
+  }
 }
 
 }  // namespace
