@@ -97,6 +97,9 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   void sweep(Clock::time_point now);
 
   bool is_open() const { return socket_.is_open(); }
+  /// Returns true if the peer has acknowledged nothing for a quarter of the stall limit, although
+  /// data is outstanding.
+  bool is_stalling() const { return swept_at_ - progress_at_ > stall_limit_ / 4; }
   /// Number of queued bytes that were not passed to the kernel yet.
   std::size_t unsent() const {
     return gathering_.size() + sealed_.size() + sending_.size() - sent_;

@@ -27,6 +27,8 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
 
   const Peer& peer() const { return peer_; }
   bool is_ready() const { return state_ == State::kReady; }
+  /// Returns true if the link is ready, and its data seems to arrive.
+  bool is_healthy() const { return is_ready() && !connection_->is_stalling(); }
   /// Returns true if the link is ready and the peer supports the given protocol version.
   bool speaks(std::uint8_t version) const { return is_ready() && version_ >= version; }
   /// Returns the reason for the last failure. Cleared when the link becomes ready.

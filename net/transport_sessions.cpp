@@ -111,7 +111,7 @@ void TransportCore::ended(const std::shared_ptr<Session>& session) {
 bool TransportCore::acknowledge(Links& links, const raft::Envelope& envelope) {
   // A leader that its followers cannot dial gets no forwarded requests, so it must lose its
   // majority and step down.
-  if (!links.control->is_ready()) {
+  if (!links.control->is_healthy()) {
     return false;
   }
   std::shared_ptr<Session> session = links.incoming.lock();

@@ -73,7 +73,9 @@ TEST_CASE("a connection breaks if the peer acknowledges no data for too long") {
     bench.queue(5 << 20);
   }
   CHECK(bench.connection->unsent() > 0);
+  CHECK(!bench.connection->is_stalling());
   bench.pass(kStall);
+  CHECK(bench.connection->is_stalling());
   CHECK(bench.handler->broken.empty());
   bench.pass(3 * kSweep);
   REQUIRE(bench.handler->broken.size() == 1);
@@ -110,6 +112,7 @@ TEST_CASE(
     return bench.due() == 0;
   }));
   bench.pass(100 * kStall);
+  CHECK(!bench.connection->is_stalling());
   CHECK(bench.handler->broken.empty());
 }
 
