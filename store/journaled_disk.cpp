@@ -245,9 +245,10 @@ JournaledDisk::InFlight JournaledDisk::gather(Done done) {
 }
 
 void JournaledDisk::prepare(InFlight& in_flight) {
-  if (in_flight.changes == nullptr) return;
+  const std::shared_ptr<const Changes> changes = std::exchange(in_flight.changes, nullptr);
+  if (changes == nullptr) return;
   in_flight.batch.changes = in_flight.deferred.advance(
-      *in_flight.changes, *engine_.view(in_flight.generation), in_flight.policy);
+      *changes, *engine_.view(in_flight.generation), in_flight.policy);
 }
 
 void JournaledDisk::begin_checkpoint(Done done) {
@@ -270,9 +271,8 @@ void JournaledDisk::run_checkpoint(const std::shared_ptr<InFlight>& in_flight, b
     if (free_space_first) {
       const CommitResult relief = engine_.free_space();
       post_to_loop([this, relief] { space_freed(relief); });
-    } else {
-      prepare(*in_flight);
     }
+    prepare(*in_flight);
     const auto began = std::chrono::steady_clock::now();
     const CommitResult result = engine_.store(in_flight->batch);
     const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - began;
@@ -310,7 +310,7 @@ void JournaledDisk::committed(const CommitResult& committed, std::chrono::nanose
   } else {
     overlay_->committed(std::move(in_flight->deferred));
     // An idle node merges without pauses.
-    const bool was_idle = in_flight->batch.entries.empty() && in_flight->changes->size() == 0;
+    const bool was_idle = in_flight->batch.entries.empty() && !in_flight->batch.applied;
     if (was_idle && !has_unstored() && has_work()) checkpoint_due_ = true;
     if (in_flight->done != nullptr) {
       save_outstanding_ = false;

@@ -109,12 +109,12 @@ class JournaledDisk final : public Disk {
     std::chrono::nanoseconds flush_time{0};
   };
   /// A batch that is being written to the database. Until the write has finished, only the
-  /// checkpointer may use `batch.changes`, `deferred` and `committed`.
+  /// checkpointer may use `batch.changes`, `changes`, `deferred` and `committed`.
   struct InFlight {
     Batch batch;
     /// Callback of a save that bypassed the journal.
     Done done;
-    /// Null if a snapshot is installed.
+    /// Null once the batch is prepared, or if a snapshot is installed.
     std::shared_ptr<const Changes> changes{};
     std::uint64_t generation = 0;
     DeferredChanges::Policy policy{};
@@ -172,7 +172,7 @@ class JournaledDisk final : public Disk {
   void begin_if_due();
   void begin_checkpoint(Done done);
   InFlight gather(Done done);
-  /// Fills `batch.changes`. Call this once, before the batch is stored.
+  /// Fills `batch.changes`, unless an earlier attempt to store the batch has done that.
   void prepare(InFlight& in_flight);
   void submit(bool free_space_first);
   void run_checkpoint(const std::shared_ptr<InFlight>& in_flight, bool free_space_first);

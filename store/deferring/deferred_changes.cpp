@@ -165,6 +165,7 @@ std::string DeferredChanges::advance(const Changes& changes, const StateView& ta
                                      const Policy& policy) {
   const bool had_rows = bytes() > 0;
   ByteWriter writes;
+  writes.reserve(2 * changes.bytes());
   ByteWriter run;
   std::uint64_t scattered = 0;
   for (const auto& [kind, sorted] : by_kind(changes)) {
