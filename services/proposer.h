@@ -102,12 +102,17 @@ class Proposer : public Service {
 
   // --- For a subclass to call --------------------------------------------------------------------
   Host& host() const { return *host_; }
-  /// Returns the reason if this member cannot write entries now, or nullopt if it can.
-  std::optional<Refusal> closed() const {
+  /// Returns a refusal if this member does not lead or is shutting down, and nullopt otherwise.
+  std::optional<Refusal> not_serving() const {
     if (host_->life() >= Life::kStopping) {
       return Refusal{Reason::kNoLeader, "this node is shutting down"};
     }
     if (!host_->leads()) return Refusal{Reason::kNoLeader, "this node is not the leader"};
+    return std::nullopt;
+  }
+  /// Returns the reason if this member cannot write entries now, or nullopt if it can.
+  std::optional<Refusal> closed() const {
+    if (auto refusal = not_serving()) return refusal;
     if (std::string why = host_->why_closed(); !why.empty()) {
       return Refusal{Reason::kBusy, std::move(why)};
     }
@@ -119,7 +124,8 @@ class Proposer : public Service {
     if (requests > queue_.room()) {
       return Refusal{Reason::kBusy, "too many pending requests; try again"};
     }
-    if (std::string lack = grows ? host_->lack_of_space() : ""; !lack.empty()) {
+    if (!grows) return std::nullopt;
+    if (std::string lack = host_->lack_of_space(); !lack.empty()) {
       return Refusal{Reason::kNoSpace, std::move(lack)};
     }
     return std::nullopt;

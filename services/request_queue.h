@@ -47,7 +47,7 @@ class RequestQueue {
   /// Queues a request. The caller must have checked with room() that it fits.
   void add(Request&& request, Waiter&& waiter) {
     const std::size_t times = waiter.times;
-    push({std::move(request), std::move(waiter), times});
+    push(std::move(request), std::move(waiter), times);
   }
   /// Adds requests that must be adjacent in the same entry. Each request needs its own waiter, and
   /// all waiters must have the same deadline. The number of requests must not exceed room() or
@@ -62,7 +62,7 @@ class RequestQueue {
     ENSURE_LE(together, kMaxGroup);
     for (std::size_t i = 0; i < requests.size(); ++i) {
       const std::size_t times = waiters[i].times;
-      push({std::move(requests[i]), std::move(waiters[i]), together});
+      push(std::move(requests[i]), std::move(waiters[i]), together);
       together -= times;
     }
   }
@@ -71,19 +71,27 @@ class RequestQueue {
   /// Reuses the memory of `group`, which must be empty.
   Group next_group(Group group = {}) {
     ENSURE(!empty() && group.requests.empty() && group.waiters.empty());
+    if (next_ == 0 && requests_ <= kMaxGroup) {
+      std::swap(group, waiting_);
+      clear();
+      return group;
+    }
     std::size_t left = kMaxGroup;
-    while (next_ < waiting_.size() && waiting_[next_].together <= left) {
-      Waiting& next = waiting_[next_++];
-      left -= next.waiter.times;
-      requests_ -= next.waiter.times;
-      group.requests.push_back(std::move(next.request));
-      group.waiters.push_back(std::move(next.waiter));
+    for (; next_ < together_.size() && together_[next_] <= left; ++next_) {
+      Waiter& waiter = waiting_.waiters[next_];
+      left -= waiter.times;
+      requests_ -= waiter.times;
+      group.requests.push_back(std::move(waiting_.requests[next_]));
+      group.waiters.push_back(std::move(waiter));
     }
     if (empty()) {
       clear();
     } else if (next_ >= kMaxGroup) {
-      waiting_.erase(waiting_.begin(), waiting_.begin() + static_cast<std::ptrdiff_t>(next_));
-      next_ = 0;
+      const auto taken = static_cast<std::ptrdiff_t>(std::exchange(next_, 0));
+      const auto erase_taken = [taken](auto& all) { all.erase(all.begin(), all.begin() + taken); };
+      erase_taken(waiting_.requests);
+      erase_taken(waiting_.waiters);
+      erase_taken(together_);
     }
     return group;
   }
@@ -95,54 +103,54 @@ class RequestQueue {
   Waiters expire(raft::Time now) {
     Waiters expired;
     if (!next_expiry_ || now < *next_expiry_) return expired;
-    std::vector<Waiting> all = std::exchange(waiting_, {});
+    Group all = std::exchange(waiting_, {});
+    const std::vector<std::size_t> together = std::exchange(together_, {});
     const std::size_t first = next_;
     clear();
-    for (std::size_t i = first; i < all.size(); ++i) {
-      if (all[i].waiter.deadline <= now) {
-        expired.push_back(std::move(all[i].waiter));
+    for (std::size_t i = first; i < together.size(); ++i) {
+      if (all.waiters[i].deadline <= now) {
+        expired.push_back(std::move(all.waiters[i]));
       } else {
-        push(std::move(all[i]));
+        push(std::move(all.requests[i]), std::move(all.waiters[i]), together[i]);
       }
     }
     return expired;
   }
   Waiters take_all() {
     Waiters all;
-    for (std::size_t i = next_; i < waiting_.size(); ++i) {
-      all.push_back(std::move(waiting_[i].waiter));
+    for (std::size_t i = next_; i < waiting_.waiters.size(); ++i) {
+      all.push_back(std::move(waiting_.waiters[i]));
     }
     clear();
     return all;
   }
 
  private:
-  struct Waiting {
-    Request request;
-    Waiter waiter;
-    /// Number of requests that remain in this request's atomic group, including this request. The
-    /// whole group must go into one entry.
-    std::size_t together = 1;
-  };
-
-  void push(Waiting&& waiting) {
-    const Waiter& waiter = waiting.waiter;
+  void push(Request&& request, Waiter&& waiter, std::size_t together) {
     ENSURE_LE(waiter.times, room());
     next_expiry_ = next_expiry_ ? std::min(*next_expiry_, waiter.deadline) : waiter.deadline;
     requests_ += waiter.times;
-    waiting_.push_back(std::move(waiting));
+    waiting_.requests.push_back(std::move(request));
+    waiting_.waiters.push_back(std::move(waiter));
+    together_.push_back(together);
   }
   void clear() {
-    waiting_.clear();
+    waiting_.requests.clear();
+    waiting_.waiters.clear();
+    together_.clear();
     next_ = 0;
     requests_ = 0;
     next_expiry_.reset();
   }
 
-  /// The elements before next_ have already been taken. They are erased lazily, because erasing
-  /// moves the rest.
-  std::vector<Waiting> waiting_;
-  std::size_t next_ = 0;  // <= waiting_.size()
+  /// Usually the whole queue fits into one entry, and next_group() returns it without moving any
+  /// request. Otherwise the elements before next_ have already been taken. They are erased lazily,
+  /// because erasing moves the rest.
+  Group waiting_;
+  /// For each element of waiting_, the number of requests that remain in its atomic group,
+  /// including its own. The whole group must go into one entry.
+  std::vector<std::size_t> together_;
+  std::size_t next_ = 0;  // <= together_.size()
   /// Number of queued requests, as returned by size().
   std::size_t requests_ = 0;
   std::optional<raft::Time> next_expiry_;

@@ -1,6 +1,6 @@
 #include "services/ticket/answers.h"
 
-#include <algorithm>
+#include <cstdint>
 #include <string>
 #include <utility>
 
@@ -37,14 +37,11 @@ Answer to_answer(const Outcome& outcome) {
 
 Answer to_answer(std::span<const Outcome> run) {
   ENSURE(!run.empty());
-  Answer answer = to_answer(run.front());
-  if (auto* done = std::get_if<Done>(&answer)) {
-    const auto end = std::find_if(run.begin(), run.end(), [](const Outcome& outcome) {
-      return outcome.result != Outcome::Result::kDone;
-    });
-    done->times = static_cast<std::uint32_t>(end - run.begin());
-  }
-  return answer;
+  const Outcome& first = run.front();
+  if (first.result != Outcome::Result::kDone) return to_answer(first);
+  std::uint32_t times = 1;
+  while (times < run.size() && run[times].result == Outcome::Result::kDone) ++times;
+  return Done{first.first, first.count, first.replayed, times};
 }
 
 Answer answer_at(const GroupAnswer& group, std::size_t index) {

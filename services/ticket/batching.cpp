@@ -35,8 +35,10 @@ GroupAnswer as_one(std::vector<Answer> answers) {
 
 }  // namespace
 
-Batch& BatchBuilder::build(Proposer::Group& group, std::uint64_t stamp_us, KeyLimits limits) {
+[[gnu::flatten]] Batch& BatchBuilder::build(Proposer::Group& group, std::uint64_t stamp_us,
+                                            KeyLimits limits) {
   batch_.operations.clear();
+  batch_.operations.reserve(group.requests.size());
   batch_.stamp_us = stamp_us;
   batch_.limits = {};
   operation_of_.clear();
@@ -68,7 +70,10 @@ std::size_t BatchBuilder::add(Request& request) {
   if (last_is_open && !continues_last) {
     open_.emplace(operations.back().sequence, operations.size() - 1);
   }
-  operations.push_back({request.kind, std::move(request.sequence), {}, std::move(request.key)});
+  Operation& operation = operations.emplace_back();
+  operation.kind = request.kind;
+  operation.sequence = std::move(request.sequence);
+  operation.key = std::move(request.key);
   return merge_into(operations.size() - 1);
 }
 

@@ -1,6 +1,7 @@
 #include "services/ticket/command.h"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "base/bytes.h"
@@ -65,26 +66,25 @@ void write(ByteWriter& out, const Operation& operation) {
   }
 }
 
-/// Reads an operation and subtracts its number of requests from `requests_left`. Fails if the
-/// operation has more than `requests_left` requests.
-Operation read_operation(ByteReader& in, std::size_t& requests_left) {
-  Operation operation;
+/// Reads into `operation`, which must be empty, and subtracts its number of requests from
+/// `requests_left`. Fails if the operation has more than `requests_left` requests.
+void read_operation(ByteReader& in, Operation& operation, std::size_t& requests_left) {
   const std::uint8_t kind = in.u8();
   operation.kind = static_cast<Kind>(kind & ~kKeyed);
-  operation.sequence = in.string(kMaxNameBytes);
+  operation.sequence.append(in.string(kMaxNameBytes));
   const std::uint64_t count = operation.kind == Kind::kTake ? in.varint() : 1;
   // Each value takes at least one byte, so an invalid count is rejected before memory is allocated.
   const bool fits = operation.kind == Kind::kRemove || count <= in.remaining();
   if (count > requests_left || !fits) {
     in.fail();
-    return operation;
+    return;
   }
   requests_left -= static_cast<std::size_t>(count);
   for (std::uint64_t i = 0; i < count; ++i) {
     operation.values.push_back(operation.kind == Kind::kRemove ? 0 : in.varint());
   }
   if ((kind & kKeyed) != 0) {
-    operation.key = in.string(kMaxKeyBytes);
+    operation.key.append(in.string(kMaxKeyBytes));
     if (operation.key.empty()) {
       in.fail();
     }
@@ -92,10 +92,9 @@ Operation read_operation(ByteReader& in, std::size_t& requests_left) {
   if (in.ok() && !is_valid(operation)) {
     in.fail();
   }
-  return operation;
 }
 
-Result<Batch> read_batch(ByteReader& in) {
+[[gnu::flatten]] Result<Batch> read_batch(ByteReader& in) {
   Batch batch;
   batch.stamp_us = in.varint();
   const std::uint8_t has_limits = in.u8();
@@ -111,7 +110,7 @@ Result<Batch> read_batch(ByteReader& in) {
   // The count is not verified yet, but each operation takes at least two bytes.
   batch.operations.reserve(std::min<std::uint64_t>(operations, in.remaining() / 2));
   for (std::uint64_t i = 0; i < operations && in.ok(); ++i) {
-    batch.operations.push_back(read_operation(in, requests_left));
+    read_operation(in, batch.operations.emplace_back(), requests_left);
   }
   if (in.ok() && has_keys(batch) != (has_limits == 1)) {
     in.fail();
@@ -141,8 +140,14 @@ Status check_name(std::string_view name) {
 }
 
 bool is_key(std::string_view text) {
-  return !text.empty() && text.size() <= kMaxKeyBytes &&
-         std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c < 0x7f; });
+  if (text.empty() || text.size() > kMaxKeyBytes) return false;
+  constexpr std::uint64_t kEach = 0x0101'0101'0101'0101;
+  for (std::uint64_t word = 0; text.size() >= sizeof word; text.remove_prefix(sizeof word)) {
+    std::memcpy(&word, text.data(), sizeof word);
+    // The three terms set the highest bit of a byte above 0x7f, equal to 0x7f, and below 0x21.
+    if (((word | (word + kEach) | ~(word + 0x5f * kEach)) & (0x80 * kEach)) != 0) return false;
+  }
+  return std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c < 0x7f; });
 }
 
 std::size_t Batch::requests() const {

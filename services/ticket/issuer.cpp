@@ -39,10 +39,12 @@ void Issuer::start(services::Host& host) {
 
 // --- From the request to the log -----------------------------------------------------------------
 
-void Issuer::change(raft::Time now, Request&& request, raft::Micros timeout, AnswerDone done) {
+[[gnu::flatten]] void Issuer::change(raft::Time now, Request&& request, raft::Micros timeout,
+                                     AnswerDone done) {
   if (auto refusal = refusal_of({&request, 1})) return done(std::move(*refusal));
   Waiter waiter{std::move(done), now + timeout, request.times};
   explain_beginning(request, counters().beginning, waiter);
+  has_queued_ = true;
   enqueue(now, std::move(request), std::move(waiter));
 }
 
@@ -54,12 +56,13 @@ void Issuer::change(raft::Time now, std::vector<Request>&& requests, raft::Micro
   for (std::size_t i = 0; i < requests.size(); ++i) {
     explain_beginning(requests[i], beginning, waiters[i]);
   }
+  has_queued_ = true;
   enqueue_together(std::move(requests), std::move(waiters));
 }
 
 /// Returns the reason if these requests cannot be queued, or nullopt if they can.
 std::optional<Refusal> Issuer::refusal_of(std::span<const Request> requests) {
-  if (auto refusal = closed()) return refusal;
+  if (auto refusal = has_queued_ ? not_serving() : closed()) return refusal;
   for (const Request& request : requests) {
     if (request.kind == Kind::kRemove && !options_.allow_delete) {
       return Refusal{Reason::kForbidden,
@@ -73,7 +76,17 @@ std::optional<Refusal> Issuer::refusal_of(std::span<const Request> requests) {
     ENSURE(times == 1 || (times > 1 && request.kind == Kind::kTake && request.key.empty()));
     ENSURE_LE(times, kMaxTimes);
   }
-  return full(count(requests));
+  return full(count(requests), /*grows=*/!has_queued_);
+}
+
+void Issuer::propose() {
+  has_queued_ = false;
+  Proposer::propose();
+}
+
+void Issuer::hold_back() {
+  has_queued_ = false;
+  Proposer::hold_back();
 }
 
 Issuer::Entry Issuer::make_entry(Group& group, std::uint64_t time_us) {

@@ -58,6 +58,8 @@ class Issuer final : public Proposer {
   // --- services::Service -------------------------------------------------------------------------
   const services::StateMachine& machine() const override { return machine_; }
   void start(services::Host& host) override;
+  void propose() override;
+  void hold_back() override;
   void replaced(raft::Index index) override;
   void settled() override { queries_->answer_changed(); }
   std::optional<raft::Time> next_deadline() const override;
@@ -81,6 +83,9 @@ class Issuer final : public Proposer {
   const StateMachine machine_;
   BatchBuilder builder_;
   std::optional<Queries> queries_;
+  /// True if a request was queued since the last turn. The cluster was open then and had free
+  /// space, so the requests that arrive before the next turn skip these two checks.
+  bool has_queued_ = false;
   /// Totals of the entries that this member has applied since it started. numbers_issued_ includes
   /// only entries that were applied while this member was the leader.
   std::uint64_t numbers_issued_ = 0;

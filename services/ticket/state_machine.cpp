@@ -176,7 +176,7 @@ std::optional<std::uint64_t> Execution::next_number(std::string_view sequence,
   return *last == kLastNumber ? std::nullopt : std::optional(*last + 1);
 }
 
-void Execution::take(const Operation& operation, std::vector<Outcome>& outcomes) {
+[[gnu::flatten]] void Execution::take(const Operation& operation, std::vector<Outcome>& outcomes) {
   const std::optional<std::uint64_t> before = last_of(operation.sequence);
   std::optional<std::uint64_t> reached = before;
   for (const std::uint64_t count : operation.values) {
@@ -229,7 +229,7 @@ Outcome Execution::raise_beginning(std::uint64_t to) {
   return {.first = counters_.beginning};
 }
 
-std::optional<std::uint64_t>& Execution::last_of(std::string_view sequence) {
+[[gnu::noinline]] std::optional<std::uint64_t>& Execution::last_of(std::string_view sequence) {
   if (!open_ || open_->name != sequence) {
     write_sequence();
     const std::optional<std::uint64_t> stored = last_number(state_, sequence);

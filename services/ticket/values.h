@@ -29,7 +29,8 @@ class Values {
 
   /// Appends `value` as often as `times` says.
   void push_back(std::uint64_t value, std::size_t times = 1) {
-    if (empty() && times == 1) {
+    if (times == 1 && !many_.empty()) return many_.push_back(value);
+    if (times == 1 && !has_one_) {
       one_ = value;
       has_one_ = true;
       return;

@@ -181,6 +181,7 @@ TEST_CASE("a request gets its ticket if its entry is committed after the leader 
 TEST_CASE("the leader refuses requests while a voter is low on space") {
   Three cluster;
   const std::uint64_t leader = cluster.await_leader();
+  REQUIRE(std::holds_alternative<Done>(cluster.take(leader)));
   cluster.at(cluster.follower()).disk->space_report().low = true;
   cluster.world.run_for(1'000'000);
   const auto answer = cluster.take(leader);

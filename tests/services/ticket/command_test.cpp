@@ -217,5 +217,17 @@ TEST_CASE("an idempotency key is 1 to 64 visible characters") {
   CHECK_FALSE(is_key("\xc3\xa9"));
 }
 
+TEST_CASE("a byte is checked at every position of an idempotency key") {
+  for (const char others : {'!', '~'}) {
+    for (std::size_t at = 0; at < 19; ++at) {
+      for (int byte = 0; byte < 256; ++byte) {
+        std::string key(19, others);
+        key[at] = static_cast<char>(byte);
+        REQUIRE(is_key(key) == (byte >= '!' && byte <= '~'));
+      }
+    }
+  }
+}
+
 }  // namespace
 }  // namespace ticketd::ticket
