@@ -1,6 +1,7 @@
 #include "replica/tickets/tickets.h"
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
 
 #include "replica/tickets/reply_conversion.h"
@@ -118,39 +119,70 @@ std::function<void(Answer)> Tickets::with_leader_address(ticket::IfFollower if_f
 template <class Change, class Answer>
 void Tickets::change(Change& asked, ticket::IfFollower if_follower,
                      std::function<void(Answer)>&& done) {
-  const raft::Micros timeout = replica_.timeout();
-  if (!replica_.leads()) return forwarder_.add(std::move(asked), timeout, std::move(done));
-  const raft::Time began = replica_.now();
-  if (if_follower == ticket::IfFollower::kRefuse) {
-    return issuer_.change(began, std::move(asked), timeout, std::move(done));
-  }
-  auto answered = [this, alive = lifetime_.token(), deadline = began + timeout, asked,
-                   done = std::move(done)](Answer&& answer) {
-    const raft::Time now = lacks_leader(answer) && alive ? replica_.now() : deadline;
-    if (now >= deadline) return done(std::move(answer));
-    forwarder_.add(asked, deadline - now, done);
-  };
-  issuer_.change(began, std::move(asked), timeout, std::move(answered));
+  if (leads() && finding_leader_ == 0) return change_here(asked, if_follower, std::move(done));
+  find_leader(
+      if_follower, std::move(done),
+      [this, if_follower, asked = std::move(asked)](std::function<void(Answer)> then) mutable {
+        const raft::Micros timeout = replica_.timeout();
+        if (!replica_.leads()) return forwarder_.add(std::move(asked), timeout, std::move(then));
+        if (if_follower == ticket::IfFollower::kForward) {
+          return change_here(asked, if_follower, std::move(then));
+        }
+        // find_leader() has already wrapped `then`, so that a refusal names the next leader.
+        issuer_.change(replica_.now(), std::move(asked), timeout, std::move(then));
+      });
 }
 
-void Tickets::ask(ticket::Request request, ticket::IfFollower if_follower,
-                  ticket::AnswerDone done) {
-  // The usual case needs no search, so avoid moving the request into a callback.
-  if (leads() && finding_leader_ == 0 && if_follower == ticket::IfFollower::kForward) {
-    return change(request, if_follower, std::move(done));
+/// Passes a change to the local Issuer, and keeps what is needed if this member loses leadership.
+template <class Change, class Answer>
+void Tickets::change_here(Change& asked, ticket::IfFollower if_follower,
+                          std::function<void(Answer)>&& done) {
+  const raft::Time began = replica_.now();
+  const raft::Micros timeout = replica_.timeout();
+  auto& slots = std::get<PendingSlots<Change, Answer>>(pending_);
+  const std::size_t slot = slots.acquire();
+  Pending<Change, Answer>& pending = slots[slot];
+  if (if_follower == ticket::IfFollower::kForward) pending.asked = asked;
+  pending.done.swap(done);
+  pending.if_follower = if_follower;
+  pending.latest = began + timeout;
+  issuer_.change(began, std::move(asked), timeout,
+                 [this, slot](Answer&& answer) { on_answer<Change>(slot, answer); });
+}
+
+/// Passes on the Issuer's answer, unless this member has lost leadership and time is left. Then
+/// forwards the change to the next leader, or names that leader in the refusal.
+template <class Change, class Answer>
+void Tickets::on_answer(std::size_t slot, Answer& answer) {
+  auto& slots = std::get<PendingSlots<Change, Answer>>(pending_);
+  Pending<Change, Answer>& pending = slots[slot];
+  std::function<void(Answer)> done;
+  done.swap(pending.done);
+  const raft::Time latest = pending.latest;
+  const bool forwards = pending.if_follower == ticket::IfFollower::kForward;
+  const bool needs_leader = lacks_leader(answer);
+  const raft::Time now = needs_leader ? replica_.now() : latest;
+  if (forwards && now < latest) {
+    Change asked = std::move(pending.asked);
+    slots.release(slot);
+    return forwarder_.add(std::move(asked), latest - now, std::move(done));
   }
-  find_leader(if_follower, std::move(done),
-              [this, if_follower, request = std::move(request)](ticket::AnswerDone then) mutable {
-                change(request, if_follower, std::move(then));
-              });
+  // A group may be large, so do not keep its memory for the next one.
+  if constexpr (!std::is_same_v<Change, ticket::Request>) pending.asked = Change();
+  slots.release(slot);
+  if (forwards || !needs_leader || now > latest) return done(std::move(answer));
+  replica_.find_leader(
+      [done = std::move(done)](const services::Leader& leader) { done(no_leader(leader)); });
+}
+
+void Tickets::ask(ticket::Request&& request, ticket::IfFollower if_follower,
+                  ticket::AnswerDone done) {
+  change(request, if_follower, std::move(done));
 }
 
 void Tickets::ask(std::vector<ticket::Request> requests, ticket::IfFollower if_follower,
                   ticket::GroupDone done) {
-  find_leader(if_follower, std::move(done),
-              [this, if_follower, requests = std::move(requests)](ticket::GroupDone then) mutable {
-                change(requests, if_follower, std::move(then));
-              });
+  change(requests, if_follower, std::move(done));
 }
 
 void Tickets::ask(ticket::Read read, ticket::IfFollower if_follower, ticket::QueryDone done) {

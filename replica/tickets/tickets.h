@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <tuple>
 #include <vector>
 
 #include "base/lifetime.h"
@@ -12,6 +13,7 @@
 #include "replica/replica.h"
 #include "replica/tickets/duplicate_filter.h"
 #include "replica/tickets/forwarder.h"
+#include "replica/tickets/slots.h"
 #include "services/ticket/api.h"
 #include "services/ticket/issuer.h"
 
@@ -34,13 +36,26 @@ class Tickets final : public ticket::Api {
   bool leads() const override {
     return replica_.leads() && replica_.life() == services::Life::kServing;
   }
-  void ask(ticket::Request request, ticket::IfFollower if_follower,
+  void ask(ticket::Request&& request, ticket::IfFollower if_follower,
            ticket::AnswerDone done) override;
   void ask(std::vector<ticket::Request> requests, ticket::IfFollower if_follower,
            ticket::GroupDone done) override;
   void ask(ticket::Read read, ticket::IfFollower if_follower, ticket::QueryDone done) override;
 
  private:
+  /// A change that waits for the local Issuer. `Change` is a ticket::Request, or a vector of them.
+  template <class Change, class Answer>
+  struct Pending {
+    /// A copy, in case this member loses leadership. Only set for IfFollower::kForward.
+    Change asked;
+    std::function<void(Answer)> done;
+    ticket::IfFollower if_follower = ticket::IfFollower::kForward;
+    /// A new leader is only looked for until this time.
+    raft::Time latest;
+  };
+  template <class Change, class Answer>
+  using PendingSlots = Slots<Pending<Change, Answer>>;
+
   void answer(const net::ChangeCall& call, net::Responder respond);
   void answer(const net::ForwardCall& call, net::Responder respond);
   void answer(const net::QueryCall& call, net::Responder respond);
@@ -50,15 +65,24 @@ class Tickets final : public ticket::Api {
   template <class Answer>
   std::function<void(Answer)> with_leader_address(ticket::IfFollower if_follower, raft::Time latest,
                                                   std::function<void(Answer)> done);
-  /// `Change` is a ticket::Request, or a vector of them. Moves from `asked`.
+  /// Moves from `asked`.
   template <class Change, class Answer>
   void change(Change& asked, ticket::IfFollower if_follower, std::function<void(Answer)>&& done);
+  template <class Change, class Answer>
+  void change_here(Change& asked, ticket::IfFollower if_follower,
+                   std::function<void(Answer)>&& done);
+  template <class Change, class Answer>
+  void on_answer(std::size_t slot, Answer& answer);
   void read(ticket::Query query, ticket::IfFollower if_follower, ticket::QueryDone done);
   void await(ticket::Read read, ticket::QueryDone done);
 
   Replica& replica_;
   ticket::Issuer& issuer_;
   Forwarder forwarder_{replica_};
+  /// The Issuer answers only when the replica calls it, and so never after this object is gone.
+  std::tuple<PendingSlots<ticket::Request, ticket::Answer>,
+             PendingSlots<std::vector<ticket::Request>, ticket::GroupAnswer>>
+      pending_;
   /// Number of requests that are waiting for a leader. Later requests wait as well, so that the
   /// order is kept.
   std::size_t finding_leader_ = 0;

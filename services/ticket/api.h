@@ -29,7 +29,7 @@ class Api {
   /// Returns true if this member leads.
   virtual bool leads() const = 0;
   /// Changes a sequence.
-  virtual void ask(Request request, IfFollower if_follower, std::function<void(Answer)> done) = 0;
+  virtual void ask(Request&& request, IfFollower if_follower, std::function<void(Answer)> done) = 0;
   /// Carries out 1 to kMaxGroup requests in order, in one log entry, without requests of other
   /// clients in between.
   virtual void ask(std::vector<Request> requests, IfFollower if_follower,

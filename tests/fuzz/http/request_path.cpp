@@ -30,7 +30,7 @@ constexpr MessageLimits kLimits{.header_bytes = 512, .body_bytes = 256};
 class NoService final : public ticket::Api {
  public:
   bool leads() const override { return false; }
-  void ask(ticket::Request, ticket::IfFollower, std::function<void(ticket::Answer)>) override {}
+  void ask(ticket::Request&&, ticket::IfFollower, std::function<void(ticket::Answer)>) override {}
   void ask(std::vector<ticket::Request>, ticket::IfFollower,
            std::function<void(ticket::GroupAnswer)>) override {}
   void ask(ticket::Read, ticket::IfFollower, std::function<void(ticket::QueryAnswer)>) override {}

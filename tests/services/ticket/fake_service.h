@@ -24,7 +24,7 @@ class FakeService : public Api {
   using QueryDone = std::function<void(QueryAnswer)>;
 
   bool leads() const override { return std::holds_alternative<services::LeaderHere>(leader); }
-  void ask(Request request, IfFollower if_follower, ChangeDone done) override {
+  void ask(Request&& request, IfFollower if_follower, ChangeDone done) override {
     with_leader(if_follower, done, [this, request = std::move(request), done] {
       changed = request;
       if (hold) return waiting.push_back(done);

@@ -126,7 +126,7 @@ void Probes::ask(Probe& probe) {
     ticket::Api& tickets = process.tickets();
     using ticket::IfFollower;
     if (const auto* change = std::get_if<SentRequest>(&asked)) {
-      return tickets.ask(change->request, IfFollower::kForward, note);
+      return tickets.ask(ticket::Request(change->request), IfFollower::kForward, note);
     }
     const auto& read = std::get<SentQuery>(asked);
     tickets.ask(ticket::Read{read.query, read.stale}, IfFollower::kForward, note);
