@@ -45,11 +45,11 @@ std::string origin(std::string_view host, bool secure) {
   return (secure ? "https://" : "http://") + std::string(host.empty() ? "HOST:PORT" : host);
 }
 
-Response bad_request(const Error& why) {
+[[gnu::noinline]] Response bad_request(const Error& why) {
   return {.status = Status::kBadRequest, .body = line(why.message)};
 }
 
-Response denied(const access::Refusal& refusal) {
+[[gnu::noinline]] Response denied(const access::Refusal& refusal) {
   using access::Denial;
   const bool needs_token = refusal.why == Denial::kNoToken;
   return {.status = refusal.why == Denial::kNoRight ? Status::kForbidden : Status::kUnauthorized,

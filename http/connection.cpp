@@ -24,7 +24,7 @@ struct Credentials {
 
 /// Parses an Authorization header: Bearer (RFC 6750) or Basic (RFC 7617). For any other scheme,
 /// returns a token that is never valid.
-Credentials read_credentials(std::string_view authorization) {
+[[gnu::noinline]] Credentials read_credentials(std::string_view authorization) {
   if (authorization.empty()) return {};
   const std::size_t blank = std::min(authorization.find(' '), authorization.size());
   const std::string_view scheme = authorization.substr(0, blank);
@@ -64,7 +64,7 @@ void Connection::take(std::string_view& input) {
   }
 }
 
-void Connection::begin(const Request& request) {
+[[gnu::flatten]] void Connection::begin(const Request& request) {
   connection_.note_request();
   const bool persistent = request.persistent && !connection_.parting();
   const Framing framing{.http10 = request.http10,
@@ -103,7 +103,7 @@ void Connection::answer(const Request& request, const Route& route, Framing fram
 
 /// Handles a request on a connection that the server has refused, for instance at the connection
 /// limit. Only the essential routes still work.
-void Connection::begin_refused(const Request& request, Framing framing) {
+[[gnu::noinline]] void Connection::begin_refused(const Request& request, Framing framing) {
   connection_.end_input();
   framing.persistent = false;
   if (*connection_.refusal() == serve::Reason::kTlsRequired) {
@@ -117,7 +117,7 @@ void Connection::begin_refused(const Request& request, Framing framing) {
   push(words_for(*connection_.refusal()), framing);
 }
 
-void Connection::push(const Response& response, Framing framing) {
+[[gnu::noinline]] void Connection::push(const Response& response, Framing framing) {
   if (principal_.has_too_many_wrong_tokens()) {
     connection_.end_input();
     framing.persistent = false;
@@ -127,7 +127,7 @@ void Connection::push(const Response& response, Framing framing) {
 
 void Connection::send_close_reason(serve::Reason why) { push(words_for(why), {}); }
 
-Response Connection::words_for(serve::Reason why) const {
+[[gnu::noinline]] Response Connection::words_for(serve::Reason why) const {
   switch (why) {
     case serve::Reason::kTooSlow:
       return too_slow(connection_.limits().request_time);
@@ -184,7 +184,7 @@ void Connection::write_answer(std::uint64_t place, const Response& response) {
   pipeline_.answer_written(place, written(response, pipeline_.framing(place)));
 }
 
-void Connection::log_slow(serve::SlowRequests& slow, std::uint64_t place) {
+[[gnu::noinline]] void Connection::log_slow(serve::SlowRequests& slow, std::uint64_t place) {
   const std::string_view target = pipeline_.target(place);
   const std::string_view key =
       key_segment(pipeline_.route(place), target.substr(0, target.find('?')));

@@ -61,7 +61,8 @@ std::optional<Response> Exchange::refuse(access::Permission permission,
   return denied(*refusal);
 }
 
-void Exchange::answer(const Response& response, const metrics::Operation* refused) const {
+[[gnu::noinline]] void Exchange::answer(const Response& response,
+                                        const metrics::Operation* refused) const {
   connection_.push(response, framing_);
   connection_.pipeline_.count_last(
       {refused, metrics::Outcome::kRefused, connection_.connection_.batch_time()});

@@ -59,6 +59,20 @@ std::string allowed_methods(std::span<const Route> routes, std::string_view path
   return nullptr;
 }
 
+[[gnu::noinline]] Response without_route(std::span<const Route> routes, const Request& request) {
+  const std::string_view path = request.path();
+  const bool reads = request.method == Method::kGet || request.method == Method::kHead;
+  if (path == "/" && reads && request.prefers_html) return see_status();
+  // The target "*" is only valid for OPTIONS.
+  std::string allow = path == "*" && request.method != Method::kOptions
+                          ? std::string()
+                          : allowed_methods(routes, path);
+  if (allow.empty()) {
+    return not_found(path);
+  }
+  return method_not_allowed(path, std::move(allow), origin(request.host, request.secure));
+}
+
 }  // namespace
 
 std::string_view method_name(Method method) {
@@ -86,17 +100,7 @@ std::variant<const Route*, Response> find_route(std::span<const Route> routes,
   if (const Route* route = route_of(routes, request)) {
     return route;
   }
-  const std::string_view path = request.path();
-  const bool reads = request.method == Method::kGet || request.method == Method::kHead;
-  if (path == "/" && reads && request.prefers_html) return see_status();
-  // The target "*" is only valid for OPTIONS.
-  std::string allow = path == "*" && request.method != Method::kOptions
-                          ? std::string()
-                          : allowed_methods(routes, path);
-  if (allow.empty()) {
-    return not_found(path);
-  }
-  return method_not_allowed(path, std::move(allow), origin(request.host, request.secure));
+  return without_route(routes, request);
 }
 
 [[gnu::flatten]] std::string_view key_segment(const Route& route, std::string_view path,

@@ -35,7 +35,8 @@ std::optional<std::uint64_t> number(std::string_view text) {
   return result;
 }
 
-Result<std::optional<std::string>> single(std::string_view query, std::string_view name) {
+[[gnu::noinline]] Result<std::optional<std::string>> single(std::string_view query,
+                                                            std::string_view name) {
   std::optional<std::string> value;
   while (const auto parameter = take_parameter(query)) {
     if (!parameter->is(name)) {

@@ -56,7 +56,9 @@ Method method_named(std::string_view name) {
 
 bool Parser::read_request_line(std::string_view line) {
   const std::size_t first = line.find(' ');
-  const std::size_t last = line.rfind(' ');
+  constexpr std::string_view kUsualEnd = " HTTP/1.1";
+  const std::size_t last =
+      line.ends_with(kUsualEnd) ? line.size() - kUsualEnd.size() : line.rfind(' ');
   if (first == std::string_view::npos || first == last) {
     return refuse(Status::kBadRequest, "malformed request line: expected METHOD TARGET HTTP/1.1");
   }

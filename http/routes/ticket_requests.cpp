@@ -21,7 +21,7 @@ constexpr std::size_t kEscapedBytes = 6;
 /// and the number.
 constexpr std::size_t kFoundBytes = 48;
 
-Result<std::string> key_of(std::string_view text, Plus plus) {
+[[gnu::noinline]] Result<std::string> key_of(std::string_view text, Plus plus) {
   auto key = percent_decoded(text, plus);
   if (!key) {
     return Error{"the key " + key.error().message};
@@ -151,7 +151,8 @@ ticketd::Status read_take(const Request& request, std::string_view key, ParsedRe
 
 }  // namespace
 
-std::variant<ParsedRequest, Response> take_numbers(const Request& request, std::string_view key) {
+[[gnu::flatten]] std::variant<ParsedRequest, Response> take_numbers(const Request& request,
+                                                                    std::string_view key) {
   // Build the result in place, because moving its strings would cost more than parsing them.
   std::variant<ParsedRequest, Response> parsed;
   if (const auto valid = read_take(request, key, std::get<ParsedRequest>(parsed)); !valid) {

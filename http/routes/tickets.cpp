@@ -41,6 +41,10 @@ struct Answerer {
     if (done != nullptr && shape == Shape::kNumber && !done->replayed) {
       return reply.send_number(done->first);
     }
+    send(answer);
+  }
+  [[gnu::noinline]] void send(const ticket::Answer& answer) const {
+    const auto* done = std::get_if<ticket::Done>(&answer);
     if (done != nullptr) return reply.send(http::done(shape, *done), ticket::outcome_of(answer));
     if (const auto* unknown = std::get_if<services::Unknown>(&answer)) {
       return reply.send(outcome_unknown(*unknown), metrics::Outcome::kUnknown);
@@ -67,7 +71,7 @@ class Handler {
         mode_(route.path.starts_with("/seq") ? options.redirect_sequences : options.redirect),
         is_forbidden_(route.counted == &metrics::kDelete && !options.allow_delete) {}
 
-  void operator()(const Exchange& exchange) const {
+  [[gnu::flatten]] void operator()(const Exchange& exchange) const {
     auto parsed = route_.parse(exchange.request(), exchange.key());
     auto* asked = std::get_if<ParsedRequest>(&parsed);
     if (asked != nullptr && is_forbidden_) {
