@@ -114,13 +114,13 @@ class Connection final : public serve::Protocol, private Clients {
   bool serving() const { return connection_.serving(); }
   void call_begun() { connection_.call_begun(); }
   void call_ended() { connection_.call_ended(); }
-  void ask(ParsedCommand asked);
+  void ask(ParsedCommand&& asked);
   bool has_to_ask();
   void ask_next();
   void hand_over(std::uint64_t place);
-  void ask_service(std::uint64_t place, ParsedCommand asked);
+  void ask_service(std::uint64_t place, ParsedCommand&& asked);
   void run_calls(std::uint64_t place, ServiceCall first);
-  void forward(std::uint64_t place, ticket::Request first);
+  void forward(std::uint64_t place, ticket::Request&& first);
   /// Calls `on_leader` as soon as a leader is known, or when the wait times out.
   template <class OnLeader>
   void find_leader(OnLeader on_leader);

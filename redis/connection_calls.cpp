@@ -11,14 +11,14 @@
 
 namespace ticketd::redis {
 
-void Connection::ask(ParsedCommand asked) {
+void Connection::ask(ParsedCommand&& asked) {
   pipeline_.push(std::move(asked), session_.protocol, connection_.batch_time());
   ask_next();
 }
 
 /// Advances next_to_ask_ to the next request for the service. Returns false if there is no such
 /// request, or if the request must wait for earlier replies.
-bool Connection::has_to_ask() {
+[[gnu::flatten]] bool Connection::has_to_ask() {
   next_to_ask_ = std::max(next_to_ask_, pipeline_.begin());
   while (next_to_ask_ < pipeline_.end() && !pipeline_.is_asked(next_to_ask_)) {
     ++next_to_ask_;
@@ -65,7 +65,7 @@ void Connection::hand_over(std::uint64_t place) {
       if (!std::holds_alternative<services::LeaderHere>(leader)) return reply_leader(place, leader);
       call_begun();
       ++changes_;
-      ask_service(place, asked);
+      ask_service(place, ParsedCommand(asked));
     });
   }
   call_begun();
@@ -92,7 +92,7 @@ void Connection::find_leader(OnLeader on_leader) {
       });
 }
 
-void Connection::ask_service(std::uint64_t place, ParsedCommand asked) {
+void Connection::ask_service(std::uint64_t place, ParsedCommand&& asked) {
   if (auto* request = std::get_if<ticket::Request>(&asked.what)) {
     if (if_follower_ == ticket::IfFollower::kForward) return forward(place, std::move(*request));
     return owner_.service().ask(
@@ -148,7 +148,7 @@ void Connection::run_calls(std::uint64_t place, ServiceCall first) {
 }
 
 /// Passes `first` and the changes that follow it to the service, as one group.
-void Connection::forward(std::uint64_t place, ticket::Request first) {
+void Connection::forward(std::uint64_t place, ticket::Request&& first) {
   std::size_t size = first.times;
   std::vector<ticket::Request> group;
   std::vector<std::uint64_t> places;

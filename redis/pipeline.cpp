@@ -15,7 +15,8 @@ constexpr std::size_t kOutcomeBytes = 512;
 
 }  // namespace
 
-std::uint64_t Pipeline::push(ParsedCommand asked, Protocol protocol, metrics::Clock::time_point now) {
+std::uint64_t Pipeline::push(ParsedCommand&& asked, Protocol protocol,
+                             metrics::Clock::time_point now) {
   const auto* request = std::get_if<ticket::Request>(&asked.what);
   const std::uint32_t times = request != nullptr ? request->times : 1;
   Slot& slot = push_slot(Slot::State::kAsked, protocol, bytes_at_most(asked));
@@ -53,10 +54,15 @@ ParsedCommand Pipeline::take_asked(std::uint64_t place) {
   Slot& slot = ring_.at(place);
   ENSURE(slot.state == Slot::State::kAsked);
   slot.state = Slot::State::kWaiting;
-  slot.key_slot = slot_of(slot.asked);
-  slot.text.assign(sequence_of(slot.asked));
+  slot.text.append(sequence_of(slot.asked));  // take_ready() has cleared it
+  if (slot.text.empty()) slot.key_slot = slot_of(slot.asked);
   // Moving slot.asked does not change its scalar fields, so shape() can still read them later.
   return std::move(slot.asked);
+}
+
+std::uint16_t Pipeline::key_slot(std::uint64_t place) {
+  const Slot& slot = ring_.at(place);
+  return slot.text.empty() ? slot.key_slot : redis::key_slot(slot.text);
 }
 
 void Pipeline::answer_numbers(std::uint64_t place, const ticket::Done& done) {

@@ -18,7 +18,7 @@ class Pipeline {
  public:
   /// Adds a request that arrived at `now` and has not been passed to the service yet. Returns its
   /// position in the queue (`place` in the functions below).
-  std::uint64_t push(ParsedCommand asked, Protocol protocol, metrics::Clock::time_point now);
+  std::uint64_t push(ParsedCommand&& asked, Protocol protocol, metrics::Clock::time_point now);
   /// Adds a request that will be answered later without a call to the ticket service.
   std::uint64_t push_waiting(Protocol protocol);
   /// Adds a reply that is complete already.
@@ -55,7 +55,7 @@ class Pipeline {
   /// Returns the format of the reply. Requires that take_asked() was called.
   Shape shape(std::uint64_t place) { return ring_.at(place).asked.shape; }
   /// Returns the Redis Cluster slot of the request's key. Call take_asked() first.
-  std::uint16_t key_slot(std::uint64_t place) { return ring_.at(place).key_slot; }
+  std::uint16_t key_slot(std::uint64_t place);
   /// Returns the name of the request's sequence. Call this after take_asked(), and before the
   /// request is answered.
   const std::string& sequence(std::uint64_t place) { return ring_.at(place).text; }
@@ -94,6 +94,7 @@ class Pipeline {
     };
     State state = State::kAsked;
     Protocol protocol = Protocol::kResp2;
+    /// Only set if `text` has no sequence name, from which key_slot() could compute it.
     std::uint16_t key_slot = 0;
     /// Number of requests in this slot.
     std::uint32_t times = 1;

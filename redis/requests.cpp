@@ -67,18 +67,14 @@ Result<ParsedCommand> change(Arguments arguments) {
   return ParsedCommand{std::move(change)};
 }
 
-}  // namespace
-
-/// The options may be in any order.
-Result<ParsedCommand> take_ticket(Arguments arguments) {
-  ParsedCommand asked;
-  auto& request = asked.what.emplace<ticket::Request>();
-  if (arguments.size() == 1) {
-    return asked;
+/// Parses the arguments of TICKET into `asked`, which must be new. The options may be in any order.
+Status read_ticket(Arguments arguments, ParsedCommand& asked) {
+  if (arguments.size() == 1) return {};
+  auto& request = std::get<ticket::Request>(asked.what);
+  if (auto checked = ticket::check_name(arguments[1]); !checked) {
+    return refusal(checked.error().message);
   }
-  auto sequence = sequence_of(arguments[1]);
-  if (!sequence) return sequence.error();
-  request.sequence = std::move(*sequence);
+  request.sequence.append(arguments[1]);
   asked.shape = Shape::kNumber;
   for (Arguments options = arguments.subspan(2); !options.empty(); options = options.subspan(2)) {
     const bool counts = equals_ignoring_case(options[0], "COUNT");
@@ -90,7 +86,7 @@ Result<ParsedCommand> take_ticket(Arguments arguments) {
         return refusal("the token of IDEMPOTENT must be 1 to " +
                        std::to_string(ticket::kMaxKeyBytes) + " visible ASCII characters");
       }
-      request.key = options[1];
+      request.key.append(options[1]);
       continue;
     }
     const auto count = number(options[1]);
@@ -100,7 +96,16 @@ Result<ParsedCommand> take_ticket(Arguments arguments) {
     request.value = *count;
     asked.shape = Shape::kRange;
   }
-  return asked;
+  return {};
+}
+
+}  // namespace
+
+[[gnu::flatten]] Result<ParsedCommand> take_ticket(Arguments arguments) {
+  // Build the result in place, because moving its strings would cost more than parsing them.
+  Result<ParsedCommand> parsed = ParsedCommand();
+  if (auto valid = read_ticket(arguments, *parsed); !valid) parsed = std::move(valid).error();
+  return parsed;
 }
 
 Result<ParsedCommand> read_last(Arguments arguments) { return read(arguments.subspan(1), Shape::kLast); }
