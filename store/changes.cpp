@@ -15,7 +15,7 @@ class Changes::Walk final : public RecordWalk {
   std::optional<Change> next() override {
     if (at_ == changes_.sorted_.end()) return std::nullopt;
     const Entry& entry = changes_.entries_[at_++->second];
-    return Change{entry.key, entry.value};
+    return Change{entry.key.text, entry.value};
   }
 
  private:
@@ -32,7 +32,7 @@ std::size_t Changes::slot_of(const HashedKey& key) const {
   for (std::size_t at = hash;; ++at) {
     at &= slots_.size() - 1;
     const Slot& slot = slots_[at];
-    if (slot.entry == 0 || (slot.hash == hash && entries_[slot.entry - 1].key == key.text))
+    if (slot.entry == 0 || (slot.hash == hash && entries_[slot.entry - 1].key.text == key.text))
       return at;
   }
 }
@@ -47,7 +47,8 @@ void Changes::set(const HashedKey& key, Value value) {
   Slot& slot = slots_[slot_of(key)];
   if (slot.entry == 0) {
     auto* copy = static_cast<char*>(keys_.allocate(key.text.size(), 1));
-    entries_.push_back({{copy, key.text.copy(copy, key.text.size())}, std::nullopt});
+    entries_.push_back({key, std::nullopt});
+    entries_.back().key.text = {copy, key.text.copy(copy, key.text.size())};
     slot = {static_cast<std::uint32_t>(key.hash), static_cast<std::uint32_t>(entries_.size())};
     bytes_ += key.text.size();
   }
@@ -58,21 +59,16 @@ void Changes::set(const HashedKey& key, Value value) {
 }
 
 void Changes::grow() {
-  for (const Slot& slot : std::exchange(slots_, std::vector<Slot>(2 * slots_.size()))) {
-    if (slot.entry != 0) slots_[slot_of(HashedKey(entries_[slot.entry - 1].key))] = slot;
+  slots_.assign(2 * slots_.size(), {});
+  std::uint32_t place = 0;
+  for (const Entry& entry : entries_) {
+    slots_[slot_of(entry.key)] = {static_cast<std::uint32_t>(entry.key.hash), ++place};
   }
-}
-
-std::vector<Change> Changes::in_order_of_arrival() const {
-  std::vector<Change> all;
-  all.reserve(entries_.size());
-  for (const Entry& entry : entries_) all.push_back({entry.key, entry.value});
-  return all;
 }
 
 std::unique_ptr<RecordWalk> Changes::walk(const services::Range& range) const {
   for (std::size_t i = sorted_.size(); i < entries_.size(); ++i)
-    sorted_.emplace(entries_[i].key, i);
+    sorted_.emplace(entries_[i].key.text, i);
   return std::make_unique<Walk>(*this, range);
 }
 

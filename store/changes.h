@@ -18,11 +18,15 @@
 namespace ticketd::store {
 
 /// The newest change of each key since the last checkpoint. Use on the event loop's thread. Once
-/// nothing is set anymore, another thread may call in_order_of_arrival().
+/// nothing is set anymore, another thread may call entries().
 class Changes {
  public:
   /// nullopt if the record was removed.
   using Value = std::optional<std::string>;
+  struct Entry {
+    HashedKey key;
+    Value value;
+  };
 
   /// Reserves room for this many keys.
   explicit Changes(std::size_t expected = 0);
@@ -30,20 +34,21 @@ class Changes {
   /// Returns null if the key has not changed. The result is valid until set().
   const Value* find(const HashedKey& key) const;
   void set(const HashedKey& key, Value value);
+  /// Lets the processor load the memory that set() will need for this key.
+  void expect(const HashedKey& key) const {
+    __builtin_prefetch(&slots_[key.hash & (slots_.size() - 1)]);
+  }
   std::size_t size() const { return entries_.size(); }
   /// Total size of the keys and values.
   std::size_t bytes() const { return bytes_; }
 
-  std::vector<Change> in_order_of_arrival() const;
+  /// In the order in which the keys first changed.
+  const std::vector<Entry>& entries() const { return entries_; }
   /// Starts at the beginning of `range`, but does not stop at its end. Valid until set().
   std::unique_ptr<RecordWalk> walk(const services::Range& range) const;
 
  private:
   class Walk;
-  struct Entry {
-    std::string_view key;
-    Value value;
-  };
   /// A slot of a hash table with linear probing. Its hash spares most reads of entries.
   struct Slot {
     std::uint32_t hash = 0;

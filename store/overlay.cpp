@@ -31,14 +31,15 @@ Overlay::Overlay(std::unique_ptr<StateView> view, std::uint64_t generation, std:
 
 std::optional<std::string> Overlay::find(std::string_view key) {
   const HashedKey hashed(key);
+  current_->expect(hashed);  // a record that is read is often changed next
   if (known_keys_.is_absent(hashed)) {
     return std::nullopt;
   }
-  if (const std::optional<std::string>* cached = cache_.find(hashed)) {
-    return *cached;
-  }
   if (const std::optional<std::string>* changed = find_change(hashed)) {
     return *changed;
+  }
+  if (const std::optional<std::string>* cached = cache_.find(hashed)) {
+    return *cached;
   }
   return find_stored(hashed);
 }
@@ -68,7 +69,6 @@ void Overlay::change(std::string_view key, std::optional<std::string> value) {
   unsettled_ = true;
   const HashedKey hashed(key);
   value ? known_keys_.add(hashed) : known_keys_.remove(key);
-  cache_.renew(hashed, value);
   current_->set(hashed, std::move(value));
 }
 
@@ -93,7 +93,7 @@ std::vector<services::Record> Overlay::list(const services::Range& range) {
 
 bool Overlay::is_cached(std::string_view key) {
   const HashedKey hashed(key);
-  return known_keys_.is_absent(hashed) || cache_.holds(hashed) || find_change(hashed) != nullptr;
+  return known_keys_.is_absent(hashed) || find_change(hashed) != nullptr || cache_.holds(hashed);
 }
 
 void Overlay::prefetch(std::string_view key) {
@@ -108,7 +108,7 @@ std::shared_ptr<KnownKeys::Scan> Overlay::begin_scan(std::uint64_t misses) {
   std::shared_ptr<KnownKeys::Scan> scan = known_keys_.begin_scan(misses, deferred_);
   for (const Changes* changes : {frozen_.get(), static_cast<const Changes*>(current_.get())}) {
     if (changes == nullptr) continue;
-    for (const Change& each : changes->in_order_of_arrival()) known_keys_.add(HashedKey(each.key));
+    for (const Changes::Entry& entry : changes->entries()) known_keys_.add(entry.key);
   }
   return scan;
 }
@@ -140,6 +140,9 @@ std::shared_ptr<const Changes> Overlay::freeze() {
 }
 
 void Overlay::committed(DeferredChanges deferred) {
+  // One pass over the cache is much faster than a lookup with each change.
+  for (const Changes::Entry& entry : frozen_->entries()) cache_.renew(entry.key, entry.value);
+  trim();
   deferred_ = std::move(deferred);
   frozen_ = nullptr;
   renew();

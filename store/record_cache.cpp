@@ -4,6 +4,12 @@
 
 namespace ticketd::store {
 
+void RecordCache::Generation::added(const HashedKey& key) {
+  if (map.size() <= filter.capacity()) return filter.add(key.hash);
+  filter = KeyFilter(2 * map.size());
+  for (const auto& [each, value] : map) filter.add(HashedKey(each).hash);
+}
+
 bool RecordCache::holds(const HashedKey& key) {
   return recent_.find(key) != recent_.map.end() || older_.find(key) != older_.map.end();
 }
@@ -19,8 +25,9 @@ RecordCache::Map::iterator RecordCache::find_recent(const HashedKey& key) {
   const std::size_t bytes = bytes_of(found->first, found->second);
   older_.bytes -= bytes;
   recent_.bytes += bytes;
-  recent_.filter.add(key.hash);
-  return recent_.map.insert(older_.map.extract(found)).position;
+  const auto moved = recent_.map.insert(older_.map.extract(found)).position;
+  recent_.added(key);
+  return moved;
 }
 
 const std::optional<std::string>* RecordCache::find(const HashedKey& key) {
@@ -30,9 +37,12 @@ const std::optional<std::string>* RecordCache::find(const HashedKey& key) {
 
 void RecordCache::keep(const HashedKey& key, std::optional<std::string> value) {
   recent_.bytes += bytes_of(key.text, value);
-  recent_.filter.add(key.hash);
   const auto [place, is_new] = recent_.map.try_emplace(std::string(key.text));
-  if (!is_new) recent_.bytes -= bytes_of(place->first, place->second);
+  if (is_new) {
+    recent_.added(key);
+  } else {
+    recent_.bytes -= bytes_of(place->first, place->second);
+  }
   place->second = std::move(value);
 }
 
@@ -46,13 +56,13 @@ void RecordCache::renew(const HashedKey& key, const std::optional<std::string>& 
 
 void RecordCache::trim() {
   if (recent_.bytes > bytes_max_ / 2) {
-    older_ = std::exchange(recent_, Generation(bytes_max_));
+    older_ = std::exchange(recent_, Generation());
   }
 }
 
 void RecordCache::clear() {
-  recent_ = Generation(bytes_max_);
-  older_ = Generation(bytes_max_);
+  recent_ = Generation();
+  older_ = Generation();
 }
 
 }  // namespace ticketd::store

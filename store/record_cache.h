@@ -45,14 +45,15 @@ class RecordCache {
   };
   using Map = std::unordered_map<std::string, std::optional<std::string>, KeyHash, std::equal_to<>>;
   struct Generation {
-    explicit Generation(std::size_t cache_bytes) : filter(cache_bytes / 2 / kRecordBytes) {}
+    /// Call this after adding the key to the map.
+    void added(const HashedKey& key);
     Map::iterator find(const HashedKey& key) {
       return filter.may_contain(key.hash) ? map.find(key) : map.end();
     }
 
     Map map;
-    /// Every write looks for its key. Unlike the map, this filter fits into the processor's cache.
-    KeyFilter filter;
+    /// Every changed key is looked up. Unlike the map, this filter fits into the processor's cache.
+    KeyFilter filter{0};
     std::size_t bytes = 0;
   };
 
@@ -63,10 +64,10 @@ class RecordCache {
   Map::iterator find_recent(const HashedKey& key);
 
   const std::size_t bytes_max_;
-  Generation recent_{bytes_max_};
+  Generation recent_;
   /// May contain outdated values of keys that are also in recent_. The outdated values are ignored.
   /// Removing them on every change would cost more than the space is worth.
-  Generation older_{bytes_max_};
+  Generation older_;
 };
 
 }  // namespace ticketd::store

@@ -57,12 +57,12 @@ std::optional<std::string> read_checked(const Change& first, RecordWalk& rows, s
 /// Groups the changes by the first byte of their keys, and sorts each group.
 std::map<unsigned char, std::vector<Change>> by_kind(const Changes& changes) {
   std::map<unsigned char, std::vector<Change>> kinds;
-  for (const Change& change : changes.in_order_of_arrival()) {
-    kinds[static_cast<unsigned char>(change.key.front())].push_back(change);
+  for (const auto& [key, value] : changes.entries()) {
+    kinds[static_cast<unsigned char>(key.text.front())].push_back({key.text, value});
   }
-  for (auto& [kind, sorted] : kinds) {
-    if (!std::ranges::is_sorted(sorted, {}, &Change::key))
-      std::ranges::sort(sorted, {}, &Change::key);
+  for (auto& [kind, group] : kinds) {
+    if (std::ranges::is_sorted(group, {}, &Change::key)) continue;
+    std::ranges::sort(group, {}, &Change::key);
   }
   return kinds;
 }

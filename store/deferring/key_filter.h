@@ -15,6 +15,7 @@ class KeyFilter {
  public:
   explicit KeyFilter(std::size_t capacity) : blocks_(capacity * kBitsPerKey / kBlockBits + 1) {}
 
+  std::size_t capacity() const { return blocks_.size() * kBlockBits / kBitsPerKey; }
   void add(std::uint64_t hash) {
     Block& block = blocks_[block_of(hash)];
     for (std::size_t i = 0; i < kWords; ++i) block.words[i] |= bit_of(hash, i);

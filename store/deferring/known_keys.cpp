@@ -7,20 +7,34 @@
 #include "store/deferring/merged_walk.h"
 
 namespace ticketd::store {
+namespace {
+
+/// A new filter has room for this many times as many keys. Less would need more scans.
+constexpr std::size_t kGrowth = 3;
+
+}  // namespace
 
 bool KnownKeys::Scan::step(const StateView& table, std::size_t limit) {
+  std::vector<std::uint64_t> hashes;
+  while (kind_ < kinds_.size() && hashes.size() < limit) {
+    if (!kinds_[kind_] || read_kind(table, limit, hashes)) ++kind_;
+  }
+  // In a loop of their own, the cache misses of the filter overlap.
   if (!filter_) filter_.emplace(capacity_);
-  for (; kind_ < kinds_.size(); ++kind_) {
-    if (!kinds_[kind_]) continue;
-    const services::Range range{std::string(1, static_cast<char>(kind_)), last_key_};
-    MergedWalk keys(deferred_.on_top_of(table.walk(range), range), range.prefix);
-    while (const std::optional<Change> change = keys.next()) {
-      filter_->add(HashedKey(change->key).hash);
-      ++keys_;
-      if (--limit == 0) {
-        last_key_ = change->key;
-        return false;
-      }
+  for (const std::uint64_t hash : hashes) filter_->add(hash);
+  keys_ += hashes.size();
+  return kind_ == kinds_.size();
+}
+
+bool KnownKeys::Scan::read_kind(const StateView& table, std::size_t limit,
+                                std::vector<std::uint64_t>& hashes) {
+  const services::Range range{std::string(1, static_cast<char>(kind_)), last_key_};
+  MergedWalk keys(deferred_.on_top_of(table.walk(range), range), range.prefix);
+  while (const std::optional<Change> change = keys.next()) {
+    hashes.push_back(HashedKey(change->key).hash);
+    if (hashes.size() == limit) {
+      last_key_ = change->key;
+      return false;
     }
   }
   return true;
@@ -39,7 +53,7 @@ void KnownKeys::missed(std::string_view key) {
 }
 
 bool KnownKeys::needs_scan(std::uint64_t misses) const {
-  return scan_ == nullptr && (keys_ > capacity_ || misses_max_ > misses);
+  return scan_ == nullptr && (keys_ > filter_.capacity() || misses_max_ > misses);
 }
 
 std::shared_ptr<KnownKeys::Scan> KnownKeys::begin_scan(std::uint64_t misses,
@@ -50,7 +64,7 @@ std::shared_ptr<KnownKeys::Scan> KnownKeys::begin_scan(std::uint64_t misses,
   }
   // The size of a new kind is unknown. If it is large, the filter is full at once, and built again.
   const std::size_t expected = std::max<std::size_t>(keys_ - std::min(keys_, removed_), misses);
-  scan_ = std::make_shared<Scan>(kinds, 2 * expected, deferred);
+  scan_ = std::make_shared<Scan>(kinds, kGrowth * expected, deferred);
   removed_ = 0;
   return scan_;
 }
@@ -59,7 +73,6 @@ void KnownKeys::end_scan(Scan& scan) {
   if (&scan != scan_.get()) return;
   covered_ = scan.kinds_;
   filter_ = std::move(scan.filter_).value();
-  capacity_ = scan.capacity_;
   keys_ = scan.keys_ + added_.size();
   for (const std::uint64_t hash : std::exchange(added_, {})) filter_.add(hash);
   misses_ = {};

@@ -23,7 +23,7 @@ namespace ticketd::store {
 ///
 /// A kind is covered only after many lookups of its keys have found nothing, so starting reads no
 /// records, and other kinds take no memory. When a kind is added or the filter is full, a Scan
-/// builds a new filter in the background, with room for twice as many keys. That also forgets
+/// builds a new filter in the background, with room for more keys. That also forgets
 /// removed keys. Use only on the event loop's thread.
 class KnownKeys {
  public:
@@ -41,6 +41,9 @@ class KnownKeys {
 
    private:
     friend KnownKeys;
+
+    /// Appends to `hashes` until it has `limit` elements. Returns true at the end of kind_.
+    bool read_kind(const StateView& table, std::size_t limit, std::vector<std::uint64_t>& hashes);
 
     const Kinds kinds_;
     const std::size_t capacity_;
@@ -74,7 +77,6 @@ class KnownKeys {
 
   Kinds covered_;
   KeyFilter filter_{0};
-  std::size_t capacity_ = 0;
   /// Number of keys in the filter, and how many of them were probably removed.
   std::size_t keys_ = 0;
   std::size_t removed_ = 0;
