@@ -84,15 +84,9 @@ void Connection::fail(const std::string& reason) {
 void Connection::on_ready(bool /*writable_again*/) {
   // Keeps this object alive, because the handler may release it.
   const std::shared_ptr<Connection> self = shared_from_this();
-  waking_ = false;
   if (may_read()) read();
   write();
-  if (may_read()) wake();
-}
-
-/// Calls on_ready() after the current batch of events.
-void Connection::wake() {
-  if (!std::exchange(waking_, true)) socket_.notify_later();
+  if (may_read()) socket_.notify_later();
 }
 
 // --- Reading -------------------------------------------------------------------------------------
@@ -166,7 +160,7 @@ void Connection::take_frames() {
 /// Defers the write until the current batch of events is handled, so that all their messages are
 /// sent together. If the socket is full, it reports when there is room again.
 void Connection::schedule_write() {
-  if (!socket_.full_since()) wake();
+  if (!socket_.full_since()) socket_.notify_later();
 }
 
 /// Moves the next bytes to send into sending_. Returns false if there are none.

@@ -129,7 +129,6 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   void take_read(std::string_view received);
   void take_frames();
   void schedule_write();
-  void wake();
   bool take_gathered();
   void write();
   void fail(const std::string& reason);
@@ -154,8 +153,6 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   std::string sending_;
   /// Number of bytes at the front of sending_ that were sent already.
   std::size_t sent_ = 0;
-  /// True from wake() until the next on_ready().
-  bool waking_ = false;
 
   Clock::duration stall_limit_;
   /// written_ counts the bytes that were passed to the kernel. acknowledged_ counts the bytes that

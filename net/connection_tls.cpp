@@ -75,7 +75,7 @@ void Connection::take_step(const std::string& received, tls::Handshakes::Step st
            MSG_DONTWAIT | MSG_NOSIGNAL);
     return fail(describe_failure(step.status.error(), *step.channel, received));
   }
-  wake();
+  socket_.notify_later();
 }
 
 void Connection::decrypt(std::string_view received) {

@@ -250,9 +250,10 @@ void Session::take(Request request) {
                               });
 }
 
-bool Session::acknowledge(const raft::Message& response) {
-  return connection_->version() >= kOldestVersionOfAcknowledgments &&
-         connection_->send(response, kUnreadBytesMax);
+std::size_t Session::acknowledge(const raft::Message& response) {
+  if (connection_->version() < kOldestVersionOfAcknowledgments) return 0;
+  const std::size_t before = connection_->unsent();
+  return connection_->send(response, kUnreadBytesMax) ? connection_->unsent() - before : 0;
 }
 
 void Session::refused_by_decoder() { UNREACHABLE("the decoder accepted an unexpected frame"); }

@@ -358,8 +358,8 @@ PeerCounters TransportCore::counters(raft::MemberId peer) const {
   if (found == links_.end()) {
     return {};
   }
-  const auto& [control, bulk, incoming] = found->second;
-  return {control->is_ready(), control->sent_bytes() + bulk->sent_bytes(),
+  const auto& [control, bulk, incoming, acknowledgment_bytes] = found->second;
+  return {control->is_ready(), control->sent_bytes() + bulk->sent_bytes() + acknowledgment_bytes,
           control->messages_dropped() + bulk->messages_dropped()};
 }
 

@@ -118,6 +118,8 @@ class TransportCore final : public TcpTransport,
     std::shared_ptr<PeerLink> bulk;
     /// The peer's own control connection, as acknowledge() last found it. May be outdated.
     std::weak_ptr<Session> incoming;
+    /// Bytes that acknowledge() has sent.
+    std::uint64_t acknowledgment_bytes = 0;
   };
   /// Shared with threads that resolve names, because they may outlive the loop.
   struct Mailbox {

@@ -124,7 +124,9 @@ bool TransportCore::acknowledge(Links& links, const raft::Envelope& envelope) {
     }
     links.incoming = session = *found;
   }
-  return session->acknowledge(envelope.message);
+  const std::size_t bytes = session->acknowledge(envelope.message);
+  links.acknowledgment_bytes += bytes;
+  return bytes > 0;
 }
 
 }  // namespace ticketd::net

@@ -9,6 +9,7 @@
 #include <cstring>
 #include <span>
 #include <string>
+#include <utility>
 
 #include "base/check.h"
 #include "net/serve/event_loop.h"
@@ -71,13 +72,17 @@ void ReadySet::set_urgent(Ticket ticket, bool urgent) {
 }
 
 void ReadySet::notify_later(Ticket ticket) {
+  if (std::exchange(slots_[static_cast<std::uint32_t>(ticket)].is_later, true)) return;
   later_.push_back(ticket);
   if (later_.size() > 1) return;
   asio::post(loop_, [self = shared_from_this()] {
     self->notifying_ = self->later_;
     self->later_.clear();
     for (const Ticket each : self->notifying_) {
-      if (Member* member = self->find(each)) member->ready(false, false, false);
+      Member* member = self->find(each);
+      if (member == nullptr) continue;
+      self->slots_[static_cast<std::uint32_t>(each)].is_later = false;
+      member->ready(false, false, false);
     }
   });
 }
@@ -86,8 +91,7 @@ void ReadySet::remove(Ticket ticket) {
   ENSURE(find(ticket) != nullptr);
   set_urgent(ticket, false);
   Slot& slot = slots_[static_cast<std::uint32_t>(ticket)];
-  slot.member = nullptr;
-  ++slot.generation;
+  slot = {.generation = slot.generation + 1};
   free_.push_back(static_cast<std::uint32_t>(ticket));
 }
 

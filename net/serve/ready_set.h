@@ -83,6 +83,8 @@ class ReadySet : public std::enable_shared_from_this<ReadySet> {
   struct Slot {
     Member* member = nullptr;
     std::uint32_t generation = 0;
+    /// True from notify_later() until the member is called.
+    bool is_later = false;
   };
 
   void wait();

@@ -113,7 +113,7 @@ class PrincipalRights final : public net::CallerRights {
     if (call.service == series::kServiceNumber) {
       auto request = series::decode_request(call.request);
       if (!request) {
-        call.request.clear();  // only members may send a group, whose users nobody checks
+        call.request.clear();  // it may be a group, whose users would not be replaced
         return needs(Permission::kAdmin);
       }
       Refused refusal = std::visit([this](auto& each) { return authorize_series(each); }, *request);

@@ -76,7 +76,8 @@ std::optional<Refusal> Issuer::refusal_of(std::span<const Request> requests) {
     ENSURE(times == 1 || (times > 1 && request.kind == Kind::kTake && request.key.empty()));
     ENSURE_LE(times, kMaxTimes);
   }
-  return full(count(requests), /*grows=*/!has_queued_);
+  const bool checks_space = !has_queued_;
+  return full(count(requests), checks_space);
 }
 
 void Issuer::propose() {

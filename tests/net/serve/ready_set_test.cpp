@@ -96,7 +96,7 @@ TEST_CASE("pending events of a removed socket are dropped, even if its slot is r
   CHECK(third.events == "w ");
 }
 
-TEST_CASE("notify_later() calls a member from the loop, unless it was removed meanwhile") {
+TEST_CASE("notify_later() calls a member once, unless it was removed meanwhile") {
   Set set;
   Pair one, two;
   Listener kept, removed;
@@ -104,6 +104,7 @@ TEST_CASE("notify_later() calls a member from the loop, unless it was removed me
   REQUIRE(set.set->add(two.ends[0], removed, removed.ticket));
   set.run_loop();
   set.set->notify_later(removed.ticket);
+  set.set->notify_later(kept.ticket);
   set.set->notify_later(kept.ticket);
   set.set->remove(removed.ticket);
   CHECK(kept.events == "w ");
