@@ -20,6 +20,8 @@ constexpr std::chrono::milliseconds kFlushInterval(200);
 /// A checkpoint is due once the changed records in memory exceed this number or size.
 constexpr std::size_t kChangesMax = 65'536;
 constexpr std::size_t kChangeBytesMax = 16 << 20;
+/// A page of 4 KiB for a change of 16 bytes.
+constexpr std::uint64_t kGrowthPerDeferredByte = 256;
 
 }  // namespace
 
@@ -234,10 +236,13 @@ void JournaledDisk::begin_if_due() {
 JournaledDisk::InFlight JournaledDisk::gather(Done done) {
   InFlight in_flight{std::exchange(pending_, Batch()), std::move(done)};
   in_flight.batch.journal_sequence = journal_.last_sequence();
-  const bool has_deferred = overlay_->deferred().bytes() > 0;
-  // Merging frees the rows and applies removals, so it helps if space is low or lists are slow.
-  in_flight.policy = {may_defer_ || has_deferred ? options_.deferred_bytes : 0,
-                      space_.low || overlay_->lists_are_slow()};
+  const std::uint64_t deferred_bytes = overlay_->deferred().bytes();
+  // A merge may split a page for each change, and so double the database. Do not wait for it unless
+  // that fits. It also frees the rows and applies removals, which helps slow lists.
+  const bool may_not_fit =
+      space_.free_bytes < std::min(space_.used_bytes, deferred_bytes * kGrowthPerDeferredByte);
+  in_flight.policy = {may_defer_ || deferred_bytes > 0 ? options_.deferred_bytes : 0,
+                      may_not_fit || space_.low || overlay_->lists_are_slow()};
   in_flight.changes = overlay_->freeze();
   in_flight.generation = overlay_->generation();
   in_flight.deferred = overlay_->deferred();

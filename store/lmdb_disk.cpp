@@ -23,7 +23,7 @@ namespace {
 /// as much.
 constexpr std::uint64_t kSpareDivisor = 20;
 /// Deferred changes are merged at this size, or at map_bytes / kDeferredDivisor if that is less.
-/// They take up to 1.5 times as much, in the database and in memory.
+/// They reach about 1.5 times as much, in the database and in memory.
 constexpr std::uint64_t kDeferredBytesMax = 32 << 20;
 constexpr std::uint64_t kDeferredDivisor = 30;
 

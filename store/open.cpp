@@ -106,7 +106,7 @@ Status prepare_database(const DiskOptions& options) {
 
 /// Fails if --db-size is too small for the database. The log does not count, because it can be
 /// compacted, and a node may have stored more of it than --db-size allows. A node that has outgrown
-/// --db-size by itself may start with the same size, and then refuses new data.
+/// --db-size by itself may start with that size or more, and then refuses new data.
 Status check_map(const OpenStore& store, const DiskOptions& options) {
   ReadTransaction view(*store.environment);
   const MapUse use = store.environment->map_use(view);
@@ -114,7 +114,7 @@ Status check_map(const OpenStore& store, const DiskOptions& options) {
   const auto outgrown = get_value(view, store.tables.meta, kOutgrownKey);
   const bool fits =
       view.bytes_of(store.tables.state(store.record.generation)) <= options.map_bytes ||
-      (outgrown && *outgrown == std::to_string(options.map_bytes));
+      (outgrown && *outgrown && ByteReader(**outgrown).u64() <= options.map_bytes);
   if (!fits || needed > file_bytes_max(options.map_bytes)) {
     constexpr std::uint64_t kMegabyte = 1 << 20;
     return Error{"the database in " + options.path + " is larger than --db-size " +

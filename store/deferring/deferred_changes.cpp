@@ -139,8 +139,8 @@ bool DeferredChanges::has_kind(char kind) const {
 
 // --- Checkpoints ---------------------------------------------------------------------------------
 
-/// Combines the run with the preceding ones that are no larger than everything after them, so that
-/// the number of small runs stays logarithmic.
+/// Keeps the number of small runs logarithmic: the new run absorbs each preceding run that is at
+/// most as large.
 void DeferredChanges::Round::add(std::shared_ptr<const SortedRun> run) {
   std::size_t combined_bytes = run->bytes().size();
   bytes += combined_bytes;

@@ -73,7 +73,7 @@ class DeferredChanges {
   bool merge_slice(std::uint64_t bytes, ByteWriter& writes);
   void write_run(std::string_view run, ByteWriter& writes);
 
-  /// The rows of merging_ end where those of collecting_ begin.
+  /// The rows of merging_ end before collecting_.first_row.
   Round merging_;
   Round collecting_;
   /// The last key of merging_ that is in the table.

@@ -153,7 +153,9 @@ CommitResult Checkpointer::store(const Batch& batch) {
     const Table state = tables_.state(record.generation);
     put_changes(transaction, state, batch.changes);
     if (transaction.bytes_of(state) > options_.map_bytes) {
-      put_value(transaction, tables_.meta, kOutgrownKey, std::to_string(options_.map_bytes));
+      ByteWriter size;
+      size.u64(options_.map_bytes);
+      put_value(transaction, tables_.meta, kOutgrownKey, size.view());
     }
     if (batch.applied) {
       put_applied(transaction, tables_, record, *batch.applied);

@@ -241,7 +241,7 @@ TEST_CASE_FIXTURE(DeferringTable, "after many failed lookups, new keys of that k
   }
 }
 
-TEST_CASE("a full key filter has every member, and reports fewer than 1 % of other keys") {
+TEST_CASE("a full key filter has every member, and reports fewer than 1 % of absent keys") {
   constexpr int kKeys = 20'000;
   KeyFilter filter(kKeys);
   const auto hash_of = [](int key) { return hash64(std::to_string(key)); };

@@ -29,7 +29,7 @@ struct ScatteredDisk {
   void create(int count) {
     std::vector<std::string> names;
     while (count-- > 0) names.push_back(std::to_string(random.next()));
-    add(take_entry(log.size() + 1, 1, names));
+    if (!names.empty()) add(take_entry(log.size() + 1, 1, names));
     const std::uint64_t before = replica->disk().counters().checkpoints;
     add(large_entry(log.size() + 1, 1, 2 * options.checkpoint_bytes));
     replica->loop().run_until([&] { return replica->disk().counters().checkpoints > before; });
@@ -93,6 +93,18 @@ TEST_CASE_FIXTURE(ScatteredDisk, "nothing is deferred while an older release may
   }
 }
 
+TEST_CASE_FIXTURE(ScatteredDisk,
+                  "space is low in time, even if every deferred change splits a page") {
+  options.map_bytes = 4 << 20;
+  options.log_tail_bytes = 1;
+  start(raft::kNewestLogFormat, 60'000);  // in key order, so the pages are full
+  for (int i = 0; i < 3; ++i) create(0);  // compacts the log
+  REQUIRE_FALSE(replica->disk().space().low);
+  while (!replica->disk().space().low) create(30);
+  while (deferred_bytes() > 0) create(0);
+  CHECK(replica->disk().space().used_bytes < options.map_bytes * 11 / 10);
+}
+
 TEST_CASE_FIXTURE(ScatteredDisk, "a node that has outgrown --db-size starts with that size again") {
   options.map_bytes = 2 << 20;
   start(raft::kNewestLogFormat, 25'000);
@@ -102,8 +114,10 @@ TEST_CASE_FIXTURE(ScatteredDisk, "a node that has outgrown --db-size starts with
   CHECK(replica->disk().space().used_bytes > options.map_bytes);
   CHECK(replica->disk().space().low);
   CHECK(difference(replica->disk(), log) == "");
+  options.map_bytes += 4096;
+  reopen();
   replica.reset();
-  options.map_bytes -= 4096;
+  options.map_bytes -= 2 * 4096;
   CHECK_THROWS_WITH(replica.emplace(options), doctest::Contains("larger than --db-size"));
 }
 
