@@ -1,6 +1,7 @@
 // Asio has no public way to change how an io_context waits, so this file uses its internals: it
 // overrides epoll_reactor::run(), and reads epoll_reactor::epoll_fd_. If a version of Asio changes
-// either of them, the file does not compile.
+// either of them, the file does not compile. It also relies on when the scheduler calls run(),
+// which the tests of this class check.
 #include "net/serve/event_loop.h"
 
 #include <sys/epoll.h>
