@@ -274,16 +274,22 @@ TEST_CASE("broken connections between members never leave a request with an unkn
   Overrides overrides;
   overrides.faults.emplace().set(Fault::kBreaks, true);
   overrides.voters = 3;
-  const Plan plan = draw_plan(1, overrides);
-  Knobs knobs = draw_knobs(plan);
-  knobs.break_permille = 20;
-  knobs.abandon_permille = 1'000;
-  knobs.keyed_permille = 0;
-  Simulation simulation(plan, knobs, nullptr);
-  simulation.run();
-  CHECK(simulation.statistics.after_break > 0);
-  CHECK(simulation.statistics.repeated > 0);
-  CHECK(simulation.statistics.unknown == 0);
+  // A request rarely arrives after its connection broke, so one seed may not reach that case.
+  std::uint64_t after_break = 0;
+  for (std::uint64_t seed = 1; seed <= 20 && after_break == 0; ++seed) {
+    CAPTURE(seed);
+    const Plan plan = draw_plan(seed, overrides);
+    Knobs knobs = draw_knobs(plan);
+    knobs.break_permille = 20;
+    knobs.abandon_permille = 1'000;
+    knobs.keyed_permille = 0;
+    Simulation simulation(plan, knobs, nullptr);
+    simulation.run();
+    CHECK(simulation.statistics.repeated > 0);
+    CHECK(simulation.statistics.unknown == 0);
+    after_break += simulation.statistics.after_break;
+  }
+  CHECK(after_break > 0);
 }
 
 // --- Disks ---------------------------------------------------------------------------------------
