@@ -117,7 +117,7 @@ TEST_CASE_FIXTURE(ScatteredDisk, "a node that has outgrown --db-size starts with
   options.map_bytes += 4096;
   reopen();
   replica.reset();
-  options.map_bytes -= 2 * 4096;
+  options.map_bytes -= 8192;
   CHECK_THROWS_WITH(replica.emplace(options), doctest::Contains("larger than --db-size"));
 }
 

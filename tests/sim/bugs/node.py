@@ -208,7 +208,7 @@ BUGS = (
              "has_kind(static_cast<char>(kind)) || !are_dense(sorted, table);",
              "(has_kind(static_cast<char>(kind)) && sorted.size() > 1) ||\n"
              "                        !are_dense(sorted, table);"),)),
-    Bug("deferred-changes-outlive-the-state", "deferred changes survive a snapshot's installation", (
+    Bug("deferred-changes-outlive-the-state", "deferred changes survive a snapshot", (
         Edit("store/overlay.cpp", "  deferred_ = {};\n", ""),)),
     Bug("filter-misses-new-keys", "keys that are written during a scan are not in the filter", (
         Edit("store/deferring/known_keys.cpp",
