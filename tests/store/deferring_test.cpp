@@ -25,13 +25,13 @@ struct ScatteredDisk {
     log.push_back(entry);
     replica->append_and_apply({entry});
   }
-  /// Creates sequences with random names. The large entry makes a checkpoint due.
+  /// Creates sequences with random names. A large entry then makes a checkpoint due.
   void create(int count) {
     std::vector<std::string> names;
     while (count-- > 0) names.push_back(std::to_string(random.next()));
     if (!names.empty()) add(take_entry(log.size() + 1, 1, names));
     const std::uint64_t before = replica->disk().counters().checkpoints;
-    add(large_entry(log.size() + 1, 1, 2 * options.checkpoint_bytes));
+    add(take_entry(log.size() + 1, 1, std::vector(400, std::string(245, 'x'))));
     replica->loop().run_until([&] { return replica->disk().counters().checkpoints > before; });
   }
   std::uint64_t deferred_bytes() { return replica->disk().counters().deferred_bytes; }
@@ -107,9 +107,7 @@ TEST_CASE_FIXTURE(ScatteredDisk,
 
 TEST_CASE_FIXTURE(ScatteredDisk, "a node that has outgrown --db-size starts with that size again") {
   options.map_bytes = 2 << 20;
-  start(raft::kNewestLogFormat, 25'000);
-  create(25'000);
-  create(10'000);
+  start(raft::kNewestLogFormat, 60'000);
   reopen();
   CHECK(replica->disk().space().used_bytes > options.map_bytes);
   CHECK(replica->disk().space().low);
