@@ -1,7 +1,7 @@
 #include "store/lmdb/log_table.h"
 
 #include <algorithm>
-#include <array>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/check.h"
@@ -19,25 +19,6 @@ constexpr std::size_t kHeaderBytes = 8 + 1 + 8 + 4;
 /// separate pages.
 constexpr std::size_t kPartBytes = 2016;
 constexpr std::size_t kPartsMax = 1 << 16;
-
-/// Like ByteWriter, but on the stack, because every entry of a checkpoint passes through here.
-class PartWriter {
- public:
-  void integer(std::uint64_t value, std::size_t bytes) {
-    for (std::size_t i = 0; i < bytes; ++i) part_[size_++] = static_cast<char>(value >> (8 * i));
-  }
-  /// Appends as much as fits. Returns the rest.
-  std::string_view fill(std::string_view bytes) {
-    const std::size_t taken = bytes.copy(part_.data() + size_, part_.size() - size_);
-    size_ += taken;
-    return bytes.substr(taken);
-  }
-  std::string_view view() const { return {part_.data(), size_}; }
-
- private:
-  std::array<char, kPartBytes> part_;
-  std::size_t size_ = 0;
-};
 
 /// Big-endian, so that LMDB sorts the entries by index.
 std::string log_key(raft::Index index, std::size_t part) {
@@ -119,12 +100,14 @@ StoredEntry remove_entry(Cursor& cursor, raft::Index expected, std::uint64_t& ch
 }  // namespace
 
 std::uint64_t chain_hash(std::uint64_t previous, const raft::Entry& entry) {
-  PartWriter header;
-  header.integer(entry.index.value, 8);
-  header.integer(entry.term.value, 8);
-  header.integer(static_cast<std::uint8_t>(entry.type), 1);
-  header.integer(entry.payload.size(), 8);
-  return hash64(entry.payload.view(), hash64(header.view(), previous));
+  thread_local std::string room;  // every entry of a checkpoint passes through here
+  ByteWriter header(std::move(room));
+  header.u64(entry.index.value);
+  header.u64(entry.term.value);
+  header.u8(static_cast<std::uint8_t>(entry.type));
+  header.u64(entry.payload.size());
+  room = header.take();
+  return hash64(entry.payload.view(), hash64(room, previous));
 }
 
 void LogReader::seek(raft::Index from) { more_ = cursor_.seek(log_key(from, 0)); }
@@ -227,13 +210,17 @@ void append_entry(WriteTransaction& transaction, const Tables& tables, MetaRecor
     raise_schema(transaction, tables.meta, configuration->log_format());
   }
 
-  PartWriter first;
-  first.integer(entry.term.value, 8);
-  first.integer(static_cast<std::uint8_t>(entry.type), 1);
-  first.integer(record.last_chain, 8);
-  first.integer(entry.payload.size(), 4);
-  std::string_view rest = first.fill(entry.payload.view());
-  transaction.append(log, log_key(entry.index, 0), first.view());
+  std::string_view rest = entry.payload.view();
+  thread_local std::string room;
+  ByteWriter first(std::move(room));
+  first.u64(entry.term.value);
+  first.u8(static_cast<std::uint8_t>(entry.type));
+  first.u64(record.last_chain);
+  first.u32(static_cast<std::uint32_t>(rest.size()));
+  first.bytes(rest.substr(0, kPartBytes - kHeaderBytes));
+  room = first.take();
+  transaction.append(log, log_key(entry.index, 0), room);
+  rest.remove_prefix(std::min(rest.size(), kPartBytes - kHeaderBytes));
   for (std::size_t part = 1; !rest.empty(); ++part) {
     ENSURE_LT(part, kPartsMax);
     transaction.append(log, log_key(entry.index, part), rest.substr(0, kPartBytes));
