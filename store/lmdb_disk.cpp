@@ -10,6 +10,7 @@
 #include "store/journaled_disk.h"
 #include "store/lmdb/lmdb_engine.h"
 #include "store/lmdb/log_table.h"
+#include "store/lmdb/read_opened.h"
 #include "store/open.h"
 #include "store/snapshot/directory_snapshots.h"
 #include "store/worker.h"

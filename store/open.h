@@ -30,9 +30,6 @@ struct OpenStore {
 /// the directory's lock. Blocks.
 Result<OpenStore> open_store(const DiskOptions& options);
 
-/// Reads the initial state of a node from a database whose journal is empty.
-Result<Opened> read_opened(const Environment& environment, const Tables& tables);
-
 /// Returns a random id for a journal or a snapshot file.
 std::uint64_t random_id();
 

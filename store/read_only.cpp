@@ -5,9 +5,9 @@
 
 #include "store/files/layout.h"
 #include "store/lmdb/lmdb_engine.h"
+#include "store/lmdb/read_opened.h"
 #include "store/lmdb/verify.h"
 #include "store/lmdb/verify_records.h"
-#include "store/open.h"
 #include "store/overlay.h"
 
 namespace ticketd::store {

@@ -1,0 +1,115 @@
+#include "store/lmdb/read_opened.h"
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "store/lmdb/log_table.h"
+#include "store/lmdb/verify.h"
+
+namespace ticketd::store {
+namespace {
+
+/// Returns the index of the first entry with a later term, or last_index + 1 if there is none. Uses
+/// a binary search, because terms never decrease.
+raft::Index end_of_term(const Transaction& view, const Tables& tables, const MetaRecord& record,
+                        const raft::TermStart& start) {
+  raft::Index same = start.first;
+  raft::Index other = record.last_index + 1;
+  if (term_at(view, tables, record, record.last_index) == start.term) {
+    return other;
+  }
+  while (other > same + 1) {
+    const raft::Index middle = same + (other.value - same.value) / 2;
+    (term_at(view, tables, record, middle) == start.term ? same : other) = middle;
+  }
+  return other;
+}
+
+void find_term_starts(const Transaction& view, const Tables& tables, const MetaRecord& record,
+                      raft::Restored& restored) {
+  raft::Index first = record.compacted.index + 1;
+  while (first <= record.last_index) {
+    restored.term_starts.push_back({first, term_at(view, tables, record, first)});
+    first = end_of_term(view, tables, record, restored.term_starts.back());
+  }
+}
+
+/// Reads the entries that were not applied yet, and the configurations among them.
+Status read_rest(const Transaction& view, const Tables& tables, const MetaRecord& record,
+                 raft::Restored& restored) {
+  LogReader reader(view, tables.log(record.generation));
+  reader.seek(restored.applied_index + 1);
+  while (true) {
+    Result<std::optional<StoredEntry>> stored = reader.next();
+    if (!stored) {
+      return damage_error("the database is damaged: " + stored.error().message);
+    }
+    if (!*stored) {
+      return {};
+    }
+    raft::Entry& entry = (*stored)->entry;
+    if (entry.type == raft::EntryType::kConfiguration) {
+      Result<raft::Configuration> members = raft::Configuration::decode(entry.payload.view());
+      if (!members) {
+        return members.error();
+      }
+      restored.configurations.push_back({entry.index, *std::move(members)});
+    }
+    restored.entries.push_back(std::move(entry));
+  }
+}
+
+Status read_readmission(const Transaction& view, const Tables& tables, Opened& opened) {
+  Result<std::optional<std::string>> value = get_value(view, tables.meta, kReadmissionKey);
+  if (!value) {
+    return damage_error("the database is damaged: " + value.error().message);
+  }
+  if (*value) {
+    Result<Identity> decoded = decode_identity(**value);
+    if (!decoded) {
+      return decoded.error();
+    }
+    opened.readmission = *std::move(decoded);
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<Opened> read_opened(const Environment& environment, const Tables& tables) {
+  ReadTransaction view(environment);
+  const MetaRecord record = read_record(view, tables);
+  Opened opened;
+  Result<std::optional<std::string>> identity = get_value(view, tables.meta, kIdentityKey);
+  if (!identity) {
+    return damage_error("the database is damaged: " + identity.error().message);
+  }
+  if (*identity) {
+    Result<Identity> decoded = decode_identity(**identity);
+    if (!decoded) {
+      return decoded.error();
+    }
+    opened.identity = *std::move(decoded);
+  }
+  if (Status read = read_readmission(view, tables, opened); !read) {
+    return read.error();
+  }
+  opened.applied = {record.position, read_configuration(view, tables, kConfigurationKey)};
+  raft::Restored& restored = opened.restored;
+  restored.hard_state = record.hard_state;
+  restored.compacted = record.compacted;
+  restored.last_index = record.last_index;
+  restored.applied_index = record.position.index;
+  restored.configurations.push_back(read_configuration(view, tables, kLogConfigurationKey));
+  if (opened.applied.configuration.index > record.compacted.index) {
+    restored.configurations.push_back(opened.applied.configuration);
+  }
+  find_term_starts(view, tables, record, restored);
+  if (Status log = read_rest(view, tables, record, restored); !log) {
+    return log.error();
+  }
+  return opened;
+}
+
+}  // namespace ticketd::store
