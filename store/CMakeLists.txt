@@ -2,8 +2,8 @@ ticketd_library(store
   SOURCES as_owner.cpp batch.cpp changes.cpp directory.cpp disk_install.cpp disk_prefetch.cpp
           disk_read.cpp journaled_disk.cpp lmdb_disk.cpp open.cpp overlay.cpp read_only.cpp
           record_cache.cpp restoration.cpp worker.cpp
-          deferring/deferred_changes.cpp deferring/known_keys.cpp
-          deferring/merged_walk.cpp deferring/sorted_run.cpp
+          records/deferred_changes.cpp records/known_keys.cpp
+          records/merged_walk.cpp records/sorted_run.cpp
           files/durable.cpp files/file.cpp files/file_system.cpp files/mapping_faults.cpp
           files/permissions.cpp files/rlimits.cpp files/seal.cpp files/subprocess.cpp
           journaling/journal.cpp journaling/journal_file.cpp journaling/journal_format.cpp

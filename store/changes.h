@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "services/records.h"
-#include "store/hashed_key.h"
+#include "store/records/hashed_key.h"
 #include "store/state_view.h"
 
 namespace ticketd::store {

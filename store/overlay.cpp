@@ -4,8 +4,8 @@
 
 #include "base/check.h"
 #include "services/limits.h"
-#include "store/deferring/merged_walk.h"
 #include "store/files/durable.h"
+#include "store/records/merged_walk.h"
 
 namespace ticketd::store {
 namespace {

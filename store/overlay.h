@@ -10,9 +10,9 @@
 
 #include "services/records.h"
 #include "store/changes.h"
-#include "store/deferring/deferred_changes.h"
-#include "store/deferring/known_keys.h"
 #include "store/record_cache.h"
+#include "store/records/deferred_changes.h"
+#include "store/records/known_keys.h"
 #include "store/state_view.h"
 
 namespace ticketd::store {

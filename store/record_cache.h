@@ -8,8 +8,8 @@
 #include <string_view>
 #include <unordered_map>
 
-#include "store/deferring/key_filter.h"
-#include "store/hashed_key.h"
+#include "store/records/hashed_key.h"
+#include "store/records/key_filter.h"
 
 namespace ticketd::store {
 

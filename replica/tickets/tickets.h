@@ -13,7 +13,7 @@
 #include "replica/replica.h"
 #include "replica/tickets/duplicate_filter.h"
 #include "replica/tickets/forwarder.h"
-#include "replica/tickets/slots.h"
+#include "replica/tickets/slot_pool.h"
 #include "services/ticket/api.h"
 #include "services/ticket/issuer.h"
 
@@ -54,7 +54,7 @@ class Tickets final : public ticket::Api {
     raft::Time latest;
   };
   template <class Change, class Answer>
-  using PendingSlots = Slots<Pending<Change, Answer>>;
+  using PendingSlots = SlotPool<Pending<Change, Answer>>;
 
   void answer(const net::ChangeCall& call, net::Responder respond);
   void answer(const net::ForwardCall& call, net::Responder respond);

@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "base/check.h"
-#include "store/deferring/change_format.h"
 #include "store/files/durable.h"
 #include "store/files/file.h"
 #include "store/files/layout.h"
 #include "store/lmdb/log_table.h"
+#include "store/records/change_format.h"
 
 namespace ticketd::store {
 namespace {

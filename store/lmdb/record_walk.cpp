@@ -4,8 +4,8 @@
 #include <memory>
 
 #include "services/limits.h"
-#include "store/deferring/deferred_changes.h"
 #include "store/files/durable.h"
+#include "store/records/deferred_changes.h"
 
 namespace ticketd::store {
 

@@ -6,8 +6,8 @@
 
 #include "base/result.h"
 #include "services/records.h"
-#include "store/deferring/merged_walk.h"
 #include "store/lmdb/database.h"
+#include "store/records/merged_walk.h"
 #include "store/state_view.h"
 
 namespace ticketd::store {

@@ -1,16 +1,16 @@
-#include "replica/tickets/slots.h"
-
 #include <doctest/doctest.h>
 
 #include <cstddef>
 #include <memory>
 #include <vector>
 
+#include "replica/tickets/slot_pool.h"
+
 namespace ticketd::replica {
 namespace {
 
 TEST_CASE("a released slot is used again, and the other slots keep their values") {
-  Slots<int> slots;
+  SlotPool<int> slots;
   const std::size_t first = slots.acquire();
   const std::size_t second = slots.acquire();
   slots[first] = 1;
@@ -24,7 +24,7 @@ TEST_CASE("a released slot is used again, and the other slots keep their values"
 }
 
 TEST_CASE("the slots of a large burst are freed when the last one is released") {
-  Slots<std::shared_ptr<int>> slots;
+  SlotPool<std::shared_ptr<int>> slots;
   const auto value = std::make_shared<int>();
   std::vector<std::size_t> taken(10'000);
   for (std::size_t& slot : taken) {

@@ -1,5 +1,5 @@
 // Deferred changes and the filter of keys, on a table in memory.
-#include "store/deferring/deferred_changes.h"
+#include "store/records/deferred_changes.h"
 
 #include <doctest/doctest.h>
 
@@ -11,8 +11,8 @@
 
 #include "base/hash.h"
 #include "base/random.h"
-#include "store/deferring/key_filter.h"
 #include "store/overlay.h"
+#include "store/records/key_filter.h"
 #include "tests/services/map_records.h"
 #include "tests/store/map_table.h"
 

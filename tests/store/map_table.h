@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "store/deferring/change_format.h"
-#include "store/deferring/deferred_changes.h"
+#include "store/records/change_format.h"
+#include "store/records/deferred_changes.h"
 #include "store/state_view.h"
 
 namespace ticketd::store::testing {

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "store/deferring/change_format.h"
 #include "store/lmdb/lmdb_engine.h"
 #include "store/record_cache.h"
+#include "store/records/change_format.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::store::testing {

@@ -204,14 +204,14 @@ BUGS = (
     Bug("cache-outlives-the-state", "cached records survive the installation of a snapshot", (
         Edit("store/overlay.cpp", "  cache_.clear();\n", ""),)),
     Bug("change-overtakes-a-deferred-one", "a dense change is written although older ones wait", (
-        Edit("store/deferring/deferred_changes.cpp",
+        Edit("store/records/deferred_changes.cpp",
              "has_kind(static_cast<char>(kind)) || !are_dense(sorted, table);",
              "(has_kind(static_cast<char>(kind)) && sorted.size() > 1) ||\n"
              "                        !are_dense(sorted, table);"),)),
     Bug("deferred-changes-outlive-the-state", "deferred changes survive a snapshot", (
         Edit("store/overlay.cpp", "  deferred_ = {};\n", ""),)),
     Bug("filter-misses-new-keys", "keys that are written during a scan are not in the filter", (
-        Edit("store/deferring/known_keys.cpp",
+        Edit("store/records/known_keys.cpp",
              "  for (const std::uint64_t hash : std::exchange(added_, {})) filter_.add(hash);\n",
              "  added_.clear();\n"),)),
     Bug("other-generation-not-cleared", "a snapshot is loaded over records of an earlier one", (

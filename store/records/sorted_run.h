@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "services/records.h"
-#include "store/deferring/key_filter.h"
-#include "store/hashed_key.h"
+#include "store/records/hashed_key.h"
+#include "store/records/key_filter.h"
 #include "store/state_view.h"
 
 namespace ticketd::store {

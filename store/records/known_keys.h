@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
-#include "store/deferring/deferred_changes.h"
-#include "store/deferring/key_filter.h"
-#include "store/hashed_key.h"
+#include "store/records/deferred_changes.h"
+#include "store/records/hashed_key.h"
+#include "store/records/key_filter.h"
 #include "store/state_view.h"
 
 namespace ticketd::store {

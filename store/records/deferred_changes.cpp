@@ -1,11 +1,11 @@
-#include "store/deferring/deferred_changes.h"
+#include "store/records/deferred_changes.h"
 
 #include <algorithm>
 #include <map>
 #include <utility>
 
 #include "base/hash.h"
-#include "store/deferring/change_format.h"
+#include "store/records/change_format.h"
 
 namespace ticketd::store {
 namespace {

@@ -1,4 +1,4 @@
-#include "store/deferring/merged_walk.h"
+#include "store/records/merged_walk.h"
 
 #include <algorithm>
 #include <utility>

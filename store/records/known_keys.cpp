@@ -1,10 +1,10 @@
-#include "store/deferring/known_keys.h"
+#include "store/records/known_keys.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "services/records.h"
-#include "store/deferring/merged_walk.h"
+#include "store/records/merged_walk.h"
 
 namespace ticketd::store {
 namespace {

@@ -9,7 +9,7 @@ namespace ticketd::replica {
 /// Holds values that are released in any order. A callback can capture the number of a slot instead
 /// of the value, which keeps it small enough for std::function to store without an allocation.
 template <class Value>
-class Slots {
+class SlotPool {
  public:
   /// Returns the number of a free slot, which may still hold an earlier value. Invalidates
   /// references to the other values.
@@ -26,7 +26,7 @@ class Slots {
   /// Frees the slot. Releasing the last slot of a large burst also frees the memory.
   void release(std::size_t slot) {
     free_.push_back(slot);
-    if (free_.size() > kKept && free_.size() == values_.size()) *this = Slots();
+    if (free_.size() > kKept && free_.size() == values_.size()) *this = SlotPool();
   }
 
  private:

@@ -14,9 +14,9 @@
 #include "raft/log_format.h"
 #include "services/records.h"
 #include "store/changes.h"
-#include "store/deferring/merged_walk.h"
-#include "store/deferring/sorted_run.h"
-#include "store/hashed_key.h"
+#include "store/records/hashed_key.h"
+#include "store/records/merged_walk.h"
+#include "store/records/sorted_run.h"
 #include "store/state_view.h"
 
 namespace ticketd::store {

@@ -1,10 +1,10 @@
-#include "store/deferring/sorted_run.h"
+#include "store/records/sorted_run.h"
 
 #include <algorithm>
 #include <iterator>
 
 #include "base/bytes.h"
-#include "store/deferring/change_format.h"
+#include "store/records/change_format.h"
 
 namespace ticketd::store {
 namespace {
