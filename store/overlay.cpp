@@ -140,7 +140,7 @@ std::shared_ptr<const Changes> Overlay::freeze() {
 }
 
 void Overlay::committed(DeferredChanges deferred) {
-  // One pass over the cache is much faster than a lookup with each change.
+  // In one loop, these lookups are much faster than one with each change.
   for (const Changes::Entry& entry : frozen_->entries()) cache_.renew(entry.key, entry.value);
   trim();
   deferred_ = std::move(deferred);

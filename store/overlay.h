@@ -19,8 +19,8 @@ namespace ticketd::store {
 
 /// Changes are collected in the current set. A checkpoint freezes this set and starts a new one.
 /// The frozen set stays readable until the checkpoint is complete and the view of the database is
-/// renewed. Below both sets lie the deferred changes, and then the table. A cache holds recently
-/// read records of those two, and may evict any record at any time. A filter knows
+/// renewed. Below both sets lie the deferred changes, and then the table. A cache holds records
+/// that were recently read from these two, and may evict any of them at any time. A filter knows
 /// that most new keys have no record. Use this class only on the event loop's thread.
 class Overlay : public services::Records {
  public:

@@ -8,9 +8,9 @@
 
 namespace ticketd::store {
 
-/// A set of key hashes that never misses a member, but may report other hashes too: one in 200 when
-/// it is full, and one in 10,000 when it is half full. Takes 12 bits for each key of its capacity.
-/// All bits of a key are in one cache line.
+/// A set of key hashes that never misses a member. It also reports other hashes, but fewer than 1 %
+/// even when it is full. Takes 12 bits for each key of its capacity. All bits of a key are in one
+/// cache line.
 class KeyFilter {
  public:
   explicit KeyFilter(std::size_t capacity) : blocks_(capacity * kBitsPerKey / kBlockBits + 1) {}

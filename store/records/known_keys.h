@@ -23,8 +23,8 @@ namespace ticketd::store {
 ///
 /// A kind is covered only after many lookups of its keys have found nothing, so starting reads no
 /// records, and other kinds take no memory. When a kind is added or the filter is full, a Scan
-/// builds a new filter in the background, with room for more keys. That also forgets
-/// removed keys. Use only on the event loop's thread.
+/// builds a new filter in the background, with room for more keys. That also forgets removed keys.
+/// Use only on the event loop's thread.
 class KnownKeys {
  public:
   using Kinds = std::bitset<256>;
