@@ -12,6 +12,7 @@
 
 #include "net/access/file.h"
 #include "net/access/token.h"
+#include "services/call_encoding.h"
 #include "services/lock/encoding.h"
 #include "services/series/encoding.h"
 #include "services/ticket/command.h"
@@ -147,6 +148,16 @@ TEST_CASE("a caller cannot claim another user or further permissions in a call t
   CHECK(std::get<series::Take>(passed_on(series::Take{"a", "b", "", "boss"})).user == "web");
   CHECK_FALSE(std::get<series::Declare>(passed_on(series::Declare{"a"})).may_advance);
   CHECK(User("read").ask(of_series(series::Declare{"a"})) != "may");
+}
+
+TEST_CASE("not even an administrator can claim other users in a group of takes") {
+  const services::Codec<series::Request> codec{series::encode, series::decode_request};
+  const std::vector<series::Request> takes(2, series::Take{"a", "b", "", "boss"});
+  net::Call call = net::ServiceCall{series::kServiceNumber, encode_requests(takes, codec), 0};
+  const std::string& request = std::get<net::ServiceCall>(call).request;
+  REQUIRE(decode_requests(request, codec).size() == 2);
+  CHECK_FALSE(User("admin").rights->refuse(call));
+  CHECK(decode_requests(request, codec).empty());
 }
 
 TEST_CASE("a TLS caller needs a token that the current access rules accept") {
