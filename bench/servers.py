@@ -274,6 +274,19 @@ class TicketdRedis(Ticketd):
         return self.redis[self.leader()]
 
 
+class TicketdCounter(TicketdRedis):
+    """A ticketd cluster that gets the same command as redis-server, at its leader."""
+
+    label = "ticketd, 3 nodes, INCR"
+    counterpart = TicketdRedis
+    needed_option = "--redis-counters"
+    node_options = (needed_option, "k")
+    redis_command = ("INCR", "k")
+
+    def bench_options(self) -> list[Any]:
+        return ["--redis", self.redis_address(), "--command", "INCR k", "--expect", ":"]
+
+
 class TicketdSocket(Ticketd):
     """A ticketd cluster, measured over HTTP at the leader's Unix socket."""
 

@@ -12,8 +12,8 @@ namespace ticketd::raft {
 ///   4  commands of other services; configurations with any front end, and with learners that stay
 ///      learners
 ///   5  more ephemeral nodes for each session of the tree; commands of the lock service
-///   6  ticket commands that create a sequence below the start value of new sequences; commands of
-///      the series service
+///   6  ticket commands that create a sequence below the start value of new sequences, or serve
+///      Redis counters; commands of the series service
 using LogFormat = std::uint32_t;
 
 inline constexpr LogFormat kOldestLogFormat = 3;

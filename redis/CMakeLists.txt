@@ -6,12 +6,14 @@ endif()
 
 ticketd_library(redis
   SOURCES commands.cpp connection.cpp connection_calls.cpp connection_locks.cpp
-          connection_transaction.cpp inline_words.cpp lock_commands.cpp parser.cpp pipeline.cpp
-          reply.cpp requests.cpp series_commands.cpp server.cpp transaction.cpp
+          connection_transaction.cpp inline_words.cpp lock_call.cpp lock_commands.cpp parser.cpp
+          pipeline.cpp reply.cpp requests.cpp series_commands.cpp server.cpp transaction.cpp
+          watches.cpp
+          counters/counter_commands.cpp counters/mistaken_counters.cpp counters/script_counter.cpp
           lua/scripts.cpp
           replies/replies_client.cpp replies/replies_cluster.cpp replies/replies_monitoring.cpp
           replies/replies_raft.cpp replies/replies_server.cpp replies/replies_ticket.cpp
-          ${interpreter}
+          replies/replies_unsupported.cpp ${interpreter}
   LINKS access base lock metrics series serve services ticket Asio::Asio)
 
 if(LUA_FOUND)

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <limits>
 
+#include "redis/counters/counter_commands.h"
 #include "services/lock/request.h"
 #include "services/series/request.h"
 
@@ -25,6 +26,8 @@ constexpr access::Permission kAdmin = access::Permission::kAdmin;
 
 constexpr auto kCommands = std::to_array<Command>({
     {CommandId::kTicket, "TICKET", kTake, 1, 6, "write denyoom fast", take_ticket, Keys::kFirst},
+    {CommandId::kOfCounters, "INCR", kTake, 2, 2, "write denyoom fast", increment, Keys::kFirst},
+    {CommandId::kOfCounters, "INCRBY", kTake, 3, 3, "write denyoom fast", increment, Keys::kFirst},
     {CommandId::kTicketGet, "TICKET.GET", kRead, 2, 2, "readonly fast", read_last, Keys::kFirst},
     {CommandId::kTicketMget, "TICKET.MGET", kRead, 2, kAny, "readonly fast", read_each, Keys::kAll},
     {CommandId::kOfService, "SERIES.TAKE", kTake, 3, 5, "write denyoom fast", nullptr, Keys::kFirst,
@@ -40,8 +43,17 @@ constexpr auto kCommands = std::to_array<Command>({
     {CommandId::kGet, "GET", kLock, 2, 2, "readonly fast", nullptr, Keys::kFirst},
     {CommandId::kExists, "EXISTS", kLock, 2, kAny, "readonly fast", nullptr, Keys::kAll},
     {CommandId::kDel, "DEL", kLock, 2, kAny, "write", nullptr, Keys::kAll},
-    {CommandId::kPexpire, "PEXPIRE", kLock, 3, 3, "write fast", nullptr, Keys::kFirst},
-    {CommandId::kExpire, "EXPIRE", kLock, 3, 3, "write fast", nullptr, Keys::kFirst},
+    {CommandId::kUnlink, "UNLINK", kLock, 2, kAny, "write fast", nullptr, Keys::kAll},
+    {CommandId::kSetEx, "SETEX", kLock, 4, 4, "write denyoom", nullptr, Keys::kFirst},
+    {CommandId::kPsetEx, "PSETEX", kLock, 4, 4, "write denyoom", nullptr, Keys::kFirst},
+    {CommandId::kGetSet, "GETSET", kLock, 3, 3, "write denyoom fast", nullptr, Keys::kFirst},
+    {CommandId::kMset, "MSET", kLock, 3, kAny, "write denyoom", nullptr, Keys::kPairs},
+    {CommandId::kMsetNx, "MSETNX", kLock, 3, kAny, "write denyoom", nullptr, Keys::kPairs},
+    {CommandId::kMget, "MGET", kLock, 2, kAny, "readonly fast", nullptr, Keys::kAll},
+    {CommandId::kGetRange, "GETRANGE", kLock, 4, 4, "readonly", nullptr, Keys::kFirst},
+    {CommandId::kPersist, "PERSIST", kLock, 2, 2, "write fast", nullptr, Keys::kFirst},
+    {CommandId::kPexpire, "PEXPIRE", kLock, 3, kAny, "write fast", nullptr, Keys::kFirst},
+    {CommandId::kExpire, "EXPIRE", kLock, 3, kAny, "write fast", nullptr, Keys::kFirst},
     {CommandId::kPttl, "PTTL", kLock, 2, 2, "readonly fast", nullptr, Keys::kFirst},
     {CommandId::kTtl, "TTL", kLock, 2, 2, "readonly fast", nullptr, Keys::kFirst},
     {CommandId::kLockNumber, "LOCK.NUMBER", kLock, 3, 3, "readonly fast", nullptr, Keys::kFirst},
@@ -53,8 +65,7 @@ constexpr auto kCommands = std::to_array<Command>({
     {CommandId::kMulti, "MULTI", kNothing, 1, 1, "noscript loading stale fast"},
     {CommandId::kExec, "EXEC", kNothing, 1, 1, "noscript loading stale"},
     {CommandId::kDiscard, "DISCARD", kNothing, 1, 1, "noscript loading stale fast"},
-    {CommandId::kWatch, "WATCH", kNothing, 2, kAny, "noscript loading stale fast", nullptr,
-     Keys::kAll},
+    {CommandId::kWatch, "WATCH", kLock, 2, kAny, "readonly noscript fast", nullptr, Keys::kAll},
     {CommandId::kUnwatch, "UNWATCH", kNothing, 1, 1, "noscript loading stale fast"},
     {CommandId::kPing, "PING", kNothing, 1, 2, "fast"},
     {CommandId::kEcho, "ECHO", kNothing, 2, 2, "fast"},
@@ -100,6 +111,11 @@ std::optional<access::Permission> needed(const Command& command, Arguments argum
   // A script that declares no keys needs no permission to start. Each lock that it uses is checked
   // when the script accesses it.
   if (command.keys == Keys::kCounted && keys_of(command, arguments).empty()) return std::nullopt;
+  if (command.needs == access::Permission::kAdvance) {
+    if (const auto asked = command.parse(arguments)) {
+      return permission_of(std::get<ticket::Request>(asked->what));
+    }
+  }
   const bool tells = command.id == CommandId::kClient    ? asks("LIST")
                      : command.id == CommandId::kCluster ? asks("MYID")
                                                          : false;
@@ -128,6 +144,8 @@ const metrics::Operation* operation_of(const Command& command) {
   if (command.counted != nullptr) return command.counted;
   if (command.needs == access::Permission::kTake) return &metrics::kTake;
   if (command.needs == access::Permission::kRead) return &metrics::kRead;
+  if (command.needs == access::Permission::kAdvance) return &metrics::kAdvance;
+  if (command.needs == access::Permission::kDelete) return &metrics::kDelete;
   if (command.needs != kLock) return nullptr;
   return command.flags.starts_with("readonly") ? &lock::kReadOperation : &lock::kChangeOperation;
 }
@@ -136,14 +154,20 @@ bool is_lock_command(const Command& command) {
   return command.needs == kLock && command.keys != Keys::kCounted;
 }
 
-Arguments keys_of(const Command& command, Arguments arguments) {
-  if (command.keys == Keys::kNone || arguments.size() == 1) return {};
-  if (command.keys == Keys::kFirst) return arguments.subspan(1, 1);
-  if (command.keys == Keys::kAll) return arguments.subspan(1);
+KeyList keys_of(const Command& command, Arguments arguments) {
+  if (command.keys == Keys::kNone || arguments.size() == 1) return every(1, {});
+  if (command.keys == Keys::kFirst) return every(1, arguments.subspan(1, 1));
+  if (command.keys == Keys::kAll) return every(1, arguments.subspan(1));
+  if (command.keys == Keys::kPairs) return every(2, arguments.subspan(1));
   const Arguments rest = arguments.subspan(3);
   const std::int64_t count = parse_integer(arguments[2]).value_or(0);
-  return count < 0 || count > std::ssize(rest) ? Arguments()
-                                               : rest.first(static_cast<std::size_t>(count));
+  const bool is_valid = count >= 0 && count <= std::ssize(rest);
+  return every(1, rest.first(is_valid ? static_cast<std::size_t>(count) : 0));
+}
+
+bool accepts_count(const Command& command, Arguments arguments) {
+  return arguments.size() >= command.least && arguments.size() <= command.most &&
+         (command.keys != Keys::kPairs || arguments.size() % 2 == 1);
 }
 
 std::optional<std::int64_t> parse_integer(std::string_view text) {

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <ranges>
 #include <span>
 #include <string_view>
 
@@ -16,11 +17,24 @@ enum class CommandId : std::uint8_t {
   kTicket,
   kTicketGet,
   kTicketMget,
+  /// Any command that reads or changes counters.
+  kOfCounters,
+  /// EXPIRE and its relatives on a counter. They do nothing.
+  kCounterExpiry,
   kSet,
   kSetNx,
+  kSetEx,
+  kPsetEx,
+  kGetSet,
+  kMset,
+  kMsetNx,
   kGet,
+  kMget,
+  kGetRange,
   kExists,
   kDel,
+  kUnlink,
+  kPersist,
   kPexpire,
   kExpire,
   kPttl,
@@ -79,15 +93,16 @@ struct Command {
   /// Parses a command that needs the ticket service or the cluster. Null for all other commands.
   ParseCommand* parse = nullptr;
   /// kCounted means that the second argument gives the number of keys, and the keys follow, as in
-  /// EVAL.
-  enum class Keys : std::uint8_t { kNone, kFirst, kAll, kCounted };
+  /// EVAL. kPairs means that each key is followed by a value, as in MSET.
+  enum class Keys : std::uint8_t { kNone, kFirst, kAll, kPairs, kCounted };
   /// Specifies which of the command's arguments are keys.
   Keys keys = Keys::kNone;
   /// How the metrics count a command of a service.
   const metrics::Operation* counted = nullptr;
 };
 
-/// All commands. The most frequent ones are first, because the table is searched linearly.
+/// All commands. The most frequent ones are first, because the table is searched linearly. Some
+/// commands for locks have a second meaning for counters (see command_for_keys()).
 std::span<const Command> commands();
 
 /// Returns the permission that is needed to run the command. It may depend on the subcommand.
@@ -103,9 +118,20 @@ bool is_lock_command(const Command& command);
 /// Returns the operation under which the metrics count the command.
 const metrics::Operation* operation_of(const Command& command);
 
+/// Returns a view of the first word, and of every `step`-th one after it.
+inline auto every(std::size_t step, Arguments words) {
+  const auto count = static_cast<unsigned>((words.size() + step - 1) / step);
+  return std::views::iota(0U, count) |
+         std::views::transform([step, words](unsigned index) { return words[index * step]; });
+}
+using KeyList = decltype(every(1, {}));
+
 /// Returns the arguments that are keys. The result is empty if the command specifies an invalid
 /// number of keys. The caller must have checked the number of arguments.
-Arguments keys_of(const Command& command, Arguments arguments);
+KeyList keys_of(const Command& command, Arguments arguments);
+
+/// Returns false if the command has too few or too many arguments.
+bool accepts_count(const Command& command, Arguments arguments);
 
 /// Returns nullopt unless the text is a decimal integer.
 std::optional<std::int64_t> parse_integer(std::string_view text);

@@ -5,7 +5,9 @@
 
 #include "base/address.h"
 #include "base/check.h"
+#include "redis/counters/counter_commands.h"
 #include "redis/replies/replies.h"
+#include "redis/watches.h"
 
 namespace ticketd::redis {
 
@@ -59,14 +61,16 @@ void Connection::begin(Arguments arguments, std::string_view& input) {
     return connection_.end_input();
   }
   if (command == nullptr) return refuse(unknown_command(arguments.front()));
-  if (arguments.size() < command->least || arguments.size() > command->most) {
-    return refuse(kWrongArguments);
-  }
+  if (!accepts_count(*command, arguments)) return refuse(kWrongArguments);
+  const auto for_keys = command_for_keys(*command, arguments, owner_.options().counters);
+  if (!for_keys) return refuse(*command, for_keys.error().message);
+  command = *for_keys;
   if (const auto refusal = authorize(*command, arguments)) {
-    count_refused(*command);
-    refuse(denied(*refusal));
+    refuse(*command, denied(*refusal));
     return end_if_guessing();
   }
+  if (command->id == CommandId::kOfCounters) if_follower_ = ticket::IfFollower::kForward;
+  if (command->id == CommandId::kSet) owner_.mistaken_counters().notice(arguments);
   if (is_queued(*command)) {
     return queue(*command, arguments);
   }
@@ -80,7 +84,10 @@ void Connection::carry_out(const Command& command, Arguments arguments, std::str
     if (auto* request = std::get_if<ticket::Request>(&asked->what)) {
       take_repeats(*request, input);
     }
-    return ask(std::move(*asked));
+    if (command.id != CommandId::kOfCounters) return ask(std::move(*asked));
+    // write_ready() asks, so that the rest of the input can join the same group.
+    pipeline_.push(std::move(*asked), session_.protocol, connection_.batch_time());
+    return;
   }
   if (command.id == CommandId::kOfService) {
     const ServiceCommand& of_service = owner_.service_commands().at(command.name);
@@ -114,9 +121,14 @@ std::optional<access::Refusal> Connection::authorize(const Command& command, Arg
   // --redis-admin is ignored if there is an access file.
   const bool by_option = owner_.options().remote_admin && !principal_.has_access_file();
   if (id == access::Permission::kAdmin && by_option) return std::nullopt;
-  const Arguments keys = keys_of(command, arguments);
+  const KeyList keys = keys_of(command, arguments);
   if (keys.empty()) return principal_.authorize(*id);
   for (const std::string_view key : keys) {
+    // The permission for a script's counter depends on the command that the script runs.
+    if (command.keys == Command::Keys::kCounted && owner_.options().counters.contain(key)) {
+      if (auto refusal = principal_.authorize_as_client()) return refusal;
+      continue;
+    }
     if (auto refusal = principal_.authorize(*id, {key})) return refusal;
   }
   return std::nullopt;
@@ -125,6 +137,7 @@ std::optional<access::Refusal> Connection::authorize(const Command& command, Arg
 /// Removes repetitions of `request` from the front of `input`, and handles them as one batch.
 /// Pipelines usually repeat the same request, so this saves parsing each copy.
 void Connection::take_repeats(ticket::Request& request, std::string_view& input) {
+  if (!takes_numbers(request.kind)) return;
   if (!request.key.empty()) {
     // Do not batch requests with an idempotency key. Their copies are retries, which must get the
     // same reply as the first request.
@@ -152,10 +165,11 @@ void Connection::reply_at_once(const Command& command, Arguments arguments) {
       return end_transaction(command.id);
     case CommandId::kReset:
       return reset();
-    case CommandId::kWatch:
-      return reply_error("ERR WATCH is not supported: transactions are atomic without it");
-    case CommandId::kUnwatch:  // no key is ever watched
+    case CommandId::kUnwatch:
+      watches_ = nullptr;
       return with([](ReplyWriter& writer) { writer.ok(); });
+    case CommandId::kCounterExpiry:
+      return with([](ReplyWriter& writer) { writer.integer(0); });
     case CommandId::kPing:
       return with([&](ReplyWriter& writer) { reply_ping(arguments, writer); });
     case CommandId::kEcho:
@@ -231,6 +245,7 @@ void Connection::end_if_guessing() {
 /// Resets the connection to its initial state, except for its number.
 void Connection::reset() {
   transaction_ = nullptr;
+  watches_ = nullptr;
   principal_.forget();
   const std::uint64_t id = session_.id;
   session_ = {};
@@ -244,6 +259,16 @@ void Connection::refuse(std::string_view text) {
     transaction_->mark_failed();
   }
   reply_error(text);
+}
+
+/// A client that pipelines its transaction does not see in time that its WATCH was refused.
+void Connection::refuse(const Command& command, std::string_view text) {
+  count_refused(command);
+  if (command.id == CommandId::kWatch && transaction_ == nullptr) {
+    if (!watches_) watches_ = std::make_shared<Watches>();
+    watches_->give_up();
+  }
+  refuse(text);
 }
 
 void Connection::reply_error(std::string_view text) {

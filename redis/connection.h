@@ -16,16 +16,19 @@
 #include "net/serve/connection.h"
 #include "net/serve/protocol.h"
 #include "redis/commands.h"
+#include "redis/counters/mistaken_counters.h"
 #include "redis/lua/scripts.h"
 #include "redis/operations.h"
 #include "redis/parser.h"
 #include "redis/pipeline.h"
 #include "redis/session.h"
 #include "redis/transaction.h"
-#include "services/lock/request.h"
+#include "services/lock/draft.h"
 #include "services/ticket/api.h"
 
 namespace ticketd::redis {
+
+class Watches;
 
 /// Parses commands, passes them to the service or the node, and writes the replies in order. Use
 /// only on the event loop's thread.
@@ -46,6 +49,7 @@ class Connection final : public serve::Protocol, private Clients {
     virtual void transact(std::function<bool(lock::Draft&)> attempt, lock::Done done) = 0;
     virtual const ServiceCommands& service_commands() const = 0;
     virtual Scripts& scripts() = 0;
+    virtual MistakenCounters& mistaken_counters() = 0;
     virtual Surroundings surroundings() = 0;
     virtual const Options& options() const = 0;
     /// Returns the number of a new connection, starting at 1.
@@ -104,6 +108,7 @@ class Connection final : public serve::Protocol, private Clients {
   void end_if_guessing();
   void reset();
   void refuse(std::string_view text);
+  void refuse(const Command& command, std::string_view text);
 
   /// Answers the most recent request. `write` is called to produce the reply.
   template <class Write>
@@ -126,9 +131,12 @@ class Connection final : public serve::Protocol, private Clients {
   void find_leader(OnLeader on_leader);
   void on_done(std::uint64_t place, const ticket::Answer& outcome);
   void tell_if_slow(std::uint64_t place);
-  /// Answers a read. If the read succeeded, calls `write` with the result and a ReplyWriter.
+  void on_found(std::uint64_t place, const ticket::QueryAnswer& outcome);
+  /// Answers a read or a group of requests. If it was carried out, calls `write` with the answers
+  /// and a ReplyWriter.
   template <class Write>
-  void on_found(std::uint64_t place, const ticket::QueryAnswer& outcome, Write write);
+  void on_group(std::uint64_t place, const ticket::GroupAnswer& outcome, Write write);
+  void on_unknown(std::uint64_t place, const services::Unknown& unknown);
   void on_not_done(std::uint64_t place, const services::Refusal& not_done);
   void reply_leader(std::uint64_t place, const services::Leader& leader);
   void make_snapshot();
@@ -140,8 +148,12 @@ class Connection final : public serve::Protocol, private Clients {
   // Defined in connection_locks.cpp.
   void ask_locks(const Command& command, Arguments arguments);
   void ask_script(const Command& command, Arguments arguments);
-  void ask_locks(const Command& command, LockCall call);
+  void ask_locks(std::shared_ptr<Transaction> transaction, std::shared_ptr<Watches> watches);
+  void ask_locks(const metrics::Operation* operation, LockCall call);
   void transact(std::uint64_t place, const std::shared_ptr<LockCall>& call);
+  void run_lock_call(std::uint64_t place, const std::shared_ptr<LockCall>& call);
+  void ask_counter(std::uint64_t place, const std::shared_ptr<LockCall>& call, Requests requests);
+  void end_lock_call(std::uint64_t place, LockCall& call, metrics::Outcome outcome);
 
   // Defined in connection_transaction.cpp.
   bool is_queued(const Command& command) const;
@@ -152,13 +164,13 @@ class Connection final : public serve::Protocol, private Clients {
   void on_queued(std::uint64_t place, Transaction& transaction, const services::Leader& leader);
   void discard(std::uint64_t place);
   void execute(std::uint64_t place, const std::shared_ptr<Transaction>& transaction);
-  void on_executed(std::uint64_t place, const Transaction& transaction,
-                   const ticket::GroupAnswer& outcome);
 
   serve::Connection& connection_;
   Owner& owner_;
-  /// Whether to forward or redirect ticket requests if another node is the leader.
-  const ticket::IfFollower if_follower_;
+  /// Whether to forward or redirect ticket requests if another node is the leader. Commands for
+  /// counters are never redirected. After the first one, all other requests are forwarded too, so
+  /// that they keep their order.
+  ticket::IfFollower if_follower_;
   access::Principal principal_;
   Parser parser_;
   Pipeline pipeline_;
@@ -166,6 +178,8 @@ class Connection final : public serve::Protocol, private Clients {
   const std::chrono::steady_clock::time_point opened_ = std::chrono::steady_clock::now();
   /// The open transaction, between MULTI and EXEC. Otherwise null.
   std::shared_ptr<Transaction> transaction_;
+  /// Null unless a WATCH is in effect. Pending lock commands share it.
+  std::shared_ptr<Watches> watches_;
   /// Position in the pipeline of the next request to pass to the service. Earlier requests have
   /// already been passed on, or do not need the service.
   std::uint64_t next_to_ask_ = 0;
@@ -199,12 +213,13 @@ void Connection::answer(std::uint64_t place, Write write) {
 }
 
 template <class Write>
-void Connection::on_found(std::uint64_t place, const ticket::QueryAnswer& outcome, Write write) {
-  --reads_;
+void Connection::on_group(std::uint64_t place, const ticket::GroupAnswer& outcome, Write write) {
   if (serving()) {
     tell_if_slow(place);
-    if (const auto* result = std::get_if<ticket::QueryResult>(&outcome)) {
-      answer(place, [&](ReplyWriter& writer) { write(*result, writer); });
+    if (const auto* answers = std::get_if<std::vector<ticket::Answer>>(&outcome)) {
+      answer(place, [&](ReplyWriter& writer) { write(*answers, writer); });
+    } else if (const auto* unknown = std::get_if<services::Unknown>(&outcome)) {
+      on_unknown(place, *unknown);
     } else {
       on_not_done(place, std::get<services::Refusal>(outcome));
     }

@@ -102,9 +102,14 @@ void Connection::ask_service(std::uint64_t place, ParsedCommand&& asked) {
   if (auto* query = std::get_if<ticket::Query>(&asked.what)) {
     return owner_.service().ask(
         ticket::Read{std::move(*query)}, if_follower_,
-        [this, place](const ticket::QueryAnswer& answer) {
-          on_found(place, answer, [&](const ticket::QueryResult& result, ReplyWriter& writer) {
-            reply_found(pipeline_.shape(place), result.found, writer);
+        [this, place](const ticket::QueryAnswer& answer) { on_found(place, answer); });
+  }
+  if (auto* requests = std::get_if<Requests>(&asked.what)) {
+    return owner_.service().ask(
+        std::move(*requests), if_follower_, [this, place](const ticket::GroupAnswer& outcome) {
+          --changes_;
+          on_group(place, outcome, [&](const auto& answers, ReplyWriter& writer) {
+            reply_answers(pipeline_.shape(place), answers, writer);
           });
         });
   }
@@ -193,13 +198,26 @@ void Connection::on_done(std::uint64_t place, const ticket::Answer& outcome) {
     if (const auto* done = std::get_if<ticket::Done>(&outcome)) {
       pipeline_.answer_numbers(place, *done);
     } else if (const auto* unknown = std::get_if<services::Unknown>(&outcome)) {
-      answer(place, [&](ReplyWriter& writer) { reply_unknown(*unknown, writer); });
+      on_unknown(place, *unknown);
     } else {
       on_not_done(place, std::get<services::Refusal>(outcome));
     }
     ask_next();
   }
   call_ended();
+}
+
+void Connection::on_found(std::uint64_t place, const ticket::QueryAnswer& outcome) {
+  --reads_;
+  on_group(place, as_group(outcome), [&](const auto& answers, ReplyWriter& writer) {
+    reply_answers(pipeline_.shape(place), answers, writer);
+  });
+}
+
+void Connection::on_unknown(std::uint64_t place, const services::Unknown& unknown) {
+  const std::string text = error_text(unknown, is_for_counters(pipeline_.shape(place)));
+  pipeline_.end_as(place, metrics::Outcome::kUnknown);
+  answer(place, [&](ReplyWriter& writer) { writer.error(text); });
 }
 
 void Connection::on_not_done(std::uint64_t place, const services::Refusal& not_done) {

@@ -4,44 +4,13 @@
 #include <variant>
 
 #include "redis/connection.h"
-#include "redis/lock_commands.h"
+#include "redis/lock_call.h"
 #include "redis/replies/replies.h"
+#include "services/ticket/answers.h"
 
 namespace ticketd::redis {
 
-/// A command or a script, from its arrival until it is answered.
-struct LockCall {
-  /// For a command, its name and arguments. For a script, its KEYS followed by its ARGV.
-  std::vector<std::string> words;
-  /// The client's identity when the request arrived. A pipelined AUTH may change it later.
-  access::Principal principal;
-  /// The script to run, or null if this call is a plain command.
-  Scripts::Bytecode script{};
-  std::size_t script_keys = 0;
-  /// The encoded reply of the last attempt.
-  Result<std::string> reply = std::string();
-};
-
 namespace {
-
-Result<std::string> attempt_call(LockCall& call, lock::Draft& draft, Interpreter& interpreter,
-                                 Protocol protocol) {
-  const std::vector<std::string_view> views(call.words.begin(), call.words.end());
-  const Arguments all(views);
-  const auto run = [&](Arguments command) {
-    return run_lock_command(command, draft, call.principal);
-  };
-  if (call.script != nullptr) {
-    return interpreter.run(*call.script, all.first(call.script_keys), all.subspan(call.script_keys),
-                           run, protocol);
-  }
-  const Result<LockReply> value = run(all);
-  if (!value) return value.error();
-  std::string bytes;
-  ReplyWriter writer(bytes, protocol);
-  reply_lock(*value, writer);
-  return bytes;
-}
 
 /// Returns the error reply for a lock transaction that was refused or whose outcome is unknown.
 std::string lock_failure(const lock::Answer& answer) {
@@ -61,7 +30,16 @@ metrics::Outcome counted_as(const lock::Answer& answer, const LockCall& call) {
 }  // namespace
 
 void Connection::ask_locks(const Command& command, Arguments arguments) {
-  ask_locks(command, LockCall{{arguments.begin(), arguments.end()}, principal_});
+  if (command.id == CommandId::kWatch && !watches_) watches_ = std::make_shared<Watches>();
+  ask_locks(operation_of(command),
+            LockCall{principal_, watches_, {arguments.begin(), arguments.end()}, &command});
+}
+
+void Connection::ask_locks(std::shared_ptr<Transaction> transaction,
+                           std::shared_ptr<Watches> watches) {
+  ask_locks(&lock::kChangeOperation, LockCall{.principal = principal_,
+                                              .watches = std::move(watches),
+                                              .transaction = std::move(transaction)});
 }
 
 void Connection::ask_script(const Command& command, Arguments arguments) {
@@ -74,19 +52,16 @@ void Connection::ask_script(const Command& command, Arguments arguments) {
   auto script =
       command.id == CommandId::kEval ? scripts.load(arguments[1]) : scripts.find(arguments[1]);
   if (!script) return refuse_asked(command, script.error().message);
-  ask_locks(command, LockCall{{arguments.begin() + 3, arguments.end()},
-                              principal_,
-                              *std::move(script),
-                              static_cast<std::size_t>(keys)});
+  ask_locks(operation_of(command), LockCall{.principal = principal_,
+                                            .watches = watches_,
+                                            .words = {arguments.begin() + 3, arguments.end()},
+                                            .script = *std::move(script),
+                                            .script_keys = static_cast<std::size_t>(keys)});
 }
 
-void Connection::ask_locks(const Command& command, LockCall call) {
-  constexpr std::size_t kCommandReplyBytes = 1024;
-  std::size_t bytes =
-      call.script != nullptr ? call.script->size() + kScriptReplyBytesMax : kCommandReplyBytes;
-  for (const std::string& word : call.words) bytes += sizeof(std::string) + word.size();
-  ask(ParsedCommand{
-      Locking{std::make_shared<LockCall>(std::move(call)), bytes, operation_of(command)}});
+void Connection::ask_locks(const metrics::Operation* operation, LockCall call) {
+  const std::size_t bytes = call.bytes_at_most();
+  ask(ParsedCommand{Locking{std::make_shared<LockCall>(std::move(call)), bytes, operation}});
 }
 
 /// Runs a lock transaction. It is counted as both a pending read and a pending change, which blocks
@@ -96,29 +71,60 @@ void Connection::transact(std::uint64_t place, const std::shared_ptr<LockCall>& 
   call_begun();
   ++reads_;
   ++changes_;
+  run_lock_call(place, call);
+}
+
+void Connection::run_lock_call(std::uint64_t place, const std::shared_ptr<LockCall>& call) {
   auto attempt = [this, place, call](lock::Draft& draft) {
     if (!serving()) return false;  // the server and its interpreter may be gone
-    call->reply =
-        attempt_call(*call, draft, owner_.scripts().interpreter(), pipeline_.protocol(place));
-    return call->reply.ok();
+    return call->attempt(draft, owner_.scripts().interpreter(), owner_.options().counters,
+                         pipeline_.protocol(place));
   };
   owner_.transact(std::move(attempt), [this, place, call](const lock::Answer& outcome) {
-    --reads_;
-    --changes_;
-    if (serving()) {
-      tell_if_slow(place);
-      pipeline_.end_as(place, counted_as(outcome, *call));
-      if (!std::holds_alternative<lock::Outcome>(outcome))
-        call->reply = Error{lock_failure(outcome)};
-      if (call->reply) {
-        pipeline_.answer_written(place, *std::move(call->reply));
-      } else {
-        answer(place, [&](ReplyWriter& writer) { writer.error(call->reply.error().message); });
-      }
-      ask_next();
+    if (Requests requests = call->counter.take_requests(); !requests.empty() && serving()) {
+      return ask_counter(place, call, std::move(requests));
     }
-    call_ended();
+    const metrics::Outcome counted = counted_as(outcome, *call);
+    const bool is_confirmed = std::holds_alternative<lock::Outcome>(outcome);
+    if (!is_confirmed) call->reply = Error{lock_failure(outcome)};
+    call->update_watches(is_confirmed);
+    end_lock_call(place, *call, counted);
   });
+}
+
+/// Carries out the command for which a script has stopped, and then runs the script again.
+void Connection::ask_counter(std::uint64_t place, const std::shared_ptr<LockCall>& call,
+                             Requests requests) {
+  auto answered = [this, place, call](const ticket::GroupAnswer& all) {
+    const ticket::Answer outcome = ticket::answer_at(all, 0);
+    if (const auto* refused = std::get_if<services::Refusal>(&outcome)) {
+      call->reply = Error{error_text(*refused)};
+    } else if (const auto* unknown = std::get_if<services::Unknown>(&outcome)) {
+      call->reply = Error{error_text(*unknown, true)};
+    } else if (serving()) {
+      call->counter.answered(outcome);
+      return run_lock_call(place, call);
+    }
+    end_lock_call(place, *call, ticket::outcome_of(outcome));
+  };
+  ask_together(owner_.service(), std::move(requests), ticket::IfFollower::kForward,
+               std::move(answered));
+}
+
+void Connection::end_lock_call(std::uint64_t place, LockCall& call, metrics::Outcome outcome) {
+  --reads_;
+  --changes_;
+  if (serving()) {
+    tell_if_slow(place);
+    pipeline_.end_as(place, outcome);
+    if (call.reply) {
+      pipeline_.answer_written(place, *std::move(call.reply));
+    } else {
+      answer(place, [&](ReplyWriter& writer) { writer.error(call.reply.error().message); });
+    }
+    ask_next();
+  }
+  call_ended();
 }
 
 }  // namespace ticketd::redis

@@ -39,7 +39,7 @@ void Connection::queue(const Command& command, Arguments arguments) {
   if (const auto added = transaction_->add(command, arguments); !added) {
     return reply_error(added.error().message);
   }
-  if (command.parse == nullptr) {
+  if (command.parse == nullptr || command.id == CommandId::kOfCounters) {
     return reply([](ReplyWriter& writer) { writer.simple("QUEUED"); });
   }
   const std::uint16_t slot = arguments.size() > 1 ? key_slot(arguments[1]) : std::uint16_t{0};
@@ -53,7 +53,7 @@ void Connection::begin_transaction() {
     limits.commands /= 16;
     limits.bytes /= 16;
   }
-  transaction_ = std::make_shared<Transaction>(limits);
+  transaction_ = std::make_shared<Transaction>(limits, watches_ != nullptr);
   reply([](ReplyWriter& writer) { writer.ok(); });
 }
 
@@ -63,6 +63,7 @@ void Connection::end_transaction(CommandId id) {
     return reply_error(id == CommandId::kExec ? "ERR EXEC without MULTI"
                                               : "ERR DISCARD without MULTI");
   }
+  std::shared_ptr<Watches> watches = std::exchange(watches_, nullptr);
   if (id == CommandId::kDiscard) {
     return reply([](ReplyWriter& writer) { writer.ok(); });
   }
@@ -73,21 +74,23 @@ void Connection::end_transaction(CommandId id) {
     reply_error(denied(*refusal));
     return end_if_guessing();
   }
-  if (transaction->takes() || transaction->reads()) {
-    return ask(ParsedCommand{Exec{transaction}});
+  if (transaction->uses_locks()) {
+    return ask_locks(transaction, std::move(watches));
   }
-  reply([&](ReplyWriter& writer) { transaction->reply(writer); });
+  if (transaction->uses_sequences()) {
+    // The shape only selects the advice after an unknown outcome.
+    const Shape shape = transaction->uses_counters() ? Shape::kLastTaken : Shape::kSimple;
+    return ask(ParsedCommand{Exec{transaction}, shape});
+  }
+  reply([&](ReplyWriter& writer) { transaction->reply({}, {}, writer); });
 }
 
 /// Checks the permissions again at EXEC, because they may have changed since the commands were
 /// queued.
 std::optional<access::Refusal> Connection::authorize(const Transaction& transaction) {
   for (const ticket::Request& request : transaction.requests()) {
-    if (auto refusal = principal_.authorize(access::Permission::kTake, {request.sequence}))
+    if (auto refusal = principal_.authorize(permission_of(request), {request.sequence}))
       return refusal;
-  }
-  for (const std::string& name : transaction.lookup().sequences) {
-    if (auto refusal = principal_.authorize(access::Permission::kRead, {name})) return refusal;
   }
   return std::nullopt;
 }
@@ -110,37 +113,13 @@ void Connection::discard(std::uint64_t place) {
 }
 
 void Connection::execute(std::uint64_t place, const std::shared_ptr<Transaction>& transaction) {
-  if (transaction->reads()) {
-    return owner_.service().ask(
-        ticket::Read{transaction->take_lookup()}, if_follower_,
-        [this, place, transaction](const ticket::QueryAnswer& outcome) {
-          on_found(place, outcome, [&](const ticket::QueryResult& result, ReplyWriter& writer) {
-            transaction->reply(result, writer);
-          });
-        });
-  }
-  owner_.service().ask(transaction->take_requests(), if_follower_,
-                       [this, place, transaction](const ticket::GroupAnswer& outcome) {
-                         on_executed(place, *transaction, outcome);
-                       });
-}
-
-void Connection::on_executed(std::uint64_t place, const Transaction& transaction,
-                             const ticket::GroupAnswer& outcome) {
-  --changes_;
-  if (serving()) {
-    tell_if_slow(place);
-    if (const auto* answers = std::get_if<std::vector<ticket::Answer>>(&outcome)) {
-      answer(place, [&](ReplyWriter& writer) { transaction.reply(*answers, writer); });
-    } else if (const auto* unknown = std::get_if<services::Unknown>(&outcome)) {
-      pipeline_.end_as(place, metrics::Outcome::kUnknown);
-      answer(place, [&](ReplyWriter& writer) { reply_unknown(*unknown, writer); });
-    } else {
-      on_not_done(place, std::get<services::Refusal>(outcome));
-    }
-    ask_next();
-  }
-  call_ended();
+  ask_together(owner_.service(), transaction->take_requests(), if_follower_,
+               [this, place, transaction](const ticket::GroupAnswer& outcome) {
+                 --(transaction->only_reads() ? reads_ : changes_);
+                 on_group(place, outcome, [&](const auto& answers, ReplyWriter& writer) {
+                   transaction->reply(answers, {}, writer);
+                 });
+               });
 }
 
 }  // namespace ticketd::redis

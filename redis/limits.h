@@ -22,6 +22,11 @@ struct TransactionLimits {
   std::size_t bytes = 256 * 1024;
 };
 
+/// Maximum number of keys in the lock commands of a transaction, including repeated ones.
+inline constexpr std::size_t kTransactionLockKeysMax = 1'000;
+/// Upper bound for the bytes that one key adds to the reply of a lock command.
+inline constexpr std::size_t kLockReplyBytes = 272;
+
 // --- Scripts -------------------------------------------------------------------------------------
 
 /// Maximum size of the source. Lua's compiler cannot be interrupted, and may take quadratic time.

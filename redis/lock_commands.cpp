@@ -1,11 +1,13 @@
 #include "redis/lock_commands.h"
 
 #include <algorithm>
+#include <array>
+#include <limits>
 #include <optional>
 #include <string_view>
 
 #include "base/check.h"
-#include "redis/commands.h"
+#include "redis/counters/counter_commands.h"
 #include "redis/replies/replies.h"
 #include "services/lock/draft.h"
 #include "services/lock/encoding.h"
@@ -17,18 +19,28 @@ namespace {
 constexpr std::int64_t kMillisecond = 1;
 constexpr std::int64_t kSecond = 1'000;
 
-LockReply integer_reply(std::int64_t value) { return value; }
+constexpr std::string_view kNotAnInteger = "ERR value is not an integer or out of range";
+constexpr std::string_view kNotPositive = "ERR invalid expire time: it must be greater than 0";
+
+Value integer_reply(std::int64_t value) { return value; }
 
 /// Parses a time to live and multiplies it by `unit_ms` to get milliseconds. Returns 0 if the time
 /// is not positive.
 Result<std::uint64_t> parse_ttl_ms(std::string_view text, std::int64_t unit_ms) {
   const std::optional<std::int64_t> ttl = parse_integer(text);
-  if (!ttl) return Error{"ERR value is not an integer or out of range"};
-  if (*ttl > static_cast<std::int64_t>(lock::kTtlMsMax) / unit_ms) {
+  if (!ttl) return Error{std::string(kNotAnInteger)};
+  if (*ttl > static_cast<std::int64_t>(lock::kTtlMsMax) / unit_ms ||
+      *ttl < std::numeric_limits<std::int64_t>::min() / unit_ms) {
     return Error{"ERR invalid expire time: the limit is " + std::to_string(lock::kTtlMsMax) +
                  " ms"};
   }
   return static_cast<std::uint64_t>(std::max<std::int64_t>(*ttl, 0) * unit_ms);
+}
+
+Result<std::uint64_t> parse_positive_ttl_ms(std::string_view text, std::int64_t unit_ms) {
+  Result<std::uint64_t> ttl_ms = parse_ttl_ms(text, unit_ms);
+  if (ttl_ms && *ttl_ms == 0) return Error{std::string(kNotPositive)};
+  return ttl_ms;
 }
 
 struct SetOptions {
@@ -45,9 +57,8 @@ Result<SetOptions> parse_set_options(Arguments given) {
     if ((is("NX") || is("XX")) && options.only == SetOptions::Only::kAlways) {
       options.only = is("NX") ? SetOptions::Only::kIfFree : SetOptions::Only::kIfHeld;
     } else if ((is("PX") || is("EX")) && options.ttl_ms == 0 && i + 1 < given.size()) {
-      const auto ttl_ms = parse_ttl_ms(given[i + 1], is("PX") ? kMillisecond : kSecond);
+      const auto ttl_ms = parse_positive_ttl_ms(given[i + 1], is("PX") ? kMillisecond : kSecond);
       if (!ttl_ms) return ttl_ms.error();
-      if (*ttl_ms == 0) return Error{"ERR invalid expire time: it must be greater than 0"};
       options.ttl_ms = *ttl_ms;
       ++i;
     } else {
@@ -57,40 +68,97 @@ Result<SetOptions> parse_set_options(Arguments given) {
   return options;
 }
 
-/// Sets the lock. Returns false, and changes nothing, if the NX or XX condition does not hold.
-Result<bool> put_lock(std::string_view name, std::string_view token, const SetOptions& options,
-                      lock::Draft& draft) {
-  if (token.empty() || token.size() > lock::kTextBytesMax) {
-    return Error{"ERR the token of a lock must be 1 to " + std::to_string(lock::kTextBytesMax) +
-                 " bytes long, not " + std::to_string(token.size())};
+Status check_token(std::string_view token) {
+  if (!token.empty() && token.size() <= lock::kTextBytesMax) return {};
+  return Error{"ERR the token of a lock must be 1 to " + std::to_string(lock::kTextBytesMax) +
+               " bytes long, not " + std::to_string(token.size())};
+}
+
+/// Sets all locks or none. `pairs` has a name and a token for each. Returns false if the NX or XX
+/// condition does not hold.
+Result<bool> put_locks(Arguments pairs, const SetOptions& options, lock::Draft& draft) {
+  for (const std::string_view token : every(2, pairs.subspan(1))) {
+    if (auto checked = check_token(token); !checked) return checked.error();
   }
-  const std::string* owner = draft.owner(name);
-  if (options.only == (owner != nullptr ? SetOptions::Only::kIfFree : SetOptions::Only::kIfHeld)) {
-    return false;
+  for (std::size_t i = 0; i < pairs.size(); i += 2) {
+    const std::string* owner = draft.owner(pairs[i]);
+    if (options.only == (owner ? SetOptions::Only::kIfFree : SetOptions::Only::kIfHeld)) {
+      return false;
+    }
+    if (owner != nullptr && *owner != pairs[i + 1]) {
+      return Error{"ERR the lock " + std::string(pairs[i]) +
+                   " is held with a different token: use SET with NX, or break the lock with DEL"};
+    }
   }
-  if (owner != nullptr && *owner != token) {
-    return Error{"ERR the lock " + std::string(name) +
-                 " is held with a different token: use SET with NX, or break the lock with DEL"};
+  for (std::size_t i = 0; i < pairs.size(); i += 2) {
+    draft.put(pairs[i], std::string(pairs[i + 1]), options.ttl_ms);
   }
-  draft.put(name, std::string(token), options.ttl_ms);
   return true;
 }
 
-Result<LockReply> set_lock(Arguments arguments, lock::Draft& draft) {
-  const auto options = parse_set_options(arguments.subspan(3));
+Result<Value> set_locks(Arguments pairs, const Result<SetOptions>& options, lock::Draft& draft) {
   if (!options) return options.error();
-  const auto is_put = put_lock(arguments[1], arguments[2], *options, draft);
+  const auto is_put = put_locks(pairs, *options, draft);
   if (!is_put) return is_put.error();
-  return *is_put ? LockReply(Okay{}) : LockReply();
+  return *is_put ? Value(Okay{}) : Value();
 }
 
-Result<LockReply> set_free_lock(Arguments arguments, lock::Draft& draft) {
-  const auto is_put = put_lock(arguments[1], arguments[2], {SetOptions::Only::kIfFree}, draft);
+Result<Value> set_expiring_lock(Arguments arguments, std::int64_t unit_ms, lock::Draft& draft) {
+  const auto ttl_ms = parse_positive_ttl_ms(arguments[2], unit_ms);
+  if (!ttl_ms) return ttl_ms.error();
+  return set_locks(std::array{arguments[1], arguments[3]}, SetOptions{.ttl_ms = *ttl_ms}, draft);
+}
+
+Result<Value> set_free_locks(Arguments pairs, lock::Draft& draft) {
+  const auto is_put = put_locks(pairs, {SetOptions::Only::kIfFree}, draft);
   if (!is_put) return is_put.error();
   return integer_reply(*is_put ? 1 : 0);
 }
 
-LockReply remove_locks(Arguments names, lock::Draft& draft) {
+Value token_of(std::string_view name, lock::Draft& draft) {
+  const std::string* owner = draft.owner(name);
+  return owner != nullptr ? Value(*owner) : Value();
+}
+
+Value tokens_of(Arguments names, lock::Draft& draft) {
+  Strings tokens;
+  for (const std::string_view name : names) {
+    const std::string* owner = draft.owner(name);
+    tokens.push_back(owner != nullptr ? std::optional(*owner) : std::nullopt);
+  }
+  return tokens;
+}
+
+/// GETRANGE. Both positions are included, and negative ones count from the end.
+Result<Value> part_of_token(Arguments arguments, lock::Draft& draft) {
+  const std::optional<std::int64_t> first = parse_integer(arguments[2]);
+  const std::optional<std::int64_t> last = parse_integer(arguments[3]);
+  if (!first || !last) return Error{std::string(kNotAnInteger)};
+  const std::string* owner = draft.owner(arguments[1]);
+  if (owner == nullptr || (*last < *first && *first < 0)) return Value(std::string());
+  const auto offset = [size = std::ssize(*owner)](std::int64_t position) {
+    return static_cast<std::size_t>(
+        std::clamp<std::int64_t>(position < 0 ? size + position : position, 0, size));
+  };
+  const std::size_t begin = offset(*first);
+  return Value(owner->substr(begin, std::max(begin, offset(*last) + 1) - begin));
+}
+
+/// GETSET, the only command that replaces the token of a holder.
+Result<Value> take_over_lock(std::string_view name, std::string_view token, lock::Draft& draft) {
+  if (auto checked = check_token(token); !checked) return checked.error();
+  Value before = token_of(name, draft);
+  draft.put(name, std::string(token), 0);
+  return before;
+}
+
+Value persist_lock(std::string_view name, lock::Draft& draft) {
+  if (!draft.remaining_ms(name)) return integer_reply(0);
+  draft.put(name, *draft.owner(name), 0);
+  return integer_reply(1);
+}
+
+Value remove_locks(Arguments names, lock::Draft& draft) {
   std::int64_t removed = 0;
   for (const std::string_view name : names) {
     if (draft.owner(name) != nullptr) ++removed;
@@ -99,7 +167,8 @@ LockReply remove_locks(Arguments names, lock::Draft& draft) {
   return removed;
 }
 
-Result<LockReply> expire_lock(Arguments arguments, std::int64_t unit_ms, lock::Draft& draft) {
+Result<Value> expire_lock(Arguments arguments, std::int64_t unit_ms, lock::Draft& draft) {
+  if (arguments.size() > 3) return Error{"ERR wrong number of arguments: locks take no options"};
   const auto ttl_ms = parse_ttl_ms(arguments[2], unit_ms);
   if (!ttl_ms) return ttl_ms.error();
   if (*ttl_ms == 0) return remove_locks(arguments.subspan(1, 1), draft);
@@ -109,24 +178,23 @@ Result<LockReply> expire_lock(Arguments arguments, std::int64_t unit_ms, lock::D
   return integer_reply(1);
 }
 
-LockReply time_to_live(std::string_view name, std::int64_t unit_ms, lock::Draft& draft) {
+Value time_to_live(std::string_view name, std::int64_t unit_ms, lock::Draft& draft) {
   if (draft.owner(name) == nullptr) return integer_reply(-2);
   const std::optional<std::uint64_t> left_ms = draft.remaining_ms(name);
   return integer_reply(left_ms ? (static_cast<std::int64_t>(*left_ms) + unit_ms / 2) / unit_ms
                                : -1);
 }
 
-Result<LockReply> fencing_number(std::string_view name, std::string_view token,
-                                 lock::Draft& draft) {
+Result<Value> fencing_number(std::string_view name, std::string_view token, lock::Draft& draft) {
   const std::string* owner = draft.owner(name);
-  if (owner == nullptr || *owner != token) return LockReply();
+  if (owner == nullptr || *owner != token) return Value();
   if (draft.number(name) == 0) {
     return Error{"ERR the lock gets its number when the script ends: call LOCK.NUMBER after that"};
   }
   return integer_reply(static_cast<std::int64_t>(draft.number(name)));
 }
 
-Status check_lock_keys(Arguments keys, lock::Draft& draft, access::Principal& principal) {
+Status check_lock_keys(const KeyList& keys, lock::Draft& draft, access::Principal& principal) {
   for (const std::string_view key : keys) {
     if (auto checked = lock::check_name(key); !checked) {
       return Error{"ERR " + checked.error().message};
@@ -135,7 +203,8 @@ Status check_lock_keys(Arguments keys, lock::Draft& draft, access::Principal& pr
       return Error{denied(*refused)};
     }
     if (!draft.has_room_for(key)) {
-      return Error{"ERR a script may use at most " + std::to_string(lock::kStepsMax) + " locks"};
+      return Error{"ERR a script may use at most " + std::to_string(lock::kStepsMax) +
+                   " locks, and so may a transaction with its WATCH"};
     }
     // Read the lock to add it to the draft, so that has_room_for() counts it when the next key is
     // checked.
@@ -144,29 +213,89 @@ Status check_lock_keys(Arguments keys, lock::Draft& draft, access::Principal& pr
   return {};
 }
 
+/// Returns true for an integer that parse_integer() accepts, but Redis does not, such as 007.
+bool is_padded(std::string_view text) {
+  const std::optional<std::int64_t> value = parse_integer(text);
+  return value && std::to_string(*value) != text;
+}
+
+/// Returns the arguments of a command for locks or counters that may be times or positions.
+Arguments integers_of(const Command& command, Arguments arguments) {
+  switch (command.id) {
+    case CommandId::kSet:
+      return arguments.subspan(3);
+    case CommandId::kSetEx:
+    case CommandId::kPsetEx:
+      return arguments.subspan(2, 1);
+    case CommandId::kOfCounters:
+    case CommandId::kExpire:
+    case CommandId::kPexpire:
+    case CommandId::kGetRange:
+      return arguments.subspan(2);
+    default:
+      return {};
+  }
+}
+
 }  // namespace
 
-Result<LockReply> run_lock_command(Arguments arguments, lock::Draft& draft,
-                                   access::Principal& principal) {
+Result<const Command*> command_of_script(Arguments arguments, const CounterKeys& counters) {
   const Command* command = find_command(arguments[0]);
-  if (command == nullptr || !is_lock_command(*command)) {
-    return Error{unknown_command(arguments[0]) + ": scripts can only call the commands for locks"};
+  if (command == nullptr && !advice_for_unknown(arguments[0]).empty()) {
+    return Error{unknown_command(arguments[0])};
   }
-  if (arguments.size() < command->least || arguments.size() > command->most) {
-    return Error{std::string(kWrongArguments)};
+  if (command == nullptr || command->id == CommandId::kWatch ||
+      !(is_lock_command(*command) || command->id == CommandId::kOfCounters)) {
+    return Error{unknown_command(arguments[0]) +
+                 ": scripts can only call the commands for locks and counters"};
   }
-  const Arguments keys = keys_of(*command, arguments);
+  if (!accepts_count(*command, arguments)) return Error{std::string(kWrongArguments)};
+  if (std::ranges::any_of(integers_of(*command, arguments), is_padded)) {
+    return Error{std::string(kNotAnInteger)};
+  }
+  return command_for_keys(*command, arguments, counters);
+}
+
+bool fails_in_redis_too(const Error& error) {
+  const std::string& text = error.message;
+  return text == kWrongArguments || text == kNotAnInteger || text == kNotPositive ||
+         text.starts_with("WRONGTYPE ") || text.starts_with("NOPERM ");
+}
+
+Result<Value> run_lock_command(const Command& command, Arguments arguments, lock::Draft& draft,
+                               access::Principal& principal) {
+  const KeyList keys = keys_of(command, arguments);
   if (auto checked = check_lock_keys(keys, draft, principal); !checked) return checked.error();
   const auto is_held = [&draft](std::string_view name) { return draft.owner(name) != nullptr; };
-  switch (command->id) {
+  const Arguments rest = arguments.subspan(1);
+  switch (command.id) {
     case CommandId::kGet:
-      return is_held(keys[0]) ? LockReply(*draft.owner(keys[0])) : LockReply();
+      return token_of(keys[0], draft);
+    case CommandId::kMget:
+      return tokens_of(rest, draft);
+    case CommandId::kGetRange:
+      return part_of_token(arguments, draft);
     case CommandId::kSet:
-      return set_lock(arguments, draft);
+      return set_locks(rest.first(2), parse_set_options(rest.subspan(2)), draft);
+    case CommandId::kMset:
+      return set_locks(rest, SetOptions(), draft);
     case CommandId::kSetNx:
-      return set_free_lock(arguments, draft);
+    case CommandId::kMsetNx:
+      return set_free_locks(rest, draft);
+    case CommandId::kPsetEx:
+      return set_expiring_lock(arguments, kMillisecond, draft);
+    case CommandId::kSetEx:
+      return set_expiring_lock(arguments, kSecond, draft);
+    case CommandId::kGetSet:
+      return take_over_lock(keys[0], arguments[2], draft);
     case CommandId::kDel:
-      return remove_locks(keys, draft);
+    case CommandId::kUnlink:
+      return remove_locks(rest, draft);
+    case CommandId::kPersist:
+      return persist_lock(keys[0], draft);
+    case CommandId::kWatch:  // only reads the locks
+      draft.owner(keys[0]);
+      return Value(Okay{});
     case CommandId::kExists:
       return integer_reply(std::ranges::count_if(keys, is_held));
     case CommandId::kPexpire:
@@ -185,12 +314,6 @@ Result<LockReply> run_lock_command(Arguments arguments, lock::Draft& draft,
     default:
       UNREACHABLE("not a command for locks");
   }
-}
-
-void reply_lock(const LockReply& value, ReplyWriter& reply) {
-  if (const auto* integer = std::get_if<std::int64_t>(&value)) return reply.integer(*integer);
-  if (const auto* bytes = std::get_if<std::string>(&value)) return reply.bulk(*bytes);
-  std::holds_alternative<Okay>(value) ? reply.ok() : reply.null();
 }
 
 }  // namespace ticketd::redis

@@ -1,13 +1,10 @@
 // The commands for locks, such as GET, SET and DEL. A key is a lock, and its value is the owner.
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <variant>
-
 #include "base/result.h"
 #include "net/access/principal.h"
-#include "redis/parser.h"
+#include "redis/commands.h"
+#include "redis/counters/counter_keys.h"
 #include "redis/reply.h"
 
 namespace ticketd::lock {
@@ -16,17 +13,17 @@ class Draft;
 
 namespace ticketd::redis {
 
-/// The simple string "OK".
-struct Okay {};
-/// A null, "OK", an integer, or a bulk string.
-using LockReply = std::variant<std::monostate, Okay, std::int64_t, std::string>;
+/// Runs a command for which is_lock_command() is true. The caller must have checked the number of
+/// arguments. `principal` must have permission for every key, or the command fails. On error, the
+/// command has changed nothing, and the message is the complete error reply.
+Result<Value> run_lock_command(const Command& command, Arguments arguments, lock::Draft& draft,
+                               access::Principal& principal);
 
-/// Runs a lock command from a client or a script. `principal` must have permission for every key,
-/// or the command fails. Requires at least one argument. On error, the command has changed nothing,
-/// and the message is the complete error reply.
-Result<LockReply> run_lock_command(Arguments arguments, lock::Draft& draft,
-                                   access::Principal& principal);
+/// Returns the command for locks or counters that a redis.call() names. Requires an argument.
+Result<const Command*> command_of_script(Arguments arguments, const CounterKeys& counters);
 
-void reply_lock(const LockReply& value, ReplyWriter& reply);
+/// Returns true if Redis would refuse the command too. A script must not catch any other error,
+/// because it would then go on to a result that Redis does not give.
+bool fails_in_redis_too(const Error& error);
 
 }  // namespace ticketd::redis

@@ -10,6 +10,7 @@
 #include "net/access/guard.h"
 #include "net/serve/limits.h"
 #include "net/serve/slow_requests.h"
+#include "redis/counters/counter_keys.h"
 #include "redis/limits.h"
 
 namespace ticketd::redis {
@@ -27,6 +28,7 @@ struct Options {
   bool remote_admin = false;
   /// Makes a follower forward requests for tickets, instead of replying MOVED (--redis-forward).
   bool forward = false;
+  CounterKeys counters{};
   RequestLimits request{};
   TransactionLimits transaction{};
   serve::Limits limits = default_limits();

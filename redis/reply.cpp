@@ -65,6 +65,21 @@ void ReplyWriter::text(std::string_view text) {
 
 void ReplyWriter::null() { out_.append(protocol_ == Protocol::kResp3 ? "_\r\n" : "$-1\r\n"); }
 
+void ReplyWriter::value(const Value& value) {
+  if (const auto* whole = std::get_if<std::int64_t>(&value)) {
+    integer(*whole);
+  } else if (const auto* bytes = std::get_if<std::string>(&value)) {
+    bulk(*bytes);
+  } else if (const auto* strings = std::get_if<Strings>(&value)) {
+    array(strings->size());
+    for (const std::optional<std::string>& each : *strings) {
+      each ? bulk(*each) : null();
+    }
+  } else {
+    std::holds_alternative<Okay>(value) ? ok() : null();
+  }
+}
+
 void ReplyWriter::map(std::size_t pairs) {
   protocol_ == Protocol::kResp3 ? head('%', pairs) : head('*', 2 * pairs);
 }

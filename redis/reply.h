@@ -3,12 +3,22 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <variant>
+#include <vector>
 
 namespace ticketd::redis {
 
 enum class Protocol : std::uint8_t { kResp2 = 2, kResp3 = 3 };
+
+/// The simple string "OK".
+struct Okay {};
+/// An array of bulk strings and nulls.
+using Strings = std::vector<std::optional<std::string>>;
+/// The result of a command for locks or counters, for a client or a script.
+using Value = std::variant<std::monostate, Okay, std::int64_t, std::string, Strings>;
 
 /// Appends replies to a string. array(), set() and map() only write a header. Write the elements
 /// afterwards: as many as the header announces, or twice as many for a map.
@@ -31,6 +41,8 @@ class ReplyWriter {
   /// Writes human-readable text: a verbatim string in RESP3, or a bulk string in RESP2.
   void text(std::string_view text);
   void null();
+  void null_array() { out_.append(protocol_ == Protocol::kResp3 ? "_\r\n" : "*-1\r\n"); }
+  void value(const Value& value);
   void array(std::size_t elements) { head('*', elements); }
   void map(std::size_t pairs);
   void set(std::size_t elements) { head(protocol_ == Protocol::kResp3 ? '~' : '*', elements); }

@@ -1,5 +1,6 @@
 #include "redis/requests.h"
 
+#include <algorithm>
 #include <charconv>
 #include <optional>
 #include <string_view>
@@ -34,17 +35,6 @@ Result<std::string> sequence_of(std::string_view argument) {
     return refusal(checked.error().message);
   }
   return std::string(argument);
-}
-
-/// Returns a request that reads the last number of each sequence in `keys`.
-Result<ParsedCommand> read(Arguments keys, Shape shape) {
-  ticket::Lookup lookup;
-  for (const std::string_view key : keys) {
-    auto sequence = sequence_of(key);
-    if (!sequence) return sequence.error();
-    lookup.sequences.push_back(std::move(*sequence));
-  }
-  return ParsedCommand{ticket::Query(std::move(lookup)), shape};
 }
 
 /// Parses ID [ADDRESS [PREVINDEX]].
@@ -108,20 +98,79 @@ Status read_ticket(Arguments arguments, ParsedCommand& asked) {
   return parsed;
 }
 
-Result<ParsedCommand> read_last(Arguments arguments) { return read(arguments.subspan(1), Shape::kLast); }
+Result<ParsedCommand> read_sequences(Arguments keys, Shape shape) {
+  ticket::Lookup lookup;
+  for (const std::string_view key : keys) {
+    auto sequence = sequence_of(key);
+    if (!sequence) return sequence.error();
+    lookup.sequences.push_back(std::move(*sequence));
+  }
+  return ParsedCommand{ticket::Query(std::move(lookup)), shape};
+}
+
+Result<ParsedCommand> read_last(Arguments arguments) {
+  return read_sequences(arguments.subspan(1), Shape::kLast);
+}
 
 Result<ParsedCommand> read_each(Arguments arguments) {
-  return read(arguments.subspan(1), Shape::kLastOfEach);
+  return read_sequences(arguments.subspan(1), Shape::kLastOfEach);
 }
 
 Result<ParsedCommand> add_voter(Arguments arguments) { return change<AddVoter>(arguments); }
 Result<ParsedCommand> remove_server(Arguments arguments) { return change<RemoveServer>(arguments); }
 
+Requests requests_of(ParsedCommand asked) {
+  if (auto* several = std::get_if<Requests>(&asked.what)) return std::move(*several);
+  if (auto* one = std::get_if<ticket::Request>(&asked.what)) return {std::move(*one)};
+  Requests reads;
+  for (auto& name : std::get<ticket::Lookup>(std::get<ticket::Query>(asked.what)).sequences) {
+    reads.push_back({ticket::Kind::kRead, std::move(name), 0});
+  }
+  return reads;
+}
+
+ticket::GroupAnswer as_group(const ticket::QueryAnswer& answer) {
+  if (const auto* refused = std::get_if<services::Refusal>(&answer)) return *refused;
+  const auto& result = std::get<ticket::QueryResult>(answer);
+  std::vector<ticket::Answer> answers;
+  answers.reserve(result.found.size());
+  for (const ticket::Found& each : result.found) {
+    answers.emplace_back(ticket::Done{each.last.value_or(0), each.last ? 1U : 0U});
+  }
+  return answers;
+}
+
+void ask_together(ticket::Api& service, Requests requests, ticket::IfFollower if_follower,
+                  std::function<void(ticket::GroupAnswer)> done) {
+  const auto changes = [](const ticket::Request& each) { return each.kind != ticket::Kind::kRead; };
+  if (std::ranges::any_of(requests, changes)) {
+    return service.ask(std::move(requests), if_follower, std::move(done));
+  }
+  ticket::Lookup lookup;
+  for (ticket::Request& request : requests) lookup.sequences.push_back(std::move(request.sequence));
+  service.ask(ticket::Read{std::move(lookup)}, if_follower,
+              [done = std::move(done)](const ticket::QueryAnswer& answer) {
+                done(as_group(answer));
+              });
+}
+
+access::Permission permission_of(const ticket::Request& request) {
+  // Creating a counter at 0 does no more than the first INCR would.
+  const bool starts_at_zero = request.kind == ticket::Kind::kInitialize && request.value == 0;
+  if (takes_numbers(request.kind) || starts_at_zero) return access::Permission::kTake;
+  if (request.kind == ticket::Kind::kRead) return access::Permission::kRead;
+  if (request.kind == ticket::Kind::kRemove) return access::Permission::kDelete;
+  return access::Permission::kAdvance;
+}
+
 const metrics::Operation* operation_of(const ParsedCommand& asked) {
+  if (const auto* request = std::get_if<ticket::Request>(&asked.what)) {
+    return takes_numbers(request->kind) ? &metrics::kTake : &metrics::kAdvance;
+  }
+  if (std::holds_alternative<Requests>(asked.what)) return &metrics::kDelete;
   if (const auto* locking = std::get_if<Locking>(&asked.what)) return locking->operation;
   if (const auto* call = std::get_if<ServiceCall>(&asked.what)) return call->operation;
-  const bool changes = std::holds_alternative<ticket::Request>(asked.what);
-  if (!changes && !std::holds_alternative<ticket::Query>(asked.what) &&
+  if (!std::holds_alternative<ticket::Query>(asked.what) &&
       !std::holds_alternative<Exec>(asked.what)) {
     return nullptr;
   }
@@ -130,13 +179,16 @@ const metrics::Operation* operation_of(const ParsedCommand& asked) {
 
 bool only_reads(const ParsedCommand& asked) {
   const auto* exec = std::get_if<Exec>(&asked.what);
-  return exec != nullptr ? exec->transaction->reads()
+  return exec != nullptr ? exec->transaction->only_reads()
                          : std::holds_alternative<ticket::Query>(asked.what);
 }
 
 std::size_t bytes_at_most(const ParsedCommand& asked) {
   if (const auto* request = std::get_if<ticket::Request>(&asked.what)) {
     return request->times * kReplyBytes + request->sequence.size() + request->key.size();
+  }
+  if (const auto* several = std::get_if<Requests>(&asked.what)) {
+    return several->size() * (kReplyBytes + ticket::kMaxNameBytes);
   }
   if (const auto* query = std::get_if<ticket::Query>(&asked.what)) {
     std::size_t bytes = 0;

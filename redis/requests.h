@@ -3,16 +3,20 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "base/metrics/requests.h"
 #include "base/result.h"
+#include "net/access/permission.h"
 #include "redis/operations.h"
 #include "redis/parser.h"
 #include "redis/service_call.h"
 #include "services/lock/request.h"
+#include "services/ticket/api.h"
 #include "services/ticket/query.h"
 #include "services/ticket/request.h"
 
@@ -30,7 +34,27 @@ enum class Shape : std::uint8_t {
   kLast,
   /// An array with the last number of each sequence.
   kLastOfEach,
+
+  // Commands for counters reply as they do in Redis.
+
+  /// The last number that was issued.
+  kLastTaken,
+  kOkay,
+  /// OK if the counter was created, or else null.
+  kOkayIfNew,
+  /// The number of counters that were found, created or deleted.
+  kCount,
+  /// The last number of one counter as a bulk string, or null.
+  kValue,
+  kValueOfEach,
+  /// -1 if the counter exists, or else -2.
+  kTimeToLive,
 };
+
+constexpr bool is_for_counters(Shape shape) { return shape >= Shape::kLastTaken; }
+
+/// Requests that are carried out in order, with no others in between.
+using Requests = std::vector<ticket::Request>;
 
 /// A request about the cluster. This node answers it once it knows a leader.
 enum class ClusterView : std::uint8_t { kSlots, kShards, kNodes };
@@ -51,7 +75,7 @@ struct Exec {
 
 struct LockCall;
 
-/// A lock command or a script.
+/// A lock command, a script, or the EXEC of a transaction of lock commands.
 struct Locking {
   std::shared_ptr<LockCall> call;
   /// Upper bound for the memory of this request and its reply.
@@ -60,8 +84,8 @@ struct Locking {
 };
 
 struct ParsedCommand {
-  std::variant<ticket::Request, ticket::Query, ClusterView, AddVoter, RemoveServer, Queued, Exec,
-               Locking, ServiceCall>
+  std::variant<ticket::Request, Requests, ticket::Query, ClusterView, AddVoter, RemoveServer,
+               Queued, Exec, Locking, ServiceCall>
       what;
   Shape shape = Shape::kSimple;
 };
@@ -75,6 +99,18 @@ ParseCommand read_last;      // TICKET.GET KEY
 ParseCommand read_each;      // TICKET.MGET KEY [KEY ...]
 ParseCommand add_voter;      // RAFT.ADDVOTER ID ADDRESS [PREVINDEX]
 ParseCommand remove_server;  // RAFT.REMOVESERVER ID [ADDRESS [PREVINDEX]]
+
+/// Returns a request that reads the last number of each sequence in `keys`.
+Result<ParsedCommand> read_sequences(Arguments keys, Shape shape);
+
+/// Returns one request for each key of the command, which must read or change sequences.
+Requests requests_of(ParsedCommand asked);
+/// Returns the answer that a group of requests of ticket::Kind::kRead would have got.
+ticket::GroupAnswer as_group(const ticket::QueryAnswer& answer);
+/// Carries out the requests atomically. Writes no log entry if all of them only read.
+void ask_together(ticket::Api& service, Requests requests, ticket::IfFollower if_follower,
+                  std::function<void(ticket::GroupAnswer)> done);
+access::Permission permission_of(const ticket::Request& request);
 
 /// Returns null if the request does not concern sequences.
 const metrics::Operation* operation_of(const ParsedCommand& asked);

@@ -22,6 +22,7 @@ Server::Server(asio::io_context& loop, std::shared_ptr<Impl> impl, Options optio
       loop_(loop),
       options_(std::move(options)) {
   count({&metrics::kTake, &metrics::kRead, &lock::kChangeOperation, &lock::kReadOperation});
+  if (!options_.counters.empty()) count({&metrics::kAdvance, &metrics::kDelete});
 }
 
 void Server::start(ticket::Api& service, Operations& operations, Transact transact,

@@ -33,6 +33,9 @@ class Server final : public serve::Server, public Connection::Owner {
   void start(ticket::Api& service, Operations& operations, Transact transact,
              ServiceCommands service_commands = {});
 
+  const Options& options() const override { return options_; }
+  MistakenCounters& mistaken_counters() override { return mistaken_counters_; }
+
  private:
   Server(asio::io_context& loop, std::shared_ptr<Impl> impl, Options options);
 
@@ -44,7 +47,6 @@ class Server final : public serve::Server, public Connection::Owner {
   const ServiceCommands& service_commands() const override { return service_commands_; }
   Scripts& scripts() override { return scripts_; }
   Surroundings surroundings() override;
-  const Options& options() const override { return options_; }
   std::uint64_t count_connection() override { return ++counters_.connections; }
   void count_commands(std::size_t number) override { counters_.commands += number; }
   metrics::Requests& counted_requests(serve::Transport transport) override {
@@ -60,6 +62,7 @@ class Server final : public serve::Server, public Connection::Owner {
   Transact transact_;
   ServiceCommands service_commands_;
   Scripts scripts_;
+  MistakenCounters mistaken_counters_;
   Counters counters_;
 };
 

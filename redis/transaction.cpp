@@ -14,18 +14,8 @@ namespace {
 
 static_assert(TransactionLimits{}.commands <= ticket::kMaxGroup);
 
-bool repeats(const ticket::Request& request, const ticket::Request& last) {
-  return request.key.empty() && last.key.empty() && request.sequence == last.sequence &&
-         request.value == last.value && last.times < ticket::kMaxTimes;
-}
-
-std::size_t bytes_of(const ticket::Lookup& lookup) {
-  std::size_t bytes = 0;
-  for (const std::string& sequence : lookup.sequences) {
-    bytes += sequence.size();
-  }
-  return bytes;
-}
+constexpr std::string_view kMixed =
+    "ERR a transaction cannot mix numbers with locks or WATCH; send them separately";
 
 }  // namespace
 
@@ -46,11 +36,17 @@ Status Transaction::add(const Command& command, Arguments arguments) {
                   std::to_string(limits_.bytes) + " bytes)");
   }
   if (command.id == CommandId::kTicket || command.id == CommandId::kTicketGet ||
-      command.id == CommandId::kTicketMget) {
+      command.id == CommandId::kTicketMget || command.id == CommandId::kOfCounters) {
     auto asked = command.parse(arguments);
     if (!asked) return refuse(asked.error().message);
     if (failed_) return {};
     auto added = add_parsed(std::move(*asked));
+    if (!added) mark_failed();
+    return added;
+  }
+  if (is_lock_command(command) && command.id != CommandId::kWatch) {
+    if (failed_) return {};
+    auto added = add_lock_command(command, arguments);
     if (!added) mark_failed();
     return added;
   }
@@ -77,103 +73,90 @@ Transaction::Part::Reply* Transaction::reply_of(CommandId id) {
       return [](const Part&, ReplyWriter& writer) { reply_time(writer); };
     case CommandId::kUnwatch:
       return [](const Part&, ReplyWriter& writer) { writer.ok(); };
+    case CommandId::kCounterExpiry:
+      return [](const Part&, ReplyWriter& writer) { writer.integer(0); };
     default:
       return nullptr;
   }
 }
 
 Status Transaction::add_parsed(ParsedCommand asked) {
-  const bool takes_now = std::holds_alternative<ticket::Request>(asked.what);
-  if (takes_now ? reads() : takes()) {
-    return Error{"ERR a transaction cannot mix TICKET with reads; send the reads separately"};
-  }
-  if (!takes() && !reads()) key_slot_ = slot_of(asked);
+  if (uses_locks_) return Error{std::string(kMixed)};
+  if (!uses_sequences()) key_slot_ = slot_of(asked);
   reply_bytes_ += bytes_at_most(asked);
-  if (takes_now) {
-    add_request(std::move(std::get<ticket::Request>(asked.what)), asked.shape);
-    return {};
-  }
-  auto& sequences = std::get<ticket::Lookup>(std::get<ticket::Query>(asked.what)).sequences;
-  parts_.push_back({nullptr, asked.shape, static_cast<std::uint32_t>(sequences.size()), {}});
-  std::move(sequences.begin(), sequences.end(), std::back_inserter(lookup_.sequences));
-  if (lookup_.sequences.size() > ticket::kMaxLookupNames ||
-      bytes_of(lookup_) > ticket::kMaxLookupBytes) {
+  const Shape shape = asked.shape;
+  const bool reads = redis::only_reads(asked);
+  changes_ = changes_ || !reads;
+  uses_counters_ = uses_counters_ || is_for_counters(shape);
+  Requests added = requests_of(std::move(asked));
+  requested_ += added.size();
+  for (const ticket::Request& request : added) read_bytes_ += reads ? request.sequence.size() : 0;
+  if (requested_ > ticket::kMaxLookupNames || read_bytes_ > ticket::kMaxLookupBytes) {
     return Error{"ERR the keys in the transaction are too long (limit: " +
                  std::to_string(ticket::kMaxLookupBytes) + " bytes)"};
   }
+  if (changes_ && requested_ > ticket::kMaxGroup) {
+    return Error{"ERR too many keys in a transaction that changes sequences (limit: " +
+                 std::to_string(ticket::kMaxGroup) + ")"};
+  }
+  // Combine equal requests, because most transactions repeat the same command.
+  if (!parts_.empty() && parts_.back().requests == 1 && parts_.back().shape == shape &&
+      continues_run(requests_.back(), added.front())) {
+    ++parts_.back().times;
+    ++requests_.back().times;
+    return {};
+  }
+  parts_.push_back({.shape = shape, .requests = static_cast<std::uint32_t>(added.size())});
+  std::move(added.begin(), added.end(), std::back_inserter(requests_));
   return {};
 }
 
-/// Adds a request. Combines it with the previous one if they are equal, because most transactions
-/// repeat the same command.
-void Transaction::add_request(ticket::Request request, Shape shape) {
-  const bool behind_a_take = !parts_.empty() && parts_.back().reply == nullptr;
-  if (behind_a_take && parts_.back().shape == shape && repeats(request, requests_.back())) {
-    ++parts_.back().size;
-    ++requests_.back().times;
-    return;
+Status Transaction::add_lock_command(const Command& command, Arguments arguments) {
+  if (uses_sequences()) return Error{std::string(kMixed)};
+  const std::size_t keys = keys_of(command, arguments).size();
+  lock_keys_ += keys;
+  if (lock_keys_ > kTransactionLockKeysMax) {
+    return Error{"ERR too many keys in the lock commands of a transaction (limit: " +
+                 std::to_string(kTransactionLockKeysMax) + ")"};
   }
-  parts_.push_back({nullptr, shape, 1, {}});
-  requests_.push_back(std::move(request));
+  uses_locks_ = true;
+  reply_bytes_ += keys * kLockReplyBytes;
+  for (const std::string_view word : arguments) reply_bytes_ += sizeof(std::string) + word.size();
+  lock_commands_.emplace_back(arguments.begin(), arguments.end());
+  parts_.emplace_back();
+  return {};
 }
 
 void Transaction::mark_failed() {
   failed_ = true;
   parts_ = {};
   requests_ = {};
-  lookup_ = {};
+  lock_commands_ = {};
 }
 
-std::vector<ticket::Request> Transaction::take_requests() {
-  ENSURE(takes() && !failed_);
-  return std::exchange(requests_, {});
-}
-
-ticket::Lookup Transaction::take_lookup() {
-  ENSURE(reads() && !failed_);
-  return std::exchange(lookup_, {});
-}
-
-void Transaction::reply(const std::vector<ticket::Answer>& answers, ReplyWriter& writer) const {
+void Transaction::reply(std::span<const ticket::Answer> answers,
+                        std::span<const Value> lock_results, ReplyWriter& writer) const {
+  ENSURE_EQ(lock_results.size(), lock_commands_.size());
   writer.array(commands_);
-  auto answer = answers.begin();
   for (const Part& part : parts_) {
+    ENSURE_LE(part.requests, answers.size());
     if (part.reply != nullptr) {
       part.reply(part, writer);
-      continue;
-    }
-    ENSURE(answer != answers.end());
-    if (const auto* done = std::get_if<ticket::Done>(&*answer)) {
-      reply_run(part.shape, *done, part.size, writer);
+    } else if (part.requests == 0) {
+      writer.value(lock_results.front());
+      lock_results = lock_results.subspan(1);
+    } else if (part.requests > 1) {
+      reply_answers(part.shape, answers.first(part.requests), writer);
+    } else if (const auto* done = std::get_if<ticket::Done>(&answers.front())) {
+      reply_run(part.shape, *done, part.times, writer);
     } else {
-      for (std::uint32_t i = 0; i < part.size; ++i) {
-        reply_not_done(std::get<services::Refusal>(*answer), writer);
+      for (std::uint32_t i = 0; i < part.times; ++i) {
+        reply_not_done(std::get<services::Refusal>(answers.front()), writer);
       }
     }
-    ++answer;
+    answers = answers.subspan(part.requests);
   }
-  ENSURE(answer == answers.end());
-}
-
-void Transaction::reply(const ticket::QueryResult& result, ReplyWriter& writer) const {
-  writer.array(commands_);
-  std::span<const ticket::Found> rest = result.found;
-  for (const Part& part : parts_) {
-    if (part.reply != nullptr) {
-      part.reply(part, writer);
-      continue;
-    }
-    reply_found(part.shape, rest.first(part.size), writer);
-    rest = rest.subspan(part.size);
-  }
-  ENSURE(rest.empty());
-}
-
-void Transaction::reply(ReplyWriter& writer) const {
-  writer.array(commands_);
-  for (const Part& part : parts_) {
-    part.reply(part, writer);
-  }
+  ENSURE(answers.empty());
 }
 
 }  // namespace ticketd::redis

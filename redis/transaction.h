@@ -4,7 +4,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/result.h"
@@ -18,12 +20,16 @@
 
 namespace ticketd::redis {
 
-/// Collects commands, combines them into one request to the service, and writes the replies as an
-/// array. A transaction either takes tickets or reads, because the service cannot do both
-/// atomically.
+/// Collects commands, and writes their replies as an array. The commands are either for sequences
+/// or for locks, because these are two services, which cannot make one atomic change.
 class Transaction {
  public:
-  explicit Transaction(const TransactionLimits& limits) : limits_(limits) {}
+  /// A command's name and its arguments.
+  using Words = std::vector<std::string>;
+
+  /// `watches` must be true if the connection watches locks.
+  explicit Transaction(const TransactionLimits& limits, bool watches = false)
+      : limits_(limits), uses_locks_(watches) {}
 
   /// Adds a command. The caller must have checked the number of arguments. On error, the
   /// transaction has failed, and the error message is the reply to send.
@@ -34,25 +40,24 @@ class Transaction {
   bool has_failed() const { return failed_; }
 
   // --- Only for transactions that have not failed ------------------------------------------------
-  bool takes() const { return !requests_.empty(); }
-  bool reads() const { return !lookup_.sequences.empty(); }
+  bool uses_sequences() const { return requested_ > 0; }
+  bool uses_locks() const { return uses_locks_; }
+  bool uses_counters() const { return uses_counters_; }
+  /// Returns true if no command changes a sequence.
+  bool only_reads() const { return !changes_; }
   /// Slot of the first key, for redirects. 0 if there is none.
   std::uint16_t key_slot() const { return key_slot_; }
-  /// Upper bound for the size of the reply.
+  /// Upper bound for the memory of the commands and their reply.
   std::size_t reply_bytes_at_most() const { return reply_bytes_; }
 
-  /// Move the combined request out of this object. Call take_requests() if takes() is true, or
-  /// take_lookup() if reads() is true.
-  std::vector<ticket::Request> take_requests();
-  ticket::Lookup take_lookup();
-  const std::vector<ticket::Request>& requests() const { return requests_; }
-  const ticket::Lookup& lookup() const { return lookup_; }
+  /// Moves the requests for sequences out of this object.
+  Requests take_requests() { return std::exchange(requests_, {}); }
+  const Requests& requests() const { return requests_; }
+  const std::vector<Words>& lock_commands() const { return lock_commands_; }
 
-  /// Writes the replies, given the answer to each request.
-  void reply(const std::vector<ticket::Answer>& answers, ReplyWriter& writer) const;
-  void reply(const ticket::QueryResult& result, ReplyWriter& writer) const;
-  /// Writes the replies of a transaction that neither takes nor reads tickets.
-  void reply(ReplyWriter& writer) const;
+  /// Writes the replies, given the answer to each request, or the result of each lock command.
+  void reply(std::span<const ticket::Answer> answers, std::span<const Value> lock_results,
+             ReplyWriter& writer) const;
 
  private:
   /// One command, or several consecutive identical commands.
@@ -62,8 +67,10 @@ class Transaction {
     Reply* reply = nullptr;
     /// Format of the reply, for commands that the service answers.
     Shape shape = Shape::kSimple;
-    /// For a part that takes tickets, the number of commands. For a read, the number of sequences.
-    std::uint32_t size = 1;
+    /// Number of identical commands.
+    std::uint32_t times = 1;
+    /// Number of elements of requests_ that belong to this part. 0 for a lock command.
+    std::uint32_t requests = 0;
     /// The argument of a command that is answered without the service.
     std::optional<std::string> text{};
   };
@@ -72,7 +79,7 @@ class Transaction {
   /// service or cannot be part of a transaction.
   static Part::Reply* reply_of(CommandId id);
   Status add_parsed(ParsedCommand asked);
-  void add_request(ticket::Request request, Shape shape);
+  Status add_lock_command(const Command& command, Arguments arguments);
 
   const TransactionLimits limits_;
   bool failed_ = false;
@@ -83,10 +90,17 @@ class Transaction {
   std::size_t bytes_ = 0;
   std::size_t reply_bytes_ = 0;
   std::uint16_t key_slot_ = 0;
-  /// One request for each part that takes tickets.
-  std::vector<ticket::Request> requests_;
-  /// The names of all sequences that the transaction reads, in command order.
-  ticket::Lookup lookup_;
+  Requests requests_;
+  /// Number of requests before identical ones were combined.
+  std::size_t requested_ = 0;
+  /// Total size of the names of the sequences that are read.
+  std::size_t read_bytes_ = 0;
+  bool changes_ = false;
+  bool uses_counters_ = false;
+  bool uses_locks_;
+  std::vector<Words> lock_commands_;
+  /// Number of keys in lock_commands_, including repeated ones.
+  std::size_t lock_keys_ = 0;
 };
 
 }  // namespace ticketd::redis

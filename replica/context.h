@@ -70,12 +70,8 @@ struct ReplicaCallbacks {
   /// Returns statistics of the answers that this node has sent to clients since it started. They
   /// are reported to the other members.
   std::function<metrics::Answers()> answers{};
-  /// Returns the value of net::MemberStatus::access. This callback is optional.
-  std::function<std::string()> access{};
-  /// Returns the value of net::MemberStatus::certificate_end_s. This callback is optional.
-  std::function<std::uint64_t()> certificate_end_s{};
-  /// Returns the value of net::MemberStatus::certificate_misfits. This callback is optional.
-  std::function<bool()> certificate_misfits{};
+  /// Adds what the replica does not know to this member's status, such as its certificates.
+  std::function<void(net::MemberStatus&)> describe = [](net::MemberStatus&) {};
   /// Called once, when this node is a permanent learner and has caught up.
   std::function<void()> learning{};
 };

@@ -181,8 +181,15 @@ void LeaderCalls::attempt(const std::shared_ptr<PendingCall>& pending) {
     if (forward->id.term != term) {
       return finish(*pending, unknown("the leader changed before a reply arrived"));
     }
-    if (leader && context_.transport.speaks(leader->id, net::kOldestProtocolVersion) &&
-        !context_.transport.speaks(leader->id, net::kOldestVersionOfForwardCalls)) {
+    const auto leader_lacks = [&](std::uint8_t version) {
+      return leader && context_.transport.speaks(leader->id, net::kOldestProtocolVersion) &&
+             !context_.transport.speaks(leader->id, version);
+    };
+    if (leader_lacks(net::kOldestVersionOfCounters) &&
+        std::ranges::any_of(forward->requests, ticket::is_for_counters, &ticket::Request::kind)) {
+      return finish(*pending, error(Reason::kBusy, std::string(services::kNeedsNewerFormat)));
+    }
+    if (leader_lacks(net::kOldestVersionOfForwardCalls)) {
       return finish(*pending, error(Reason::kRefused, kOldLeader));
     }
   }

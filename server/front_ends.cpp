@@ -111,6 +111,7 @@ Status FrontEnds::listen_for_redis(asio::io_context& loop, std::size_t connectio
   redis_options.port = options_.redis_port.value_or(0);
   redis_options.remote_admin = options_.redis_admin;
   redis_options.forward = options_.redis_forward;
+  redis_options.counters = redis::CounterKeys(options_.redis_counters, options_.allow_delete);
   redis_options.guard = guard_;
   redis_options.slow_requests = &slow_requests_;
   redis_options.limits.connections = connections;
@@ -192,6 +193,12 @@ void FrontEnds::close(const std::function<void()>& closed) {
       if (--*open == 0) closed();
     });
   }
+}
+
+void FrontEnds::describe(const lock::Table& locks, net::MemberStatus& status) const {
+  if (!redis_) return;
+  status.counters_hash = redis_->options().counters.hash();
+  status.mistaken_counter = redis_->mistaken_counters().first_held(locks);
 }
 
 std::optional<std::uint16_t> FrontEnds::zookeeper_port() const {

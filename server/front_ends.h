@@ -52,6 +52,9 @@ class FrontEnds {
   /// Requests that take at least `limit` are logged. 0 disables this log.
   void set_slow_request(std::chrono::milliseconds limit) { slow_requests_.set_limit(limit); }
 
+  /// Sets the fields about Redis counters.
+  void describe(const lock::Table& locks, net::MemberStatus& status) const;
+
   /// Unset if there is no port for ZooKeeper's clients.
   std::optional<std::uint16_t> zookeeper_port() const;
 

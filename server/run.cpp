@@ -293,11 +293,12 @@ void NodeProcess::make_member() {
     callbacks.learning = [this] { join_progress_->learning(); };
   }
   callbacks.ended = [this](replica::End why, const std::string& message) { end(why, message); };
-  callbacks.access = [this] { return permissions_.guard()->rules().fingerprint; };
-  callbacks.certificate_end_s = [this] { return certificate_expiry_.earliest_s(); };
-  callbacks.certificate_misfits = [this] {
+  callbacks.describe = [this](net::MemberStatus& status) {
+    status.access = permissions_.guard()->rules().fingerprint;
+    status.certificate_end_s = certificate_expiry_.earliest_s();
     const auto& clients = client_security_.encryption().context();
-    return clients && !covers_all_hosts(*clients, disk_.addresses());
+    status.certificate_misfits = clients && !covers_all_hosts(*clients, disk_.addresses());
+    front_ends_.describe(services_->locks.table(), status);
   };
   callbacks.answers = [this] { return monitor_.answers(); };
   services_.emplace(service_options_of(options_));

@@ -59,6 +59,8 @@ struct NodeOptions {
   /// True if all Redis clients may change the cluster, not only those on this machine.
   bool redis_admin = false;
   bool redis_forward = false;
+  /// The Redis keys that are counters: names, and prefixes that end with '*'.
+  std::vector<std::string> redis_counters;
   /// Origins whose web pages may send requests other than GET and HEAD (--web-pages).
   std::vector<std::string> web_pages;
   /// Connections that send no request for this long are closed. 0 disables this limit.

@@ -96,6 +96,7 @@ int status(const StatusCommand& command, RpcClient& rpc) {
   std::string text = health.sentence + "\n";
   for (const auto& [name, note] : {std::pair("TLS: ", status::tls_steps(members)),
                                    std::pair("access: ", status::access_note(members)),
+                                   std::pair("counters: ", status::counters_note(members)),
                                    std::pair("members: ", status::replaced_note(members))}) {
     if (!note.empty()) text += name + note + "\n";
   }

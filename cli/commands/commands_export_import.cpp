@@ -270,7 +270,7 @@ int import_numbers(const ImportCommand& command, RpcClient& rpc) {
   if (command.never_used) {
     // The leader checks the format too, but not in a dry run, and not if its release is older.
     const auto leader = expect<net::OverviewReply>(rpc.call_leader(*contacts, net::OverviewCall{}));
-    if (leader && leader->status.log_format < ticket::kCreateSince) {
+    if (leader && leader->status.log_format < first_log_format(ticket::Kind::kCreate)) {
       return fail(Error{"--never-used: " + std::string(services::kNeedsNewerFormat)});
     }
   }

@@ -6,6 +6,7 @@
 
 #include "base/text_file.h"
 #include "base/unix_address.h"
+#include "services/ticket/change.h"
 
 namespace ticketd::cli {
 namespace {
@@ -26,6 +27,15 @@ Result<std::string> plain_entry(const std::string& entry, std::string_view form)
   if (entry.find_first_of(" \t\r\n;|") != std::string::npos) {
     return wrong("is not a single entry: separate entries with commas, and add nothing after them");
   }
+  return entry;
+}
+
+/// Accepts the name of a sequence, or a prefix of such names followed by '*'.
+Result<std::string> parse_keys(const std::string& entry) {
+  if (entry.find('*') < entry.size() - 1) {
+    return Error{in_quotes(entry) + " has a * that is not at its end: list names and prefixes"};
+  }
+  if (const Status valid = ticket::check_name(entry); !valid) return valid.error();
   return entry;
 }
 
@@ -84,6 +94,7 @@ void Values::read(Option option, std::vector<std::string>& to) {
       to.push_back(form == "HOST:PORT" ? parsed(option, parse_peer(part))
                    : form == "ADDRESS" ? parsed(option, parse_server(part))
                    : form == "SITE"    ? parsed(option, parse_site(part))
+                   : form == "KEYS"    ? parsed(option, parse_keys(part))
                                        : part);
     }
   }

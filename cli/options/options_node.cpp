@@ -67,6 +67,9 @@ void check_ports(const server::NodeOptions& node, Values& values) {
   if (node.redis_admin && !node.serves_redis()) {
     values.wrong("--redis-admin requires --redis-port or --redis-socket");
   }
+  if (!node.redis_counters.empty() && !node.serves_redis()) {
+    values.wrong("--redis-counters requires --redis-port or --redis-socket");
+  }
   if (node.redis_forward && !node.redis_port) values.wrong("--redis-forward requires --redis-port");
   if (!node.zookeeper_super.empty() && !node.serves_zookeeper()) {
     values.wrong("--zookeeper-super requires --zookeeper-port or --zookeeper-socket");

@@ -47,8 +47,7 @@ struct EnumRange<services::Reason> {
 };
 template <>
 struct EnumRange<ticket::Kind> {
-  // Kinds after kRemove occur only in the log. Clients cannot request them.
-  static constexpr auto kFirst = ticket::Kind::kTake, kLast = ticket::Kind::kRemove;
+  static constexpr auto kFirst = ticket::Kind::kTake, kLast = ticket::Kind::kRead;
 };
 template <>
 struct EnumRange<Durability> {

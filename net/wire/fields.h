@@ -148,6 +148,10 @@ void fields(A& wire, M& m) {
   if (wire.since(4)) {
     wire("certificate_misfits", m.certificate_misfits);
   }
+  if (wire.since(5)) {
+    wire.fixed("counters_hash", m.counters_hash);
+    wire.text("mistaken_counter", m.mistaken_counter, ticket::kMaxNameBytes);
+  }
 }
 
 // --- Requests ------------------------------------------------------------------------------------
@@ -168,9 +172,14 @@ void change_fields(A& wire, M& m) {
   wire("value", m.value);
   wire.text("key", m.key, ticket::kMaxKeyBytes);
   wire.require(m.key.empty() || ticket::is_key(m.key), "key is not visible ASCII");
-  wire.require(m.kind != ticket::Kind::kRaiseBeginning,
-               "only a recovery may raise the start value");
-  if (m.kind == ticket::Kind::kTake) {
+  wire.require(m.kind != ticket::Kind::kRaiseBeginning && m.kind != ticket::Kind::kCreate,
+               "only a recovery or an import may make this change");
+  if (is_for_counters(m.kind)) {
+    wire.require(wire.since(5), "the peer runs an older ticketd that lacks counters");
+    wire.require(!m.sequence.empty() && m.key.empty(), "a counter needs a name, and has no key");
+    wire.require(m.kind != ticket::Kind::kRead || m.value == 0, "a read must not have a value");
+  }
+  if (takes_numbers(m.kind)) {
     wire.require(m.value >= 1 && m.value <= ticket::kMaxCount, "value is not in [1, 1000000]");
   } else if (m.kind == ticket::Kind::kRemove) {
     wire.require(!m.sequence.empty(), "the unnamed sequence cannot be deleted");
@@ -189,7 +198,7 @@ void fields(A& wire, M& m) {
   change_fields(wire, m);
   wire.varint("times", m.times, ticket::kMaxTimes);
   wire.require(m.times > 0, "times is 0");
-  wire.require(m.times == 1 || (m.kind == ticket::Kind::kTake && m.key.empty()),
+  wire.require(m.times == 1 || (takes_numbers(m.kind) && m.key.empty()),
                "`times` may exceed 1 only in a ticket request without an idempotency key");
 }
 

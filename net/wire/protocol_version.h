@@ -18,5 +18,7 @@ inline constexpr std::uint8_t kOldestVersionOfProbes = 3;
 inline constexpr std::uint8_t kOldestVersionOfForwardCalls = 4;
 /// The first version in which a dialer accepts an AppendResponse from the listener.
 inline constexpr std::uint8_t kOldestVersionOfAcknowledgments = 5;
+/// The first version that carries the changes of Redis counters.
+inline constexpr std::uint8_t kOldestVersionOfCounters = 5;
 
 }  // namespace ticketd::net

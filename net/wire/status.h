@@ -68,6 +68,10 @@ struct MemberStatus {
   std::uint64_t certificate_end_s = 0;
   /// True if the sender's certificate does not match the host name that it advertises to clients.
   bool certificate_misfits = false;
+  /// Fingerprint of the sender's --redis-counters. 0 if it has none.
+  std::uint64_t counters_hash = 0;
+  /// The name of a held lock that a Redis client of the sender probably meant as a counter.
+  std::string mistaken_counter{};
 
   bool operator==(const MemberStatus&) const = default;
 };

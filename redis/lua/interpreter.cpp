@@ -2,7 +2,9 @@
 // that allocates may raise one. So the functions that Lua calls keep such objects in Running.
 #include "redis/lua/interpreter.h"
 
+#include <algorithm>
 #include <array>
+#include <cctype>
 #include <cmath>
 #include <cstdio>
 #include <cstdlib>
@@ -13,59 +15,13 @@
 
 #include "base/check.h"
 #include "redis/limits.h"
+#include "redis/lock_commands.h"
+#include "redis/lua/sandbox.h"
 #include "redis/lua/script_timer.h"
 
 namespace ticketd::redis {
 
 namespace {
-
-/// Lua code that builds the sandbox. It returns the read-only environment for scripts, and the
-/// table of globals that the environment wraps.
-///
-/// The timer cannot interrupt a C function. So scripts may call only C functions whose running time
-/// is linear in their memory use. unpack and table.insert are written in Lua, because the originals
-/// overflow or loop with extreme indexes. Without rawset, setmetatable and getfenv, scripts cannot
-/// get around read_only().
-constexpr std::string_view kSandbox = R"lua(
-local call, protected_call = ...
-
-local function read_only(prefix, fields)
-  setmetatable(fields, {__index = function(_, name)
-    error(prefix .. tostring(name) .. " is not available in scripts", 2)
-  end})
-  return setmetatable({}, {__index = fields, __newindex = function(_, name)
-    error("scripts cannot set " .. prefix .. tostring(name) .. ": use a local variable", 2)
-  end})
-end
-
-local function unpack(list, first, last)
-  first, last = first or 1, last or #list
-  if first <= last then return list[first], unpack(list, first + 1, last) end
-end
-
-local function insert(list, ...)
-  local at, value = ...
-  if select("#", ...) == 1 then at, value = #list + 1, at end
-  for i = #list, at, -1 do list[i + 1] = list[i] end
-  list[at] = value
-end
-
-local globals = {
-  assert = assert, error = error, ipairs = ipairs, next = next, pairs = pairs, pcall = pcall,
-  select = select, tonumber = tonumber, tostring = tostring, type = type, unpack = unpack,
-  math = read_only("math.", {
-    abs = math.abs, ceil = math.ceil, floor = math.floor, max = math.max, min = math.min}),
-  string = read_only("string.", {
-    len = string.len, lower = string.lower, sub = string.sub, upper = string.upper}),
-  table = read_only("table.", {insert = insert}),
-  redis = read_only("redis.", {
-    call = call, pcall = protected_call,
-    error_reply = function(text) return {err = text} end,
-    status_reply = function(text) return {ok = text} end}),
-}
-getmetatable("").__index = globals.string
-return read_only("", globals), globals
-)lua";
 
 /// Stack indexes of the two values that kSandbox returns. The values stay on the Lua stack.
 constexpr int kEnvironmentAt = 1;
@@ -74,6 +30,9 @@ constexpr int kGlobalsAt = 2;
 constexpr std::size_t kGarbageBytesMax = std::size_t{256} * 1024;
 /// Longer error messages of scripts are truncated.
 constexpr std::size_t kScriptErrorBytesMax = 512;
+/// A script sees Redis's name for it in the errors that it catches. Error replies omit the prefix.
+constexpr const char* kChunkName = "=user_script";
+constexpr std::string_view kChunkPrefix = "user_";
 
 /// Requires a string or a number. The result is valid while that value is on the stack.
 std::string_view string_at(lua_State* lua, int index) {
@@ -93,7 +52,16 @@ void push_tagged(lua_State* lua, const char* tag, std::string_view text) {
   lua_setfield(lua, -2, tag);
 }
 
-void push_lock_reply(lua_State* lua, const LockReply& reply) {
+void push_value(lua_State* lua, const Value& reply) {
+  if (const auto* strings = std::get_if<Strings>(&reply)) {
+    lua_newtable(lua);
+    int index = 0;
+    for (const std::optional<std::string>& each : *strings) {
+      each ? push_string(lua, *each) : lua_pushboolean(lua, 0);
+      lua_rawseti(lua, -2, ++index);
+    }
+    return;
+  }
   if (const auto* integer = std::get_if<std::int64_t>(&reply)) {
     return lua_pushnumber(lua, static_cast<lua_Number>(*integer));
   }
@@ -107,16 +75,34 @@ std::optional<std::string> tagged_text(lua_State* lua, const char* tag) {
   lua_pushstring(lua, tag);
   lua_rawget(lua, -2);
   std::optional<std::string> text;
-  if (lua_type(lua, -1) == LUA_TSTRING) text = string_at(lua, -1).substr(0, kScriptErrorBytesMax);
+  if (lua_type(lua, -1) == LUA_TSTRING) text = string_at(lua, -1);
   lua_pop(lua, 1);
   return text;
 }
 
+/// Returns true if the table at the top of the stack is one of Redis's forms for the types of
+/// RESP3.
+bool has_resp3_tag(lua_State* lua) {
+  return std::ranges::any_of(std::array{"double", "big_number", "verbatim_string", "map", "set"},
+                             [lua](const char* tag) {
+                               lua_pushstring(lua, tag);
+                               lua_rawget(lua, -2);
+                               const bool has_tag = !lua_isnil(lua, -1);
+                               lua_pop(lua, 1);
+                               return has_tag;
+                             });
+}
+
+Error script_error(std::string_view message) {
+  if (message.starts_with(kChunkName + 1)) message.remove_prefix(kChunkPrefix.size());
+  return {"ERR " + std::string(message.substr(0, kScriptErrorBytesMax))};
+}
+
 /// Returns the error reply for the error value at the top of the stack.
 Error raised_error(lua_State* lua) {
-  if (auto text = tagged_text(lua, "err")) return {*std::move(text)};
+  if (const auto text = tagged_text(lua, "err")) return {text->substr(0, kScriptErrorBytesMax)};
   if (lua_isstring(lua, -1) == 0) return {"ERR the script raised an error without a message"};
-  return {"ERR " + std::string(string_at(lua, -1).substr(0, kScriptErrorBytesMax))};
+  return script_error(string_at(lua, -1));
 }
 
 /// Converts a script's result into a reply, by the rules of Redis. Never runs Lua code.
@@ -125,7 +111,7 @@ class ResultWriter {
   ResultWriter(lua_State* lua, Protocol protocol) : lua_(lua), writer_(bytes_, protocol) {}
 
   Result<std::string> write_top() {
-    if (auto text = tagged_text(lua_, "err")) return Error{*std::move(text)};
+    if (tagged_text(lua_, "err")) return raised_error(lua_);
     // Reserve one stack slot for each level of nested arrays, plus one for reading an ok or err
     // tag.
     ENSURE(lua_checkstack(lua_, kScriptReplyDepthMax + 2) != 0);
@@ -148,7 +134,16 @@ class ResultWriter {
     } else if (const auto error = tagged_text(lua_, "err")) {
       writer_.error(*error);
     } else if (const auto status = tagged_text(lua_, "ok")) {
+      // Redis replaces only line breaks.
+      const auto is_replaced = [](char c) {
+        return std::iscntrl(static_cast<unsigned char>(c)) != 0 && c != '\r' && c != '\n';
+      };
+      if (std::ranges::any_of(*status, is_replaced)) {
+        return Error{"ERR the script returned a status with a control character"};
+      }
       writer_.simple(*status);
+    } else if (has_resp3_tag(lua_)) {
+      return Error{"ERR scripts cannot return the types of RESP3: return an array or a string"};
     } else if (auto written = write_array(depth + 1); !written) {
       return written;
     }
@@ -199,7 +194,8 @@ class Interpreter::State {
     ENSURE_EQ(luaL_loadbuffer(lua_, kSandbox.data(), kSandbox.size(), "=sandbox"), 0);
     lua_pushcfunction(lua_, redis_call<true>);
     lua_pushcfunction(lua_, redis_call<false>);
-    lua_call(lua_, 2, 2);
+    lua_pushcfunction(lua_, refuse);
+    lua_call(lua_, 3, 2);
     // Check the limits before every instruction, because even a single one can be slow, such as a
     // comparison of long strings.
     lua_sethook(lua_, before_instruction, LUA_MASKCOUNT, 1);
@@ -211,7 +207,7 @@ class Interpreter::State {
 
   Result<std::string> compile(std::string_view source) {
     clean_up();
-    if (luaL_loadbuffer(lua_, source.data(), source.size(), "=script") != 0) {
+    if (luaL_loadbuffer(lua_, source.data(), source.size(), kChunkName) != 0) {
       return raised_error(lua_);
     }
     const auto append = [](lua_State*, const void* bytes, std::size_t size, void* out) {
@@ -228,7 +224,7 @@ class Interpreter::State {
     clean_up();
     set_list("KEYS", keys);
     set_list("ARGV", values);
-    if (luaL_loadbuffer(lua_, bytecode.data(), bytecode.size(), "=script") != 0) {
+    if (luaL_loadbuffer(lua_, bytecode.data(), bytecode.size(), kChunkName) != 0) {
       return raised_error(lua_);
     }
     lua_pushvalue(lua_, kEnvironmentAt);
@@ -237,10 +233,10 @@ class Interpreter::State {
     running_.emplace(Running{call, used_bytes_ + kScriptMemoryBytesMax});
     timer_.start();
     const int status = lua_pcall(lua_, 0, 1, 0);
-    std::optional<Error> exceeded = std::move(running_->exceeded);
+    std::optional<Error> fatal = std::move(running_->fatal);
     running_.reset();
 
-    if (exceeded) return *std::move(exceeded);
+    if (fatal) return *std::move(fatal);
     if (status != 0) return raised_error(lua_);
     return ResultWriter(lua_, protocol).write_top();
   }
@@ -250,12 +246,12 @@ class Interpreter::State {
     const Call& call;
     /// Maximum value that used_bytes_ may reach during this run.
     std::size_t bytes_max;
-    /// Set when the script exceeds a limit. Every later instruction then fails, so the script
-    /// cannot recover with pcall.
-    std::optional<Error> exceeded{};
+    /// Set when the script exceeds a limit, or needs something that only Redis has. Every later
+    /// instruction then fails, so the script cannot recover with pcall.
+    std::optional<Error> fatal{};
     /// The arguments and the reply of the latest redis.call().
     std::vector<std::string_view> arguments{};
-    std::optional<Result<LockReply>> reply{};
+    std::optional<Result<Value>> reply{};
   };
 
   static State& of(lua_State* lua) {
@@ -270,8 +266,8 @@ class Interpreter::State {
     State& self = *static_cast<State*>(state);
     const std::size_t used_bytes = self.used_bytes_ - old_size + size;
     if (self.running_ && size > old_size && used_bytes > self.running_->bytes_max) {
-      self.running_->exceeded = {"ERR the script used too much memory (limit: " +
-                                 std::to_string(kScriptMemoryBytesMax) + " bytes)"};
+      self.running_->fatal = {"ERR the script used too much memory (limit: " +
+                              std::to_string(kScriptMemoryBytesMax) + " bytes)"};
       return nullptr;
     }
     self.used_bytes_ = used_bytes;
@@ -286,17 +282,32 @@ class Interpreter::State {
 
   static void before_instruction(lua_State* lua, lua_Debug* /*where*/) {
     State& self = of(lua);
-    std::optional<Error>& exceeded = self.running_->exceeded;
-    if (!exceeded) {
+    std::optional<Error>& fatal = self.running_->fatal;
+    if (!fatal) {
       const ScriptTimer::Verdict verdict = self.timer_.check();
       if (verdict == ScriptTimer::Verdict::kGoOn) return;
-      exceeded = {verdict == ScriptTimer::Verdict::kScriptTooSlow
-                      ? "ERR the script ran too long (limit: " +
-                            std::to_string(kScriptTimeMax.count()) + " ms)"
-                      : "TRYAGAIN slow scripts have recently used too much time on this node"};
+      fatal = {verdict == ScriptTimer::Verdict::kScriptTooSlow
+                   ? "ERR the script ran too long (limit: " +
+                         std::to_string(kScriptTimeMax.count()) + " ms)"
+                   : "TRYAGAIN slow scripts have recently used too much time on this node"};
     }
     lua_pushnil(lua);
     lua_error(lua);
+  }
+
+  /// Ends the script with the given message, after the innermost line of the script.
+  static int refuse(lua_State* lua) {
+    lua_Debug caller{};
+    for (int level = 1; lua_getstack(lua, level, &caller) != 0; ++level) {
+      lua_getinfo(lua, "S", &caller);
+      if (std::string_view(caller.source) != kChunkName) continue;
+      luaL_where(lua, level);
+      lua_insert(lua, 1);
+      lua_concat(lua, 2);
+      break;
+    }
+    of(lua).running_->fatal = script_error(string_at(lua, 1));
+    return lua_error(lua);
   }
 
   /// Implements redis.call() and redis.pcall(). If the command fails, call() raises the error,
@@ -304,16 +315,17 @@ class Interpreter::State {
   template <bool kRaises>
   static int redis_call(lua_State* lua) {
     State& self = of(lua);
-    const Result<LockReply>& reply = self.running_->reply.emplace(self.call_with_stack());
-    reply ? push_lock_reply(lua, *reply) : push_tagged(lua, "err", reply.error().message);
+    const Result<Value>& reply = self.running_->reply.emplace(self.call_with_stack());
+    reply ? push_value(lua, *reply) : push_tagged(lua, "err", reply.error().message);
     return kRaises && !reply ? lua_error(lua) : 1;
   }
 
-  Result<LockReply> call_with_stack() {
+  Result<Value> call_with_stack() {
     const int count = lua_gettop(lua_);
     if (count == 0 || count > kScriptCallArgumentsMax) {
-      return Error{"ERR redis.call takes 1 to " + std::to_string(kScriptCallArgumentsMax) +
-                   " arguments"};
+      running_->fatal = {"ERR redis.call takes 1 to " + std::to_string(kScriptCallArgumentsMax) +
+                         " arguments"};
+      return *running_->fatal;
     }
     std::vector<std::string_view>& arguments = running_->arguments;
     arguments.clear();
@@ -329,7 +341,9 @@ class Interpreter::State {
       }
       arguments.push_back(string_at(lua_, i));
     }
-    return running_->call(arguments);
+    Result<Value> value = running_->call(arguments);
+    if (!value && !fails_in_redis_too(value.error())) running_->fatal = value.error();
+    return value;
   }
 
   void set_list(const char* name, Arguments items) {

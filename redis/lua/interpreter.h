@@ -7,7 +7,6 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "redis/lock_commands.h"
 #include "redis/parser.h"
 #include "redis/reply.h"
 
@@ -20,8 +19,8 @@ namespace ticketd::redis {
 /// On error, the message is the complete error reply.
 class Interpreter {
  public:
-  /// Carries out a redis.call().
-  using Call = std::function<Result<LockReply>(Arguments)>;
+  /// Carries out a redis.call(). An error ends the script, unless fails_in_redis_too().
+  using Call = std::function<Result<Value>(Arguments)>;
 
   Interpreter();
   ~Interpreter();

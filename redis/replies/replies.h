@@ -24,8 +24,11 @@ inline constexpr std::string_view kNoLeader = "CLUSTERDOWN No Raft leader";
 inline constexpr std::string_view kNoScript = "NOSCRIPT No matching script. Please use EVAL.";
 inline constexpr std::uint16_t kSlots = 16'384;
 
-/// Returns "ERR unknown command 'x'". Truncates a long name.
+/// Returns "ERR unknown command 'x'", and what to use instead if that is known. Truncates a long
+/// name.
 std::string unknown_command(std::string_view name);
+/// Returns what to use instead of a command of Redis that ticketd lacks, or an empty string.
+std::string_view advice_for_unknown(std::string_view name);
 std::string unknown_subcommand(std::string_view name);
 /// Returns the error reply for denied access. It starts with NOAUTH or NOPERM, as clients expect.
 std::string denied(const access::Refusal& refusal);
@@ -91,8 +94,10 @@ void reply_done(Shape shape, const ticket::Done& done, ReplyWriter& reply);
 void reply_run(Shape shape, ticket::Done done, std::uint32_t times, ReplyWriter& reply);
 std::string error_text(const services::Refusal& refusal);
 void reply_not_done(const services::Refusal& answer, ReplyWriter& reply);
-void reply_unknown(const services::Unknown& answer, ReplyWriter& reply);
-void reply_found(Shape shape, std::span<const ticket::Found> found, ReplyWriter& reply);
+/// The advice in the reply depends on whether the request was for counters.
+std::string error_text(const services::Unknown& unknown, bool for_counters);
+/// Writes the reply to a command with one answer for each key. All of them must be ticket::Done.
+void reply_answers(Shape shape, std::span<const ticket::Answer> answers, ReplyWriter& reply);
 /// Returns the slot of the request's key, for redirects. 0 if there is no key.
 std::uint16_t slot_of(const ParsedCommand& asked);
 /// Returns the request's sequence name. Empty for the unnamed sequence, or for several sequences.

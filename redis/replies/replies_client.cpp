@@ -110,7 +110,10 @@ void set_name(std::string_view name, Session& session, ReplyWriter& reply) {
 
 }  // namespace
 
-std::string unknown_command(std::string_view name) { return "ERR unknown command " + quoted(name); }
+std::string unknown_command(std::string_view name) {
+  const std::string_view advice = advice_for_unknown(name);
+  return "ERR unknown command " + quoted(name) + (advice.empty() ? "" : ": ") + std::string(advice);
+}
 
 std::string unknown_subcommand(std::string_view name) {
   return "ERR unknown subcommand " + quoted(name);
@@ -212,7 +215,12 @@ void reply_select(Arguments arguments, ReplyWriter& reply) {
   if (index.empty() || index.find_first_not_of("0123456789") != std::string_view::npos) {
     return reply.error("ERR value is not an integer or out of range");
   }
-  index == "0" ? reply.ok() : reply.error("ERR DB index is out of range");
+  if (index == "0") {
+    return reply.ok();
+  }
+  reply.error(
+      "ERR DB index is out of range: configure the client to use database 0, for example with a "
+      "URL that ends in /0");
 }
 
 void reply_time(ReplyWriter& reply) {

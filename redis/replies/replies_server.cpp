@@ -129,9 +129,9 @@ std::vector<std::string_view> words(std::string_view text) {
 /// subcommands.
 void reply_command_info(const Command& command, ReplyWriter& reply) {
   const auto least = static_cast<std::int64_t>(command.least);
-  const bool is_fixed =
-      command.keys == Command::Keys::kFirst || command.keys == Command::Keys::kAll;
-  const std::int64_t first_key = is_fixed ? 1 : 0;
+  const bool in_pairs = command.keys == Command::Keys::kPairs;
+  const bool to_the_end = in_pairs || command.keys == Command::Keys::kAll;
+  const std::int64_t first_key = to_the_end || command.keys == Command::Keys::kFirst ? 1 : 0;
   reply.array(10);
   reply.bulk(lower(command.name));
   reply.integer(command.least == command.most ? least : -least);
@@ -141,8 +141,8 @@ void reply_command_info(const Command& command, ReplyWriter& reply) {
     reply.simple(flag);
   }
   reply.integer(first_key);
-  reply.integer(command.keys == Command::Keys::kAll ? -1 : first_key);
-  reply.integer(first_key);
+  reply.integer(to_the_end ? -1 : first_key);
+  reply.integer(in_pairs ? 2 : first_key);
   reply.set(0);
   reply.array(0);
   reply.array(0);
@@ -177,10 +177,10 @@ void reply_keys_of(Arguments arguments, ReplyWriter& reply) {
   if (command == nullptr) {
     return reply.error("ERR Invalid command specified");
   }
-  if (arguments.size() < command->least || arguments.size() > command->most) {
+  if (!accepts_count(*command, arguments)) {
     return reply.error("ERR Invalid number of arguments specified for command");
   }
-  const Arguments keys = keys_of(*command, arguments);
+  const KeyList keys = keys_of(*command, arguments);
   if (keys.empty()) {
     return reply.error("ERR The command has no key arguments");
   }

@@ -1,6 +1,6 @@
 #include <variant>
 
-#include "base/check.h"
+#include "redis/counters/counter_commands.h"
 #include "redis/replies/replies.h"
 #include "redis/transaction.h"
 
@@ -43,11 +43,12 @@ void reply_done(Shape shape, const ticket::Done& done, ReplyWriter& reply) {
       reply.array(2);
       reply.number(done.first);
       return reply.number(done.first + (done.count - 1));
-    case Shape::kLast:
-    case Shape::kLastOfEach:
-      break;
+    case Shape::kLastTaken:
+      return reply.number(done.first + (done.count - 1));
+    default:
+      const ticket::Answer answer = done;
+      return reply_answers(shape, {&answer, 1}, reply);
   }
-  UNREACHABLE("tickets were issued for a command that only reads");
 }
 
 void reply_run(Shape shape, ticket::Done done, std::uint32_t times, ReplyWriter& reply) {
@@ -69,6 +70,8 @@ std::string error_text(const services::Refusal& refusal) {
       return "TRYAGAIN " + refusal.message;
     case services::Reason::kNoSpace:
       return "NOSPACE " + refusal.message;
+    case services::Reason::kBehind:
+      return "ERR SET must move a counter forward, but " + refusal.message;
     default:
       return "ERR " + refusal.message;
   }
@@ -78,18 +81,23 @@ void reply_not_done(const services::Refusal& answer, ReplyWriter& reply) {
   reply.error(error_text(answer));
 }
 
-void reply_unknown(const services::Unknown& answer, ReplyWriter& reply) {
-  reply.error("UNKNOWN outcome unknown: " + answer.message +
-              ". The request may still take effect. Retry with the same IDEMPOTENT token; without "
-              "one, a retry takes new numbers.");
+std::string error_text(const services::Unknown& unknown, bool for_counters) {
+  return "UNKNOWN outcome unknown: " + unknown.message + ". The request may still take effect. " +
+         (for_counters
+              ? "A retry may leave a gap, but never repeats a number."
+              : "Retry with the same IDEMPOTENT token; without one, a retry takes new numbers.");
 }
 
-void reply_found(Shape shape, std::span<const ticket::Found> found, ReplyWriter& reply) {
-  if (shape == Shape::kLastOfEach) {
-    reply.array(found.size());
+void reply_answers(Shape shape, std::span<const ticket::Answer> answers, ReplyWriter& reply) {
+  if (is_for_counters(shape)) {
+    return reply.value(counter_value(shape, answers));
   }
-  for (const ticket::Found& each : found) {
-    each.last ? reply.number(*each.last) : reply.integer(-1);
+  if (shape == Shape::kLastOfEach) {
+    reply.array(answers.size());
+  }
+  for (const ticket::Answer& answer : answers) {
+    const auto& last = std::get<ticket::Done>(answer);
+    last.count > 0 ? reply.number(last.first) : reply.integer(-1);
   }
 }
 

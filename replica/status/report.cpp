@@ -92,11 +92,7 @@ net::MemberStatus Report::own_status() const {
   status.space_low = space.low || space.full;
   status.newest_format = context_.options.newest_format;
   status.version = context_.options.version;
-  if (context_.callbacks.access) status.access = context_.callbacks.access();
-  if (context_.callbacks.certificate_end_s)
-    status.certificate_end_s = context_.callbacks.certificate_end_s();
-  status.certificate_misfits =
-      context_.callbacks.certificate_misfits && context_.callbacks.certificate_misfits();
+  context_.callbacks.describe(status);
   status.durability = context_.options.durability;
   status.addresses = context_.options.addresses;
   status.uptime_us = context_.now() - context_.began;

@@ -14,12 +14,6 @@ using services::Reason;
 
 namespace {
 
-bool continues_run(const ticket::Request& run, const ticket::Request& request) {
-  return run.kind == ticket::Kind::kTake && request.kind == ticket::Kind::kTake &&
-         run.key.empty() && request.key.empty() && run.value == request.value &&
-         run.times + request.times <= ticket::kMaxTimes && run.sequence == request.sequence;
-}
-
 /// `run` is the combined answer to several identical requests. Returns one caller's share of it:
 /// the answer to the requests [offset, offset + times).
 ticket::Answer part_of(const ticket::Answer& run, std::uint32_t offset, std::uint32_t times) {
@@ -50,10 +44,14 @@ void send_alone(Replica& replica, const ticket::Request& request, raft::Micros t
 
 // --- Gathering -----------------------------------------------------------------------------------
 
+/// Such a request needs a call of its own, because the leader refuses a call as a whole.
+bool Forwarder::may_be_unsupported(const ticket::Request& request) const {
+  return request.kind == ticket::Kind::kRemove ||
+         replica_.log_format() < first_log_format(request.kind);
+}
+
 void Forwarder::add(ticket::Request request, raft::Micros timeout, ticket::AnswerDone done) {
-  // Send a deletion in its own call, because a forbidden deletion makes the leader refuse all other
-  // requests in the same call.
-  const bool goes_alone = request.kind == ticket::Kind::kRemove;
+  const bool goes_alone = may_be_unsupported(request);
   const std::uint32_t times = request.times;
   make_room(goes_alone ? ticket::kMaxGroup : times, timeout);
   append(std::move(request), {std::move(done), batch_.deadline, times}, times == 1);
@@ -62,12 +60,14 @@ void Forwarder::add(ticket::Request request, raft::Micros timeout, ticket::Answe
 
 void Forwarder::add(std::vector<ticket::Request> requests, raft::Micros timeout,
                     ticket::GroupDone done) {
-  make_room(ticket::count(requests), timeout);
+  const bool goes_alone = std::ranges::any_of(
+      requests, [this](const ticket::Request& request) { return may_be_unsupported(request); });
+  make_room(goes_alone ? ticket::kMaxGroup : ticket::count(requests), timeout);
   ticket::Waiters waiters = ticket::wait_for_group(requests, batch_.deadline, std::move(done));
   for (std::size_t i = 0; i < requests.size(); ++i) {
     append(std::move(requests[i]), std::move(waiters[i]), false);
   }
-  if (replica_.life() == services::Life::kEnded) send();
+  if (goes_alone || replica_.life() == services::Life::kEnded) send();
 }
 
 /// Sends the current batch if the new requests do not fit into it, or have a different timeout.

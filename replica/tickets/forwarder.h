@@ -51,6 +51,7 @@ class Forwarder {
     raft::Time deadline;
   };
 
+  bool may_be_unsupported(const ticket::Request& request) const;
   void make_room(std::size_t size, raft::Micros timeout);
   void append(ticket::Request request, ticket::Waiter waiter, bool is_single);
   /// `replica` is null if the reply arrives after this object was destroyed.

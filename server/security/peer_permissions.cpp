@@ -23,9 +23,14 @@ using Refused = std::optional<access::Refusal>;
 Permission permission_of(ticket::Kind kind) {
   switch (kind) {
     case ticket::Kind::kTake:
+    case ticket::Kind::kIncrement:
       return Permission::kTake;
     case ticket::Kind::kAdvance:
+    case ticket::Kind::kExceed:
+    case ticket::Kind::kInitialize:
       return Permission::kAdvance;
+    case ticket::Kind::kRead:
+      return Permission::kRead;
     case ticket::Kind::kRemove:
       return Permission::kDelete;
     case ticket::Kind::kRaiseBeginning:

@@ -5,6 +5,7 @@
 
 #include "base/durability.h"
 #include "base/escaped.h"
+#include "base/hex.h"
 #include "base/times.h"
 #include "server/status/health.h"
 #include "server/status/series.h"
@@ -70,6 +71,19 @@ std::string access_note(const std::vector<MemberRow>& members) {
   return difference.empty() ? "" : difference + ": start all nodes with the same --access FILE";
 }
 
+std::string counters_note(const std::vector<MemberRow>& members) {
+  std::map<std::string, std::vector<std::string>> lists;
+  for (const MemberRow& row : members) {
+    if (!row.status) continue;
+    const std::uint64_t hash = row.status->counters_hash;
+    if (hash == 0 && row.member.addresses.of("redis").empty()) continue;
+    lists[hash == 0 ? "no Redis counters" : "Redis counters " + hex(hash).substr(0, 8)].push_back(
+        number(row.member.id.node));
+  }
+  const std::string difference = differences(lists, "has", "have");
+  return difference.empty() ? "" : difference + ": start all nodes with the same --redis-counters";
+}
+
 std::string replaced_note(const std::vector<MemberRow>& members) {
   std::string text;
   for (const MemberRow& row : members) {
@@ -117,6 +131,12 @@ std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s
                       ", but its certificate is for a different host: set --advertise to a host in "
                       "the certificate, or get a certificate for the advertised host");
     }
+    if (!row.status->mistaken_counter.empty()) {
+      notes.push_back("a Redis client of node " + node + " has SET " +
+                      escaped(row.status->mistaken_counter) +
+                      " to a number, which took a lock that never expires: if it meant a counter, "
+                      "DEL the key, add it to --redis-counters, and SET it again");
+    }
     if (!row.status->version.empty()) versions[row.status->version].push_back(node);
     levels[to_string(row.status->durability)].push_back(node);
   }
@@ -124,9 +144,10 @@ std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s
        view.leader ? learner_faults(*view.leader) : std::vector<std::string>()) {
     notes.push_back(fault + ": this learner's copy of the data is out of date");
   }
-  for (std::string difference : {replaced_note(members), differences(versions, "runs", "run"),
-                                 differences(levels, "has durability", "have durability"),
-                                 access_note(members), log_format_note(view)}) {
+  for (std::string difference :
+       {replaced_note(members), differences(versions, "runs", "run"),
+        differences(levels, "has durability", "have durability"), access_note(members),
+        counters_note(members), log_format_note(view)}) {
     if (!difference.empty()) notes.push_back(std::move(difference));
   }
   for (std::string note : {open_pause_note(view.node), growth_note(view.node, now_s),

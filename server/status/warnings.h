@@ -12,6 +12,9 @@ namespace ticketd::status {
 /// Returns a sentence about members whose access files differ, or an empty string.
 std::string access_note(const std::vector<MemberRow>& members);
 
+/// Returns a sentence about members whose --redis-counters differ, or an empty string.
+std::string counters_note(const std::vector<MemberRow>& members);
+
 /// Returns a sentence about voters that seem to be gone for good, or an empty string. Such a voter
 /// is silent, and is missing from the leader's --cluster list.
 std::string replaced_note(const std::vector<MemberRow>& members);

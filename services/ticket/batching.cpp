@@ -16,8 +16,10 @@ namespace {
 static_assert(kMaxTimes <= Proposer::Queue::kMaxGroup);
 static_assert(kMaxGroup <= Proposer::Queue::kMaxGroup);
 
-/// Returns true if a Request or an Operation can be merged with others of its sequence.
-bool is_mergeable(const auto& change) { return change.kind == Kind::kTake && change.key.empty(); }
+/// Returns true if more requests of the same kind and sequence can be merged into the operation.
+bool is_mergeable(const Operation& operation) {
+  return takes_numbers(operation.kind) && operation.key.empty();
+}
 
 struct PendingGroup {
   std::vector<Answer> answers;
@@ -59,11 +61,14 @@ std::size_t BatchBuilder::add(Request& request) {
     operations[index].values.push_back(request.value, request.times);
     return index;
   };
+  const auto fits = [&](std::size_t index) {
+    return request.key.empty() && operations[index].kind == request.kind;
+  };
   const bool last_is_open = !operations.empty() && is_mergeable(operations.back());
   const bool continues_last = last_is_open && operations.back().sequence == request.sequence;
-  if (continues_last && is_mergeable(request)) return merge_into(operations.size() - 1);
+  if (continues_last && fits(operations.size() - 1)) return merge_into(operations.size() - 1);
   if (const auto open = open_.find(request.sequence); open != open_.end()) {
-    if (is_mergeable(request)) return merge_into(open->second);
+    if (fits(open->second)) return merge_into(open->second);
     // Stop merging into the earlier operation, so that later requests cannot overtake this one.
     open_.erase(open);
   }

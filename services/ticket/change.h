@@ -29,10 +29,27 @@ enum class Kind : std::uint8_t {
   /// Like kAdvance, but creates a missing sequence even below the number at which new sequences
   /// start. An administrator has declared that no lost sequence had this name.
   kCreate = 5,
+
+  // The following kinds serve Redis counters. They need a named sequence.
+
+  /// Like kTake, but a new sequence starts at 1 instead of 0.
+  kIncrement = 6,
+  /// Like kAdvance, but is refused if the sequence is at the given number already.
+  kExceed = 7,
+  /// Creates a sequence with a given last number, unless it exists. If a recovery may have lost a
+  /// higher number, creates the sequence with that number, and answers as if it had existed.
+  kInitialize = 8,
+  /// Reads the last number between other changes of the same entry.
+  kRead = 9,
 };
 
-/// The first log format that allows Kind::kCreate.
-inline constexpr raft::LogFormat kCreateSince = 6;
+constexpr bool takes_numbers(Kind kind) { return kind == Kind::kTake || kind == Kind::kIncrement; }
+constexpr bool is_for_counters(Kind kind) { return kind >= Kind::kIncrement; }
+
+/// Returns the first log format that allows this kind.
+constexpr raft::LogFormat first_log_format(Kind kind) {
+  return kind >= Kind::kCreate ? 6 : raft::kOldestLogFormat;
+}
 
 /// Fails unless the name consists of 1 to kMaxNameBytes bytes of valid UTF-8. The error is a
 /// message for the client.

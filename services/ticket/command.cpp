@@ -32,14 +32,21 @@ bool is_valid(const Operation& operation) {
   if (!key.empty() && (!is_key(key) || values.size() != 1 || !may_have_key)) {
     return false;
   }
+  if (is_for_counters(kind) && sequence.empty()) {
+    return false;
+  }
   switch (kind) {
     case Kind::kTake:
+    case Kind::kIncrement:
       return std::all_of(values.begin(), values.end(),
                          [](std::uint64_t count) { return count >= 1 && count <= kMaxCount; });
     case Kind::kAdvance:
     case Kind::kCreate:
+    case Kind::kExceed:
+    case Kind::kInitialize:
       return values.size() == 1;
     case Kind::kRemove:
+    case Kind::kRead:
       return values.size() == 1 && values.front() == 0 && !sequence.empty();
     case Kind::kRaiseBeginning:
       return values.size() == 1 && sequence.empty();
@@ -53,7 +60,7 @@ void write(ByteWriter& out, const Operation& operation) {
   out.u8(
       static_cast<std::uint8_t>(static_cast<std::uint8_t>(operation.kind) | (keyed ? kKeyed : 0)));
   out.string(operation.sequence);
-  if (operation.kind == Kind::kTake) {
+  if (takes_numbers(operation.kind)) {
     out.varint(operation.values.size());
   }
   if (operation.kind != Kind::kRemove) {
@@ -72,7 +79,7 @@ void read_operation(ByteReader& in, Operation& operation, std::size_t& requests_
   const std::uint8_t kind = in.u8();
   operation.kind = static_cast<Kind>(kind & ~kKeyed);
   operation.sequence.append(in.string(kMaxNameBytes));
-  const std::uint64_t count = operation.kind == Kind::kTake ? in.varint() : 1;
+  const std::uint64_t count = takes_numbers(operation.kind) ? in.varint() : 1;
   // Each value takes at least one byte, so an invalid count is rejected before memory is allocated.
   const bool fits = operation.kind == Kind::kRemove || count <= in.remaining();
   if (count > requests_left || !fits) {

@@ -24,9 +24,10 @@ struct Operation {
   std::string sequence;
   /// One value for each request. Its meaning depends on `kind`:
   ///   kTake            number of tickets, 1 to kMaxCount
+  ///   kIncrement       the same
   ///   kAdvance         the new last number; exactly one value
-  ///   kCreate          the same
-  ///   kRemove          0; exactly one value
+  ///   kCreate, kExceed, kInitialize: the same
+  ///   kRemove, kRead   0; exactly one value
   ///   kRaiseBeginning  the new first number; exactly one value, and `sequence` is empty
   Values values;
   /// The idempotency key, or empty. Allowed only for kTake and kAdvance, and only if there is
@@ -70,8 +71,8 @@ struct Batch {
 ///   varint number of operations, then for each operation:
 ///     u8 kind, plus 128 if it has a key
 ///     string sequence
-///     kTake: varint number of values, then each value as a varint
-///     kAdvance, kCreate, kRaiseBeginning: varint value
+///     kTake, kIncrement: varint number of values, then each value as a varint
+///     other kinds, except kRemove: varint value
 ///     string key, if it has one
 std::string encode(const Batch& batch);
 /// Decodes a batch. Fails for bytes that encode() cannot have written, and for an unknown type or

@@ -16,9 +16,8 @@ namespace {
 /// Adds advice to a refusal of `request` that may be due to `beginning`, the start value of new
 /// sequences. Without it, a sequence that does not exist would be reported as already ahead.
 void explain_beginning(const Request& request, std::uint64_t beginning, Waiter& waiter) {
-  if (request.kind != Kind::kAdvance || request.sequence.empty() || request.value >= beginning) {
-    return;
-  }
+  const bool moves = request.kind == Kind::kAdvance || request.kind == Kind::kExceed;
+  if (!moves || request.sequence.empty() || request.value >= beginning) return;
   waiter.done = [beginning, done = std::move(waiter.done)](Answer answer) {
     auto* refusal = std::get_if<Refusal>(&answer);
     if (refusal != nullptr && refusal->why == Reason::kBehind) {
@@ -69,11 +68,13 @@ std::optional<Refusal> Issuer::refusal_of(std::span<const Request> requests) {
                      "deleting is disabled, because a deleted sequence starts over and repeats its "
                      "numbers; to allow it, start the nodes with --allow-delete"};
     }
-    if (request.kind == Kind::kCreate && host().log_format() < kCreateSince) {
-      return Refusal{Reason::kForbidden, std::string(services::kNeedsNewerFormat)};
+    if (request.kind != Kind::kTake && host().log_format() < first_log_format(request.kind)) {
+      // A client of a counter may retry: a new leader may not know yet that the format is active.
+      return Refusal{is_for_counters(request.kind) ? Reason::kBusy : Reason::kForbidden,
+                     std::string(services::kNeedsNewerFormat)};
     }
     const std::uint32_t times = request.times;
-    ENSURE(times == 1 || (times > 1 && request.kind == Kind::kTake && request.key.empty()));
+    ENSURE(times == 1 || (times > 1 && takes_numbers(request.kind) && request.key.empty()));
     ENSURE_LE(times, kMaxTimes);
   }
   const bool checks_space = !has_queued_;
@@ -117,7 +118,7 @@ void Issuer::note_applied(const BatchCommand& batch) {
   auto outcome = batch.outcomes().begin();
   for (const Operation& operation : batch.batch().operations) {
     for (std::size_t i = 0; i < operation.values.size(); ++i, ++outcome) {
-      const bool given = operation.kind == Kind::kTake && !outcome->replayed;
+      const bool given = takes_numbers(operation.kind) && !outcome->replayed;
       if (given) numbers += outcome->count;
     }
   }

@@ -72,6 +72,9 @@ class Issuer final : public Proposer {
              std::function<void(services::LeaderReply)> reply) override;
   void write_metrics(metrics::Page& page) const override;
   void check_invariants() const override;
+  bool holds_nothing() const override {
+    return Proposer::holds_nothing() && queries_->holds_nothing();
+  }
 
  private:
   Entry make_entry(Group& group, std::uint64_t time_us) override;

@@ -30,20 +30,28 @@ struct Request {
   std::string sequence{};
   /// Has the same meaning as in Operation::values.
   std::uint64_t value = 1;
-  /// Idempotency key (see is_key()), or empty. Not allowed with kRemove.
+  /// Idempotency key (see is_key()), or empty. Allowed only with kTake and kAdvance.
   std::string key{};
   /// Number of identical pipelined requests that this object represents. They are queued and
-  /// answered together. 1 to kMaxTimes. More than 1 only for kTake without a key.
+  /// answered together. 1 to kMaxTimes. More than 1 only if it takes numbers without a key.
   std::uint32_t times = 1;
 
   bool operator==(const Request&) const = default;
 };
 
+/// Returns true if `run` can also stand for `next`, by adding their `times`.
+inline bool continues_run(const Request& run, const Request& next) {
+  return takes_numbers(run.kind) && run.kind == next.kind && run.key.empty() && next.key.empty() &&
+         run.value == next.value && run.times + next.times <= kMaxTimes &&
+         run.sequence == next.sequence;
+}
+
 struct Done {
   /// The meaning of `first` and `count` depends on the kind of request:
-  ///   kTake     the client gets the numbers from first to first + count - 1
-  ///   kAdvance  `first` is the new last number, `count` is 0
-  ///   kRemove   `first` was the last number, `count` is 1 (0 if there was no such sequence)
+  ///   kTake, kIncrement  the client gets the numbers from first to first + count - 1
+  ///   kAdvance, kExceed  `first` is the new last number, `count` is 0
+  ///   kInitialize        `first` is the last number, `count` is 1 (0 if the sequence existed)
+  ///   kRemove, kRead     `first` was the last number, `count` is 1 (0 if there was no sequence)
   std::uint64_t first = 0;
   std::uint64_t count = 0;
   /// True if this is the result of an earlier request with the same idempotency key.

@@ -15,6 +15,9 @@ constexpr std::uint64_t kLastNumber = std::numeric_limits<std::uint64_t>::max();
 /// Maximum number of expired keys to drop for each new key. This bounds the work per entry, and
 /// still removes keys faster than they are added.
 constexpr std::uint64_t kForgottenForEach = 2;
+/// Number of further expired keys to load along with a needed one. Otherwise every entry would wait
+/// for the disk's thread.
+constexpr std::uint64_t kKeysReadAhead = 1'024;
 
 std::uint64_t saturating_sum(std::uint64_t a, std::uint64_t b) {
   return a > kLastNumber - b ? kLastNumber : a + b;
@@ -58,10 +61,14 @@ class Execution {
                 const Outcome& outcome);
   void take(const Operation& operation, std::vector<Outcome>& outcomes);
   Outcome advance(const Operation& operation);
+  Outcome exceed(const Operation& operation);
+  Outcome initialize(const Operation& operation);
+  Outcome read(const Operation& operation);
   Outcome remove(const Operation& operation);
   Outcome raise_beginning(std::uint64_t to);
-  std::optional<std::uint64_t> next_number(std::string_view sequence,
+  std::optional<std::uint64_t> next_number(const Operation& operation,
                                            std::optional<std::uint64_t> last) const;
+  std::optional<std::uint64_t> highest_possible(std::string_view sequence);
   std::optional<std::uint64_t>& last_of(std::string_view sequence);
   void set_last(std::string_view sequence, std::uint64_t last);
   void write_sequence();
@@ -93,10 +100,17 @@ std::vector<Outcome> Execution::run(const Batch& batch) {
 void Execution::apply(const Operation& operation, std::vector<Outcome>& outcomes) {
   switch (operation.kind) {
     case Kind::kTake:
+    case Kind::kIncrement:
       return take(operation, outcomes);
     case Kind::kAdvance:
     case Kind::kCreate:
       return outcomes.push_back(advance(operation));
+    case Kind::kExceed:
+      return outcomes.push_back(exceed(operation));
+    case Kind::kInitialize:
+      return outcomes.push_back(initialize(operation));
+    case Kind::kRead:
+      return outcomes.push_back(read(operation));
     case Kind::kRemove:
       return outcomes.push_back(remove(operation));
     case Kind::kRaiseBeginning:
@@ -168,10 +182,11 @@ void Execution::remember(std::string_view record_key, const Operation& operation
 // --- Sequences -----------------------------------------------------------------------------------
 
 /// Returns the next number, or nullopt if the sequence is exhausted.
-std::optional<std::uint64_t> Execution::next_number(std::string_view sequence,
+std::optional<std::uint64_t> Execution::next_number(const Operation& operation,
                                                     std::optional<std::uint64_t> last) const {
   if (!last) {
-    return sequence.empty() ? 1 : counters_.beginning;
+    const std::uint64_t least = operation.kind == Kind::kIncrement ? 1 : 0;
+    return operation.sequence.empty() ? 1 : std::max(counters_.beginning, least);
   }
   return *last == kLastNumber ? std::nullopt : std::optional(*last + 1);
 }
@@ -180,7 +195,7 @@ std::optional<std::uint64_t> Execution::next_number(std::string_view sequence,
   const std::optional<std::uint64_t> before = last_of(operation.sequence);
   std::optional<std::uint64_t> reached = before;
   for (const std::uint64_t count : operation.values) {
-    const std::optional<std::uint64_t> first = next_number(operation.sequence, reached);
+    const std::optional<std::uint64_t> first = next_number(operation, reached);
     if (!first || count - 1 > kLastNumber - *first) {
       // Refuse only this request. A later one that asks for fewer numbers may still fit.
       outcomes.push_back({.result = Outcome::Result::kOverflow});
@@ -213,6 +228,37 @@ Outcome Execution::advance(const Operation& operation) {
     set_last(operation.sequence, target);
   }
   return {.first = target};
+}
+
+/// Returns the highest number that a named sequence may have issued, or nullopt if it has issued
+/// none. After a recovery, a sequence without a record may be a lost one.
+std::optional<std::uint64_t> Execution::highest_possible(std::string_view sequence) {
+  const std::optional<std::uint64_t> last = last_of(sequence);
+  return last || counters_.beginning == 0 ? last : counters_.beginning - 1;
+}
+
+Outcome Execution::exceed(const Operation& operation) {
+  const std::uint64_t target = operation.values.front();
+  if (const auto highest = highest_possible(operation.sequence); highest >= target) {
+    return {.result = Outcome::Result::kBehind, .first = *highest};
+  }
+  set_last(operation.sequence, target);
+  return {.first = target};
+}
+
+Outcome Execution::initialize(const Operation& operation) {
+  if (const std::optional<std::uint64_t> last = last_of(operation.sequence)) {
+    return {.first = *last};
+  }
+  const std::uint64_t target = operation.values.front();
+  const std::uint64_t last = std::max(target, highest_possible(operation.sequence).value_or(0));
+  set_last(operation.sequence, last);
+  return {.first = last, .count = last == target ? 1U : 0U};
+}
+
+Outcome Execution::read(const Operation& operation) {
+  const std::optional<std::uint64_t> last = last_of(operation.sequence);
+  return {.first = last.value_or(0), .count = last ? 1U : 0U};
 }
 
 Outcome Execution::remove(const Operation& operation) {
@@ -322,7 +368,14 @@ void BatchCommand::missing(const services::StateStore& state,
   if (state.is_cached(oldest) && key_record(state.find(oldest)).expires_us > now_us) {
     return;
   }
-  for (std::uint64_t ordinal = counters.oldest_key; ordinal < end; ++ordinal) {
+  std::uint64_t ordinal = counters.oldest_key;
+  while (ordinal < end && state.is_cached(ordinal_key(ordinal))) {
+    ++ordinal;
+  }
+  if (ordinal == end) {
+    return;
+  }
+  for (; ordinal < std::min(counters.next_key, end + kKeysReadAhead); ++ordinal) {
     add_if_missing(ordinal_key(ordinal));
   }
 }

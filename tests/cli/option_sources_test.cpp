@@ -64,6 +64,7 @@ std::string sample(const OptionRow& row) {
                                                           {"N", "77"},
                                                           {"MODE", "accept"},
                                                           {"PATTERN", "*.example"},
+                                                          {"KEYS", "invoices:*"},
                                                           {"SITE", "http://a.example"}};
   // Use the last choice, because it is never the default.
   if (row.accepts.choices != nullptr && !kByForm.contains(row.value)) {

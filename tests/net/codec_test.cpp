@@ -305,7 +305,17 @@ TEST_CASE("an invalid change is refused by both the sender and the receiver") {
   refused({Kind::kRemove, "", 0, "", 0}, "the unnamed sequence cannot be deleted");
   refused({Kind::kRemove, "a", 1, "", 0}, "a value or a key");
   refused({Kind::kRemove, "a", 0, "k", 0}, "a value or a key");
-  refused({Kind::kRaiseBeginning, "", 1, "", 0}, "only a recovery may raise the start value");
+  refused({Kind::kRaiseBeginning, "", 1, "", 0}, "only a recovery or an import");
+  refused({Kind::kCreate, "a", 1, "", 0}, "only a recovery or an import");
+  for (const Kind kind : {Kind::kIncrement, Kind::kExceed, Kind::kInitialize, Kind::kRead}) {
+    const std::uint64_t value = kind == Kind::kRead ? 0 : 1;
+    CHECK(check(ChangeCall{kind, "a", value, "", 0}).ok());
+    CHECK_FALSE(check(ChangeCall{kind, "a", value, "", 0}, kOldestVersionOfCounters - 1).ok());
+    refused({kind, "", value, "", 0}, "a counter needs a name");
+    refused({kind, "a", value, "k", 0}, "has no key");
+  }
+  refused({Kind::kIncrement, "a", 0, "", 0}, "value is not in [1, 1000000]");
+  refused({Kind::kRead, "a", 1, "", 0}, "a read must not have a value");
   // The fields are id, kind, change, sequence, value, key and timeout_us.
   const auto change = [](std::initializer_list<int> rest) {
     std::string payload = {5, 1};
@@ -314,7 +324,7 @@ TEST_CASE("an invalid change is refused by both the sender and the receiver") {
   };
   CHECK(change({1, 0, 1, 0, 0}).empty());
   CHECK(change({0, 0, 1, 0, 0}).find("change is 0") != std::string::npos);
-  CHECK(change({4, 0, 1, 0, 0}).find("change is 4") != std::string::npos);
+  CHECK(change({10, 0, 1, 0, 0}).find("change is 10") != std::string::npos);
   CHECK(change({1, 0, 0, 0, 0}).find("value is not in") != std::string::npos);
   CHECK(change({1, 0, 1, 1, 127, 0}).find("key is not visible") != std::string::npos);
   CHECK(change({3, 0, 0, 0, 0}).find("unnamed sequence") != std::string::npos);

@@ -87,6 +87,51 @@ TEST_CASE("the result of a slow name lookup is used for the next connection atte
   CHECK(asked == 2);
 }
 
+TEST_CASE("a node follows a name to a new address, however the earlier lookups have ended") {
+  for (const bool is_late : {false, true}) {
+    for (const bool fails : {false, true}) {
+      CAPTURE(is_late);
+      CAPTURE(fails);
+      asio::io_context loop;
+      TestNode before(loop, 2), after(loop, 2);
+      const TestNode* named = &before;
+      const auto found = [&named] {
+        return Endpoints{{asio::ip::address_v4::loopback(), named->port()}};
+      };
+      bool is_prompt = false;
+      std::vector<std::function<void(Result<Endpoints>)>> lookups;
+      TcpOptions options = TestNode::defaults();
+      options.resolve = [&](const Address&, std::function<void(Result<Endpoints>)> done) {
+        is_prompt ? done(found()) : lookups.push_back(std::move(done));
+      };
+      TestNode a(loop, 1, options);
+      a.on_event = [&] {
+        if (is_late && a.unreachable.empty()) return;
+        is_prompt = true;
+        for (const auto& done : std::exchange(lookups, {})) {
+          done(fails ? Result<Endpoints>(Error{"no such name"}) : found());
+        }
+      };
+      // The bulk lane reports each failed attempt. A late lookup ends right after the first one.
+      const auto is_reached = [&] {
+        for (int attempt = 0; attempt < 20 && named->messages.empty(); ++attempt) {
+          const std::size_t failures = a.unreachable.size();
+          a.send(named->id(), chunk(0));
+          run_until(loop,
+                    [&] { return !named->messages.empty() || a.unreachable.size() > failures; });
+        }
+        return !named->messages.empty();
+      };
+      a.transport().set_peers({{before.id(), "some.name:1"}});
+      a.on_event();
+      REQUIRE(is_reached());
+      named = &after;
+      before.stop();
+      CHECK(is_reached());
+    }
+  }
+}
+
 TEST_CASE("shutdown does not wait for names that are still being resolved") {
   std::vector<std::function<void(Result<Endpoints>)>> asked;
   for (const bool forget : {false, true}) {

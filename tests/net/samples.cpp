@@ -36,7 +36,7 @@ MemberStatus member_status() {
   return {Index(300), 0xd1, 4, 1 << 20, true, 1, Durability::kMedium, kAddresses, 86'400'000'000,
           true, "0.1.0", 1'700'000'000, {3, 6'000, 7'000},
           TlsReport{tls::Mode::kPrefer, "ticketd-0a1b2c3d", true}, {3, {40, 50, 6}}, "5d3f2a10",
-          1'800'000'000, true};
+          1'800'000'000, true, 0xc0ffee, "invoices"};
 }
 
 StatusReply status_reply() {

@@ -201,8 +201,9 @@ class ThreeNodes(ProcessTest):
             pipeline.execute_command("TICKET")
             pipeline.execute_command("TICKET", "a", "COUNT", 0)
             self.assertRaisesRegex(ResponseError, "COUNT must be", pipeline.execute)
-            self.assertRaisesRegex(ResponseError, "WATCH is not supported",
-                                   client.transaction, lambda pipe: None, "a")
+            self.assertRaisesRegex(ResponseError, "cannot mix numbers with locks or WATCH",
+                                   client.transaction,
+                                   lambda pipe: (pipe.multi(), pipe.execute_command("TICKET")), "a")
             self.assertEqual(first + 4, int(client.execute_command("TICKET")))
         with Redis(follower.host, follower.redis_port) as client:
             pipeline = client.pipeline()

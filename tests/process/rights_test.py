@@ -45,7 +45,18 @@ COMMANDS = {
     "LOCK.NUMBER a b": "lock", "SREM a b": "lock", "EVAL return 1 a": "lock",
     "EVALSHA x 1 a": "lock", "EVAL redis.call('get','a') 0": "lock", "SCRIPT LOAD return": ANY,
     "SCRIPT EXISTS x": ANY,
-    "MULTI": None, "EXEC": None, "DISCARD": None, "WATCH a": None, "UNWATCH": None,
+    "UNLINK a": "lock", "SETEX a 1 b": "lock", "PSETEX a 1 b": "lock", "GETSET a b": "lock",
+    "MSET a b": "lock", "MSETNX a b": "lock", "MGET a": "lock", "GETRANGE a 0 1": "lock",
+    "PERSIST a": "lock",
+    # The key n is a counter.
+    "INCR n": "take", "INCRBY n 2": "take", "SET n 0 NX": "take", "SETNX n 0": "take",
+    "EXPIRE n 1": "take", "PEXPIRE n 1": "take", "PERSIST n": "take",
+    "SET n 0": "advance", "SET n 1 NX": "advance", "SETNX n 1": "advance", "SETEX n 1 0": "advance",
+    "PSETEX n 1 0": "advance", "GET n": "read", "MGET n": "read", "EXISTS n": "read",
+    "TTL n": "read", "PTTL n": "read", "DEL n": "delete", "UNLINK n": "delete",
+    "EVAL redis.call('incr',KEYS[1]) 1 n": "take", "EVAL redis.call('exists','n') 0": "read",
+    "EVAL redis.call('set','n',1) 0": "advance",
+    "MULTI": None, "EXEC": None, "DISCARD": None, "WATCH a": "lock", "UNWATCH": None,
     "PING": None, "ECHO a": None, "QUIT": None, "RESET": None, "HELLO": ANY, "AUTH a": None,
     "INFO": None, "ROLE": "observe", "DBSIZE": "observe", "LATENCY LATEST": "observe",
     "SLOWLOG LEN": "observe", "COMMAND COUNT": None, "CLIENT ID": ANY, "CLIENT LIST": "observe",
@@ -82,8 +93,8 @@ class EveryRequest(ProcessTest):
         cls.addClassCleanup(close_cleanly, cls.cluster)
         cls.users = Users(cls.cluster.directory / "access", jobs="lock:job*",
                           **{name: name for name in PERMISSIONS})
-        cls.node = cls.cluster.add(1, "--access", cls.users.file, "--allow-delete", redis=True,
-                                   zookeeper=True).start()
+        cls.node = cls.cluster.add(1, "--access", cls.users.file, "--allow-delete",
+                                   "--redis-counters", "n", redis=True, zookeeper=True).start()
 
     def check(self, table, ask):
         """Compares `table` with `ask(request, user)`, which returns True if the request was

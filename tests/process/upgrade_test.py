@@ -10,6 +10,7 @@ from support.http_client import curl, ticket
 from support.node import Node, ticketd
 from support.peer_client import Pump
 from support.load import Load
+from support.redis_client import redis_cli
 
 
 def put(node, path):
@@ -168,6 +169,20 @@ class Cluster(ProcessTest):
             self.assert_refuses_data(old, node)
             node.rejoin()
         self.assertEqual(1, ticket(cluster[3]))
+
+    def test_counters_are_refused_until_the_new_log_format_is_active(self):
+        cluster = self.new_cluster()
+        old = cluster.add(1)
+        old.program = releases.unpack_program(releases.NAMES[-1], cluster.directory)
+        new = cluster.add(2, "--redis-counters", "n", redis=True).join(old.start())
+        self.assertIn("`ticketd upgrade`", redis_cli(new, "INCR", "n"))
+        self.assertEqual("(nil)", redis_cli(new, "GET", "n"))
+        self.assertEqual(0, old.stop())
+        old.program = TICKETD
+        cluster.lead(old.rejoin())
+        wait_until(lambda: "`ticketd upgrade`" in redis_cli(new, "INCR", "n"), "the refusal")
+        wait_until(lambda: old.ticketd("upgrade").code == 0, "the upgrade")
+        self.assertEqual("(integer) 1", redis_cli(new, "INCR", "n"))
 
     def wait_refused(self, node, reason):
         wait_until(lambda: reason in self.assert_exit(1, node.ticketd("upgrade")).err, reason, 20)

@@ -64,6 +64,8 @@ TEST_CASE("docs/redis-api.md lists every limit with its value") {
   CHECK(limit(text, "commands of a transaction") == std::to_string(options.transaction.commands));
   CHECK(limit(text, "arguments of a transaction") ==
         bytes(options.transaction.bytes) + ", keys to read " + bytes(ticket::kMaxLookupBytes));
+  CHECK(limit(text, "keys in the lock commands of a transaction") ==
+        std::to_string(kTransactionLockKeysMax));
   CHECK(limit(text, "numbers in one request") == std::to_string(ticket::kMaxCount));
   CHECK(limit(text, "an idempotency token") == bytes(ticket::kMaxKeyBytes));
   CHECK(limit(text, "a script") == bytes(kScriptBytesMax));

@@ -2,8 +2,12 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+#include <chrono>
+#include <ctime>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <vector>
 
 namespace ticketd::redis {
@@ -30,7 +34,7 @@ struct Sandbox {
   std::vector<std::string_view> keys{"a", "b"};
   std::vector<std::string_view> values{std::string_view("x\0y", 3), ""};
   std::vector<std::string> called;
-  Result<LockReply> answer = LockReply();
+  Result<Value> answer = Value();
 };
 
 }  // namespace
@@ -52,9 +56,9 @@ TEST_CASE_FIXTURE(Sandbox, "the result of a script becomes a reply by the rules 
 TEST_CASE_FIXTURE(Sandbox, "redis.call passes strings and exact numbers, and converts the reply") {
   CHECK(run("return redis.call('x', 1798224000123001, 1.5, unpack(KEYS)) == false") == ":1\r\n");
   CHECK(called == std::vector<std::string>{"x", "1798224000123001", "1.5", "a", "b"});
-  answer = LockReply(Okay{});
+  answer = Value(Okay{});
   CHECK(run("return redis.call('x').ok") == "$2\r\nOK\r\n");
-  answer = LockReply(std::int64_t{1798224000123001});
+  answer = Value(std::int64_t{1798224000123001});
   CHECK(run("return redis.call('x') + 1") == ":1798224000123002\r\n");
   CHECK(run("redis.call('x', nil)").starts_with("ERR the arguments of redis.call must be"));
   CHECK(run("redis.call()") == "ERR redis.call takes 1 to 128 arguments");
@@ -70,10 +74,19 @@ TEST_CASE_FIXTURE(Sandbox, "redis.call raises the error of a command, and redis.
 
 // The leak sanitizer is the judge: the texts are long enough to be on the heap.
 TEST_CASE_FIXTURE(Sandbox, "an error inside redis.call leaks neither its arguments nor its reply") {
-  answer = Error{std::string(100, 'e')};
-  CHECK(run("pcall(redis.call, 'x') redis.call('x')") == std::string(100, 'e'));
-  answer = LockReply(std::string(2'000'000, 'v'));
+  answer = Error{"NOPERM " + std::string(100, 'e')};
+  CHECK(run("pcall(redis.call, 'x') redis.call('x')") == answer.error().message);
+  answer = Value(std::string(2'000'000, 'v'));
   CHECK(run("redis.call('x')") == kTooLarge);
+}
+
+TEST_CASE_FIXTURE(Sandbox, "a script cannot catch an error that Redis would not have raised") {
+  answer = Error{"ERR only here"};
+  CHECK(run("redis.pcall('x') return 1") == "ERR only here");
+  CHECK(run("pcall(redis.call, 'x') return 1") == "ERR only here");
+  CHECK(run("pcall(function()\nreturn cjson end)") ==
+        "ERR script:2: cjson is not available in scripts");
+  CHECK(run("pcall(pairs, math)") == "ERR script:1: scripts cannot list a library");
 }
 
 TEST_CASE_FIXTURE(Sandbox, "a script's error message includes the line number") {
@@ -126,6 +139,30 @@ TEST_CASE("a script that runs too long fails, even if it catches the error") {
     CHECK(sandbox.run(source) == kTooSlow);
     CHECK(sandbox.run("return 1") == ":1\r\n");
   }
+}
+
+TEST_CASE_FIXTURE(Sandbox, "a script that needs a part of its time succeeds on a busy node") {
+  using namespace std::chrono_literals;
+  const auto processor_time = [] { return 1us * std::clock(); };
+  const auto loop = [](int turns) { return "for i = 1, " + std::to_string(turns) + " do end"; };
+  const auto time_of = [&](int turns) {
+    const auto began = processor_time();
+    run(loop(turns));
+    return processor_time() - began;
+  };
+  int turns = 100;
+  while (std::min({time_of(turns), time_of(turns), time_of(turns)}) < 700us) turns += turns / 4;
+  // Together, the scripts need more than the budget of one second, but over several seconds.
+  int failures = 0;
+  for (int i = 0; i < 160; ++i) {
+    failures += run(loop(turns)) == "$-1\r\n" ? 0 : 1;
+    std::this_thread::sleep_for(20ms);
+    const auto busy_until = processor_time() + (i % 10 == 0 ? 6ms : 0ms);
+    while (processor_time() < busy_until) {
+    }
+  }
+  // A virtual machine counts some of the time in which it was suspended as processor time.
+  CHECK(failures <= 3);
 }
 
 TEST_CASE_FIXTURE(Sandbox, "slow scripts share a time budget, which does not affect fast scripts") {

@@ -72,7 +72,8 @@ TEST_CASE_FIXTURE(ServerFixture, "CLIENT returns the connection's id, and sets i
 
 TEST_CASE_FIXTURE(ServerFixture, "SELECT accepts only database 0") {
   CHECK(exchange("SELECT 0\r\nSELECT 1\r\nSELECT x\r\n") ==
-        "+OK\r\n-ERR DB index is out of range\r\n-ERR value is not an integer or out of range\r\n");
+        "+OK\r\n-ERR DB index is out of range: configure the client to use database 0, for example "
+        "with a URL that ends in /0\r\n-ERR value is not an integer or out of range\r\n");
 }
 
 TEST_CASE_FIXTURE(ServerFixture, "READONLY and READWRITE are accepted") {

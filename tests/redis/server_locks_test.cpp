@@ -116,6 +116,13 @@ TEST_CASE_FIXTURE(LockServer,
       {"SET a ann NX XX", "syntax error"},
       {"SET a ann PX 1 EX 1", "syntax error"},
       {"SET a ann KEEPTTL", "syntax error"},
+      {"MSET a ann b", "wrong number of arguments"},
+      {"MSET a ann b ''", "the token of a lock must be 1 to 255"},
+      {"GETSET a ''", "the token of a lock must be 1 to 255"},
+      {"SETEX a 0 ann", "invalid expire time"},
+      {"EXPIRE a 1 NX", "wrong number of arguments"},
+      {"EVAL \"redis.call('watch', 'a')\" 0", "unknown command 'watch': scripts can only"},
+      {"EVAL \"redis.pcall('hset', 'a', 1, 2)\" 0", "unknown command 'hset': ticketd has no hash"},
       {"EVAL '' 2 a", "the number of keys must be a whole number from 0 to 1"},
       {"EVAL '' -1", "the number of keys"},
       {"EVAL '' x", "the number of keys"},
@@ -155,7 +162,7 @@ TEST_CASE_FIXTURE(LockServer,
     CHECK(locks.table.held() == 0);
   }
   CHECK(exchange(take + "return redis.call('get', KEYS[1])\" 1 a ann\r\n") == kHeldByAnn);
-  CHECK(exchange("EVAL \"redis.pcall('del', 'a', '')\" 0\r\nGET a\r\n") == kFree + kHeldByAnn);
+  CHECK(exchange("EVAL \"redis.pcall('expire', 'a', 'x')\" 0\r\nGET a\r\n") == kFree + kHeldByAnn);
 }
 
 TEST_CASE_FIXTURE(LockServer, "EVALSHA runs a script that SCRIPT LOAD or EVAL has cached") {
@@ -254,16 +261,74 @@ TEST_CASE_FIXTURE(LockServer,
   CHECK(locks.table.held() == 0);
 }
 
-TEST_CASE_FIXTURE(LockServer, "lock commands are refused inside MULTI") {
-  CHECK(exchange("MULTI\r\nSET a ann\r\nEXEC\r\n")
-            .starts_with("+OK\r\n-ERR SET is not allowed in a transaction\r\n-EXECABORT"));
-  CHECK(locks.table.held() == 0);
+TEST_CASE_FIXTURE(LockServer, "GETSET with a new token makes a new holder, with a new number") {
+  CHECK(exchange("SET a ann EX 9\r\nGETSET a ann\r\nLOCK.NUMBER a ann\r\nTTL a\r\n") ==
+        "+OK\r\n" + kHeldByAnn + ":7001\r\n:-1\r\n");
+  CHECK(exchange("GETSET a bob\r\nLOCK.NUMBER a bob\r\nLOCK.NUMBER a ann\r\n") ==
+        kHeldByAnn + ":7002\r\n" + kFree);
+}
+
+TEST_CASE_FIXTURE(LockServer, "a transaction with a lock command that fails changes nothing") {
+  CHECK(exchange("SET a ann\r\nMULTI\r\nSET b bob\r\nSET a bob\r\nEXEC\r\n")
+            .find("-EXECABORT Transaction discarded because of: ERR the lock a is held") !=
+        std::string::npos);
+  CHECK(exchange("MULTI\r\n" + repeated("DEL a b\r\n", 501) + "EXEC\r\n")
+            .find("(limit: 1000)\r\n-EXECABORT") != std::string::npos);
+  CHECK(exchange("WATCH a\r\nMULTI\r\nTICKET\r\n").ends_with("send them separately\r\n"));
+  CHECK(locks.table.held() == 1);
+}
+
+TEST_CASE_FIXTURE(LockServer, "EXEC does nothing if a watched lock has changed, or may have") {
+  // Runs the first requests, lets the event happen, and returns true if EXEC then takes the lock b.
+  const auto executes = [this](const std::string& requests, const std::function<void()>& event) {
+    exchange("DEL a b\r\n");
+    auto client = connect();
+    client->send(requests + "PING\r\n");
+    REQUIRE(client->wait_for("+PONG\r\n"));
+    event();
+    client->send("MULTI\r\nSET b bob\r\nEXEC\r\nQUIT\r\n");
+    REQUIRE(client->wait_for_end());
+    const bool is_held = locks.table.find("b") != nullptr;
+    CHECK(client->received.ends_with(is_held ? "*1\r\n+OK\r\n+OK\r\n" : "*-1\r\n+OK\r\n"));
+    return is_held;
+  };
+  const auto other = [this](const std::string& requests) {
+    return [this, requests] { exchange(requests); };
+  };
+  const std::string held = "SET a ann PX 50\r\nWATCH a\r\n";
+  CHECK(executes(held, other("GET a\r\nSETNX a bob\r\n")));
+  CHECK_FALSE(executes(held, other("PEXPIRE a 60\r\n")));
+  CHECK_FALSE(executes(held, other("DEL a\r\nSET a ann PX 50\r\n")));
+  CHECK_FALSE(executes(held, [this] {
+    locks.now_us += 50'000;
+    locks.apply(lock::Sweep{{"a"}});
+  }));
+  CHECK_FALSE(executes("WATCH a\r\n", other("SET a ann\r\n")));
+  CHECK_FALSE(executes("WATCH a\r\nSET a ann\r\nDEL a\r\n", [] {}));
+  CHECK_FALSE(executes("WATCH a\r\nWATCH ''\r\n", [] {}));
+  for (const std::string end : {"UNWATCH", "RESET", "MULTI\r\nDISCARD", "MULTI\r\nEXEC"}) {
+    CHECK(executes("WATCH a\r\n" + end + "\r\n", other("SET a ann\r\n")));
+  }
+}
+
+TEST_CASE_FIXTURE(LockServer, "EXEC does nothing if the client has seen a watched lock change") {
+  auto client = connect();
+  client->send("WATCH a\r\n");
+  REQUIRE(client->wait_for("+OK\r\n"));
+  exchange("SET a ann\r\n");
+  client->send("GET a\r\n");
+  REQUIRE(client->wait_for(kHeldByAnn));
+  exchange("DEL a\r\n");
+  client->send("MULTI\r\nEXEC\r\n");
+  CHECK(client->wait_for("*-1\r\n"));
 }
 
 TEST_CASE_FIXTURE(LockServer, "COMMAND reports the keys of a script, which cluster clients need") {
   CHECK(exchange("COMMAND INFO EVAL\r\n").find("+movablekeys\r\n:0\r\n:0\r\n:0\r\n") !=
         std::string::npos);
   CHECK(exchange("COMMAND GETKEYS EVALSHA x 2 a b c\r\n") == "*2\r\n$1\r\na\r\n$1\r\nb\r\n");
+  CHECK(exchange("COMMAND GETKEYS MSET a 1 b 2\r\n") == "*2\r\n$1\r\na\r\n$1\r\nb\r\n");
+  CHECK(exchange("COMMAND INFO MSET\r\n").find(":1\r\n:-1\r\n:2\r\n") != std::string::npos);
   CHECK(exchange("COMMAND GETKEYS EVAL x 2 a\r\n") == "-ERR The command has no key arguments\r\n");
 }
 

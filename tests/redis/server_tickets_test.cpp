@@ -121,7 +121,8 @@ TEST_CASE_FIXTURE(ServerFixture, "the error code of a failed request says whethe
                                          {Reason::kKeysFull, "-TRYAGAIN words"},
                                          {Reason::kNoSpace, "-NOSPACE words"},
                                          {Reason::kOverflow, "-ERR words"},
-                                         {Reason::kBehind, "-ERR words"},
+                                         {Reason::kBehind,
+                                          "-ERR SET must move a counter forward, but words"},
                                          {Reason::kKeyReused, "-ERR words"},
                                          {Reason::kForbidden, "-ERR words"}}) {
     service.answer = services::Refusal{c.why, "words"};

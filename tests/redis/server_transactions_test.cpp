@@ -1,4 +1,4 @@
-// MULTI, EXEC, DISCARD, and WATCH.
+// MULTI, EXEC and DISCARD, with commands for sequences.
 #include <doctest/doctest.h>
 
 #include <string>
@@ -68,14 +68,14 @@ TEST_CASE_FIXTURE(ServerFixture, "an invalid command aborts the whole transactio
   const std::string end = "\r\n" + kQueued + kDiscarded + "+PONG\r\n";
   for (const std::string wrong :
        {"NONE", "TICKET a COUNT 0", "TICKET a b", "TICKET.GET", "PING a b", "INFO", "HELLO 3",
-        "MULTI", "WATCH a", "CLUSTER SLOTS", "RAFT.SNAPSHOT", "TICKET.GET a"}) {
+        "MULTI", "WATCH a", "CLUSTER SLOTS", "RAFT.SNAPSHOT", "GET a"}) {
     CAPTURE(wrong);
     const std::string reply =
         exchange("MULTI\r\nTICKET a\r\n" + wrong + "\r\nTICKET a\r\nEXEC\r\nPING\r\n");
     CHECK(reply.starts_with(kOk + kQueued + "-ERR "));
     CHECK(reply.ends_with(end));
   }
-  CHECK(exchange("MULTI\r\nTICKET.GET a\r\nTICKET a\r\nEXEC\r\n").ends_with(kDiscarded));
+  CHECK(exchange("MULTI\r\nGET a\r\nTICKET a\r\nEXEC\r\n").ends_with(kDiscarded));
   CHECK(service.changed_together.empty());
   CHECK_FALSE(service.changed);
   // The next transaction is not affected.
@@ -92,13 +92,6 @@ TEST_CASE_FIXTURE(ServerFixture,
   CHECK(exchange("EXEC\r\nDISCARD\r\nTICKET\r\n") ==
         "-ERR EXEC without MULTI\r\n-ERR DISCARD without MULTI\r\n+3\r\n");
   CHECK(service.changed_together.empty());
-}
-
-TEST_CASE_FIXTURE(ServerFixture, "WATCH is refused, and UNWATCH does nothing") {
-  CHECK(exchange("WATCH a\r\nUNWATCH\r\nMULTI\r\nTICKET a\r\nEXEC\r\n")
-            .ends_with("\r\n" + kOk + kOk + kQueued + "*1\r\n:0\r\n"));
-  CHECK(exchange("WATCH a\r\n").starts_with("-ERR WATCH is not supported: "));
-  CHECK(exchange("UNWATCH\r\n") == kOk);
 }
 
 TEST_CASE_FIXTURE(ServerFixture,
@@ -183,6 +176,8 @@ TEST_CASE_FIXTURE(ServerFixture, "a transaction that is too long is refused and 
   const std::string read = "TICKET.GET " + std::string(255, 'x') + "\r\n";
   CHECK(exchange("MULTI\r\n" + repeated(read, 258) + "EXEC\r\n")
             .ends_with(" bytes)\r\n" + kDiscarded));
+  CHECK(exchange("MULTI\r\nTICKET a\r\n" + repeated("TICKET.MGET a b\r\n", 2'048) + "EXEC\r\n")
+            .ends_with("changes sequences (limit: 4096)\r\n" + kDiscarded));
   CHECK(service.sequences["a"] == limits.commands - 1);
 }
 

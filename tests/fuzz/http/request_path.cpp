@@ -62,8 +62,7 @@ void check_change(const Route& route, const ticket::Request& request) {
     case ticket::Kind::kRemove:
       ENSURE(request.value == 0 && request.key.empty());
       return;
-    case ticket::Kind::kRaiseBeginning:
-    case ticket::Kind::kCreate:
+    default:
       UNREACHABLE("no HTTP client can ask for this change");
   }
 }

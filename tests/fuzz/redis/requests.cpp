@@ -15,6 +15,7 @@
 #include "base/check.h"
 #include "base/utf8.h"
 #include "redis/commands.h"
+#include "redis/counters/counter_commands.h"
 #include "redis/lock_commands.h"
 #include "redis/lua/interpreter.h"
 #include "redis/parser.h"
@@ -29,6 +30,8 @@ namespace {
 /// The limits are small, so that the fuzzer reaches them.
 constexpr RequestLimits kLimits{.arguments = 8, .argument_bytes = 300, .request_bytes = 600};
 
+const CounterKeys kCounters({"c*", "invoices"}, true);
+
 void check_name(const std::string& name) {
   ENSURE(!name.empty());
   ENSURE_LE(name.size(), ticket::kMaxNameBytes);
@@ -36,13 +39,22 @@ void check_name(const std::string& name) {
 }
 
 std::string describe(const ticket::Request& request) {
-  ENSURE(request.kind == ticket::Kind::kTake);
-  ENSURE(request.value >= 1 && request.value <= ticket::kMaxCount);
+  ENSURE(!takes_numbers(request.kind) ||
+         (request.value >= 1 && request.value <= ticket::kMaxCount));
+  ENSURE(request.kind == ticket::Kind::kTake || (!request.sequence.empty() && request.key.empty()));
   ENSURE(request.key.empty() || ticket::is_key(request.key));
   if (!request.sequence.empty()) {
     check_name(request.sequence);
   }
   return request.sequence + " " + std::to_string(request.value) + " " + request.key;
+}
+
+std::string describe(const Requests& requests) {
+  std::string all;
+  for (const ticket::Request& request : requests) {
+    all += describe(request) + " ";
+  }
+  return all;
 }
 
 std::string describe(const ticket::Query& query) {
@@ -78,7 +90,7 @@ std::string understood(const Command& command, Arguments arguments) {
     ENSURE(asked.error().message.starts_with("ERR "));
     return asked.error().message;
   }
-  ENSURE_LE(bytes_at_most(*asked), 1024);
+  ENSURE_LE(bytes_at_most(*asked), 4096);
   return std::visit([](const auto& what) { return describe(what); }, asked->what) + " " +
          std::to_string(static_cast<int>(asked->shape));
 }
@@ -96,21 +108,15 @@ void check_in_transaction(const Command& command, Arguments arguments) {
     ENSURE(added.ok() || added.error().message.starts_with("ERR "));
     ENSURE(transaction.has_failed() != added.ok());
   }
-  ENSURE(!(transaction.takes() && transaction.reads()));
   std::string out;
   ReplyWriter writer(out, Protocol::kResp2);
-  if (transaction.takes()) {
+  if (!transaction.has_failed()) {
+    ENSURE(!(transaction.uses_sequences() && transaction.uses_locks()));
     std::vector<ticket::Answer> answers;
     for (const ticket::Request& request : transaction.take_requests()) {
       answers.emplace_back(ticket::Done{.count = request.value, .times = request.times});
     }
-    transaction.reply(answers, writer);
-  } else if (transaction.reads()) {
-    const ticket::Lookup lookup = transaction.take_lookup();
-    transaction.reply(
-        ticket::QueryResult{.found = std::vector<ticket::Found>(lookup.sequences.size())}, writer);
-  } else if (!transaction.has_failed()) {
-    transaction.reply(writer);
+    transaction.reply(answers, std::vector<Value>(transaction.lock_commands().size()), writer);
   }
   ENSURE(transaction.has_failed() == out.empty());
 }
@@ -124,12 +130,17 @@ void check_with_locks(const Command& command, Arguments arguments) {
   const lock::Table table;
   const lock::Outcome none;
   lock::Draft draft(table, none, 0);
-  const auto call = [&](Arguments words) { return run_lock_command(words, draft, principal); };
-  if (command.id != CommandId::kEval) {
-    const bool has_failed = !call(arguments);
+  const auto call = [&](Arguments words) -> Result<Value> {
+    const auto called = command_of_script(words, kCounters);
+    if (!called) return called.error();
+    if (!is_lock_command(**called)) return Value();
+    return run_lock_command(**called, words, draft, principal);
+  };
+  if (is_lock_command(command)) {
+    const bool has_failed = !run_lock_command(command, arguments, draft, principal);
     ENSURE(!has_failed || !lock::is_change(draft.commit()));
   } else if (const auto bytecode = interpreter.compile(arguments[1])) {
-    const Arguments keys = keys_of(command, arguments);
+    const Arguments keys = arguments.subspan(3, keys_of(command, arguments).size());
     const Arguments values = arguments.subspan(3 + keys.size());
     const auto reply = interpreter.run(*bytecode, keys, values, call, Protocol::kResp2);
     ENSURE(!reply || reply->ends_with("\r\n"));
@@ -153,9 +164,14 @@ std::string describe(Arguments arguments) {
     ENSURE_EQ(out.find('\n'), out.size() - 1);
     return all + out;
   }
-  if (arguments.size() < command->least || arguments.size() > command->most) {
+  if (!accepts_count(*command, arguments)) {
     return all + "arity";
   }
+  const auto for_keys = command_for_keys(*command, arguments, kCounters);
+  if (!for_keys) {
+    return all + for_keys.error().message;
+  }
+  command = *for_keys;
   std::string out;
   ReplyWriter writer(out, Protocol::kResp3);
   Session session;

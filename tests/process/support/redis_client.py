@@ -74,7 +74,7 @@ class Connection:
         if kind == b":":
             return int(rest)
         if kind == b"*":
-            return [self.reply() for _ in range(int(rest))]
+            return None if rest == b"-1" else [self.reply() for _ in range(int(rest))]
         assert kind == b"$", line
         length = int(rest)
         return None if length < 0 else self._file.read(length + 2)[:-2]

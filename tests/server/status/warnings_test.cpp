@@ -33,6 +33,19 @@ TEST_CASE("members with different versions or settings are reported") {
               "access file: start all nodes with the same --access FILE"});
 }
 
+TEST_CASE("members that serve Redis clients with different counters are reported") {
+  StatusView view = healthy();
+  for (std::size_t member = 0; member < 2; ++member) {
+    change(view, member, [](net::MemberView& of) { of.status->counters_hash = 0xabcULL << 52; });
+  }
+  change(view, 2, [](net::MemberView& of) { of.member.addresses.set("redis", ""); });
+  CHECK(warnings_of(view, kNow).empty());
+  change(view, 2, [](net::MemberView& of) { of.member.addresses.set("redis", "c:1"); });
+  CHECK(warnings_of(view, kNow) ==
+        Notes{"nodes 1 and 2 have Redis counters abc00000, node 3 has no Redis counters: start all "
+              "nodes with the same --redis-counters"});
+}
+
 TEST_CASE("an unreachable member is reported with its address and the reason") {
   StatusView view = healthy();
   change(view, 1, [](net::MemberView& member) { member.unreachable = "Connection refused"; });

@@ -55,6 +55,17 @@ Request random_change(Random& random) {
   }
 }
 
+/// Returns a change of one of the kinds in the bit set, or a Declare. Without some kinds, a run
+/// stays in states that it would otherwise leave at once, such as a series that has issued no
+/// number.
+Request random_change_of(std::uint64_t kinds, Random& random) {
+  while (true) {
+    Request change = random_change(random);
+    if ((kinds >> change.index() & 1) != 0 || std::holds_alternative<Declare>(change))
+      return change;
+  }
+}
+
 /// Checks that the register has no hole, and that the links and all counts agree with it.
 void check_registers(Applied<>& series) {
   Counts all;
@@ -88,15 +99,16 @@ void check_registers(Applied<>& series) {
 
 TEST_CASE("requests have the same effect in one entry as in several, and leave no hole") {
   std::set<Verdict> seen;
-  for (std::uint64_t seed = 0; seed < 60; ++seed) {
+  for (std::uint64_t seed = 0; seed < 180; ++seed) {
     CAPTURE(seed);
     Random random(seed);
+    const std::uint64_t kinds = seed % 3 == 0 ? ~std::uint64_t{0} : random.next();
     Applied<> together, alone;
     for (int entry = 0; entry < 12; ++entry) {
       std::vector<Request> requests(random.between(1, 12));
       std::vector<Outcome> outcomes;
       for (Request& request : requests) {
-        request = random_change(random);
+        request = random_change_of(kinds, random);
         seen.insert(outcomes.emplace_back(alone.ask(request)).verdict);
       }
       REQUIRE(together.apply_all(requests) == outcomes);

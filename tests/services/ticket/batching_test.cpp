@@ -197,6 +197,21 @@ TEST_CASE(
   CHECK(answered == std::vector<int>{0, 1, 7, 2, 3, 4, 5, 6, 8});
 }
 
+TEST_CASE("takes and increments of one sequence are merged only with their own kind") {
+  RequestQueue queue;
+  std::vector<int> answered;
+  queue.add({Kind::kIncrement, "a", 1, ""}, waiter(answered, 0));
+  queue.add({Kind::kIncrement, "a", 2, ""}, waiter(answered, 1));
+  queue.add(taking("a", 3), waiter(answered, 2));
+  queue.add(taking("b", 4), waiter(answered, 3));
+  queue.add({Kind::kIncrement, "a", 5, ""}, waiter(answered, 4));
+  CHECK(queue.next_group(1, kKeyLimits).batch.operations ==
+        std::vector<Operation>{{Kind::kIncrement, "a", {1, 2}, ""},
+                               {Kind::kTake, "a", {3}, ""},
+                               {Kind::kTake, "b", {4}, ""},
+                               {Kind::kIncrement, "a", {5}, ""}});
+}
+
 TEST_CASE("every short list of requests is merged as by a plain search, with one reused builder") {
   const std::vector<Request> kinds = {taking("a", 1),
                                       taking("b", 1),

@@ -34,6 +34,14 @@ TEST_CASE("a batch is encoded as documented in the header") {
   CHECK(encode({0, {.age_us = 5, .keys = 6}, {advance, remove}}) ==
         bytes({1, 3, 0, 1, 5, 6, 2, 0x82, 1, 'a', 0xac, 2, 1, 'K', 3, 1, 'b'}));
   CHECK(encode({0, {}, {{Kind::kCreate, "a", {7}, ""}}}) == bytes({1, 3, 0, 0, 1, 5, 1, 'a', 7}));
+  const Batch of_counters{0,
+                          {},
+                          {{Kind::kIncrement, "a", {1, 2}, ""},
+                           {Kind::kExceed, "a", {7}, ""},
+                           {Kind::kInitialize, "a", {3}, ""},
+                           {Kind::kRead, "a", {0}, ""}}};
+  CHECK(encode(of_counters) ==
+        bytes({1, 3, 0, 0, 4, 6, 1, 'a', 2, 1, 2, 7, 1, 'a', 7, 8, 1, 'a', 3, 9, 1, 'a', 0}));
   CHECK(encode({0, {}, {{Kind::kRaiseBeginning, "", {1000}, ""}}}) ==
         bytes({1, 3, 0, 0, 1, 4, 0, 0xe8, 7}));
 }
@@ -53,8 +61,10 @@ rc::Gen<Operation> any_operation() {
   return rc::gen::exec([] {
     Operation operation;
     operation.kind = *rc::gen::element(Kind::kTake, Kind::kAdvance, Kind::kRemove,
-                                       Kind::kRaiseBeginning, Kind::kCreate);
+                                       Kind::kRaiseBeginning, Kind::kCreate, Kind::kIncrement,
+                                       Kind::kExceed, Kind::kInitialize, Kind::kRead);
     operation.sequence = *rc::gen::arbitrary<std::string>();
+    if (is_for_counters(operation.kind)) operation.sequence.push_back('c');
     const bool may_have_key = operation.kind == Kind::kTake || operation.kind == Kind::kAdvance;
     const bool keyed = may_have_key && *rc::gen::arbitrary<bool>();
     if (keyed) {
@@ -63,6 +73,7 @@ rc::Gen<Operation> any_operation() {
       operation.key.resize(std::min(operation.key.size(), kMaxKeyBytes));
     }
     switch (operation.kind) {
+      case Kind::kIncrement:
       case Kind::kTake: {
         const auto count = rc::gen::inRange<std::uint64_t>(1, kMaxCount + 1);
         operation.values =
@@ -72,9 +83,12 @@ rc::Gen<Operation> any_operation() {
       }
       case Kind::kAdvance:
       case Kind::kCreate:
+      case Kind::kExceed:
+      case Kind::kInitialize:
         operation.values = {*rc::gen::arbitrary<std::uint64_t>()};
         break;
       case Kind::kRemove:
+      case Kind::kRead:
         operation.sequence.push_back('s');
         operation.values = {0};
         break;

@@ -76,9 +76,11 @@ class Model {
     const auto found = cursors_.find(name);
     const bool known = found != cursors_.end();
     Cursor cursor = known ? found->second : Cursor{name.empty() ? 1U : beginning_};
+    if (!known && cursor.next == 0 && operation.kind == Kind::kIncrement) ++cursor.next;
     const std::uint64_t first = cursor.next;
     switch (operation.kind) {
       case Kind::kTake:
+      case Kind::kIncrement:
         for (std::uint64_t i = 0; i < value; ++i) {
           if (cursor.exhausted) return {.result = Verdict::kOverflow};
           cursor.exhausted = cursor.next == kMax;
@@ -96,6 +98,19 @@ class Model {
         if (!known && name.empty() && value == 0) return {Verdict::kDone, 0, 0};
         cursors_[name] = {value + 1, value == kMax};
         return {Verdict::kDone, value, 0};
+      case Kind::kExceed:
+        if (cursor.exhausted || first > value) return {Verdict::kBehind, first - 1, 0};
+        cursors_[name] = {value + 1, value == kMax};
+        return {Verdict::kDone, value, 0};
+      case Kind::kInitialize:
+        if (known || (first > 0 && first - 1 > value)) {
+          cursors_[name] = cursor;
+          return {Verdict::kDone, first - 1, 0};
+        }
+        cursors_[name] = {value + 1, value == kMax};
+        return {Verdict::kDone, value, 1};
+      case Kind::kRead:
+        return known ? Outcome{Verdict::kDone, first - 1, 1} : Outcome{};
       case Kind::kRemove:
         cursors_.erase(name);
         return known ? Outcome{Verdict::kDone, first - 1, 1} : Outcome{};
@@ -138,13 +153,17 @@ rc::Gen<Operation> any_change() {
   return rc::gen::exec([] {
     Operation operation;
     operation.kind = *rc::gen::weightedElement<Kind>({{24, Kind::kTake},
+                                                      {6, Kind::kIncrement},
+                                                      {4, Kind::kExceed},
+                                                      {3, Kind::kInitialize},
+                                                      {2, Kind::kRead},
                                                       {6, Kind::kAdvance},
                                                       {3, Kind::kCreate},
                                                       {3, Kind::kRemove},
                                                       {1, Kind::kRaiseBeginning}});
     const bool raises = operation.kind == Kind::kRaiseBeginning;
     operation.sequence = raises ? ""
-                         : operation.kind == Kind::kRemove
+                         : operation.kind == Kind::kRemove || is_for_counters(operation.kind)
                              ? *rc::gen::element<std::string>("a", "b")
                              : *rc::gen::element<std::string>("", "a", "b");
     const bool may_have_key = operation.kind == Kind::kTake || operation.kind == Kind::kAdvance;
@@ -153,6 +172,7 @@ rc::Gen<Operation> any_change() {
     }
     switch (operation.kind) {
       case Kind::kTake:
+      case Kind::kIncrement:
         // Give requests with an idempotency key only two possible counts, so that some requests are
         // exact retries of earlier ones.
         operation.values = operation.key.empty()
@@ -161,10 +181,13 @@ rc::Gen<Operation> any_change() {
         break;
       case Kind::kAdvance:
       case Kind::kCreate:
+      case Kind::kExceed:
+      case Kind::kInitialize:
       case Kind::kRaiseBeginning:
         operation.values = {*any_number()};
         break;
       case Kind::kRemove:
+      case Kind::kRead:
         operation.values = {0};
         break;
     }

@@ -280,10 +280,11 @@ TEST_CASE_FIXTURE(Fixture,
   }
   records.uncached.insert(sequence_key("b"));
   CHECK(missing() == std::vector{sequence_key("b"), sequence_key("a"), idempotency_key("3"),
-                                 ordinal_key(0), ordinal_key(1)});
+                                 ordinal_key(0), ordinal_key(1), ordinal_key(2)});
   for (const std::string& key : missing()) {
     records.uncached.erase(key);
   }
+  records.uncached.insert(ordinal_key(2));
   CHECK(missing() == std::vector{ordinal_key(2)});
 }
 
@@ -299,6 +300,18 @@ TEST_CASE_FIXTURE(Fixture, "a batch needs no other old key while the oldest one 
   CHECK(missing_at(110) == std::vector{ordinal_key(1)});
   apply(take("a", {1}), 110);
   CHECK(missing_at(0) == std::vector{ordinal_key(1)});
+}
+
+TEST_CASE_FIXTURE(Fixture, "further expired keys are loaded only along with a needed one") {
+  apply_all({take("a", {1}, "1"), take("a", {1}, "2"), take("a", {1}, "3")}, 10);
+  records.uncached.insert(ordinal_key(2));
+  const BatchCommand command({500, kLimits, {take("a", {1}, "4")}});
+  std::vector<std::string> keys;
+  command.missing(state, keys);
+  CHECK(keys.empty());
+  records.uncached.insert(ordinal_key(1));
+  command.missing(state, keys);
+  CHECK(keys == std::vector{ordinal_key(1), ordinal_key(2)});
 }
 
 TEST_CASE_FIXTURE(Fixture, "raising the start value reads no record") {

@@ -58,8 +58,11 @@ Outcome TicketModel::change(Kind kind, Histories::value_type& sequence, std::uin
   auto& [name, history] = sequence;
   const std::optional<std::uint64_t> last = history.empty() ? std::nullopt : history.back().second;
   // The unnamed sequence starts at 1, as if it had already issued 0.
-  const std::uint64_t first = last ? *last + 1 : name.empty() ? 1 : beginning_;
+  std::uint64_t first = last ? *last + 1 : name.empty() ? 1 : beginning_;
   switch (kind) {
+    case Kind::kIncrement:
+      if (!last && first == 0) first = 1;
+      [[fallthrough]];
     case Kind::kTake:
       if (last ? value > kMax - *last : value - 1 > kMax - first) {
         return {.result = Outcome::Result::kOverflow};
@@ -74,6 +77,20 @@ Outcome TicketModel::change(Kind kind, Histories::value_type& sequence, std::uin
       }
       if (last || !name.empty() || value > 0) history.emplace_back(index_, value);
       return {.first = value};
+    case Kind::kExceed:
+      if (last ? *last >= value : first > value) {
+        return {.result = Outcome::Result::kBehind, .first = first - 1};
+      }
+      history.emplace_back(index_, value);
+      return {.first = value};
+    case Kind::kInitialize: {
+      if (last) return {.first = *last};
+      const bool may_have_passed = first > 0 && first - 1 > value;
+      history.emplace_back(index_, may_have_passed ? first - 1 : value);
+      return {.first = *history.back().second, .count = may_have_passed ? 0U : 1U};
+    }
+    case Kind::kRead:
+      return last ? Outcome{.first = *last, .count = 1} : Outcome{};
     case Kind::kRemove:
       if (!last) return {};
       history.emplace_back(index_, std::nullopt);

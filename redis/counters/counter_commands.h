@@ -1,0 +1,25 @@
+// The commands for counters, such as INCR, GET and SET. A counter is a named sequence.
+#pragma once
+
+#include <span>
+
+#include "base/result.h"
+#include "redis/commands.h"
+#include "redis/counters/counter_keys.h"
+#include "redis/reply.h"
+#include "redis/requests.h"
+
+namespace ticketd::redis {
+
+ParseCommand increment;  // INCR KEY, INCRBY KEY n
+
+/// Returns the meaning that a command of commands() has for its keys: GET of a counter is not the
+/// same command as GET of a lock. The caller must have checked the number of arguments. On error,
+/// the message is the complete error reply.
+Result<const Command*> command_for_keys(const Command& command, Arguments arguments,
+                                        const CounterKeys& counters);
+
+/// Returns the result of a command with one answer for each key. All of them must be ticket::Done.
+Value counter_value(Shape shape, std::span<const ticket::Answer> answers);
+
+}  // namespace ticketd::redis
