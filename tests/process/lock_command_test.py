@@ -6,11 +6,8 @@ import os
 import re
 import shlex
 import signal
-import socket
-import socketserver
 import sqlite3
 import sys
-import threading
 import time
 import unittest
 
@@ -19,6 +16,7 @@ from support.contender import (ERROR, LOST, NOT_TAKEN, SHORT_TTL, STUBBORN, WAIT
                                LockTest, shown)
 from support.harness import SLOWDOWN, TICKETD, ProcessTest, main, wait_until
 from support.http_client import curl
+from support.late_replies import LateReplies
 from support.node import LEADING, ROOT, ticketd
 from support.pace import TIMING
 from support.users import Users
@@ -199,31 +197,15 @@ class NewCluster(ProcessTest):
         waiter.expect("belongs to another cluster")
 
 
-class LateReplies(socketserver.BaseRequestHandler):
-    """A proxy for the peer port that delays all replies except for the handshake."""
-
-    def handle(self):
-        with contextlib.suppress(OSError), socket.create_connection(self.server.target) as node:
-            for delay_s in (0, self.server.delay_s):
-                node.sendall(self.request.recv(65536))
-                reply = node.recv(65536)
-                time.sleep(delay_s)
-                self.request.sendall(reply)
-
-
 @unittest.skipUnless(TIMING, "needs replies within a fraction of a second")
 class SlowLeader(ProcessTest):
     def wait_behind_proxy(self, delay_s, *options):
         """Returns a waiter whose turn comes when the leader's replies have become slow."""
-        node = self.new_cluster().add(1, advertise="127.0.0.2").start()
-        proxy = self.enterContext(
-            socketserver.ThreadingTCPServer(("127.0.0.2", node.raft_port), LateReplies))
-        proxy.target, proxy.delay_s = ("127.0.0.1", node.raft_port), 0
-        threading.Thread(target=proxy.serve_forever, args=(0.05,), daemon=True).start()
-        self.addCleanup(proxy.shutdown)
+        node = self.new_cluster().add(1, advertise=LateReplies.ADVERTISED).start()
+        proxy = self.enterContext(LateReplies(node))
         curl("-d", "owner=ann", f"http://127.0.0.1:{node.http_port}/lock/a")
         waiter = Contender(self, "a", "--peer", node.peer, *options, "--", "true").waiting()
-        proxy.delay_s = delay_s
+        proxy.delay_of = lambda request: delay_s
         self.assert_exit(0, ticketd("unlock", "a", "--peer", node.listens_at))
         return waiter
 

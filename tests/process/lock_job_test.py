@@ -38,7 +38,8 @@ class Terminal:
     def __init__(self, test):
         self._screen, terminal = pty.openpty()
         self._process = subprocess.Popen(  # pylint: disable=consider-using-with
-            ["setpriv", "--pdeathsig", "KILL", "--", "setsid", "--ctty", "bash", "--norc", "-i"],
+            ["setpriv", "--pdeathsig", "KILL", "--", "setsid", "--ctty", "env", "--default-signal",
+             "bash", "--norc", "-i"],
             stdin=terminal, stdout=terminal, stderr=terminal,
             env={**os.environ, "PS1": "<prompt>", "TERM": "dumb", "HISTFILE": ""})
         os.close(terminal)

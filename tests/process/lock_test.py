@@ -205,6 +205,8 @@ class OwnCluster(LockTest):
         self.assert_exit(0, ticketd(*node.command_line("restore", backup, "--id", node.id,
                                                        "--forward", 0, "--yes")))
         node.rejoin()
+        # The node delays its first changes for so long that a script could time out.
+        self.assertEqual(200, curl("-d", "", node.url).status)
 
         def agreed_number():
             shown = self.show(node)["number"]

@@ -22,10 +22,10 @@ from support.zookeeper_wire import buf, i32, serves
 class TimeoutTest(ProcessTest):
     def start(self, *options):
         """Starts a node with all protocols. Returns its clock, and the TLS context for clients."""
-        cluster = self.new_cluster()
+        cluster = self.new_cluster(0, *options)
         certificate = Certificate(cluster.directory, "node")
         node = cluster.add(1, "--tls-cert", certificate.file, "--tls-key", certificate.key,
-                           "--client-tls", "accept", *options, redis=True, zookeeper=True)
+                           "--client-tls", "accept", redis=True, zookeeper=True)
         clock = Clock(node)
         node.start()
         wait_until(lambda: serves((node.host, node.zookeeper_port)) or clock.jump(0.1),

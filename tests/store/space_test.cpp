@@ -220,12 +220,12 @@ TEST_CASE("saves wait while the map is full, and continue once there is space") 
       const raft::Entry entry = large_entry(index, 1, 20'000);
       saved = false;
       replica.disk().save(save_of({entry}), [&] { saved = true; });
-      replica.loop().run_until([&] { return saved || replica.disk().space().full; });
-      if (!saved && replica.disk().space().full) {
-        // Saves may still succeed as long as there is room in the journal.
-        std::uint64_t rounds = 0;
-        replica.loop().run_until([&] { return saved || ++rounds > 4; });
-      }
+      // A save may still succeed while the journal has room, or if a retry finds freed pages.
+      std::uint64_t rounds_while_full = 0;
+      replica.loop().run_until([&] {
+        rounds_while_full = replica.disk().space().full ? rounds_while_full + 1 : 0;
+        return saved || rounds_while_full > 6;
+      });
       log.push_back(entry);
       REQUIRE(index < 1000);
     }
