@@ -2,6 +2,7 @@
 """No matter what one client does, the other clients of the cluster are still served correctly."""
 
 import contextlib
+import re
 import socket
 import struct
 
@@ -14,6 +15,8 @@ from support.http_client import request_bytes
 from support.zookeeper_wire import buf, create, flag, i32, serves
 
 REMOVE_WATCHES = 18
+# The metrics that must return to their first values when all clients have left.
+COUNTS = r"(?m)^ticketd_(?:connections|tree_watches|lock_waiters|requests_waiting)\b.*"
 
 
 def reset(connection):
@@ -111,18 +114,47 @@ class Neighbor:
 
 
 class Bystanders(ProcessTest):
-    def test_a_misbehaving_client_does_not_disturb_other_clients(self):
-        random = seeded_random()
-        cluster = self.new_cluster(3, "--election-timeout", 3000, redis=True, zookeeper=True)
+    def setUp(self):
+        self.random = seeded_random()
+        self.cluster = self.new_cluster(3, "--election-timeout", 3000, redis=True, zookeeper=True)
         wait_until(lambda: all(serves((node.host, node.zookeeper_port))
-                               for node in cluster.running), "all nodes to serve")
-        nodes = cluster[1], cluster[2]  # the leader and a follower
-        stage = self.enterContext(Stage(cluster[1]))
+                               for node in self.cluster.running), "all nodes to serve")
+        self.nodes = self.cluster[1], self.cluster[2]  # the leader and a follower
+        self.stage = self.enterContext(Stage(self.cluster[1]))
+        self.cases = [(name, node) for name in vars(Neighbor) if name.startswith("case_")
+                      for node in self.nodes]
+        self.random.shuffle(self.cases)
+
+    def await_counts(self, node, expected):
+        def counts():
+            with http_client.Connection(node.http_endpoint) as connection:
+                return re.findall(COUNTS, connection.request("GET", "/metrics").text)
+        expected = expected or counts()
+        wait_until(lambda: counts() == expected, lambda: f"{expected} instead of {counts()}")
+        return expected
+
+    def test_a_single_bystander_is_served_during_and_after_the_visit_of_another_client(self):
+        # In a crowd, a count that is off by one never reaches zero.
+        empty = {node: self.await_counts(node, None) for node in self.nodes}
+        for name, node in self.cases:
+            with self.noting(f"{name} at node {node.id}"):
+                with contextlib.ExitStack() as stack:
+                    def arrive(stack=stack, node=node):
+                        bystander = stack.enter_context(Bystander(node, self.random))
+                        bystander.begin(self.stage.number)
+                        return bystander
+                    only = arrive() if self.random.random() < 0.5 else None
+                    for _ in getattr(Neighbor(self.cluster, node, self.stage, self.random), name)():
+                        only = only or arrive()
+                    self.stage.check([only])
+                    only.begin(self.stage.number)
+                    self.stage.check([only])
+                self.await_counts(node, empty[node])
+
+    def test_a_misbehaving_client_does_not_disturb_a_crowd(self):
+        random, cluster, nodes, stage = self.random, self.cluster, self.nodes, self.stage
         old = [self.enterContext(Bystander(node, random)) for node in nodes]
-        cases = [(name, node) for name in vars(Neighbor) if name.startswith("case_")
-                 for node in nodes]
-        random.shuffle(cases)
-        for name, node in cases:
+        for name, node in self.cases:
             with self.noting(f"{name} at node {node.id}"), contextlib.ExitStack() as stack:
                 for each in old:
                     each.begin(stage.number)

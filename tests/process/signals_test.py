@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Signals to a node that starts, runs or shuts down."""
+"""Signals to a node that starts or shuts down. phases_test.py has the general check."""
 
 import os
 import signal
@@ -32,19 +32,10 @@ class Start(ProcessTest):
                     break
 
 
-class Running(ProcessTest):
-    def test_a_node_logs_and_ignores_sighup_sigusr1_and_sigusr2(self):
-        node = self.new_cluster(1)[1]
-        for number in (signal.SIGUSR1, signal.SIGUSR2, signal.SIGHUP):
-            node.terminate(number)
-            node.wait_line(f"signal {int(number)}\\b")
-        self.assertEqual(1, ticket(node))
-
-
 class Stop(ProcessTest):
     """A leader that cannot transfer its leadership takes two election timeouts to stop."""
 
-    def start_stopping(self, under=(), process=lambda node: node.process.pid):
+    def start_stopping(self, under, process):
         cluster = self.new_cluster(0, "--election_timeout", 20_000 * SLOWDOWN)
         leader = cluster.add(1, under=under).start()
         follower = cluster.add(2).join(leader)
@@ -61,12 +52,6 @@ class Stop(ProcessTest):
         self.assertEqual(503, curl(f"{node.url}readyz").status)
         self.assertEqual(1, ticket(node))
         self.assertEqual(0, node.wait_exit())
-
-    def test_a_second_signal_ends_the_process_immediately(self):
-        for number in (signal.SIGTERM, signal.SIGINT):
-            leader, _ = self.start_stopping()
-            leader.process.send_signal(number)
-            self.assertEqual(-number, leader.wait_exit())
 
     def test_a_second_signal_ends_a_node_even_if_it_runs_as_pid_1(self):
         if subprocess.run([*AS_PROCESS_1, "true"], check=False, capture_output=True).returncode:

@@ -1,0 +1,155 @@
+#!/usr/bin/python3
+"""The table of states against requests: in each degraded state, every way to ask is served or
+refused as documented, at every node, and for as long as the state lasts."""
+
+import contextlib
+import functools
+import json
+import re
+import shutil
+import subprocess
+import time
+import unittest
+
+from support import isolation, markdown
+from support.harness import ProcessTest, main, seeded_random, wait_until
+from support.http_client import curl
+from support.node import ticketd
+from support.ways import (HTTP_WAYS, KEY, LEADER, NO_SPACE, PAUSED, REDIS_WAYS, SERIES, SERVED,
+                          SPACE, UNAVAILABLE, WAYS)
+
+NO_NAMESPACES = isolation.enter_namespaces(network=True, mounts=True)
+
+OPTIONS = ("--redis-counters", "n*", "--allow-delete", "--db-size", 20)
+# Several times as long as an election timeout, and as the interval of the members' reports.
+LASTS_S = 3
+
+
+def gauge(node, name):
+    return int(re.search(rf"(?m)^ticketd_{name} (\d+)", curl(node.url + "metrics").text)[1])
+
+
+class Table(unittest.TestCase):
+    def test_the_table_has_every_route_and_every_command_for_data(self):
+        asked = [re.match(r"\S+ [^ ?]+", way.name)[0] for way in HTTP_WAYS]
+        for row in markdown.rows("docs/http-api.md"):
+            for route in re.findall(r"`((?:GET|PUT|POST|DELETE) /\S*)`", row[0]):
+                pattern = re.sub(r"\\{\w+\\}", "[^/]+", re.escape(route))
+                self.assertTrue(any(re.fullmatch(pattern, each) for each in asked), route)
+        sent = {each.split()[0] for way in REDIS_WAYS for each in way.name.split(";")}
+        for heading in ("### Series", "### Tickets", "### Counters", "### Locks and scripts"):
+            rows = markdown.rows("docs/redis-api.md", heading)
+            documented = {name.split()[0] for row in rows for name in markdown.names(row[0])}
+            self.assertTrue(documented, heading)
+            self.assertEqual(set(), documented - sent - {"EVALSHA", "SCRIPT", "DISCARD", "UNWATCH"})
+
+
+@unittest.skipIf(NO_NAMESPACES, NO_NAMESPACES)
+class States(ProcessTest):
+    def setUp(self):
+        self.random = seeded_random()
+        self.cluster = self.new_cluster(0, *OPTIONS)
+        self.lock_number = 1
+
+    def begin(self, size, *options):
+        """Starts the nodes, and makes the first use of each way."""
+        for number in range(1, size + 1):
+            node = self.cluster.add(number, *options, redis=True, zookeeper=True)
+            if number == 1:
+                node.start()
+            else:
+                node.join(self.cluster[1])
+        self.settle({}, ready=1)
+        self.assertEqual([], [each for way in WAYS if (each := self.difference(way, node, {}))])
+        curl("-X", "PUT", node.url + "series/p?format=%7Bperiod%7D-%7Bnumber%7D")
+        held = curl("-H", "Accept: application/json", self.cluster.leader().url + "lock/held")
+        self.lock_number = json.loads(held.body)["number"]
+
+    def difference(self, way, node, refusals):
+        """`refusals` has the result for each need that the state does not meet."""
+        expected = next((refusals[need] for need in refusals if need in way.needs), SERVED)
+        result = way.ask(node, self.lock_number, expected == SERVED)
+        if result == expected:
+            return None
+        return f"{way.name} at node {node.id} to be {expected}: {result}"
+
+    def settle(self, refusals, **gauges):
+        """Waits until the state has reached all nodes."""
+        for node in self.cluster.running:
+            for name, value in gauges.items():
+                wait_until(lambda n=node, g=name, v=value: gauge(n, g) == v, f"{name} = {value}")
+            # A node takes longest to accept or turn away ZooKeeper's clients.
+            differs = functools.partial(self.difference, WAYS[-1], node, refusals)
+            wait_until(lambda differs=differs: not differs(), differs)
+
+    def keep(self, state, refusals, lasts_s=0, **gauges):
+        """Asks in every way at every node, in random order, again and again."""
+        self.settle(refusals, **gauges)
+        end = time.monotonic() + lasts_s
+        cells = [(way, node) for way in WAYS for node in self.cluster.running]
+        while True:
+            self.random.shuffle(cells)
+            for turn, (way, node) in enumerate(cells):
+                self.assertIsNone(self.difference(way, node, refusals), state)
+                if turn % 32 == 0:
+                    self.assertEqual(gauges, {name: gauge(node, name) for name in gauges}, state)
+            if time.monotonic() >= end:
+                return
+
+    def test_missing_nodes(self):
+        self.begin(3)
+        self.keep("all nodes run", {}, ready=1)
+        first, second = self.cluster.followers()
+        first.kill()
+        self.keep("a follower is down", {}, ready=1)
+        second.kill()
+        self.keep("a majority is down", {LEADER: UNAVAILABLE}, LASTS_S, ready=0, has_leader=0)
+        first.rejoin()
+        self.keep("a majority is back", {}, ready=1, has_leader=1)
+
+    def test_low_space(self):
+        disk = self.cluster.directory / "node2"
+        disk.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=64m,mode=700", "none", disk],
+                       check=True)
+        self.addCleanup(subprocess.run, ["umount", "-l", disk], check=True)
+        self.begin(2)
+        for leader in self.cluster.nodes.values():
+            self.cluster.lead(leader)
+            with self.filled(disk):
+                wait_until(lambda url=leader.url: curl("-d", "", url).status == 507, "low space")
+                self.keep(f"node 2 is low on space, and node {leader.id} leads", {SPACE: NO_SPACE},
+                          LASTS_S, space_low=1)
+            self.keep("there is space again", {}, space_low=0)
+
+    @staticmethod
+    @contextlib.contextmanager
+    def filled(disk):
+        """Leaves less than a tenth of --db-size free."""
+        filler = disk / "filler"
+        filler.write_bytes(bytes(shutil.disk_usage(disk).free - 1_900_000))
+        yield
+        filler.unlink()
+
+    def test_no_room_for_keys(self):
+        self.begin(2)
+        limit = gauge(self.cluster[1], "idempotency_keys")
+        for node in self.cluster.running:
+            node.stop()
+        for node in list(self.cluster.nodes.values()):
+            node.rejoin("--idempotency-keys", limit)
+        self.keep("the table of keys is full", {KEY: UNAVAILABLE}, ready=1)
+
+    def test_paused_series(self):
+        self.begin(1)
+        node = self.cluster[1]
+        node.stop()
+        self.assert_exit(0, ticketd("recover", "--path", node.directory, "--db-size", 20, "--yes"))
+        node.rejoin()
+        self.keep("series are paused", {SERIES: PAUSED}, ready=1)
+        self.assert_exit(0, ticketd("series", "resume", "--all", "--yes", "--peer", node.peer))
+        self.keep("series are resumed", {}, ready=1)
+
+
+if __name__ == "__main__":
+    main()

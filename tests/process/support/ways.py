@@ -1,0 +1,227 @@
+"""Every way to ask a node for something, with what each one needs from the cluster."""
+
+import contextlib
+import itertools
+import re
+from collections import namedtuple
+from urllib.parse import urlsplit
+
+from support import http_client, redis_client
+from support.bystanders import CREATE, DELETE, GET_DATA, SET_DATA, SYNC
+from support.node import ticketd
+from support.redis_client import ReplyError
+from support.zookeeper_wire import OPEN, Client, Closed, acls, buf, create, flag, i32
+
+SERVED, NO_SPACE, PAUSED, UNAVAILABLE = "served", "no space", "paused", "unavailable"
+
+# Each way has some of these needs.
+LEADER = "L"
+SPACE = "S"
+KEY = "K"  # room for another idempotency key
+SERIES = "R"  # a series that is not paused
+
+# A row has the needs and the request. The requests of a list are first used in their order, and
+# need less afterwards. A % stands for a new word, and a # for the number of the lock "held".
+HTTP = """
+L    PUT /series/s
+L    PUT /series/s/refs/old
+L    PUT /series/s/refs/voided/void?reason=r
+LS   PUT /series/%
+LSR  PUT /series/s/refs/%
+LSR  PUT /series/s/refs/%/void?reason=r
+LS   PUT /series/p/periods/%?last=5
+L    DELETE /series/s
+L    GET /series/s
+L    GET /series/s/refs/old
+L    GET /series/s/numbers?limit=2
+L    GET /series?limit=2
+LS   POST /
+LS   POST /seq/a
+LS   POST /seq/a?count=2
+LSK  POST /seq/a Idempotency-Key:%
+LS   POST /seq/a Idempotency-Key:old
+LS   PUT / 1
+LS   PUT /seq/% 1
+LS   DELETE /seq/%
+L    GET /seq/a
+L    GET /seq/a?at_least=0
+L    GET /seq/?key=a
+L    POST /seq/ Content-Type:application/x-www-form-urlencoded key=a
+L    GET /seq?limit=2
+-    GET /seq/a?consistency=stale
+-    GET /seq/?key=a&consistency=stale
+-    GET /seq?limit=2&consistency=stale
+L    POST /lock/held?owner=o&ttl_ms=600000
+L    POST /lock/held?owner=o&ttl_ms=600000&wait_ms=1
+L    POST /lock/held?owner=other
+LS   POST /lock/held?owner=%&wait_ms=1
+LS   POST /lock/%?ttl_ms=1&owner=o
+L    PUT /lock/held?owner=o&number=#
+L    DELETE /lock/held?owner=other&number=1
+L    DELETE /lock/held?owner=other
+L    GET /lock/held
+L    GET /lock/held?number=#&wait_ms=1
+L    GET /lock?limit=2
+-    GET /openapi.json
+-    GET /metrics
+-    GET /livez
+-    GET /status
+L    GET /readyz
+"""
+# Commands that are separated by a semicolon form a pipeline, whose last reply counts. The keys that
+# begin with n are counters.
+REDIS = """
+L    SERIES.CREATE s
+L    SERIES.TAKE s old
+L    SERIES.VOID s voided r
+L    SERIES.TAKE s %; SERIES.TAKE s old
+LSR  SERIES.TAKE s old; SERIES.TAKE s %
+LS   SERIES.CREATE %
+LSR  SERIES.TAKE s %
+LSR  SERIES.VOID s % r
+L    SERIES.GET s old
+LS   TICKET
+LS   TICKET a; TICKET a
+LSK  TICKET a IDEMPOTENT %
+LS   TICKET a IDEMPOTENT old
+LS   TICKET a IDEMPOTENT %; TICKET a
+L    TICKET.GET a
+L    TICKET a; TICKET.GET a
+L    TICKET.MGET a b
+LS   INCR n
+LS   INCRBY n 2
+LS   SET n% 5000000
+LS   SETNX n% 0
+LS   DEL n%
+LS   MULTI; INCR n; GET n; EXEC
+L    MULTI; GET n; EXEC
+LS   EVAL return(redis.call('incr','n')) 0
+L    EVAL return(redis.call('exists','n')) 0
+L    GET n
+L    MGET n n2
+L    EXISTS n
+L    TTL n
+-    EXPIRE n 1
+L    SET kept t
+L    SETEX kept 600 t
+L    PSETEX kept 600000 t
+L    MSET kept t
+L    GETSET kept u; GETSET kept t
+L    EXPIRE kept 600
+L    PEXPIRE kept 600000
+L    PERSIST kept
+L    SETNX kept other
+L    MULTI; PEXPIRE kept 600000; EXEC
+L    WATCH kept; MULTI; PERSIST kept; EXEC
+L    EVAL return(redis.call('pexpire','kept',600000)) 0
+LS   SET % t NX PX 1
+LS   MSETNX % t
+LS   MULTI; PERSIST kept; SET % t PX 1; EXEC
+LS   EVAL return(redis.call('set','%','t','PX',1)) 0
+L    DEL %
+L    UNLINK %
+L    SREM free other
+L    GET kept
+L    MGET kept free
+L    GETRANGE kept 0 1
+L    EXISTS kept
+L    PTTL kept
+L    LOCK.NUMBER kept t
+-    PING
+-    INFO
+"""
+COMMANDS = """
+L    series take s old
+LSR  series take s %
+L    series get s
+LS   next a
+LSK  next a --idempotency-key %
+L    get a
+-    get a --stale
+L    list
+LS   lock % --no-wait -- true
+L    unlock free
+"""
+SET_ACL = 7
+ZOOKEEPER = (
+    ("LS", CREATE, create("/z")), ("LS", SET_DATA, buf("/z") + buf("x") + i32(-1)),
+    ("LS", SET_ACL, buf("/z") + acls(OPEN) + i32(-1)), ("L", DELETE, buf("/missing") + i32(-1)),
+    ("L", GET_DATA, buf("/z") + flag(False)), ("L", SYNC, buf("/z")))
+
+_words = (f"w{number}" for number in itertools.count())
+
+
+def _http(node, request):
+    method, target, *rest = request.split()
+    headers = [each for each in rest if ":" in each]
+    body = "".join(each for each in rest if ":" not in each).encode()
+    endpoint = node.http_endpoint
+    for _ in range(3):
+        with http_client.Connection(endpoint) as connection:
+            response = connection.request(method, target, headers, body)
+        # By default, only requests for the unnamed sequence are redirected.
+        if target != "/" or response.status // 100 != 3:
+            break
+        place = urlsplit(response.headers["location"])
+        endpoint = (place.hostname, place.port)
+    if response.status == 503:
+        return PAUSED if "paused" in response.text else UNAVAILABLE
+    return {200: SERVED, 404: SERVED, 409: SERVED, 507: NO_SPACE}.get(response.status, response)
+
+
+def _redis(node, request, endpoint=None):
+    commands = request.split(";")
+    with redis_client.Connection(endpoint or (node.host, node.redis_port)) as connection:
+        connection.send(b"".join(redis_client.request(*each.split()) for each in commands))
+        replies = [connection.reply() for _ in commands]
+    reply = replies[-1]
+    if reply is None and commands[0].startswith("WATCH"):
+        reply = replies[0]
+    if not isinstance(reply, ReplyError):
+        return SERVED
+    moved = re.match(r"MOVED \d+ (.*):(\d+)", str(reply))
+    if moved and "TICKET" in request:  # every node serves the other commands
+        return _redis(node, request, (moved[1], int(moved[2])))
+    return {"NOSPACE": NO_SPACE, "PAUSED": PAUSED, "CLUSTERDOWN": UNAVAILABLE,
+            "TRYAGAIN": UNAVAILABLE}.get(str(reply).split()[0], reply)
+
+
+def _command(node, request, timeout_ms):
+    words, _, job = request.partition(" -- ")
+    answer = ticketd(*words.split(), "--peer", node.peer, "--request-timeout", timeout_ms,
+                     *(["--", job] if job else []))
+    if answer.code == 0:
+        return SERVED
+    causes = {"space": NO_SPACE, "paused": PAUSED, "leader|idempotency keys": UNAVAILABLE}
+    return next((each for words, each in causes.items() if re.search(words, answer.err)), answer)
+
+
+def _zookeeper(node, kind, body):
+    try:
+        with contextlib.closing(Client((node.host, node.zookeeper_port), 4000)) as client:
+            client.ask(kind, body)
+            return NO_SPACE if client.reply()[2] == -1 else SERVED
+    except Closed:
+        return UNAVAILABLE
+
+
+# `ask(node, lock_number, is_patient)` returns one of the four results above, or else the reply.
+# Commands retry until their timeout, which is short without `is_patient`.
+Way = namedtuple("Way", "name needs ask")
+
+
+def _rows(table, send):
+    def way(needs, request):
+        def ask(node, lock_number, is_patient):
+            words = re.sub("%", lambda _: next(_words), request).replace("#", str(lock_number))
+            return send(node, words, 10_000 if is_patient else 300)
+        return Way(request, needs, ask)
+    return [way(*line.split(maxsplit=1)) for line in table.strip().splitlines()]
+
+
+HTTP_WAYS = _rows(HTTP, lambda node, request, _: _http(node, request))
+REDIS_WAYS = _rows(REDIS, lambda node, request, _: _redis(node, request))
+WAYS = [*HTTP_WAYS, *REDIS_WAYS, *_rows(COMMANDS, _command),
+        *(Way(f"ZooKeeper request {kind}", needs,
+              lambda node, *_, kind=kind, body=body: _zookeeper(node, kind, body))
+          for needs, kind, body in ZOOKEEPER)]
