@@ -162,6 +162,8 @@ class Service {
   virtual std::string status() const { return {}; }
   /// For tests: aborts if an invariant is broken.
   virtual void check_invariants() const {}
+  /// For tests: returns true if the service counts no client and no request toward any limit.
+  virtual bool holds_nothing() const { return request_counts().waiting == 0; }
 };
 
 StateMachines machines_of(const std::vector<Service*>& services);

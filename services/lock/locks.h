@@ -70,6 +70,9 @@ class Locks final : public services::LeaderService<Request, Outcome> {
   void stop() override;
   void close() override;
   void write_metrics(metrics::Page& page) const override;
+  bool holds_nothing() const override {
+    return LeaderService::holds_nothing() && polls_ == 0 && waits_.empty();
+  }
 
  private:
   // Defined in locks.cpp.

@@ -283,6 +283,14 @@ void Queries::check_invariants() const {
     bytes += pending->bytes;
   }
   ENSURE_EQ(bytes, bytes_);
+  // No query waits for a number that this member has already issued.
+  const services::StateStore& state = host_.state();
+  for (const auto& [awaited, pending] : awaiting_) {
+    const auto& [sequence, number] = awaited;
+    if (state.position().index >= pending->not_before && state.is_cached(sequence_key(sequence))) {
+      ENSURE(last_number(state, sequence) < number);
+    }
+  }
 }
 
 }  // namespace ticketd::ticket

@@ -62,6 +62,7 @@ class Queries {
   void close();
 
   void check_invariants() const;
+  bool holds_nothing() const { return all_.empty() && awaited_ == 0; }
 
  private:
   struct Pending;

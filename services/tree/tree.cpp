@@ -65,6 +65,13 @@ void Tree::check_invariants() const {
   for (const std::string& operation : queue_) bytes += operation.size();
   ENSURE_EQ(queued_bytes_, bytes);
   listings_->check_invariants();
+  watches_.check_invariants();
+}
+
+bool Tree::holds_nothing() const {
+  return Service::holds_nothing() && sessions_.empty() && session_by_client_.empty() &&
+         openings_.empty() && token_by_client_.empty() && unclaimed_.empty() && held_.empty() &&
+         watches_.clients() == 0 && queue_.empty();
 }
 
 // --- Starting and resuming sessions --------------------------------------------------------------

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "services/tree/path.h"
 
 namespace ticketd::tree {
@@ -122,6 +123,28 @@ void Watches::visit(
     const std::function<void(const std::string& path, const Client& client)>& see) const {
   for (const auto& [path, watchers] : by_path_) {
     for (const auto& [number, watcher] : watchers) see(path, *watcher.client);
+  }
+}
+
+void Watches::check_invariants() const {
+  std::size_t all = 0;
+  std::size_t recursive = 0;
+  for (const auto& [number, own] : by_client_) {
+    std::size_t bytes = 0;
+    for (const auto& [path, kinds] : own.paths) {
+      ENSURE(kinds != 0 && by_path_.find(path)->second.at(number).kinds == kinds);
+      bytes += kWatchBytes + path.size();
+      all += count(kinds);
+      recursive += count(kinds & kRecursiveWatch);
+    }
+    ENSURE_EQ(own.bytes, bytes);
+  }
+  ENSURE_EQ(size_, all);
+  ENSURE_EQ(recursive_, recursive);
+  for (const auto& [path, watchers] : by_path_) {
+    ENSURE(!watchers.empty());
+    for (const auto& [number, watcher] : watchers)
+      ENSURE(by_client_.at(number).paths.contains(path));
   }
 }
 

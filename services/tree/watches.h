@@ -49,6 +49,8 @@ class Watches {
   std::size_t paths() const { return by_path_.size(); }
   std::size_t clients() const { return by_client_.size(); }
   void visit(const std::function<void(const std::string& path, const Client& client)>& see) const;
+  /// For tests: aborts unless both indexes agree, and all totals equal a recount.
+  void check_invariants() const;
 
  private:
   struct Watcher {

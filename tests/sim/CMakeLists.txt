@@ -2,13 +2,14 @@
 ticketd_library(sim
   SOURCES checks/convergence_checks.cpp checks/election_checks.cpp checks/liveness_checks.cpp
           checks/oracle.cpp checks/oracle_disk.cpp checks/probes.cpp checks/recovery_check.cpp
-          checks/reference_log.cpp
+          checks/reference_log.cpp checks/refusal_checks.cpp checks/upgrade_checks.cpp
           counter/counter_audit.cpp counter/counter_workload.cpp
-          faults/drills.cpp faults/drills_leader.cpp faults/drills_operators.cpp faults/faults.cpp
+          faults/drills.cpp faults/drills_conditions.cpp faults/drills_leader.cpp
+          faults/drills_operators.cpp faults/endurance.cpp faults/faults.cpp
           faults/minority.cpp faults/operators.cpp faults/partition.cpp
           founding/founding.cpp founding/founding_world.cpp
           lock/lock_audit.cpp lock/lock_calls.cpp lock/lock_checks.cpp lock/lock_clients.cpp
-          lock/lock_model.cpp lock/lock_workload.cpp
+          lock/lock_model.cpp lock/lock_ways.cpp lock/lock_workload.cpp
           node/disk.cpp node/durable_state.cpp node/engine.cpp node/executor.cpp node/file.cpp
           node/network.cpp node/process.cpp node/snapshots.cpp node/transport.cpp
           script/scenario.cpp script/scenario_expect.cpp script/scenario_messages.cpp
@@ -17,7 +18,9 @@ ticketd_library(sim
           series/series_audit.cpp series/series_model.cpp series/series_recovery.cpp
           series/series_workload.cpp
           ticket/audit.cpp ticket/clients.cpp ticket/clients_requests.cpp ticket/ticket_model.cpp
-          tree/tree_audit.cpp tree/tree_clients.cpp tree/tree_drills.cpp tree/tree_workload.cpp
+          ticket/ticket_ways.cpp
+          tree/tree_audit.cpp tree/tree_clients.cpp tree/tree_drills.cpp tree/tree_ways.cpp
+          tree/tree_workload.cpp
           calls.cpp command.cpp events.cpp parallel.cpp plan.cpp run.cpp shrink.cpp simulation.cpp
           statistics.cpp workload.cpp
   LINKS replica net store ticket tree lock series counter services raft base CLI11::CLI11
@@ -59,7 +62,7 @@ endif()
 ticketd_script_test(sim_counter
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py $<TARGET_FILE:ticketd-sim>
           counter
-  DEPENDS ticketd-sim LABELS sim)
+  DEPENDS ticketd-sim LABELS sim TIMEOUT 400)
 ticketd_script_test(sim_usage
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py $<TARGET_FILE:ticketd-sim>
           usage

@@ -16,14 +16,21 @@ void Calls::open(const std::shared_ptr<Call>& call, std::function<void()> ask) {
   });
 }
 
-void Calls::close(const std::shared_ptr<Call>& call) {
+void Calls::close(const std::shared_ptr<Call>& call, Response response) {
   require(std::erase(open_, call) == 1, call->what, " is answered twice");
+  call->response = std::move(response);
   answered_.push_back(call);
 }
 
 void Calls::deliver_answers() {
   if (answered_.empty()) return;
-  for (const auto& call : std::exchange(answered_, {})) call->deliver();
+  for (const auto& call : std::exchange(answered_, {})) {
+    if (call->response) {
+      simulation_.refusals.check(*call->process, call->what, call->demand, *call->received_at,
+                                 *call->response);
+    }
+    call->deliver();
+  }
 }
 
 void Calls::check_deadlines() const {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "services/answer.h"
+#include "tests/sim/checks/refusal_checks.h"
 #include "tests/sim/plan.h"
 
 namespace ticketd::sim {
@@ -16,8 +17,8 @@ namespace ticketd::sim {
 class Process;
 class Simulation;
 
-/// Plays the part of a front end. Checks that each call is answered exactly once and in time. Owned
-/// by the Simulation, and shared by all workloads.
+/// Plays the part of a front end. Checks that each call is answered exactly once and in time, and
+/// fails only for a reason. Owned by the Simulation, and shared by all workloads.
 class Calls {
  public:
   template <class Outcome>
@@ -30,16 +31,16 @@ class Calls {
   /// the answer after that event, when the oracle knows all committed entries. It gets Unknown if
   /// the process dies first. `what` names the request in messages.
   template <class Outcome>
-  void send(Process& process, std::string what, Micros timeout,
+  void send(Process& process, std::string what, Demand demand, Micros timeout,
             std::function<void(Done<Outcome>)> ask, Done<Outcome> deliver) {
     const auto answer =
         std::make_shared<services::Answer<Outcome>>(services::Unknown{"the connection broke"});
     const auto call = std::make_shared<Call>(
-        Call{&process, std::move(what), timeout,
+        Call{&process, std::move(what), demand, timeout,
              [answer, deliver = std::move(deliver)] { deliver(std::move(*answer)); }});
     open(call, [this, call, answer, ask = std::move(ask)] {
       ask([this, call, answer](services::Answer<Outcome> given) {
-        close(call);
+        close(call, response_of(given));
         *answer = std::move(given);
       });
     });
@@ -56,13 +57,16 @@ class Calls {
   struct Call {
     Process* process = nullptr;
     std::string what;
+    Demand demand;
     Micros timeout = 0;
     std::function<void()> deliver;
     std::optional<Micros> received_at{};
+    /// Unset until the service has answered.
+    std::optional<Response> response{};
   };
 
   void open(const std::shared_ptr<Call>& call, std::function<void()> ask);
-  void close(const std::shared_ptr<Call>& call);
+  void close(const std::shared_ptr<Call>& call, Response response);
 
   Simulation& simulation_;
   /// Calls that are waiting for an answer, and answered calls that are waiting for delivery.

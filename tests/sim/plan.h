@@ -197,7 +197,7 @@ struct Knobs {
   std::optional<Micros> dial_timeout;
   /// If true, nodes that were crashed by a fault are restarted after a while.
   bool restarts_crashed = true;
-  /// Delay before the leader activates a new log format. If unset, only operators activate it.
+  /// Delay before the leader activates a new log format. If unset, operators activate it.
   std::optional<Micros> upgrade_after;
   /// The cluster's first log format. With Fault::kUpgrades, also the earlier release's newest one.
   raft::LogFormat first_log_format = raft::kNewestLogFormat;

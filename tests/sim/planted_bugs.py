@@ -13,15 +13,16 @@ Usage: planted_bugs.py list
 import sys
 from pathlib import Path
 
-from bugs import blind_spots, counter, founding, lock, lock_routes, node, process, raft, series, tree
+from bugs import (blind_spots, counter, founding, lock, lock_routes, node, process, raft, series,
+                  states, tree, unforeseen)
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 
 # The simulator finds the bugs in BUGS. Each bug in TESTED_BUGS names the test that finds it.
 # ALL_BUGS also includes the bugs that ticketd-jepsen finds.
-BUGS = (raft.BUGS + node.BUGS + tree.BUGS + lock.BUGS + series.BUGS + counter.BUGS
-        + founding.BUGS + blind_spots.BUGS)
-TESTED_BUGS = process.BUGS
+BUGS = (raft.BUGS + node.BUGS + tree.BUGS + lock.BUGS + series.BUGS + states.BUGS + counter.BUGS
+        + founding.BUGS + blind_spots.BUGS + unforeseen.BUGS)
+TESTED_BUGS = process.BUGS + unforeseen.TESTED_BUGS
 ALL_BUGS = BUGS + TESTED_BUGS + tree.FRONT_END_BUGS + lock_routes.FRONT_END_BUGS
 
 

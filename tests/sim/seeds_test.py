@@ -2,6 +2,7 @@
 """Runs the simulator with new seeds, or with seeds that once found a bug.
 
 Usage: seeds_test.py EXECUTABLE fresh COUNT MINUTES AFTER [OPTION...]
+       seeds_test.py EXECUTABLE mixes FILE MINUTES_EACH
        seeds_test.py EXECUTABLE regression FILE
        seeds_test.py EXECUTABLE counter
        seeds_test.py EXECUTABLE usage
@@ -35,15 +36,18 @@ def fresh(executable, count, minutes, after, *options):
     return ran.returncode
 
 
-def regression(executable, path):
-    """Runs the simulator once per line of the file. Each line has options, then a comment."""
-    failed = 0
+def options_in(path):
+    """Returns the options on each line of the file. A line may end with a comment."""
     with open(path, encoding="utf-8") as lines:
-        for line in lines:
-            options = line.split("#")[0].split()
-            if options:
-                failed += run([executable, "--quiet", *options]) != 0
-    return failed
+        return [options for line in lines if (options := line.split("#")[0].split())]
+
+
+def mixes(executable, path, minutes):
+    return sum(fresh(executable, 100_000, minutes, 0, *options) for options in options_in(path))
+
+
+def regression(executable, path):
+    return sum(run([executable, "--quiet", *options]) != 0 for options in options_in(path))
 
 
 def counter(executable):
@@ -75,7 +79,7 @@ def usage(executable):
 
 def main():
     executable, what, *rest = sys.argv[1:]
-    tests = {"fresh": fresh, "regression": regression, "counter": counter, "usage": usage}
+    tests = {test.__name__: test for test in (fresh, mixes, regression, counter, usage)}
     return tests[what](executable, *rest)
 
 

@@ -53,6 +53,8 @@ Simulation::Simulation(const Plan& the_plan, const Knobs& the_knobs, Observer* t
       faults(*this),
       minority(*this),
       liveness(*this),
+      refusals(*this),
+      upgrades(*this),
       observer(the_observer) {
   store::set_fatal_handler([](const std::string& message) { throw DiskFailed(message); });
   // Turn off the log of the replicas, because its lines do not say which node they come from.
@@ -290,6 +292,8 @@ void Simulation::heal() {
   network.heal_all();
   network.calm_down();
   knobs.delay_max = std::max<Micros>(knobs.delay_min + 1, std::min<Micros>(knobs.delay_max, 2'000));
+  // With a tiny journal, longer checkpoints allow fewer entries per second than the clients send.
+  knobs.checkpoint_writes = std::min(knobs.checkpoint_writes, 8U);
   for (const auto& process : processes_) {
     if (process->up()) {
       process->disk().heal();  // a paused process resumes by itself
@@ -344,6 +348,7 @@ bool Simulation::is_reachable(const Process& process) {
 }
 
 void Simulation::record_fault(Fault fault, const Process& process) {
+  liveness.note_fault();
   Statistics::FaultHits& row = statistics.fault_hits[static_cast<std::size_t>(fault)];
   if (!process.runs()) {
     ++row.down;

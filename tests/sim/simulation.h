@@ -13,6 +13,8 @@
 #include "tests/sim/checks/election_checks.h"
 #include "tests/sim/checks/liveness_checks.h"
 #include "tests/sim/checks/oracle.h"
+#include "tests/sim/checks/refusal_checks.h"
+#include "tests/sim/checks/upgrade_checks.h"
 #include "tests/sim/events.h"
 #include "tests/sim/faults/faults.h"
 #include "tests/sim/faults/minority.h"
@@ -102,6 +104,8 @@ class Simulation {
   Faults faults;
   Minority minority;
   LivenessChecks liveness;
+  RefusalChecks refusals;
+  UpgradeChecks upgrades;
   std::uint64_t cluster_id = 0;
   Observer* const observer = nullptr;
 

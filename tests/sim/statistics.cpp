@@ -140,6 +140,7 @@ std::string Statistics::describe(double seconds, double processor) const {
       "and electing a leader took %.3f s on average",
       number(troubled), number(probes),
       static_cast<double>(time_to_leader) / 1e6 / static_cast<double>(std::max(seeds, one)));
+  text.line("  %llu requests had to succeed at their first attempt", number(steady_requests));
   text.line("  %llu drills in %llu runs", number(drills), number(drilled));
   text.line("%-12s %10s %14s %10s %10s %10s   %10s %10s", "fault", "follower", "pre-candidate",
             "candidate", "leader", "down", "saving", "installing");

@@ -76,6 +76,8 @@ struct Statistics {
   std::uint64_t troubled = 0, probes = 0;
   /// Runs that reached the drills, and the total number of drills started.
   std::uint64_t drilled = 0, drills = 0;
+  /// Answered requests that no fault could excuse. See LivenessChecks::steady_since().
+  std::uint64_t steady_requests = 0;
   /// How often LivenessChecks probed a healthy majority, and how often the check of `ticketd
   /// recover` ran.
   std::uint64_t liveness_checks = 0, recoveries = 0;

@@ -13,6 +13,7 @@
 #include "services/state_machine.h"
 #include "tests/sim/plan.h"
 #include "tests/sim/statistics.h"
+#include "tests/sim/way.h"
 
 namespace ticketd::replica {
 struct RecoveryPlan;
@@ -56,6 +57,9 @@ class Workload {
   /// The plan has a --forward of 0.
   virtual void check_recovery(services::StateStore& /*state*/,
                               const replica::RecoveryPlan& /*plan*/) const {}
+
+  /// Returns each kind of request of the service, for drills and scenarios.
+  virtual Ways ways() { return {}; }
 
   // --- Optional: after stop(), in this order -----------------------------------------------------
   /// Describes what the cluster has yet to clean up after the stopped clients, or returns an empty

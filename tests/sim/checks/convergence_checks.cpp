@@ -93,10 +93,7 @@ bool ConvergenceChecks::is_sending_snapshot() const {
 void ConvergenceChecks::await_answers() {
   Clients& clients = simulation_.clients;
   clients.require_more(kRequests);
-  // If the table of idempotency keys is full, requests with new keys have to wait until the oldest
-  // keys expire. The bound allows for the slowest clock.
-  const Micros bound = kAnswerTimeout + simulation_.knobs.key_age_us * 5 / 4;
-  if (!simulation_.run_until([&] { return clients.all_finished(); }, bound)) {
+  if (!simulation_.run_until([&] { return clients.all_finished(); }, kAnswerTimeout)) {
     fail("clients get no answers after the end of the faults:", clients.describe_unfinished(),
          describe_problems());
   }

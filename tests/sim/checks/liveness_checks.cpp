@@ -16,9 +16,6 @@ constexpr Micros kSettleTimeouts = 5;
 /// Time limit for answering a request, in election timeouts. It starts after kSettleTimeouts, and
 /// includes retries of refused requests.
 constexpr Micros kAnswerTimeouts = 10;
-/// How long the cluster may refuse changes after a member has reported low space. Such a report
-/// stays in effect for 10 s.
-constexpr Micros kSpaceReportTimeout = 11'000'000;
 /// Maximum message loss, in permille, at which the liveness checks still run.
 constexpr unsigned kMaxLoss = 20;
 
@@ -52,7 +49,34 @@ void LivenessChecks::space_is_low_until(Micros moment) {
   refused_until_ = std::max(refused_until_, moment + kSpaceReportTimeout);
 }
 
+void LivenessChecks::note_fault() { last_fault_at_ = simulation_.events.now(); }
+
+std::optional<Micros> LivenessChecks::steady_since(const Process& process) const {
+  const Micros timeout = simulation_.knobs.raft.election_timeout_max;
+  // Records that are not cached may take longer to load than a request may wait.
+  if (simulation_.plan.faults.has(Fault::kColdState) || !leadership_ ||
+      simulation_.events.now() > checked_at_ + timeout ||
+      simulation_.processes().size() > lagged_at_.size()) {
+    return std::nullopt;
+  }
+  const Process& leader = simulation_.process(leadership_->process);
+  const std::optional<Micros> own = healthy_since(process);
+  if (!own || !leader.up() || !leader.replica().leads() ||
+      leader.replica().node().current_term() != leadership_->term ||
+      process.replica().node().leader() != leader.durable().member()) {
+    return std::nullopt;
+  }
+  const std::optional<Micros> majority = majority_healthy_since(leader);
+  const auto there = simulation_.network.free_since(leader.index(), process.index());
+  const auto back = simulation_.network.free_since(process.index(), leader.index());
+  if (!majority || !there || !back) return std::nullopt;
+  return std::max({*own, *majority, *there, *back, strayed_at_[process.index()],
+                   strayed_at_[leader.index()], leads_since_, last_fault_at_}) +
+         kSettleTimeouts * timeout;
+}
+
 void LivenessChecks::check() {
+  checked_at_ = simulation_.events.now();
   Process* leader = simulation_.leader();
   note_leader(leader);
   note_laggards();
@@ -93,11 +117,17 @@ void LivenessChecks::note_leader(const Process* leader) {
 void LivenessChecks::note_laggards() {
   const ReferenceLog& reference = simulation_.oracle.reference;
   lagged_at_.resize(simulation_.processes().size());
+  strayed_at_.resize(lagged_at_.size());
   for (const auto& process : simulation_.processes()) {
     const DurableState& durable = process->durable();
     const bool holds = committed_ < durable.compacted.index ||
                        durable.chain_at(committed_) == reference.chain(committed_);
     if (!holds) lagged_at_[process->index()] = simulation_.events.now();
+    const bool follows = process->up() && leadership_ && simulation_.is_member(*process) &&
+                         process->replica().position().index >= committed_ &&
+                         process->replica().node().current_term() == leadership_->term &&
+                         process->replica().node().leader().has_value();
+    if (!follows) strayed_at_[process->index()] = simulation_.events.now();
   }
   committed_ = reference.last();
 }

@@ -20,6 +20,10 @@ class Simulation;
 /// while other nodes have faults.
 class LivenessChecks {
  public:
+  /// How long the cluster may refuse changes after a member has reported low space. Such a report
+  /// stays in effect for 10 s.
+  static constexpr Micros kSpaceReportTimeout = 11'000'000;
+
   /// Time limit for a request, counted from the last fault that affected the majority.
   static Micros timeout(const Knobs& knobs);
 
@@ -32,6 +36,11 @@ class LivenessChecks {
   /// Call this when a member's disk becomes low on space. The cluster may refuse changes until
   /// `moment`, and for a short time afterwards.
   void space_is_low_until(Micros moment);
+  /// Call this when a fault or an operator hits any node.
+  void note_fault();
+  /// Returns the time since which every request at this process must succeed at its first attempt,
+  /// or nullopt. The process, the leader and a majority have then long been healthy and connected.
+  std::optional<Micros> steady_since(const Process& process) const;
 
  private:
   /// Identifies a leader by its process and term.
@@ -52,10 +61,14 @@ class LivenessChecks {
   std::optional<Leadership> leadership_;
   Micros leads_since_ = 0;
   Micros refused_until_ = 0;
+  Micros last_fault_at_ = 0;
+  /// The time of the last check().
+  Micros checked_at_ = 0;
   /// committed_ is the commit index at the previous check. lagged_at_ holds the last time that each
-  /// process's log was found to be behind committed_.
+  /// process's log was found to be behind committed_. strayed_at_ also counts a process that has
+  /// not applied that index, or does not follow the leader.
   raft::Index committed_;
-  std::vector<Micros> lagged_at_;
+  std::vector<Micros> lagged_at_, strayed_at_;
   /// Requests that were sent at asked_at_ and are still pending.
   std::unique_ptr<Probes> probes_;
   Micros asked_at_ = 0;

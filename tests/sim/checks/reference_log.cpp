@@ -139,6 +139,8 @@ void ReferenceLog::check_tickets(const raft::Entry& entry, const ticket::BatchCo
   model_.begin_entry(entry.index, batch.stamp_us, batch.limits);
   std::size_t next = 0;
   for (const ticket::Operation& operation : batch.operations) {
+    require(configurations_.back().configuration.log_format() >= first_log_format(operation.kind),
+            "entry ", entry.index, " has a change that the log format does not allow");
     for (const std::uint64_t value : operation.values) {
       const ticket::Outcome expected =
           model_.apply(operation.kind, operation.sequence, value, operation.key);

@@ -50,7 +50,8 @@ class CounterWorkload final : public Workload {
     const std::uint64_t amount = random_.chance(1, 3) ? 0 : ++last_amount_;
     if (amount != 0) audit_.sent(amount);
     simulation_.calls.send<std::uint64_t>(
-        process, "a request to the counter", timeout(simulation_.knobs),
+        process, "a request to the counter", {amount == 0 ? Need::kLeader : Need::kSpace},
+        timeout(simulation_.knobs),
         [&process, amount](Calls::Done<std::uint64_t> done) {
           process.service<counter::Counter>().ask({amount}, std::move(done));
         },

@@ -41,6 +41,7 @@ void Drills::run() {
   drill(can_survive(Fault::kFullDisk) && plan.faults.has(Fault::kCrashes),
         [this] { kill_full_leader(); });
   drill(can_survive(Fault::kPartitions), [this] { cut_all_links(); });
+  drill(has_room(), [this] { endure_condition(); });
   drill(plan.faults.has(Fault::kMembership), [this] { request_impossible_join(); });
   // Run this drill last, because it may leave behind nodes that the cluster refused to admit.
   drill(plan.faults.has(Fault::kMembership), [this] { request_conflicting_changes(); });
@@ -50,8 +51,20 @@ void Drills::drill(bool is_enabled, const std::function<void()>& action) {
   if (!is_enabled) return;
   require(simulation_.statistics.drills == 0 || settle(),
           "the cluster did not recover from the previous drill");
+  require_equal_statuses();
   ++simulation_.statistics.drills;
   action();
+}
+
+/// A service reports totals from its memory. They must not depend on how a member got its state.
+void Drills::require_equal_statuses() {
+  const std::vector<Process*> members = running();
+  const auto agrees = [&members](const Process* member) {
+    return std::ranges::equal(member->all_services(), members.front()->all_services(), {},
+                              &services::Service::status, &services::Service::status);
+  };
+  require(simulation_.run_until([&] { return std::ranges::all_of(members, agrees); }, kSecond),
+          "members with the same state report different totals");
 }
 
 bool Drills::has_room() const { return !simulation_.plan.faults.has(Fault::kTinyLimits); }

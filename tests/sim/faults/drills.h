@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -16,6 +17,7 @@ namespace ticketd::sim {
 
 class Process;
 class Simulation;
+struct Condition;
 
 /// A drill injects one fault and keeps it active until the check is over. Random faults overlap and
 /// may end before a bug shows, so drills allow stricter checks. For example, a drill can require
@@ -54,6 +56,8 @@ class Drills {
   void drill(bool is_enabled, const std::function<void()>& action);
   /// Runs the simulation until the event has happened, and checks that it falls into the window.
   void await(std::string_view event, Window window, const std::function<bool()>& has_happened);
+  /// Runs `action` while messages and writes take as long as they may without harm.
+  void while_slow(const std::function<void()>& action);
   /// Returns false if a request may be refused just because another one is pending.
   bool has_room() const;
   Process& random_process();
@@ -64,10 +68,13 @@ class Drills {
   /// request (6 s), a lost request (6 s), elections (8 s), and a lost snapshot chunk (20 s). A
   /// generous limit is safe, because the fault stays active until the drill ends.
   static constexpr Micros kDefaultTimeout = 60'000'000;
+  /// Longer than any drill.
+  static constexpr Micros kUntilHealed = 3'600'000'000;
 
   // Defined in drills.cpp.
   bool is_converged() const;
   bool settle();
+  void require_equal_statuses();
   void require_service(std::string_view fault, const std::vector<Process*>& healthy,
                        Probes::Kinds kinds = Probes::Kinds::kAll);
   const raft::Configuration& configuration() const;
@@ -90,6 +97,18 @@ class Drills {
   void hang_successor();
   void kill_full_leader();
   void cut_all_links();
+
+  // Defined in drills_conditions.cpp.
+  void endure_condition();
+  void await_empty_services();
+  Condition space_is_low();
+  Condition member_is_cut_off();
+  Condition member_is_stalled();
+  Condition joiner_is_stalled();
+  Condition leadership_moves();
+  Condition old_member_runs();
+  Condition all_is_slow();
+  void request_transfer(std::optional<raft::NodeId> target);
 
   // Defined in drills_operators.cpp.
   void request_impossible_join();

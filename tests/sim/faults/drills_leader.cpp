@@ -10,13 +10,6 @@
 
 namespace ticketd::sim {
 
-namespace {
-
-/// Longer than any drill.
-constexpr Micros kUntilHealed = 3'600'000'000;
-
-}  // namespace
-
 void Drills::await_successor(raft::Term term, Window window) {
   await("a new leader is ready", window, [this, term] {
     const Process* leader = simulation_.leader();
@@ -39,9 +32,7 @@ void Drills::replace_leader(Micros latest, const std::function<void(Process&)>& 
 }
 
 void Drills::transfer_leadership() {
-  replace_leader(kAtOnce, [this](Process& leader) {
-    simulation_.network.client_call(leader, net::TransferCall{}, kAtOnce, [](const auto&) {});
-  });
+  replace_leader(kAtOnce, [this](Process& /*leader*/) { request_transfer(std::nullopt); });
 }
 
 /// Shuts the leader down cleanly. Its process restarts automatically.

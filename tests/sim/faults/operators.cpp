@@ -336,13 +336,10 @@ void Operators::promote() {
 
 void Operators::upgrade() {
   const Process* leader = simulation_.leader();
-  if (leader == nullptr) return;
+  if (leader == nullptr || simulation_.knobs.upgrade_after) return;
   simulation_.record_fault(Fault::kUpgrades, *leader);
   simulation_.network.client_call(*contact_at(leader->address()), net::UpgradeCall{}, kCallTimeout,
-                                  [this](const std::optional<net::Reply>& reply) {
-                                    simulation_.statistics.upgrades +=
-                                        reply && std::holds_alternative<net::DoneReply>(*reply);
-                                  });
+                                  [](const std::optional<net::Reply>&) {});
 }
 
 /// Picks a random release that can read the disk, or the newest release if the faults have ended.

@@ -32,6 +32,8 @@ class LockAudit {
                 const lock::Outcome& outcome) const;
   /// The history of every lock.
   const LockModel& model() const { return model_; }
+  /// Call this unless the limit of locks is so small that free locks are forgotten early.
+  void expect_remembered_releases() { model_.remembers_releases = true; }
 
  private:
   struct Change {

@@ -8,6 +8,7 @@
 
 #include "services/lock/draft.h"
 #include "services/lock/request.h"
+#include "tests/sim/checks/refusal_checks.h"
 #include "tests/sim/lock/lock_audit.h"
 #include "tests/sim/plan.h"
 
@@ -51,10 +52,13 @@ class LockCalls {
   /// Requires a running process.
   void send(Process& process, const std::shared_ptr<LockCall>& call);
 
+  /// Set this if the run's limits of locks, waiters or long polls are small enough to be reached.
+  bool has_small_limits = false;
   /// Number of answers, by kind.
   std::uint64_t outcomes = 0, refused = 0, unknown = 0;
 
  private:
+  Demand demand_of(const LockCall& call) const;
   void receive(const std::shared_ptr<LockCall>& call, const lock::Done& reply);
   bool run_attempt(LockCall& call, lock::Draft& draft);
   void check_answer(const LockCall& call);

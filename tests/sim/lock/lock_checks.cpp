@@ -189,6 +189,32 @@ void check_lock_recovery(services::StateStore& state, const LockModel& model) {
           ", the next lock number would be ", next, ", but it must be above ", model.last_number());
 }
 
+void check_leaving_clients(Simulation& simulation, Drills& drills, LockCalls& calls) {
+  constexpr std::uint64_t kLongMs = 10'000;
+  constexpr Micros kStaysMax = 4'000'000;
+  const auto send = [&](LockCall call) {
+    const auto sent = std::make_shared<LockCall>(std::move(call));
+    calls.send(drills.random_process(), sent);
+    return sent;
+  };
+  const auto held = send({lock::Take{"left", "holder", kLongMs}});
+  drills.await("a lock is taken", {0, Drills::kAtOnce}, [&] { return held->answer.has_value(); });
+  const auto* outcome = std::get_if<lock::Outcome>(&*held->answer);
+  require(outcome != nullptr, "drill: a free lock cannot be taken");
+  for (const LockCall& call :
+       {LockCall{lock::Take{"left", "waiter", 1, kLongMs}},
+        LockCall{lock::Show{"left"}, kLongMs, outcome->locks.at(0).number}}) {
+    const auto waiting = send(call);
+    simulation.run_for(drills.random().below(kStaysMax));
+    waiting->has_left = true;
+    drills.await("a client that has left stops waiting",
+                 {0, Drills::longest(kSecond) + 2 * Drills::kAtOnce}, [&] {
+                   const lock::Table& table = simulation.leader()->service<lock::Locks>().table();
+                   return waiting->answer && table.view("left").waiting == 0;
+                 });
+  }
+}
+
 void check_lock_timing(Simulation& simulation, Drills& drills, LockCalls& calls) {
   // Skip the drill if other clients are waiting, because the leader limits the number of waiters.
   if (simulation.leader()->service<lock::Locks>().table().waiting() > 0) return;

@@ -30,4 +30,7 @@ void check_lock_recovery(services::StateStore& state, const LockModel& model);
 /// before the lock expires, and the second waiter must get the lock when it expires.
 void check_lock_timing(Simulation& simulation, Drills& drills, LockCalls& calls);
 
+/// Checks that a waiter and a long poll end within a second, whenever their clients disconnect.
+void check_leaving_clients(Simulation& simulation, Drills& drills, LockCalls& calls);
+
 }  // namespace ticketd::sim

@@ -235,7 +235,8 @@ void LockClients::release(Client& client) {
     };
   }
   send(client, std::move(call), [this, &client](const lock::Outcome* outcome) {
-    if (outcome == nullptr && random_.chance(3, 4)) return;
+    // Repeat some releases although they were answered, as if the answer was lost.
+    if (random_.chance(outcome == nullptr ? 3 : 1, 4)) return;
     if (outcome == nullptr) client.owner.clear();
     client.state = Client::State::kIdle;
   });

@@ -111,6 +111,7 @@ LockModel::Lock& LockModel::find(const std::string& name) {
 
 void LockModel::grant(Lock& lock, Owner owner) {
   ++granted;
+  ++lock.grants;
   lock.holder = std::move(owner);
   lock.number = kNewNumber;
 }
@@ -162,14 +163,18 @@ Verdict LockModel::predict(const lock::Renew& renew) {
   return Verdict::kDone;
 }
 
-/// Accepts either verdict for a repeated release, because the lock service may or may not remember
-/// the first release.
+/// A lock remembers its last 16 releases for a minute, less the second by which a sweep may be
+/// early. After that, either verdict is accepted for a repeated release.
 Verdict LockModel::predict(const lock::Release& release, Verdict actual) {
   Lock& lock = find(release.name);
   if (lock.holder.name != release.owner || lock.number != release.number) {
-    return lock.released.contains({release.owner, release.number}) ? actual : Verdict::kRefused;
+    const auto first = lock.released.find({release.owner, release.number});
+    if (first == lock.released.end()) return Verdict::kRefused;
+    const bool is_recent =
+        now_us_ - first->second.at_us < 58'000'000 && lock.grants - first->second.grants < 16;
+    return remembers_releases && is_recent ? Verdict::kDone : actual;
   }
-  lock.released.emplace(release.owner, release.number);
+  lock.released[{release.owner, release.number}] = {now_us_, lock.grants};
   pass_on(lock);
   return Verdict::kDone;
 }

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <map>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -34,6 +33,8 @@ class LockModel {
 
   /// Number of grants, number of grants to queued waiters, and number of expired locks.
   std::uint64_t granted = 0, served = 0, expired = 0;
+  /// True if a repeated release must succeed for as long as docs/locks.md promises.
+  bool remembers_releases = false;
 
  private:
   struct Owner {
@@ -46,6 +47,11 @@ class LockModel {
     Owner owner;
     std::uint64_t ttl_ms = 0, until_us = 0, take_index = 0;
   };
+  struct Released {
+    std::uint64_t at_us = 0;
+    /// The value of Lock::grants at that time.
+    std::uint64_t grants = 0;
+  };
   struct Lock {
     Owner holder;
     /// 0 if the lock is free.
@@ -54,7 +60,9 @@ class LockModel {
     std::vector<Waiter> queue;
     /// For each owner, the log index of its last Take that was queued.
     std::map<std::string, std::uint64_t> queued_at;
-    std::set<std::pair<std::string, std::uint64_t>> released;
+    std::uint64_t grants = 0;
+    /// By owner and number.
+    std::map<std::pair<std::string, std::uint64_t>, Released> released;
     /// Each state of the lock, with the index of the entry that led to it.
     std::vector<std::pair<std::uint64_t, lock::View>> history;
   };

@@ -6,6 +6,7 @@
 #include "tests/sim/lock/lock_calls.h"
 #include "tests/sim/lock/lock_checks.h"
 #include "tests/sim/lock/lock_clients.h"
+#include "tests/sim/lock/lock_ways.h"
 #include "tests/sim/simulation.h"
 
 namespace ticketd::sim {
@@ -19,7 +20,18 @@ class LockWorkload final : public Workload {
         has_clients_(clients > 0),
         audit_(simulation.oracle.reference),
         calls_(simulation, audit_),
-        clients_(simulation, clients, calls_, audit_.model()) {}
+        clients_(simulation, clients, calls_, audit_.model()) {
+    // Draw limits that are small enough to be reached in some runs.
+    Random random = stream(simulation.plan.seed, "limits of locks");
+    if (random.chance(1, 2)) options_.records_at_once = random.between(1, 4);
+    // Keep the limit above four, because clients may hold four locks that never expire.
+    if (random.chance(1, 4)) options_.locks_max = random.between(6, 12);
+    if (random.chance(1, 8)) options_.waits_max = random.between(1, 3);
+    const lock::Options usual;
+    calls_.has_small_limits =
+        options_.locks_max != usual.locks_max || options_.waits_max != usual.waits_max;
+    if (options_.locks_max == usual.locks_max) audit_.expect_remembered_releases();
+  }
 
   void begin() override { clients_.begin(); }
   void committed(const services::Command& command) override { audit_.committed(command); }
@@ -30,14 +42,9 @@ class LockWorkload final : public Workload {
             model.served,    model.expired,  clients_.writes, clients_.fenced_writes};
   }
 
-  /// Draws limits that are small enough to be reached in some runs.
   void configure(const Process& process, std::uint64_t /*seed*/,
                  replica::ServiceOptions& options) const override {
-    Random random = stream(simulation_.plan.seed, "limits of locks");
-    if (random.chance(1, 2)) options.locks.records_at_once = random.between(1, 4);
-    // Keep the limit above four, because clients may hold four locks that never expire.
-    if (random.chance(1, 4)) options.locks.locks_max = random.between(6, 12);
-    if (random.chance(1, 8)) options.locks.waits_max = random.between(1, 3);
+    options.locks = options_;
     options.locks.wall_clock_ms = [&process] { return process.wall_clock_ms(); };
   }
   void after_event() override {
@@ -50,17 +57,25 @@ class LockWorkload final : public Workload {
     check_lock_recovery(state, audit_.model());
   }
 
+  Ways ways() override {
+    return has_clients_ && calls_.has_small_limits ? Ways{}
+                                                   : lock_ways(simulation_, calls_, audit_.model());
+  }
+
   void check_after_faults() override {
     check_locks_after_faults(simulation_, calls_, audit_.model());
   }
   void run_drills(Drills& drills) override {
     drills.drill(has_clients_ && drills.has_room(),
                  [&] { check_lock_timing(simulation_, drills, calls_); });
+    drills.drill(has_clients_ && drills.has_room() && !calls_.has_small_limits,
+                 [&] { check_leaving_clients(simulation_, drills, calls_); });
   }
 
  private:
   Simulation& simulation_;
   const bool has_clients_;
+  lock::Options options_;
   LockAudit audit_;
   LockCalls calls_;
   LockClients clients_;

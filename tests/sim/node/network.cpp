@@ -335,6 +335,8 @@ void Network::received_by_listener(SessionId id, Session& session, net::Frame&& 
     }
     listener.transport().received({session.from, session.to, std::move(*message)});
   } else if (const auto* status = std::get_if<net::MemberStatus>(&frame)) {
+    if (status->space_low) simulation_.refusals.note_low_space();
+    simulation_.upgrades.heard(listener, session.from, status->newest_format);
     listener.transport().events().on_status(session.from, *status);
   } else if (auto* call = std::get_if<net::Request>(&frame)) {
     request(id, session, std::move(*call));

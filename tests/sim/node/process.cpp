@@ -290,10 +290,23 @@ void Process::jump_clock(Micros ahead) {
 // --- Events --------------------------------------------------------------------------------------
 
 void Process::on_loop(std::function<void()> action) {
+  if (is_in_one_turn_) return action();
   if (!paused()) return enter(action);
   simulation_.events.push_action(
       paused_until_, index_, life_,
       [this, action = std::move(action)]() mutable { on_loop(std::move(action)); });
+}
+
+void Process::in_one_turn(std::function<void()> action) {
+  on_loop([this, action = std::move(action)] {
+    is_in_one_turn_ = true;
+    action();
+    is_in_one_turn_ = false;
+  });
+}
+
+bool Process::holds_nothing() const {
+  return std::ranges::all_of(all_services(), &services::Service::holds_nothing);
 }
 
 void Process::run_deferred() {
@@ -326,6 +339,8 @@ void Process::turn() {
 /// Call this after every event of the process. Checks its state and its answers to clients.
 void Process::after_event() {
   simulation_.oracle.observed(index_, replica().node());
+  simulation_.upgrades.observed(*this);
+  if (disk_->space().low || disk_->space().full) simulation_.refusals.note_low_space();
   simulation_.clients.check_answers();
   simulation_.calls.deliver_answers();
   for (const auto& workload : simulation_.workloads) workload->after_event();

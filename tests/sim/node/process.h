@@ -94,6 +94,7 @@ class Process : public replica::Loop {
   const replica::Replica& replica() const;
   /// Returns the ticket service that the node's front ends use.
   ticket::Api& tickets();
+  const std::vector<services::Service*>& all_services() const;
   /// Answers requests on this node only, without forwarding them.
   ticket::Issuer& issuer();
   /// Returns the service of this type, such as lock::Locks. Requires a running process.
@@ -104,6 +105,9 @@ class Process : public replica::Loop {
     }
     fail("process ", index_, " lacks a service that a workload needs");
   }
+
+  /// Returns true if no service counts a client or a request. Requires a running process.
+  bool holds_nothing() const;
 
   // --- Start and stop ----------------------------------------------------------------------------
   /// Starts from the disk, unless recovery finds it damaged. Requires a stopped process with an
@@ -138,6 +142,8 @@ class Process : public replica::Loop {
   // --- Events ------------------------------------------------------------------------------------
   /// Runs the action on this process's event loop: now, or when its pause ends.
   void on_loop(std::function<void()> action);
+  /// Like on_loop(), but the action's own calls of on_loop() belong to the same event.
+  void in_one_turn(std::function<void()> action);
   /// Runs the action now, followed by any event loop turns that the action deferred.
   template <class Action>
   void enter(Action&& action) {
@@ -163,7 +169,6 @@ class Process : public replica::Loop {
   bool recover();
   void make_member();
   void make_services(std::uint64_t seed);
-  const std::vector<services::Service*>& all_services() const;
   void run_deferred();
   void after_event();
   void ended(replica::End why, const std::string& message);
@@ -189,6 +194,7 @@ class Process : public replica::Loop {
   Micros paused_until_ = 0;
   Micros resumed_at_ = 0;
   bool turn_due_ = false;
+  bool is_in_one_turn_ = false;
   std::vector<std::function<void()>> deferred_;
   std::vector<std::function<void()>> running_;
   std::function<void()> turn_handler_;

@@ -163,6 +163,7 @@ class Scenario : public Observer {
   void send_change(Process& process, const std::string& label, bool direct,
                    ticket::Request request);
   void send_query(Process& process, const std::string& label, bool stale, ticket::Query query);
+  void read_other_services(Process& leader, const std::shared_ptr<bool>& is_answered);
   void await_answer(const std::string& label);
   void note(const std::string& label, std::variant<ticket::Answer, ticket::QueryAnswer> answer);
   void check_answers();

@@ -1,4 +1,5 @@
 // The commands for clients.
+#include <memory>
 #include <utility>
 
 #include "replica/replica.h"
@@ -104,15 +105,33 @@ void Scenario::send_query(Process& process, const std::string& label, bool stale
                           ticket::Query query) {
   requests_[label] = {process.index(), process.life(),
                       SentQuery{query, stale, simulation().oracle.reference.last()}, std::nullopt};
-  process.on_loop([this, &process, label, stale, query = std::move(query)]() mutable {
-    const auto done = [this, label](ticket::QueryAnswer answer) { note(label, std::move(answer)); };
+  process.in_one_turn([this, &process, label, stale, query = std::move(query)]() mutable {
+    const auto is_answered = std::make_shared<bool>(false);
+    const auto done = [this, label, is_answered](ticket::QueryAnswer answer) {
+      *is_answered = true;
+      note(label, std::move(answer));
+    };
     replica::Replica& replica = process.replica();
     if (!stale && replica.leads()) {
-      return process.issuer().queries().read(std::move(query), replica.timeout(), done);
+      process.issuer().queries().read(std::move(query), replica.timeout(), done);
+      return read_other_services(process, is_answered);
     }
     process.tickets().ask(ticket::Read{std::move(query), stale}, ticket::IfFollower::kForward,
                           done);
   });
+}
+
+/// Sends every kind of read of the other services along with a read at the leader. All of them need
+/// the same confirmation, so none may be served before that read is answered.
+void Scenario::read_other_services(Process& leader, const std::shared_ptr<bool>& is_answered) {
+  for (const auto& workload : simulation().workloads) {
+    for (const Way& way : workload->ways()) {
+      if (way.need != Need::kLeader) continue;
+      way.ask(leader, [name = way.name, is_answered](const Response& response) {
+        require(*is_answered || !is_served(response), name, " is served without a confirmation");
+      });
+    }
+  }
 }
 
 // --- Answers -------------------------------------------------------------------------------------

@@ -113,6 +113,14 @@ std::string name_of(ticket::Kind kind) {
       return "raise beginning";
     case ticket::Kind::kCreate:
       return "create";
+    case ticket::Kind::kIncrement:
+      return "increment";
+    case ticket::Kind::kExceed:
+      return "exceed";
+    case ticket::Kind::kInitialize:
+      return "initialize";
+    case ticket::Kind::kRead:
+      return "read";
   }
   UNREACHABLE("unknown kind");
 }

@@ -186,6 +186,23 @@ series::Outcome SeriesModel::declare(const series::Declare& request) {
   return {.series = {summarize(request.series, one)}};
 }
 
+series::Outcome SeriesModel::remove(const std::string& name) {
+  const auto found = series_.find(name);
+  if (found == series_.end()) return {series::Verdict::kNoSeries};
+  if (!summarize(name, found->second).counts.is_empty()) return {series::Verdict::kConflict};
+  series_.erase(found);
+  return {};
+}
+
+series::Outcome SeriesModel::list(const series::List& request) const {
+  series::Outcome outcome;
+  for (const auto& [name, one] : series_) {
+    if (!name.starts_with(request.prefix) || name <= request.after) continue;
+    add_to_page(summarize(name, one), request.limit, outcome.series, outcome.more);
+  }
+  return outcome;
+}
+
 series::Outcome SeriesModel::apply(const series::Request& change, std::uint64_t time_s) {
   if (auto outcome = read(change)) return *std::move(outcome);
   const auto predict = [this, time_s](const auto& request) -> series::Outcome {
@@ -196,6 +213,7 @@ series::Outcome SeriesModel::apply(const series::Request& change, std::uint64_t 
   if (const auto* take = std::get_if<series::Take>(&change)) return predict(*take);
   if (const auto* request = std::get_if<series::Void>(&change)) return predict(*request);
   if (const auto* request = std::get_if<series::Continue>(&change)) return predict(*request);
+  if (const auto* request = std::get_if<series::Delete>(&change)) return remove(request->series);
   return declare(std::get<series::Declare>(change));
 }
 
@@ -214,6 +232,7 @@ std::optional<series::Outcome> SeriesModel::read(const series::Request& request)
   if (const auto* find = std::get_if<series::Find>(&request)) return predict(*find);
   if (const auto* numbers = std::get_if<series::Numbers>(&request)) return predict(*numbers);
   if (const auto* show = std::get_if<series::Show>(&request)) return predict(*show);
+  if (const auto* page = std::get_if<series::List>(&request)) return list(*page);
   if (const auto* change = std::get_if<series::Declare>(&request)) return repeat(*change);
   if (const auto* change = std::get_if<series::Take>(&request)) return repeat(*change);
   if (const auto* change = std::get_if<series::Void>(&request)) return repeat(*change);

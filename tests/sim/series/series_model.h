@@ -47,6 +47,8 @@ class SeriesModel {
 
  private:
   series::Outcome declare(const series::Declare& request);
+  series::Outcome remove(const std::string& name);
+  series::Outcome list(const series::List& request) const;
 
   std::map<std::string, Series> series_;
 };

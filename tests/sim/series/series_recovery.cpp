@@ -148,7 +148,10 @@ void check_series_recovery(services::StateStore& state, const raft::Entries& ent
                            const SeriesAudit& audit) {
   RecoveredSeries recovered(state, audit);
   recovered.recover(entries);
-  for (const auto& [name, latest] : audit.model().all()) recovered.resume(name, latest);
+  for (const auto& [name, latest] : audit.model().all()) {
+    // The spare series may have been deleted and declared again since the copy was made.
+    if (name != "spare") recovered.resume(name, latest);
+  }
   recovered.resume_all();
 }
 

@@ -1,6 +1,7 @@
 #include "tests/sim/series/series_workload.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
@@ -37,6 +38,8 @@ class SeriesRequests {
       return series::Declare{
           name, {has_period(index) ? "INV-{period}-{number}" : "{number}", start_of(index), max}};
     }
+    if (random_.chance(1, 32)) return draw_for_spare(user);
+    if (random_.chance(1, 32)) return series::List{"s", random_.chance(1, 2) ? name : "", limit()};
     const std::uint64_t kind = random_.below(100);
     if (kind < 35) return series::Take{name, add_reference(index), period(index), user};
     if (kind < 39) return series::Void{name, add_reference(index), "never placed", user};
@@ -57,7 +60,36 @@ class SeriesRequests {
     return find;
   }
 
+  /// Returns the takes of a pipeline, some of which repeat a reference.
+  std::vector<series::Request> draw_group() {
+    const std::uint64_t index = count_ / kRequestsPerSeries;
+    std::vector<series::Request> takes;
+    for (std::uint64_t left = random_.between(2, 5); left > 0; --left) {
+      const std::string user = "user-" + std::to_string(++count_);
+      if (random_.chance(3, 4)) add_reference(index);
+      const std::uint64_t id = series_of_.size() - 1;
+      const std::uint64_t owner = series_of_[id];
+      takes.emplace_back(series::Take{name_of(owner), reference(id), period(owner), user});
+    }
+    return takes;
+  }
+
  private:
+  /// Declares, continues and deletes a series that never issues a number. After a
+  /// deletion, nothing of it may come back.
+  series::Request draw_for_spare(const std::string& user) {
+    switch (random_.below(6)) {
+      case 0:
+        return series::Delete{"spare"};
+      case 1:
+        return series::Continue{"spare", "", random_.below(8), user};
+      case 2:
+        return series::Show{"spare"};
+      default:
+        return series::Declare{"spare"};
+    }
+  }
+
   static constexpr std::uint64_t kRequestsPerSeries = 250;
   static constexpr std::uint64_t kRequestsPerPeriod = 80;
 
@@ -145,6 +177,40 @@ class SeriesWorkload final : public Workload {
     check_series_recovery(state, founding.entries, audit_);
   }
 
+  Ways ways() override {
+    using namespace series;
+    using enum Need;
+    using Requests = std::vector<Request>;
+    Ways ways;
+    // `make` gets a text that no other request has.
+    const auto add = [&](std::string name, Need need, Requests (*make)(const std::string& unused)) {
+      const auto ask = [this, make](Process& process, const Way::Done& done) {
+        send(process, make("way-" + std::to_string(simulation_.statistics.requests)), done);
+      };
+      ways.push_back({std::move(name), need, ask});
+    };
+    using Text = const std::string&;
+    add("a repeated declaration", kChange, [](Text) { return Requests{Declare{"way"}}; });
+    add("a repeated take", kChange, [](Text user) { return Requests{Take{"way", "a", "", user}}; });
+    add("a repeated void", kChange, [](Text why) { return Requests{Void{"way", "b", why}}; });
+    add("a repeated take after a new one", kChange, [](Text id) {
+      return Requests{Take{"way", id}, Take{"way", "a", "", id}};
+    });
+    add("a new take after a repeated one", kSpace, [](Text id) {
+      return Requests{Take{"way", "a", "", id}, Take{"way", id}};
+    });
+    add("a declaration", kSpace, [](Text name) { return Requests{Declare{name}}; });
+    add("a take in a series", kSpace, [](Text id) { return Requests{Take{"way", id}}; });
+    add("a void", kSpace, [](Text id) { return Requests{Void{"way", id, "why"}}; });
+    add("a continuation", kSpace, [](Text user) { return Requests{Continue{"way", "", 0, user}}; });
+    add("a deletion of a series", kChange, [](Text) { return Requests{Delete{"way"}}; });
+    add("a search for a reference", kLeader, [](Text) { return Requests{Find{"way", {"a"}}}; });
+    add("a register", kLeader, [](Text) { return Requests{Numbers{"way", "", 0, 3}}; });
+    add("a read of a series", kLeader, [](Text) { return Requests{Show{"way"}}; });
+    add("a list of series", kLeader, [](Text) { return Requests{List{"", "", 3}}; });
+    return ways;
+  }
+
  private:
   /// Waits for 100 us to half a second, so that some requests share a log entry.
   void ask_later() {
@@ -171,27 +237,65 @@ class SeriesWorkload final : public Workload {
   void ask(Process& process) {
     if (!process.up() || process.newest_format() < series::kFirstLogFormat) return;
     ++sent_;
-    const series::Request request = requests_.draw(audit_.model());
-    require(series::check(request).ok(), "a client has drawn an invalid series request");
+    const bool is_group = random_.chance(1, 12);
+    send(process, is_group ? requests_.draw_group() : std::vector{requests_.draw(audit_.model())},
+         [](const Response& /*response*/) {});
+  }
+
+  /// A change that the log has decided already is a repetition, and needs no space.
+  Need need_of(const series::Request& request) const {
+    if (!series::is_change(request)) return Need::kLeader;
+    if (std::holds_alternative<series::Delete>(request)) return Need::kChange;
+    const std::optional<series::Outcome> decided = audit_.model().read(request);
+    return decided && !decided->documents.empty() ? Need::kChange : Need::kSpace;
+  }
+
+  /// Sends one request alone, or several takes as a group. `done` gets the response of the last
+  /// one.
+  void send(Process& process, const std::vector<series::Request>& requests, const Way::Done& done) {
+    using Answers = std::vector<series::Answer>;
+    std::vector<std::uint64_t> ids;
+    std::vector<Need> needs;
+    for (const series::Request& request : requests) {
+      require(series::check(request).ok(), "a client has drawn an invalid series request");
+      needs.push_back(need_of(request));
+      ids.push_back(audit_.sent(request));
+    }
+    const auto ask = [&process, requests](const Calls::Done<Answers>& reply) {
+      auto& service = process.service<series::Series>();
+      if (requests.size() > 1) return service.ask_together(requests, reply);
+      service.ask(requests.front(),
+                  [reply](series::Answer one) { reply(Answers{std::move(one)}); });
+    };
+    const auto answered = [=, this, &process,
+                           sent = simulation_.events.now()](const services::Answer<Answers>& all) {
+      const auto* answers = std::get_if<Answers>(&all);
+      for (std::size_t i = 0; i < requests.size(); ++i) {
+        const series::Answer answer =
+            answers != nullptr ? answers->at(i) : series::Answer(std::get<services::Unknown>(all));
+        simulation_.refusals.check(process, sim::text_of(requests[i]), {needs[i]}, sent,
+                                   response_of(answer));
+        audit_.answered(ids[i], answer);
+        count(requests[i], answer);
+        if (i + 1 == requests.size()) done(response_of(answer));
+      }
+    };
+    simulation_.calls.send<Answers>(process, "a series request", {}, timeout(simulation_.knobs),
+                                    ask, answered);
+  }
+
+  void count(const series::Request& request, const series::Answer& answer) {
+    const auto* outcome = std::get_if<series::Outcome>(&answer);
+    if (outcome == nullptr) {
+      ++(std::holds_alternative<services::Refusal>(answer) ? refused_ : unknown_);
+      return;
+    }
     const bool is_take = std::holds_alternative<series::Take>(request);
     const bool is_void = std::holds_alternative<series::Void>(request);
-    simulation_.calls.send<series::Outcome>(
-        process, "a series request", timeout(simulation_.knobs),
-        [&process, request](series::Done done) {
-          process.service<series::Series>().ask(request, std::move(done));
-        },
-        [this, is_take, is_void, id = audit_.sent(request)](const series::Answer& answer) {
-          audit_.answered(id, answer);
-          const auto* outcome = std::get_if<series::Outcome>(&answer);
-          if (outcome == nullptr) {
-            ++(std::holds_alternative<services::Refusal>(answer) ? refused_ : unknown_);
-            return;
-          }
-          ++answered_;
-          issued_ += is_take && outcome->verdict == series::Verdict::kDone;
-          replayed_ += is_take && outcome->verdict == series::Verdict::kRepeated;
-          voided_ += is_void && outcome->verdict == series::Verdict::kDone;
-        });
+    ++answered_;
+    issued_ += is_take && outcome->verdict == series::Verdict::kDone;
+    replayed_ += is_take && outcome->verdict == series::Verdict::kRepeated;
+    voided_ += is_void && outcome->verdict == series::Verdict::kDone;
   }
 
   Simulation& simulation_;

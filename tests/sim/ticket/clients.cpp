@@ -142,6 +142,7 @@ void Clients::send_change(std::uint32_t number, Process& process, ticket::Reques
 void Clients::send_query(std::uint32_t number, Process& process, ticket::Query query, bool stale) {
   const std::uint64_t id =
       begin_attempt(number, process, SentQuery{query, stale, simulation_.oracle.reference.last()});
+  attempts_.at(id).demand.need = stale ? Need::kMember : Need::kLeader;
   if (!simulation_.plan.calm && random_.chance(1, 6)) {
     return at_peer_port(process, id, std::move(query), stale);
   }
@@ -166,6 +167,7 @@ void Clients::reached(const Process& process, std::uint64_t id) {
 void Clients::at_front_end(Process& process, std::uint64_t id, ticket::Request request) {
   const bool redirects = random_.chance(1, 2);
   attempts_.at(id).reached_replica = true;
+  attempts_.at(id).forwards = !redirects;
   std::get<SentRequest>(attempts_.at(id).asked).forwarded = !redirects;
   process.tickets().ask(std::move(request),
                         redirects ? ticket::IfFollower::kRefuse : ticket::IfFollower::kForward,
@@ -178,6 +180,8 @@ void Clients::at_front_end(Process& process, std::uint64_t id, ticket::Request r
 void Clients::at_front_end(Process& process, std::uint64_t id, ticket::Read read) {
   const auto at_least = read.at_least;
   const bool redirects = !read.stale && !at_least && random_.chance(1, 2);
+  attempts_.at(id).forwards = !redirects;
+  attempts_.at(id).demand.may_be_busy = at_least.has_value();
   process.tickets().ask(std::move(read),
                         redirects ? ticket::IfFollower::kRefuse : ticket::IfFollower::kForward,
                         [this, &process, id, at_least](const ticket::QueryAnswer& answer) {
@@ -275,6 +279,12 @@ void Clients::note(std::uint64_t id, Answer answer) {
 
 void Clients::process_answers() {
   for (const auto& [id, answer] : std::exchange(answers_, {})) handle_answer(id, answer);
+  // A wait for a number is short, so the periodic checks would rarely see that it was not woken.
+  for (const auto& [id, attempt] : attempts_) {
+    Process& process = *simulation_.processes()[attempt.process];
+    const bool reads = std::holds_alternative<SentQuery>(attempt.asked);
+    if (reads && attempt.demand.may_be_busy && process.up()) process.replica().check_invariants();
+  }
 }
 
 void Clients::handle_answer(std::uint64_t id, const Answer& answer) {
@@ -285,6 +295,7 @@ void Clients::handle_answer(std::uint64_t id, const Answer& answer) {
   Client& client = clients_[attempt.client];
   const bool waits = client.attempt == id;
   if (waits) client.attempt = 0;
+  check_refusal(attempt, answer);
   Audit& audit = simulation_.oracle.audit;
   if (const auto* asked = std::get_if<SentRequest>(&attempt.asked)) {
     const auto& reply = std::get<ticket::Answer>(answer);
@@ -304,6 +315,18 @@ void Clients::handle_answer(std::uint64_t id, const Answer& answer) {
   client.done += done;
   sleep(attempt.client, done ? random_.below(simulation_.knobs.think_time_max + 1)
                              : 1'000 + random_.below(kMaxRetryDelay));
+}
+
+void Clients::check_refusal(const Attempt& attempt, const Answer& answer) const {
+  const Process& process = simulation_.process(attempt.process);
+  const Response response = std::visit([](const auto& each) { return response_of(each); }, answer);
+  const auto* refusal = std::get_if<Refusal>(&response);
+  const bool is_redirect = refusal != nullptr && refusal->why == Reason::kNoLeader &&
+                           !attempt.forwards && attempt.demand.need != Need::kMember &&
+                           simulation_.leader() != &process;
+  if (is_redirect) return;
+  simulation_.refusals.check(process, "a ticket request", attempt.demand, attempt.started,
+                             response);
 }
 
 /// Checks the answer to a pipeline of equal requests. Each request has its own effect in the log.
@@ -368,7 +391,8 @@ void Clients::follow(Client& client, std::uint32_t number, const SentRequest& as
     client.read_back = asked.request.sequence;
   }
   done_ += done;
-  client.done += done;
+  // Many clients may wait for minutes for a small table of keys. The model checks these refusals.
+  client.done += done || (refused != nullptr && refused->why == Reason::kKeysFull);
   const bool told_where = refused != nullptr && refused->message == "redirected";
   client.failed = !done && !told_where;
   sleep(number, done         ? random_.below(simulation_.knobs.think_time_max + 1)

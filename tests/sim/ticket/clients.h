@@ -14,6 +14,7 @@
 
 #include "services/ticket/query.h"
 #include "services/ticket/request.h"
+#include "tests/sim/checks/refusal_checks.h"
 #include "tests/sim/plan.h"
 #include "tests/sim/ticket/audit.h"
 
@@ -63,6 +64,9 @@ class Clients {
     bool reached_replica = false;
     /// The client's connection, if it sent the request to a peer port.
     std::optional<std::uint32_t> session{};
+    /// True if the member was asked to forward the request instead of redirecting the client.
+    bool forwards = false;
+    Demand demand{};
   };
   struct Client {
     std::uint32_t process = 0;
@@ -104,6 +108,7 @@ class Clients {
   void note(std::uint64_t attempt, Answer answer);
   void process_answers();
   void handle_answer(std::uint64_t id, const Answer& answer);
+  void check_refusal(const Attempt& attempt, const Answer& answer) const;
   void check_repeats(const SentRequest& asked, const ticket::Answer& answer);
   void check_permission(const ticket::Request& request, const ticket::Answer& answer) const;
   void follow_key(Client& client, const ticket::Request& request, const ticket::Answer& answer,
@@ -122,6 +127,8 @@ class Clients {
   /// Completed requests with idempotency keys. Clients sometimes repeat one of them.
   std::vector<ticket::Request> used_keys_;
   std::uint64_t distinct_ = 0;  // number of requests that used a unique batch size
+  /// Counts the requests that could be made for a Redis counter.
+  std::uint64_t turn_ = 0;
   std::vector<std::pair<std::uint64_t, Answer>> answers_;
   std::uint64_t done_ = 0;
   std::uint64_t wanted_ = 0;

@@ -18,6 +18,20 @@ constexpr std::uint64_t kMaxRepeats = 9;
 constexpr const char* kDoomed = "doomed";
 constexpr const char* kEdge = "edge";
 
+/// Turns some requests into requests for a Redis counter. `turn` selects which ones.
+void use_as_counter(ticket::Request& request, std::uint64_t turn) {
+  if (request.sequence.empty() || !request.key.empty() || turn % 2 == 0) return;
+  if (request.kind == Kind::kAdvance) {
+    request.kind = Kind::kExceed;
+  } else if (request.times > 1 || turn % 16 > 3) {
+    request.kind = Kind::kIncrement;
+  } else if (turn % 16 == 1) {
+    request.kind = Kind::kInitialize;
+  } else {
+    request = {Kind::kRead, request.sequence, 0};
+  }
+}
+
 }  // namespace
 
 std::string Clients::sequence_name(std::uint64_t number) const {
@@ -97,6 +111,7 @@ ticket::Request Clients::draw_request(std::uint32_t number) {
     request.key = "c" + std::to_string(number) + "-" + std::to_string(++client.keys);
     client.keyed = request;
   }
+  use_as_counter(request, ++turn_);
   return request;
 }
 

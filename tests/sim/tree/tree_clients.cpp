@@ -174,7 +174,7 @@ void TreeClients::step(std::uint32_t number) {
   if (!connection->is_attached) return sleep(number, random_.below(kMaxPause));
   switch (random_.below(5)) {
     case 0:
-      ping(connection);
+      random_.chance(1, 2) ? ping(connection) : change_watches(connection);
       break;
     case 1:
       read_and_watch(connection);
@@ -313,11 +313,36 @@ void TreeClients::read_and_watch(const std::shared_ptr<Connection>& connection) 
                 modified);
       } else if (!connection->watch) {
         require(connection->tree()->watches().add(*connection, path, tree::kDataWatch),
-                "the node refused to add a watch, although the connection has no other watches");
+                "the node refused one of a few watches");
         connection->watch = {path, modified};
       }
       connection->report_contact();
     });
+  });
+}
+
+/// Adds or removes watches of any kinds. That must not affect the connection's other watches.
+void TreeClients::change_watches(const std::shared_ptr<Connection>& connection) {
+  const std::string path = random_.chance(1, 4) ? "/" : draw_path();
+  const auto kinds = static_cast<std::uint8_t>(random_.between(1, tree::kAnyWatch));
+  const bool adds = random_.chance(1, 2);
+  run_on_node(connection, [path, kinds, adds](Connection& here, tree::Tree& tree) {
+    tree.heard(here);
+    tree::Watches& watches = tree.watches();
+    const auto others = static_cast<std::uint8_t>(tree::kAnyWatch & ~kinds);
+    const bool had_others = watches.has(here, path, others);
+    if (adds) {
+      require(watches.add(here, path, kinds), "the node refused one of a few watches");
+    } else {
+      watches.remove(here, path, kinds);
+      if (here.watch && here.watch->path == path && (kinds & tree::kDataWatch) != 0) {
+        here.watch.reset();
+      }
+    }
+    require(watches.has(here, path, kinds) == adds && watches.has(here, path, others) == had_others,
+            "the wrong watches on ", path, " were added or removed");
+    watches.check_invariants();
+    here.report_contact();
   });
 }
 

@@ -67,6 +67,7 @@ class TreeClients {
   void ping(const std::shared_ptr<Connection>& connection);
   void write(const std::shared_ptr<Connection>& connection);
   void read_and_watch(const std::shared_ptr<Connection>& connection);
+  void change_watches(const std::shared_ptr<Connection>& connection);
   void list(const std::shared_ptr<Connection>& connection);
   void count(const std::shared_ptr<Connection>& connection);
   tree::Change draw_change(Client& client);

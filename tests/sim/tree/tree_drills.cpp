@@ -51,8 +51,18 @@ void check_session_timing(Simulation& simulation, Drills& drills) {
   IdleClient client(member);
   drills.await("a session is opened", {0, Drills::kAtOnce},
                [&client] { return client.is_attached; });
-  simulation.run_for(drills.random().below(kSessionTimeout / 2));
-  member.on_loop([&] { member.service<tree::Tree>().heard(client); });
+  const auto ping_after = [&](Micros span) {
+    simulation.run_for(span);
+    require(!client.is_lost, "drill: a client that pings in time loses its session");
+    member.on_loop([&] { member.service<tree::Tree>().heard(client); });
+  };
+  drills.while_slow([&] {
+    constexpr int kPings = 15;
+    for (int i = 0; i < kPings; ++i) {
+      ping_after(drills.random().between(kSessionTimeout / 3, kSessionTimeout * 2 / 3));
+    }
+  });
+  ping_after(drills.random().between(kSessionTimeout / 4, kSessionTimeout / 2));
   drills.await("a silent session expires",
                {Drills::shortest(kSessionTimeout * 5 / 4), kSessionTimeout * 3 / 2},
                [&client] { return client.is_lost; });

@@ -8,9 +8,9 @@ namespace ticketd::sim {
 class Drills;
 class Simulation;
 
-/// Checks that a session expires 1.25 to 1.5 session timeouts after its client's last message. The
-/// range allows for clock drift, for up to 100 ms of rounding, and for the leader checking only
-/// every 200 ms.
+/// Checks that a session lasts while its client pings, also with slow links and disks. It must
+/// expire 1.25 to 1.5 session timeouts after the last message. The range allows for clock drift,
+/// for up to 100 ms of rounding, and for the leader checking only every 200 ms.
 void check_session_timing(Simulation& simulation, Drills& drills);
 
 /// Checks that the leader deletes all expired znodes, even if they fill several pages. The leader

@@ -8,6 +8,7 @@
 #include "tests/sim/tree/tree_audit.h"
 #include "tests/sim/tree/tree_clients.h"
 #include "tests/sim/tree/tree_drills.h"
+#include "tests/sim/tree/tree_ways.h"
 #include "tests/sim/violation.h"
 
 namespace ticketd::sim {
@@ -28,7 +29,10 @@ void check_tree_totals(const ReferenceLog& reference) {
 class TreeWorkload final : public Workload {
  public:
   TreeWorkload(Simulation& simulation, unsigned clients)
-      : simulation_(simulation), has_clients_(clients > 0), clients_(simulation, clients, audit_) {
+      : simulation_(simulation),
+        has_clients_(clients > 0),
+        clients_(simulation, clients, audit_),
+        ways_(simulation) {
     Random random = stream(simulation.plan.seed, "pages of the tree");
     if (!simulation.plan.calm && random.chance(1, 3)) records_at_once_ = random.between(1, 3);
   }
@@ -54,6 +58,7 @@ class TreeWorkload final : public Workload {
     if (has_clients_) clients_.check_answers();
   }
   void process_ended(const Process& process) override { clients_.process_ended(process); }
+  Ways ways() override { return ways_.all(); }
 
   std::string leftovers() const override {
     if (audit_.sessions() == 0) return {};
@@ -79,6 +84,7 @@ class TreeWorkload final : public Workload {
   std::optional<std::size_t> records_at_once_;
   TreeAudit audit_;
   TreeClients clients_;
+  TreeWays ways_;
 };
 
 unsigned draw_tree_clients(std::uint64_t seed) {

@@ -17,7 +17,8 @@ namespace {
 struct OpenCall {
   OpenCall() {
     simulation.calls.send<int>(
-        process, "a request", kSecond, [this](Calls::Done<int> done) { reply = std::move(done); },
+        process, "a request", {}, kSecond,
+        [this](Calls::Done<int> done) { reply = std::move(done); },
         [this](services::Answer<int> given) { answer = std::move(given); });
   }
   Simulation simulation{Plan{.faults = {}, .calm = true}};

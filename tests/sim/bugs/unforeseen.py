@@ -1,0 +1,104 @@
+"""Bugs that were chosen without knowledge of the checks."""
+
+from .bug import Bug, Edit
+from .states import LOW_SPACE, SHORT
+
+LOCKS = (*SHORT, "--lock-clients", "3")
+WITH_LEARNER = ("--faults", "upgrades,stops,crashes", "--nodes", "2", "--learners", "1",
+                "--operations", "300")
+PHASES = "tests/process/phases_test.py"
+
+BUGS = (
+    Bug("locks-do-not-expire-while-space-is-low",
+        "locks do not expire while space is low", (
+            Edit("services/lock/locks_leader.cpp",
+                 "closed() || full(1, false)) {",
+                 "closed() || full(1)) {"),),
+        LOW_SPACE),
+    Bug("at-least-not-woken-behind-other-sequence",
+        "a wait for a number is not woken if its entry changes another sequence first", (
+            Edit("services/ticket/queries.cpp",
+                 "first->first.first != operation.sequence) continue;",
+                 "first->first.first != operation.sequence) return;"),)),
+    Bug("waiter-is-checked-for-disconnect-only-once",
+        "a waiter's connection is checked only once", (
+            Edit("services/lock/waits.cpp",
+                 "      schedule(now, held);\n",
+                 "      held->second.check = by_time_.emplace(held->second.wait.until, held);\n"),),
+        LOCKS),
+    Bug("tree-contact-counts-from-the-reply",
+        "a member dates its contact with the leader from the reply", (
+            Edit("services/tree/tree_leader.cpp",
+                 "if (confirmed) note_contact(now);",
+                 "if (confirmed) note_contact(host_->now());"),),
+        (*SHORT, "--tree-clients", "2")),
+    Bug("series-totals-stale-after-snapshot",
+        "a snapshot leaves the totals of series in memory unchanged", (
+            Edit("services/series/series.cpp",
+                 "  LeaderService::replaced(index);\n  load_totals();\n",
+                 "  LeaderService::replaced(index);\n"),),
+        (*SHORT, "--series-clients", "2")),
+    Bug("minute-of-releases-does-not-start-again",
+        "a later release does not restart the minute of remembering", (
+            Edit("services/lock/state_machine.cpp",
+                 "lock.released_us = now_us_;",
+                 "if (lock.releases.size() == 1) lock.released_us = now_us_;"),),
+        ("--lock-clients", "4")),
+    Bug("upgrade-ignores-learners",
+        "a log format is activated that a learner cannot read", (
+            Edit("replica/members/membership.cpp",
+                 "continue;\n    const std::string node = ",
+                 "continue;\n    if (!member.voter) continue;\n    const std::string node = "),),
+        WITH_LEARNER),
+)
+
+TESTED_BUGS = (
+    Bug("counter-transaction-not-forwarded",
+        "a follower redirects a transaction of counters", (
+            Edit("redis/connection.cpp",
+                 "CommandId::kOfCounters) if_follower_",
+                 "CommandId::kOfCounters && !is_queued(*command)) if_follower_"),),
+        test="tests/process/states_test.py"),
+    Bug("watch-ignores-what-scripts-saw",
+        "WATCH ignores what a script has read", (
+            Edit("redis/connection_locks.cpp",
+                 ".watches = watches_,",
+                 ".watches = nullptr,"),),
+        test="tests/process/redis_comparison_test.py"),
+    Bug("waiter-with-long-ttl-loses-its-place",
+        "a waiter with a long time to live renews its place too seldom", (
+            Edit("cli/lock/commands_lock.cpp",
+                 "answer->sent + lease_.interval()));",
+                 "answer->sent + lease_.ttl / 6));"),),
+        test=PHASES),
+    Bug("first-deadlines-count-from-the-reply",
+        "the job's first deadlines count from a late reply", (
+            Edit("cli/lock/commands_lock.cpp",
+                 "lease_.deadlines(held.sent));",
+                 "lease_.deadlines(BootClock::now()));"),),
+        test=PHASES),
+    Bug("ended-job-gives-up-its-hold",
+        "a job that is ended as lost gives up its --hold", (
+            Edit("cli/lock/commands_lock.cpp",
+                 "!report.has_run || BootClock::now() >= hold_end",
+                 "true"),),
+        test=PHASES),
+    Bug("one-unrelated-address-counts-as-all",
+        "one address of an unrelated cluster counts as all", (
+            Edit("cli/lock/lock_client.cpp",
+                 "is_foreign ? foreign_calls_ + 1 : 0;",
+                 "foreign_calls_ + (is_foreign ? 1 : 0);"),),
+        test=PHASES),
+    Bug("deleting-resumed-series-lowers-paused-count",
+        "deleting a resumed series lowers the count of paused ones", (
+            Edit("services/series/changes.cpp",
+                 "if (series.stored.is_paused(totals_)) --totals_",
+                 "if (totals_.is_paused) --totals_"),),
+        test="test_series"),
+    Bug("late-name-lookup-is-the-last-one",
+        "a name is never looked up again after a late lookup", (
+            Edit("net/peer_link.cpp",
+                 "self->resolving_ = false;",
+                 "self->resolving_ = self->state_ != State::kResolving;"),),
+        test="test_net_client"),
+)

@@ -1,0 +1,39 @@
+#include "tests/sim/checks/refusal_checks.h"
+
+#include <variant>
+
+#include "tests/sim/simulation.h"
+#include "tests/sim/violation.h"
+
+namespace ticketd::sim {
+
+void RefusalChecks::note_low_space() { space_was_low_at_ = simulation_.events.now(); }
+
+void RefusalChecks::check(const Process& process, std::string_view what, Demand demand, Micros sent,
+                          const Response& response) const {
+  using enum services::Reason;
+  const std::optional<Micros> steady_since = simulation_.liveness.steady_since(process);
+  const bool is_steady = steady_since && *steady_since <= sent;
+  simulation_.statistics.steady_requests += is_steady ? 1 : 0;
+  if (is_served(response)) return;
+  const auto* refusal = std::get_if<services::Refusal>(&response);
+  const auto is = [refusal](services::Reason why) { return refusal && refusal->why == why; };
+  // The audits compare these refusals with the log, and with the nodes' options.
+  if (refusal != nullptr && (arises_when_applied(refusal->why) || is(kForbidden))) return;
+  const auto require_that = [&](bool holds, const char* otherwise) {
+    require(holds, what, " at process ", process.index(), " is ", text_of(response), ", although ",
+            otherwise);
+  };
+  if (is(kNoSpace)) {
+    require_that(demand.need == Need::kSpace, "it needs no space");
+    const bool was_low =
+        space_was_low_at_ && sent <= *space_was_low_at_ + LivenessChecks::kSpaceReportTimeout;
+    return require_that(was_low, "no member has been low on space lately");
+  }
+  const bool has_newest_format = simulation_.knobs.first_log_format == raft::kNewestLogFormat;
+  if (is(kBusy) && (demand.may_be_busy || !has_newest_format)) return;
+  if (refusal == nullptr && demand.may_be_unknown) return;
+  require_that(!is_steady, "no fault has affected it");
+}
+
+}  // namespace ticketd::sim

@@ -1,0 +1,219 @@
+// The table of states against requests: each function describes one state, and Endurance checks it.
+#include <algorithm>
+#include <utility>
+
+#include "replica/replica.h"
+#include "tests/sim/faults/drills.h"
+#include "tests/sim/faults/endurance.h"
+#include "tests/sim/simulation.h"
+#include "tests/sim/ticket/ticket_ways.h"
+#include "tests/sim/violation.h"
+
+namespace ticketd::sim {
+
+namespace {
+
+/// Time limit for a request that waits for no timer, except for a few group commits.
+constexpr Micros kPrompt = 3 * Drills::kAtOnce;
+/// A member serves the tree only if it has had contact with the leader within a second.
+constexpr Micros kTreeContact = 1'500'000;
+
+Expected always_served(const Process& /*process*/, Need /*need*/) { return Expected::kServed; }
+
+}  // namespace
+
+void Drills::endure_condition() {
+  const Plan& plan = simulation_.plan;
+  Ways ways = ticket_ways(simulation_);
+  for (std::size_t i = 0; i < simulation_.workloads.size(); ++i) {
+    if (plan.workload_clients[i] == 0) continue;
+    std::ranges::move(simulation_.workloads[i]->ways(), std::back_inserter(ways));
+  }
+  Endurance endurance(simulation_, random_, std::move(ways));
+  await_empty_services();
+  // The reports of low space from the time of the faults may still be in effect.
+  require_service("all nodes are healthy", {simulation_.leader()});
+  endurance.prepare();
+
+  const bool has_spare = configuration().voter_count() >= 3;
+  std::vector<Condition (Drills::*)()> rows = {&Drills::old_member_runs, &Drills::all_is_slow};
+  const auto add = [&](bool is_enabled, Condition (Drills::*row)()) {
+    if (is_enabled) rows.push_back(row);
+  };
+  add(plan.faults.has(Fault::kFullDisk), &Drills::space_is_low);
+  add(plan.faults.has(Fault::kPartitions) && has_spare, &Drills::member_is_cut_off);
+  add(plan.faults.has(Fault::kHungDisk) && has_spare, &Drills::member_is_stalled);
+  add(plan.faults.has(Fault::kTransfers) && has_spare, &Drills::leadership_moves);
+  add(plan.faults.has(Fault::kMembership), &Drills::joiner_is_stalled);
+  const std::vector<Process*> members = running();
+  const Condition condition = (this->*rows[random_.below(rows.size())])();
+  simulation_.log(*members.front(), "begins the drill in which ", condition.name);
+  const raft::Term term = simulation_.leader()->replica().node().current_term();
+  endurance.run(condition, members);
+  const Process* leader = simulation_.leader();
+  require(condition.disrupts || condition.renew ||
+              (leader != nullptr && leader->replica().node().current_term() == term),
+          "drill: the leader was deposed while ", condition.name);
+  await_empty_services();
+}
+
+/// A count that has drifted would reach its limit one day, and refuse requests for no reason.
+void Drills::await_empty_services() {
+  await("no member counts a client or a request any more", {0, kDefaultTimeout},
+        [this] { return std::ranges::all_of(running(), &Process::holds_nothing); });
+}
+
+/// A learner's space does not matter.
+Condition Drills::space_is_low() {
+  Process& member = random_process();
+  const bool votes = configuration().is_voter(member.durable().member());
+  // A node measures its space at the checkpoint after a change, and once a second while it is low.
+  // It reports the result every five heartbeats.
+  constexpr Micros kReported = 2'500'000;
+  return {.name = "process " + std::to_string(member.index()) + " is low on space",
+          .expected =
+              [votes](const Process&, Need need) {
+                return votes && need == Need::kSpace ? Expected::kNoSpace : Expected::kServed;
+              },
+          .begin =
+              [this, &member] {
+                member.disk().set_space(true, false);
+                // Write an entry, so that a checkpoint follows.
+                ticket_ways(simulation_).front().ask(*simulation_.leader(), [](const Response&) {});
+              },
+          .end = [&member] { member.disk().set_space(false, false); },
+          .onset = kReported,
+          .recovery = kReported,
+          .patience = kPrompt};
+}
+
+/// Half of the time, the member is the leader. It must not serve reads while it still thinks so.
+Condition Drills::member_is_cut_off() {
+  Process& member = random_.chance(1, 2) ? *simulation_.leader() : random_process();
+  const bool leads = &member == simulation_.leader();
+  const Micros settled = election_time_limit() + kTreeContact;
+  return {.name = "process " + std::to_string(member.index()) + " is cut off",
+          .expected =
+              [&member](const Process& asked, Need need) {
+                return &asked == &member && need != Need::kMember ? Expected::kNoLeader
+                                                                  : Expected::kServed;
+              },
+          .begin = [this, &member] { cut(links_of({&member})); },
+          .end = [this, &member] { heal(links_of({&member})); },
+          .onset = settled,
+          .recovery = settled,
+          .disrupts = leads,
+          .fails_at_once = true,
+          .patience = kPrompt};
+}
+
+/// The member is alive, but its disk makes no progress. An operator may choose it as the leader.
+Condition Drills::member_is_stalled() {
+  const std::vector<Process*> followers = running({simulation_.leader()});
+  Process& member = *followers[random_.below(followers.size())];
+  const bool is_chosen = random_.chance(1, 2);
+  const Micros settled = is_chosen ? 2 * election_time_limit() + kTreeContact : kTreeContact;
+  return {.name = "the disk of process " + std::to_string(member.index()) + " hangs",
+          .expected =
+              [&member](const Process& asked, Need) {
+                return &asked == &member ? Expected::kAnything : Expected::kServed;
+              },
+          .begin =
+              [this, &member, is_chosen] {
+                member.disk().hang_until(simulation_.events.now() + kUntilHealed);
+                if (is_chosen) request_transfer(member.node_id());
+              },
+          .end = [&member] { member.disk().heal(); },
+          .onset = settled,
+          .recovery = settled,
+          .disrupts = is_chosen,
+          .patience = kPrompt};
+}
+
+/// A node has been admitted, and answers heartbeats, but cannot save the log.
+Condition Drills::joiner_is_stalled() {
+  Process& joiner = simulation_.add_process(raft::NodeId(2'000'000));
+  simulation_.operators.join(joiner, false, false);
+  await("a node is admitted", {0, kDefaultTimeout}, [&joiner] { return joiner.up(); });
+  return {.name = "the disk of a new node hangs",
+          .expected = always_served,
+          // Only the first spell is free of harm. Afterwards the node may have become a voter.
+          .begin =
+              [this, &joiner, is_first = true]() mutable {
+                if (!std::exchange(is_first, false)) return;
+                joiner.disk().hang_until(simulation_.events.now() + kUntilHealed);
+              },
+          .end = [&joiner] { joiner.disk().heal(); },
+          .patience = kPrompt};
+}
+
+/// A planned change of leader fails no request.
+Condition Drills::leadership_moves() {
+  return {.name = "leadership is transferred again and again",
+          .expected = always_served,
+          .renew = [this] { request_transfer(std::nullopt); },
+          .renewal_max = log_uniform(random_, kSecond / 4, 4 * kSecond)};
+}
+
+/// A voter hears from a member of the cluster that this one was recovered from. It counts for five
+/// seconds, and the voter hears from it again just in time.
+Condition Drills::old_member_runs() {
+  Process* voter = nullptr;
+  while (voter == nullptr || !configuration().is_voter(voter->durable().member())) {
+    voter = &random_process();
+  }
+  const auto hear = [this, voter] {
+    voter->on_loop([this, voter] {
+      const std::uint64_t earlier = simulation_.cluster_id | std::uint64_t{0xff} << 32;
+      voter->replica().peers().told_of_other_cluster(earlier, raft::NodeId(1), "10.9.9.9:9000");
+    });
+  };
+  constexpr Micros kCounts = 5'000'000;
+  const Micros settled = election_time_limit() + kTreeContact;
+  return {.name = "a member of an earlier cluster runs",
+          .expected =
+              [](const Process&, Need need) {
+                if (need == Need::kLeader) return Expected::kAnything;
+                return need == Need::kMember ? Expected::kServed : Expected::kNotServed;
+              },
+          .end = hear,
+          .renew = hear,
+          .renewal_max = shortest(kCounts),
+          .onset = settled,
+          .lingers = shortest(kCounts),
+          .recovery = longest(kCounts) + settled,
+          .disrupts = true,
+          .patience = kPrompt};
+}
+
+/// Each message and each write takes a good part of the time that its sender is willing to wait.
+Condition Drills::all_is_slow() {
+  Knobs& knobs = simulation_.knobs;
+  constexpr Micros kStepsPerRequest = 32;
+  // A member of the tree must confirm its contact with the leader within a second.
+  const Micros step = std::min(knobs.raft.election_timeout_min / 5,
+                               std::min(knobs.request_timeout / 2, kSecond) / kStepsPerRequest);
+  const auto set = [&knobs](Micros longest_step) {
+    knobs.delay_min = knobs.write_min = longest_step / 2;
+    knobs.delay_max = knobs.write_max = longest_step;
+  };
+  return {.name = "the network and the disks are slow",
+          .expected = always_served,
+          .begin = [set, step] { set(step); },
+          .end = [set, usual = knobs.delay_max] { set(usual); }};
+}
+
+void Drills::while_slow(const std::function<void()>& action) {
+  const Condition slow = all_is_slow();
+  slow.begin();
+  action();
+  slow.end();
+}
+
+void Drills::request_transfer(std::optional<raft::NodeId> target) {
+  Process* leader = simulation_.leader();
+  if (leader == nullptr) return;
+  simulation_.network.client_call(*leader, net::TransferCall{target}, kAtOnce, [](const auto&) {});
+}
+
+}  // namespace ticketd::sim

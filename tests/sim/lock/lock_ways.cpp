@@ -1,0 +1,91 @@
+#include "tests/sim/lock/lock_ways.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "tests/sim/lock/lock_calls.h"
+#include "tests/sim/lock/lock_model.h"
+#include "tests/sim/simulation.h"
+
+namespace ticketd::sim {
+
+namespace {
+
+/// Locks are taken for up to this long, so that they expire in another state of the cluster.
+constexpr std::uint64_t kWayTtlMsMax = 20'000;
+/// Time limit for a cluster that accepts changes to free an expired lock.
+constexpr Micros kOverdue = 1'000'000;
+
+/// Returns a way that sends a change, and then fails if an expired lock is still held.
+Way await_sweeps(Simulation& simulation, const LockModel& model, const Way& change) {
+  const auto check = [&simulation, &model](const Response& response) -> Response {
+    const services::Position& last = simulation.oracle.reference.position();
+    for (const lock::View& view : model.held(last.index.value)) {
+      if (is_served(response) && view.expires_us != 0 &&
+          view.expires_us + kOverdue < last.time_us) {
+        return services::Unknown{text_of(view) + " is overdue"};
+      }
+    }
+    return response;
+  };
+  return {"the expiry of locks", change.need,
+          [check, ask = change.ask](Process& process, const Way::Done& done) {
+            ask(process, [check, done](const Response& response) { done(check(response)); });
+          }};
+}
+
+}  // namespace
+
+Ways lock_ways(Simulation& simulation, LockCalls& calls, const LockModel& model) {
+  constexpr std::uint64_t kHourMs = 3'600'000;
+  const auto number = [&simulation, &model] {
+    return model.view("way", simulation.oracle.reference.last().value).number;
+  };
+  const auto unused = [&simulation] {
+    return "way-" + std::to_string(simulation.statistics.requests);
+  };
+  const auto transaction = [](std::function<void(lock::Draft&)> work) {
+    return LockCall{.request = {}, .attempt = [work = std::move(work)](lock::Draft& draft) {
+                      work(draft);
+                      return true;
+                    }};
+  };
+  Ways ways;
+  const auto add = [&](std::string name, Need need, std::function<LockCall()> make) {
+    const auto ask = [&calls, make = std::move(make)](Process& process, const Way::Done& done) {
+      const auto call = std::make_shared<LockCall>(make());
+      call->done = [done](const lock::Answer& answer) { done(response_of(answer)); };
+      calls.send(process, call);
+    };
+    ways.push_back({std::move(name), need, ask});
+  };
+  using enum Need;
+  add("a take by the holder", kChange, [] { return LockCall{lock::Take{"way", "a", kHourMs}}; });
+  add("a wait by the holder", kChange, [] { return LockCall{lock::Take{"way", "a", kHourMs, 1}}; });
+  add("a take of a held lock", kChange, [] { return LockCall{lock::Take{"way", "b", 1}}; });
+  add("a wait for a held lock", kSpace, [unused] {
+    return LockCall{lock::Take{"way", unused(), 1, 1}};
+  });
+  add("a take of a free lock", kSpace,
+      [unused, random = stream(simulation.plan.seed, "ways of locks")]() mutable {
+        return LockCall{lock::Take{unused(), "a", random.between(1, kWayTtlMsMax)}};
+      });
+  add("a renewal", kChange, [number] { return LockCall{lock::Renew{"way", "a", number(), 1}}; });
+  ways.push_back(await_sweeps(simulation, model, ways.back()));
+  add("a release", kChange, [] { return LockCall{lock::Release{"way", "b", 1}}; });
+  add("leaving a queue", kChange, [] { return LockCall{lock::Leave{"way", "b"}}; });
+  add("a transaction that takes a lock", kSpace, [=] {
+    return transaction([name = unused()](lock::Draft& draft) { draft.put(name, "a", 1); });
+  });
+  add("a transaction that keeps a lock", kChange,
+      [=] { return transaction([](lock::Draft& draft) { draft.put("kept", "a", 0); }); });
+  add("a transaction that reads a lock", kLeader,
+      [=] { return transaction([](lock::Draft& draft) { draft.owner("free"); }); });
+  add("a read of a lock", kLeader, [] { return LockCall{lock::Show{"way"}}; });
+  add("a list of locks", kLeader, [] { return LockCall{lock::List{"w", "", 2}}; });
+  add("a long poll", kLeader, [number] { return LockCall{lock::Show{"way"}, 1, number()}; });
+  return ways;
+}
+
+}  // namespace ticketd::sim

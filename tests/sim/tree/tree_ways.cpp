@@ -1,0 +1,97 @@
+#include "tests/sim/tree/tree_ways.h"
+
+#include <utility>
+
+#include "services/tree/tree.h"
+#include "tests/sim/simulation.h"
+#include "tests/sim/violation.h"
+
+namespace ticketd::sim {
+
+namespace {
+
+constexpr std::uint32_t kVisitTimeoutMs = 4'000;
+/// Writes and syncs have no timeout while the member has contact with the leader. They wait for a
+/// hung disk, or for a cluster that accepts no changes, which may last for a whole drill.
+constexpr Micros kVisitMax = 120'000'000;
+/// The numbers of other clients are below this one.
+constexpr std::uint64_t kFirstVisitor = std::uint64_t{1} << 62;
+
+}  // namespace
+
+class TreeWays::Visitor final : public tree::Client {
+ public:
+  Visitor(std::uint64_t number, tree::Tree& tree, tree::Change change,
+          Calls::Done<std::monostate> done)
+      : tree::Client(number), tree_(tree), change_(std::move(change)), done_(std::move(done)) {}
+
+  void on_attached(const std::optional<tree::Attached>& attached) override {
+    require(attached.has_value(), "a new session has expired at once");
+  }
+  void on_settled() override {
+    if (std::exchange(has_sent_, true)) return;
+    require(tree_.write(*this, {change_}), "a short write does not fit into a log entry");
+    tree_.close_session(*this);
+  }
+  void on_written(const tree::Outcome& outcome) override {
+    if (!done_) return tree_.leave(*this);
+    const bool lacks_space = outcome.results.at(0).code == tree::Code::kSystemError;
+    finish(lacks_space ? services::Refusal{services::Reason::kNoSpace, "SystemError"} : Response());
+  }
+  void on_lost(std::string_view why) override { finish(services::Unknown{std::string(why)}); }
+  void on_event(const tree::Event& /*event*/, tree::Zxid /*zxid*/) override {}
+  void on_contact() override {}
+  const tree::Identities& identities() const override { return identities_; }
+
+ private:
+  void finish(Response response) {
+    if (const auto done = std::exchange(done_, nullptr)) done(std::move(response));
+  }
+
+  tree::Tree& tree_;
+  const tree::Change change_;
+  Calls::Done<std::monostate> done_;
+  const tree::Identities identities_;
+  bool has_sent_ = false;
+};
+
+TreeWays::TreeWays(Simulation& simulation) : simulation_(simulation) {}
+TreeWays::~TreeWays() = default;
+
+Way TreeWays::changing(std::string name, Need need, const tree::Change& change) {
+  const auto ask = [=, this](Process& process, const Way::Done& done) {
+    const auto visit = [this, &process, change](const Calls::Done<std::monostate>& reply) {
+      auto& tree = process.service<tree::Tree>();
+      // Like the front end, accept no client without contact with the leader.
+      if (!tree.is_serving()) return reply(services::Refusal{.message = "not serving"});
+      visitors_.push_back(
+          std::make_unique<Visitor>(kFirstVisitor + visitors_.size(), tree, change, reply));
+      tree.open(*visitors_.back(), kVisitTimeoutMs);
+    };
+    simulation_.calls.send<std::monostate>(process, name, {need}, kVisitMax, visit, done);
+  };
+  return {std::move(name), need, ask};
+}
+
+Ways TreeWays::all() {
+  using enum tree::Node::Kind;
+  const auto sync = [this](Process& process, const Way::Done& done) {
+    const auto ask = [&process](const Calls::Done<std::monostate>& reply) {
+      process.service<tree::Tree>().sync([reply](bool is_done) {
+        reply(is_done ? Response() : services::Refusal{.message = "not confirmed"});
+      });
+    };
+    simulation_.calls.send<std::monostate>(process, "a sync", {Need::kLeader}, kVisitMax, ask,
+                                           done);
+  };
+  return {
+      changing("a create", Need::kSpace, tree::Create{"/way", "", {}, kPersistent, false, 0}),
+      changing("an ephemeral create", Need::kSpace,
+               tree::Create{"/way/", "", {}, kEphemeral, true, 0}),
+      changing("a write of data", Need::kSpace, tree::SetData{"/way", "x", tree::kAnyVersion}),
+      changing("a deletion of a znode", Need::kChange, tree::Delete{"/gone", tree::kAnyVersion}),
+      changing("a check of a version", Need::kChange, tree::Check{"/way", 0}),
+      {"a sync", Need::kLeader, sync}};
+}
+
+}  // namespace ticketd::sim

@@ -1,0 +1,34 @@
+// The kinds of requests of the tree service.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "services/tree/command.h"
+#include "tests/sim/way.h"
+
+namespace ticketd::sim {
+
+class Simulation;
+
+/// Each request, except for a sync, opens its own session, makes one change, and closes the
+/// session. Owned by the tree workload.
+class TreeWays {
+ public:
+  explicit TreeWays(Simulation& simulation);
+  ~TreeWays();
+
+  Ways all();
+
+ private:
+  class Visitor;
+
+  Way changing(std::string name, Need need, const tree::Change& change);
+
+  Simulation& simulation_;
+  /// Members refer to visitors until their sessions end, so all are kept.
+  std::vector<std::unique_ptr<Visitor>> visitors_;
+};
+
+}  // namespace ticketd::sim
