@@ -72,7 +72,9 @@ class LeaderService : public Proposer<Request, Outcome> {
   }
 
   /// Answers a read from this member's state, which may be old. Needs no leader.
-  void read_here(Request request, Done done) { load_and_read(std::move(request), std::move(done)); }
+  void read_here(Request request, Done done) {
+    load_and_read(std::move(request), host().now() + host().timeout(), std::move(done));
+  }
 
   bool serve(std::string_view bytes, raft::Micros timeout,
              std::function<void(LeaderReply)> reply) final {
@@ -84,15 +86,26 @@ class LeaderService : public Proposer<Request, Outcome> {
     if (auto refusal = this->closed()) {
       done(Answers(asked.size(), *refusal));
     } else if (is_read(effect_of(asked.front()))) {
-      serve_reads(std::move(asked), std::move(done));
+      serve_reads(std::move(asked), timeout, std::move(done));
     } else {
       serve_changes(std::move(asked), bytes.size(), timeout, std::move(done));
     }
     return true;
   }
+  std::optional<raft::Time> next_deadline() const override {
+    const std::optional<raft::Time> others = Proposer<Request, Outcome>::next_deadline();
+    return loading_.empty() ? others : earliest({others, loading_.begin()->first.deadline});
+  }
+  void tick(raft::Time now) override {
+    Proposer<Request, Outcome>::tick(now);
+    while (!loading_.empty() && loading_.begin()->first.deadline <= now) {
+      loading_.extract(loading_.begin())
+          .mapped()(Refusal{Reason::kBusy, "the disk did not answer in time; try again"});
+    }
+  }
   void close() override {
     lifetime_.end();
-    for (const auto& [id, waiting] : std::exchange(loading_, {})) {
+    for (const auto& [load, waiting] : std::exchange(loading_, {})) {
       waiting(Refusal{Reason::kNoLeader, "this node is shutting down"});
     }
     Proposer<Request, Outcome>::close();
@@ -157,6 +170,11 @@ class LeaderService : public Proposer<Request, Outcome> {
     Answers answers;
     std::size_t missing = 0;
     GroupDone done;
+  };
+  struct Load {
+    raft::Time deadline;
+    std::uint64_t number = 0;
+    auto operator<=>(const Load&) const = default;
   };
 
   /// Maximum size of all unanswered changes, and therefore of a log entry.
@@ -257,11 +275,13 @@ class LeaderService : public Proposer<Request, Outcome> {
       if (--all->missing == 0) all->done(std::move(all->answers));
     };
   }
-  void serve_reads(std::vector<Request> reads, GroupDone done) {
+  void serve_reads(std::vector<Request> reads, raft::Micros timeout, GroupDone done) {
     const auto all = collect(reads.size(), std::move(done));
-    for (std::size_t i = 0; i < reads.size(); ++i) serve_read(std::move(reads[i]), part_of(all, i));
+    for (std::size_t i = 0; i < reads.size(); ++i) {
+      serve_read(std::move(reads[i]), host().now() + timeout, part_of(all, i));
+    }
   }
-  void serve_read(Request request, Done done) {
+  void serve_read(Request request, raft::Time deadline, Done done) {
     const std::size_t is_long = effect_of(request) == Effect::kLongRead ? 1 : 0;
     if (pending_reads_ >= kPendingReadsMax ||
         pending_long_reads_ + is_long > kPendingLongReadsMax) {
@@ -269,16 +289,16 @@ class LeaderService : public Proposer<Request, Outcome> {
     }
     ++pending_reads_;
     pending_long_reads_ += is_long;
-    host().confirm_read([this, is_long, asked = std::move(request),
+    host().confirm_read([this, is_long, deadline, asked = std::move(request),
                          done = std::move(done)](bool confirmed) mutable {
       --pending_reads_;
       pending_long_reads_ -= is_long;
-      if (confirmed) return load_and_read(std::move(asked), std::move(done));
+      if (confirmed) return load_and_read(std::move(asked), deadline, std::move(done));
       done(Refusal{Reason::kNoLeader, "leadership was lost; try again"});
     });
   }
   /// A confirmed read stays linearizable while it waits, because the state only gets newer.
-  void load_and_read(Request request, Done done, int rounds = 0) {
+  void load_and_read(Request request, raft::Time deadline, Done done, int rounds = 0) {
     Needs needs = rounds < kLoadingRoundsMax ? needs_of(request) : Needs{};
     const bool has_keys = !needs.keys.empty();
     if (!has_keys && !needs.range) return done(read(request));
@@ -287,12 +307,16 @@ class LeaderService : public Proposer<Request, Outcome> {
       return done(Refusal{Reason::kBusy, "too many pending reads; try again"});
     }
     loading_records_ += records;
-    loading_.emplace(++last_load_, std::move(done));
+    const Load load{deadline, ++last_load_};
+    loading_.emplace(load, std::move(done));
+    host().wake();
     // The range comes last, because it may depend on the other records.
-    auto loaded = [this, id = last_load_, records, asked = std::move(request),
+    auto loaded = [this, load, records, asked = std::move(request),
                    next = has_keys ? rounds + 1 : kLoadingRoundsMax]() mutable {
       loading_records_ -= records;
-      load_and_read(std::move(asked), std::move(loading_.extract(id).mapped()), next);
+      if (auto waiting = loading_.extract(load)) {
+        load_and_read(std::move(asked), load.deadline, std::move(waiting.mapped()), next);
+      }
     };
     if (has_keys) return host().cache(std::move(needs.keys), std::move(loaded));
     host().cache(*std::move(needs.range), std::move(loaded));
@@ -307,7 +331,7 @@ class LeaderService : public Proposer<Request, Outcome> {
     if (!refusal) refusal = this->full(count, false);
     if (refusal) {
       const bool reads = refusal->why == Reason::kNoSpace && may_be_repetition(changes.front());
-      return reads ? serve_reads(std::move(changes), std::move(done))
+      return reads ? serve_reads(std::move(changes), timeout, std::move(done))
                    : done(Answers(count, *refusal));
     }
     pending_bytes_ += bytes;
@@ -327,9 +351,10 @@ class LeaderService : public Proposer<Request, Outcome> {
   std::size_t pending_bytes_ = 0;
   std::size_t pending_reads_ = 0;
   std::size_t pending_long_reads_ = 0;
-  /// The reads that wait for the disk, by the number of their load.
-  std::map<std::uint64_t, Done> loading_;
+  /// The reads that wait for the disk.
+  std::map<Load, Done> loading_;
   std::uint64_t last_load_ = 0;
+  /// Includes the records of reads that have timed out, because the disk still has to load them.
   std::size_t loading_records_ = 0;
   Lifetime lifetime_;
   /// Unlike lifetime_, lasts beyond close(), so that a late outcome still reaches its client.

@@ -39,6 +39,23 @@ TEST_CASE("a read waits for the disk, and is answered exactly once even if the m
   CHECK(std::holds_alternative<services::Refusal>(answers[2]));
 }
 
+TEST_CASE("a read times out if the disk hangs, and is not answered again when the disk returns") {
+  SlowDisk host;
+  Series series({});
+  series.start(host);
+  std::vector<Answer> answers;
+  series.read_here(List{}, [&](Answer answer) { answers.push_back(std::move(answer)); });
+  const raft::Time deadline = host.now() + host.timeout();
+  CHECK(series.next_deadline() == deadline);
+  series.tick(host.now());
+  CHECK(answers.empty());
+  series.tick(deadline);
+  CHECK(std::get<services::Refusal>(answers.at(0)).why == services::Reason::kBusy);
+  host.loads.at(0)();
+  CHECK(answers.size() == 1);
+  CHECK(series.holds_nothing());
+}
+
 TEST_CASE("the records that reads wait for are limited, and the limit is released afterward") {
   SlowDisk host;
   Series series({});
