@@ -58,7 +58,7 @@ bool ConvergenceChecks::has_serving_leader() const {
 /// Waits until there is a healthy leader. A leader with permanent faults (see Minority) is also
 /// accepted if it commits entries.
 void ConvergenceChecks::await_leader() {
-  Micros since = healed_at_;
+  Micros since = std::max(healed_at_, simulation_.network.clogged_until());
   for (const auto& process : simulation_.processes()) {
     if (!simulation_.minority.includes(*process)) since = std::max(since, process->paused_until());
   }

@@ -137,7 +137,7 @@ Condition Drills::joiner_is_stalled() {
   await("a node is admitted", {0, kDefaultTimeout}, [&joiner] { return joiner.up(); });
   return {.name = "the disk of a new node hangs",
           .expected = always_served,
-          // Only the first spell is free of harm. Afterwards the node may have become a voter.
+          // Hang only once, because the node may be a voter afterwards.
           .begin =
               [this, &joiner, is_first = true]() mutable {
                 if (!std::exchange(is_first, false)) return;

@@ -50,7 +50,7 @@ void Endurance::run(const Condition& condition, const std::vector<Process*>& mem
   for (const bool is_last : {false, true}) {
     spells_.push_back({simulation_.events.now()});
     condition.begin();
-    const bool is_brief = !is_last && random_.chance(1, 4);
+    const bool is_brief = !is_last && condition.onset > 0 && random_.chance(1, 4);
     ask_for(is_brief ? random_.below(condition.onset + 1)
                      : condition.onset + log_uniform(random_, kSecond, kSpellMax),
             true);
