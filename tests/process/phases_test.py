@@ -35,7 +35,7 @@ class ProxiedLocks(ProcessTest):
         self.proxy = self.enterContext(LateReplies(self.node))
 
     def ask(self, method, name, query=""):
-        with Connection(self.node.http_endpoint) as connection:
+        with Connection(self.node.http_endpoint, timeout_s=30) as connection:
             return json.loads(connection.request(method, f"/lock/{name}?{query}",
                                                  ["Accept: application/json"]).body)
 
@@ -88,7 +88,7 @@ class LockPhases(ProxiedLocks):
 
     def phase_terminating(self, name):
         """The lock is lost, and the job has survived SIGTERM."""
-        contender = self.contend(name, "--time-to-live", 3 * SLOWDOWN).started()
+        contender = self.contend(name, "--time-to-live", 9 * SLOWDOWN).started()
         self.unlock(name)
         contender.expect("got TERM")
         return contender
@@ -170,15 +170,15 @@ class LockPhases(ProxiedLocks):
 
 @unittest.skipUnless(TIMING, "measures a margin of a fraction of a second")
 class LockMargin(ProxiedLocks):
-    TTL_S = 4
+    TTL_S = 8
     # `ticketd lock` waits for a reply for a fifth of the time to live.
-    LATE_S = 0.6
+    LATE_S = 1.1
 
     def watch(self, name, contender):
         """Returns how long before the end of its lock the job gets SIGTERM, and if it is alive
         then."""
         def await_end():
-            self.ask("GET", name, f"number={contender.number}&wait_ms=14000")
+            self.ask("GET", name, f"number={contender.number}&wait_ms=28000")
             return time.monotonic(), bool(state_of(contender.command))
         with ThreadPoolExecutor() as pool:
             end = pool.submit(await_end)

@@ -9,7 +9,7 @@ import subprocess
 import unittest
 
 from support import isolation
-from support.harness import ProcessTest, absent, main, scaled, seeded_random, wait_until
+from support.harness import SLOWDOWN, ProcessTest, absent, main, scaled, seeded_random, wait_until
 from support.random_redis import (COUNTER_COMMANDS, COUNTERS, LOCK_COMMANDS, LOCKS, WRONG_TIMES,
                                   command, script)
 from support.redis_client import Connection, ReplyError, request
@@ -39,7 +39,7 @@ class Comparison(ProcessTest):
     def setUp(self):
         self.random = seeded_random()
         cluster = self.new_cluster(2, "--redis-counters", "n*", "--allow-delete", "--durability",
-                                   "low", redis=True)
+                                   "low", "--election-timeout", 2000 * SLOWDOWN, redis=True)
         port = isolation.free_port()
         redis = self.enterContext(subprocess.Popen(  # pylint: disable=consider-using-with
             ["setpriv", "--pdeathsig", "KILL", "redis-server", "--bind", "127.0.0.1", "--port",

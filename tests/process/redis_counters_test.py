@@ -29,8 +29,8 @@ class CounterTest(ProcessTest):
                                  for words, _ in steps))
         for words, expected in steps:
             reply = connection.reply()
-            if isinstance(reply, ReplyError):
-                self.assertIn(str(expected), str(reply), words)
+            if isinstance(reply, ReplyError) and isinstance(expected, str):
+                self.assertIn(expected, str(reply), words)
             else:
                 self.assertEqual(expected, reply, words)
 
@@ -91,6 +91,7 @@ class SharedCluster(CounterTest):
             wanted = (int(connection.ask("GET", "n:race") or 0) + 1 for _ in range(scaled(50, 10)))
             return [each for each in wanted if connection.ask("SET", "n:race", each) == "OK"]
         won = self.at_all_nodes(work)
+        self.assertGreaterEqual(len(won), scaled(50, 10))
         self.assertEqual(list(range(1, len(won) + 1)), sorted(won))
 
     def test_scripts_create_and_increment_a_counter_atomically(self):

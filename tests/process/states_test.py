@@ -68,7 +68,7 @@ class States(ProcessTest):
     def difference(self, way, node, refusals):
         """`refusals` has the result for each need that the state does not meet."""
         expected = next((refusals[need] for need in refusals if need in way.needs), SERVED)
-        result = way.ask(node, self.lock_number, expected == SERVED)
+        result = way.ask(node, self.lock_number, expected)
         if result == expected:
             return None
         return f"{way.name} at node {node.id} to be {expected}: {result}"

@@ -205,16 +205,16 @@ def _zookeeper(node, kind, body):
         return UNAVAILABLE
 
 
-# `ask(node, lock_number, is_patient)` returns one of the four results above, or else the reply.
-# Commands retry until their timeout, which is short without `is_patient`.
+# `ask(node, lock_number, expected)` returns one of the four results above, or else the reply.
+# Commands retry until their timeout, which is short if they are expected to fail.
 Way = namedtuple("Way", "name needs ask")
 
 
 def _rows(table, send):
     def way(needs, request):
-        def ask(node, lock_number, is_patient):
+        def ask(node, lock_number, expected):
             words = re.sub("%", lambda _: next(_words), request).replace("#", str(lock_number))
-            return send(node, words, 10_000 if is_patient else 300)
+            return send(node, words, {SERVED: 10_000, UNAVAILABLE: 300}.get(expected, 1000))
         return Way(request, needs, ask)
     return [way(*line.split(maxsplit=1)) for line in table.strip().splitlines()]
 
