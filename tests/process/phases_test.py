@@ -88,7 +88,7 @@ class LockPhases(ProxiedLocks):
 
     def phase_terminating(self, name):
         """The lock is lost, and the job has survived SIGTERM."""
-        contender = self.contend(name, "--time-to-live", 9 * SLOWDOWN).started()
+        contender = self.contend(name, "--time-to-live", 12 * SLOWDOWN).started()
         self.unlock(name)
         contender.expect("got TERM")
         return contender
@@ -107,8 +107,9 @@ class LockPhases(ProxiedLocks):
         before = contender.log.lines.count(got)
         for sent in range(1, times + 1):
             contender.process.send_signal(number)
-            if has_job and phase != "terminating":
+            if has_job:
                 wait_until(lambda n=sent: contender.log.lines.count(got) == before + n, got)
+            if has_job and phase != "terminating":
                 self.assertEqual(str(contender.number), self.ask("GET", name).get("number"))
         self.gate.set()
         if phase == "terminating":  # the job must be killed, whatever else it gets

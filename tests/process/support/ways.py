@@ -94,6 +94,7 @@ LS   SET n% 5000000
 LS   SETNX n% 0
 LS   DEL n%
 LS   MULTI; INCR n; GET n; EXEC
+LS   MULTI; GET n; INCR n; EXEC
 L    MULTI; GET n; EXEC
 LS   EVAL return(redis.call('incr','n')) 0
 L    EVAL return(redis.call('exists','n')) 0

@@ -101,4 +101,16 @@ TESTED_BUGS = (
                  "self->resolving_ = false;",
                  "self->resolving_ = self->state_ != State::kResolving;"),),
         test="test_net_client"),
+    Bug("transaction-that-reads-first-ignores-space",
+        "a transaction that begins with a read takes numbers while space is low", (
+            Edit("services/ticket/issuer.cpp",
+                 "checks_space = !has_queued_;",
+                 "checks_space = !has_queued_ && requests.front().kind != Kind::kRead;"),),
+        test="tests/process/states_test.py"),
+    Bug("no-signals-for-a-job-that-is-ending",
+        "signals are not forwarded between SIGTERM and SIGKILL", (
+            Edit("cli/lock/job.cpp",
+                 "signal != SIGCHLD) ::sigqueue(",
+                 "signal != SIGCHLD && !has_fired()) ::sigqueue("),),
+        test=PHASES),
 )
