@@ -32,13 +32,14 @@ function(process_test name)
 endfunction()
 
 # These are not run with sanitizers, because they test messages, examples, benchmarks, web pages or
-# other releases, or limit memory and threads, which sanitizers need. durability and token would
-# take minutes, and tests/store, tests/net and process_rights cover the same code.
+# other releases, or limit memory and threads, which sanitizers need. doors, durability and token
+# would take minutes, and other tests cover the same code.
 if(NOT TICKETD_SANITIZE)
   process_test(advice long)
   process_test(environment)
   process_test(bench ALONE long)
   process_test(compare)
+  process_test(doors long)
   process_test(durability long)
   process_test(examples long)
   process_test(invoices ALONE long)

@@ -5,6 +5,7 @@ node. Also the margin that `ticketd lock` leaves when replies come late, and the
 import itertools
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -21,6 +22,8 @@ from support.late_replies import LateReplies
 from support.node import ticketd
 
 FORWARDED = (signal.SIGTERM, signal.SIGINT, signal.SIGHUP, signal.SIGQUIT, signal.SIGUSR1)
+# In a request, the byte for its kind comes before the name of the lock.
+RELEASE, SHOW = b"\x02", b"\x06"
 # Survives these signals, and prints them. Exits with 7 at the end of its input.
 JOB = ("sh", "-c", """
 for name in TERM INT HUP QUIT USR1; do trap "echo got $name; is_signaled=1" $name; done
@@ -49,13 +52,13 @@ class ProxiedLocks(ProcessTest):
 class LockPhases(ProxiedLocks):
     """Each phase_ method brings a new `ticketd lock` into its phase, and returns it."""
 
-    def hold_back(self, name):
-        """Keeps later requests for the lock from the node until self.gate opens. Returns a function
-        that waits for the first one."""
+    def hold_back(self, name, kind=b""):
+        """Keeps later requests for the lock from the node until self.gate opens, or only those of
+        one kind. Returns a function that waits for the first one."""
         arrived, gate = threading.Event(), self.gate
 
         def delay_of(request):
-            if name.encode() in request:
+            if kind + bytes([len(name)]) + name.encode() in request:
                 arrived.set()
                 gate.wait()
             return 0
@@ -93,12 +96,16 @@ class LockPhases(ProxiedLocks):
         contender.expect("got TERM")
         return contender
 
-    def phase_releasing(self, name):
+    def phase_checking(self, name, kind=SHOW):
+        """The job has ended, and `ticketd lock` checks that it still has the lock."""
         contender = self.phase_running(name)
-        await_request = self.hold_back(name)
+        await_request = self.hold_back(name, kind)
         contender.process.stdin.close()
         await_request()
         return contender
+
+    def phase_releasing(self, name):
+        return self.phase_checking(name, RELEASE)
 
     def check_signal(self, phase, name, number, times):
         contender = getattr(self, f"phase_{phase}")(name)
@@ -118,7 +125,7 @@ class LockPhases(ProxiedLocks):
         code = contender.finish()
         if has_job:
             self.assertEqual((7, times), (code, contender.log.lines.count(got) - before))
-        elif phase == "releasing":
+        elif phase in ("checking", "releasing"):
             self.assertEqual(-number if number == signal.SIGINT else 7, code)
         else:
             self.assertEqual(128 + number if number == signal.SIGQUIT else -number, code)
@@ -174,6 +181,12 @@ class LockMargin(ProxiedLocks):
     TTL_S = 8
     # `ticketd lock` waits for a reply for a fifth of the time to live.
     LATE_S = 1.1
+    # A reply comes at once, late, later than `ticketd lock` waits at first, or never.
+    DELAYS_S = {".": 0, "l": LATE_S, "L": 2.3, "x": None}
+    # The replies for each lock, which are followed by silence. Two are needed to start the job.
+    HISTORIES = {"at-the-start": "ll", "after-a-renewal": "lll", "after-a-while": "llllllll",
+                 "lost-after-late": "lllxl", "lost-again-and-again": "..x.x.x.",
+                 "lost-after-a-slow-start": "xL..x.", "lost-after-an-outage": "xx..x."}
 
     def watch(self, name, contender):
         """Returns how long before the end of its lock the job gets SIGTERM, and if it is alive
@@ -188,27 +201,25 @@ class LockMargin(ProxiedLocks):
             ended_at, is_alive = end.result()
         return ended_at - terminated_at, is_alive
 
-    def test_the_job_ends_in_time_if_late_replies_are_followed_by_silence(self):
-        # By lock, how many more requests are answered. Two are needed to start the job.
-        answered = {b"at-the-start": 2, b"after-a-renewal": 3, b"after-a-while": 8}
+    def test_the_job_outlasts_late_and_lost_replies_and_ends_in_time_after_the_last_one(self):
+        left = {name: list(history) for name, history in self.HISTORIES.items()}
 
         def delay_of(request):
-            name = next((name for name in answered if name in request), None)
+            name = next((name for name in left if name.encode() in request), None)
             if name is None:
                 return 0
-            answered[name] -= 1
-            return self.LATE_S if answered[name] >= 0 else None
+            return self.DELAYS_S[left[name].pop(0) if left[name] else "x"]
         self.proxy.delay_of = delay_of
-        contenders = {name.decode(): self.contend(name.decode(), "--time-to-live", self.TTL_S)
-                      for name in answered}
-        with ThreadPoolExecutor() as pool:
+        contenders = {name: self.contend(name, "--time-to-live", self.TTL_S, "--request-timeout",
+                                         "20s") for name in left}
+        with ThreadPoolExecutor(len(left)) as pool:
             results = list(pool.map(lambda name: self.watch(name, contenders[name].started()),
                                     contenders))
         print("seconds from SIGTERM to the end of the lock:", results, file=sys.stderr)
         for (name, contender), (margin_s, is_alive) in zip(contenders.items(), results):
+            self.assertEqual([], left[name], f"{name} has ended too early")
             self.assertFalse(is_alive, name)
             self.assertGreater(margin_s, self.TTL_S / 3 - self.LATE_S * 2 / 3, name)
-            self.assertLess(answered[name.encode()], 0, f"{name} has ended too early")
             self.assertEqual(LOST, contender.wait())
 
 
@@ -234,6 +245,18 @@ class LongWaits(ProxiedLocks):
 class Outages(ProcessTest):
     """Each lose_ method takes one of three members away, in its own way."""
 
+    TTL_S = 12 * SLOWDOWN
+
+    def await_renewal(self, node, holder):
+        """Waits until the lock has just been renewed. Returns when the next renewal is due."""
+        def is_fresh():
+            with Connection(node.http_endpoint) as connection:
+                text = connection.request("GET", "/lock/nightly").text
+            found = re.search(rf"number {holder.number} .* expires in (\d+) ms, 1 waiting", text)
+            return found and int(found[1]) > (self.TTL_S - 1) * 1000
+        wait_until(is_fresh, lambda: f"a renewal: {holder.log.lines}")
+        return time.monotonic() + self.TTL_S / 6
+
     @staticmethod
     def lose_to_a_crash(node):
         node.kill()
@@ -252,20 +275,21 @@ class Outages(ProcessTest):
         for lose in (name for name in dir(self) if name.startswith("lose_")):
             with self.noting(lose):
                 cluster = self.new_cluster(3)
-                line = ("nightly", "--peer", cluster[1].peer, "--time-to-live", "10m",
-                        "--request-timeout", 1000 * SLOWDOWN, "--", *JOB)
-                holder = Contender(self, *line).started()
-                waiter = Contender(self, *line).waiting()
+                line = ("nightly", "--peer", cluster[1].peer, "--request-timeout", 1000 * SLOWDOWN)
+                holder = Contender(self, *line, "--time-to-live", self.TTL_S, "--", *JOB).started()
+                waiter = Contender(self, *line, "--time-to-live", "10m", "--", *JOB).waiting()
                 getattr(self, lose)(cluster[3])
                 for _ in range(2):
+                    due = self.await_renewal(cluster[1], holder)
                     cluster[2].kill()
                     wait_until(lambda url=cluster[1].url: curl(url + "readyz").status == 503,
                                "the outage")
                     with self.assertRaises(subprocess.TimeoutExpired, msg=waiter.log.lines):
-                        waiter.process.wait(1)
+                        waiter.process.wait(max(1, due + 0.5 - time.monotonic()))
                     cluster[2].rejoin()
                     wait_until(lambda url=cluster[1].url: curl(url + "readyz").status == 200,
                                "the end of the outage")
+                self.await_renewal(cluster[1], holder)
                 cluster[3].kill()
                 self.assertEqual(7, holder.finish())
                 self.assertEqual(7, waiter.started().finish())

@@ -21,7 +21,7 @@ DIFFERENCES = re.compile("|".join((
     "only one command on one counter", "may only SET it", "both locks and counters",
     "is not available in scripts", "cannot list a library", "ticketd has no hashes",
     "types of RESP3", "out of range", "control character", "must be a single line",
-    "Transaction discarded because of: ", "ran too long", "too much")))
+    "ran too long", "too much")))
 ERROR = "an error"
 
 
@@ -32,6 +32,17 @@ def comparable(reply):
     if isinstance(reply, int) and 3000 < reply <= 7200:
         return round(reply / 3600) * 3600
     return ERROR if isinstance(reply, ReplyError) else reply
+
+
+def ask(connection, commands):
+    connection.send(b"".join(request(*words) for words in commands))
+    return [connection.reply() for _ in commands]
+
+
+def state_of(connection):
+    """Returns the values and times to live of the locks, and those of the counters."""
+    return [comparable(ask(connection, [["MGET", *keys], *(["TTL", key] for key in keys)]))
+            for keys in (LOCKS, COUNTERS)]
 
 
 @unittest.skipIf(NO_REDIS, NO_REDIS)
@@ -56,24 +67,27 @@ class Comparison(ProcessTest):
                        wait_until(connect_to_redis, "redis-server"))
                       for node in cluster.nodes.values()]
         self.results = 0
+        self.state = state_of(self.pairs[0][1])
 
     def compare(self, *commands, pair=None):
-        """Sends the commands to both servers. Returns false, and deletes all keys, after an
-        error."""
+        """Sends the commands to both servers. After an error, checks that ticketd has changed
+        nothing since compare_state(), deletes all keys, and returns false."""
         ours, theirs = pair or self.random.choice(self.pairs)
 
-        def ask(connection):
-            connection.send(b"".join(request(*words) for words in commands))
-            return [connection.reply() for _ in commands]
-
         def ask_until_compiled():
-            replies = ask(ours)
+            replies = ask(ours, commands)
             return None if "too many new scripts" in str(replies[-1]) else replies
-        replies, expected = wait_until(ask_until_compiled, "room for a new script"), ask(theirs)
+        replies = wait_until(ask_until_compiled, "room for a new script")
+        expected = ask(theirs, commands)
         failed = isinstance(replies[-1], ReplyError)
-        if not (failed and DIFFERENCES.search(str(replies[-1]))):
+        # Where one command of a transaction fails in Redis, ticketd may discard all of them.
+        is_discarded = (str(replies[-1]).startswith("EXECABORT") and isinstance(expected[-1], list)
+                        and ERROR in comparable(expected[-1]))
+        if not (failed and (is_discarded or DIFFERENCES.search(str(replies[-1])))):
             self.assertEqual(comparable(expected), comparable(replies), (commands, replies))
         if failed:  # unlike ticketd, Redis keeps the changes of a script that fails
+            kept = 1 if commands[0][0] == "EVAL" else 2  # a script's counter stays changed
+            self.assertEqual(self.state[:kept], state_of(ours)[:kept], (commands, replies))
             for connection in (ours, theirs):
                 for keys in (LOCKS, COUNTERS):
                     self.assertIsInstance(connection.ask("DEL", *keys), int)
@@ -81,9 +95,9 @@ class Comparison(ProcessTest):
         return not failed
 
     def compare_state(self):
-        self.assertTrue(self.compare(["MGET", *LOCKS], ["MGET", *COUNTERS],
-                                     *(["TTL", key] for key in LOCKS + COUNTERS)))
-        self.results -= 1
+        ours, theirs = self.random.choice(self.pairs)
+        self.state = state_of(theirs)
+        self.assertEqual(self.state, state_of(ours))
 
     def test_commands(self):
         rounds = scaled(2000, at_least=300)

@@ -4,7 +4,6 @@ refused as documented, at every node, and for as long as the state lasts."""
 
 import contextlib
 import functools
-import json
 import re
 import shutil
 import subprocess
@@ -13,10 +12,10 @@ import unittest
 
 from support import isolation, markdown
 from support.harness import ProcessTest, main, seeded_random, wait_until
-from support.http_client import curl
+from support.http_client import Connection, curl
 from support.node import ticketd
-from support.ways import (HTTP_WAYS, KEY, LEADER, NO_SPACE, PAUSED, REDIS_WAYS, SERIES, SERVED,
-                          SPACE, UNAVAILABLE, WAYS)
+from support.ways import (HTTP_WAYS, KEY, KEYS_FULL, LEADER, NO_SPACE, PAUSED, REDIS_WAYS, SERIES,
+                          SERVED, SPACE, UNAVAILABLE, WAYS)
 
 NO_NAMESPACES = isolation.enter_namespaces(network=True, mounts=True)
 
@@ -26,7 +25,14 @@ LASTS_S = 3
 
 
 def gauge(node, name):
-    return int(re.search(rf"(?m)^ticketd_{name} (\d+)", curl(node.url + "metrics").text)[1])
+    with Connection(node.http_endpoint) as connection:
+        metrics = connection.request("GET", "/metrics").text
+    return int(re.search(rf"(?m)^ticketd_{name} (\d+)", metrics)[1])
+
+
+def wrong_gauges(node, expected):
+    return [f"{name} at node {node.id} is not {value}" for name, value in expected.items()
+            if gauge(node, name) != value]
 
 
 class Table(unittest.TestCase):
@@ -49,7 +55,8 @@ class States(ProcessTest):
     def setUp(self):
         self.random = seeded_random()
         self.cluster = self.new_cluster(0, *OPTIONS)
-        self.lock_number = 1
+        self.lock_number = None
+        self.settled_changes, self.elections_left = 0, 3
 
     def begin(self, size, *options):
         """Starts the nodes, and makes the first use of each way."""
@@ -60,10 +67,29 @@ class States(ProcessTest):
             else:
                 node.join(self.cluster[1])
         self.settle({}, ready=1)
-        self.assertEqual([], [each for way in WAYS if (each := self.difference(way, node, {}))])
-        curl("-X", "PUT", node.url + "series/p?format=%7Bperiod%7D-%7Bnumber%7D")
-        held = curl("-H", "Accept: application/json", self.cluster.leader().url + "lock/held")
-        self.lock_number = json.loads(held.body)["number"]
+        self.lock_number = wait_until(lambda: self.take_lock(node), "the lock")
+        for way in WAYS:
+            self.insist("at first", lambda way=way: self.difference(way, node, {}), {})
+
+    @staticmethod
+    def take_lock(node):
+        response = curl("-d", "owner=o&ttl_ms=600000", node.url + "lock/held")
+        return response.status == 200 and response.text
+
+    def changes_of_role(self):
+        return sum(bool(re.search(r" in term \d+, leader ", line))
+                   for node in self.cluster.nodes.values() for line in list(node.log.lines))
+
+    def insist(self, state, differs, refusals):
+        """Fails if `differs()` finds something. A busy machine may cost the cluster its leader now and
+        then. If the logs show that, this asks again."""
+        while difference := differs():
+            self.assertNotIn(LEADER, refusals, f"{state}: {difference}")
+            self.assertGreater(self.elections_left, 0, f"{state}: {difference}")
+            wait_until(lambda: self.changes_of_role() > self.settled_changes,
+                       f"an election that explains this: {state}: {difference}", 2)
+            self.elections_left -= 1
+            self.settle(refusals, ready=1)
 
     def difference(self, way, node, refusals):
         """`refusals` has the result for each need that the state does not meet."""
@@ -81,6 +107,7 @@ class States(ProcessTest):
             # A node takes longest to accept or turn away ZooKeeper's clients.
             differs = functools.partial(self.difference, WAYS[-1], node, refusals)
             wait_until(lambda differs=differs: not differs(), differs)
+        self.settled_changes = self.changes_of_role()
 
     def keep(self, state, refusals, lasts_s=0, **gauges):
         """Asks in every way at every node, in random order, again and again."""
@@ -90,9 +117,10 @@ class States(ProcessTest):
         while True:
             self.random.shuffle(cells)
             for turn, (way, node) in enumerate(cells):
-                self.assertIsNone(self.difference(way, node, refusals), state)
+                self.insist(state, functools.partial(self.difference, way, node, refusals),
+                            refusals)
                 if turn % 32 == 0:
-                    self.assertEqual(gauges, {name: gauge(node, name) for name in gauges}, state)
+                    self.insist(state, functools.partial(wrong_gauges, node, gauges), refusals)
             if time.monotonic() >= end:
                 return
 
@@ -138,7 +166,7 @@ class States(ProcessTest):
             node.stop()
         for node in list(self.cluster.nodes.values()):
             node.rejoin("--idempotency-keys", limit)
-        self.keep("the table of keys is full", {KEY: UNAVAILABLE}, ready=1)
+        self.keep("the table of keys is full", {KEY: KEYS_FULL}, ready=1)
 
     def test_paused_series(self):
         self.begin(1)
@@ -146,6 +174,7 @@ class States(ProcessTest):
         node.stop()
         self.assert_exit(0, ticketd("recover", "--path", node.directory, "--db-size", 20, "--yes"))
         node.rejoin()
+        self.lock_number = wait_until(lambda: self.take_lock(node), "the lock's new number")
         self.keep("series are paused", {SERIES: PAUSED}, ready=1)
         self.assert_exit(0, ticketd("series", "resume", "--all", "--yes", "--peer", node.peer))
         self.keep("series are resumed", {}, ready=1)

@@ -11,7 +11,7 @@ from support.certificates import Certificate
 from support.conversation import Download, Http, Redis, Upload, ZooKeeper
 from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.http_client import Connection, NotConnected, request_bytes
-from support.peer_client import CLIENT_HELLO
+from support.peer_client import CLIENT_HELLO, announce_leaving
 from support.redis_client import request
 from support.shim import Clock
 from support.slow_link import SlowLink
@@ -191,6 +191,20 @@ class Spells(TimeoutTest):
                     break
         self.assertEqual(1, node.wait_exit())
         node.wait_line("are the same node")
+
+    def test_a_node_expects_its_removal_for_two_minutes_after_each_attempt_to_leave(self):
+        cluster = self.new_cluster(1)
+        # The seconds after each attempt, and the exit code after the removal.
+        cases = (((), 3), ((90,), 0), ((125,), 3), ((90, 90), 0), ((125, 90), 0), ((90, 125), 3))
+        for node_id, (spells, code) in enumerate(cases, 2):
+            node = cluster.add(node_id)
+            clock = Clock(node, speed=1)
+            node.join(cluster[1], "--learner")
+            for seconds in spells:
+                announce_leaving(node)
+                clock.jump(seconds)
+            self.assert_exit(0, cluster[1].ticketd("remove", node_id))
+            self.assertEqual(code, node.wait_exit(), spells)
 
 
 def tls_hello():

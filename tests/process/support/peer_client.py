@@ -19,7 +19,7 @@ def _spoken_version():
 _MAGIC, _VERSION = b"tktd", _spoken_version()
 _CLIENT_HELLO, _REFUSED, _REQUEST = 0x02, 0x04, 0x30
 _HEADER = struct.Struct("<4sBBHIQ")
-_CHANGE_CALL, _CHANGE_REPLY, _TAKE = 1, 1, 1
+_CHANGE_CALL, _LEAVE_CALL, _CHANGE_REPLY, _TAKE = 1, 8, 1, 1
 
 _MASK = 2**64 - 1
 _PRIME1, _PRIME2, _PRIME3 = 0x9E3779B185EBCA87, 0xC2B2AE3D27D4EB4F, 0x165667B19E3779F9
@@ -86,6 +86,15 @@ def take_request(request_id, name, count=1, timeout_us=5_000_000):
     no_key = varint(0)
     call = bytes([_TAKE]) + varint(len(name)) + name + varint(count) + no_key + varint(timeout_us)
     return frame(_REQUEST, varint(request_id) + bytes([_CHANGE_CALL]) + call)
+
+
+def announce_leaving(node):
+    """Does the first step of `ticketd leave`: tells the node to expect its removal."""
+    with socket.create_connection((node.host, node.raft_port), 15) as connection:
+        for request in (CLIENT_HELLO, frame(_REQUEST, varint(1) + bytes([_LEAVE_CALL]))):
+            connection.sendall(request)
+            reply = connection.recv(65536)
+    assert b"once the cluster has removed it" in reply, reply
 
 
 class Pump:

@@ -34,8 +34,9 @@ class ReplyError(Exception):
 
 def request(*words):
     """Encodes a request."""
+    encoded = (str(word).encode(errors="surrogateescape") for word in words)
     return b"*%d\r\n" % len(words) + b"".join(
-        b"$%d\r\n%s\r\n" % (len(word), word) for word in (str(w).encode() for w in words))
+        b"$%d\r\n%s\r\n" % (len(word), word) for word in encoded)
 
 
 class Connection:

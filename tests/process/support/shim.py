@@ -39,12 +39,12 @@ class Shim:  # pylint: disable=too-few-public-methods
 
 
 class Clock(Shim):
-    """Controls a node's monotonic clock. Create it before starting the node. The clock runs at a
-    tenth of real speed, so that delays on a busy machine hardly affect the node's timers."""
+    """Controls a node's monotonic clock. Create it before starting the node. By default, it runs
+    at a tenth of real speed, so that delays on a busy machine hardly affect the node's timers."""
 
-    def __init__(self, node):
+    def __init__(self, node, speed=0.1):
         super().__init__(node)
-        self.control.monotonic[:3] = [time.monotonic_ns()] * 2 + [100_000]
+        self.control.monotonic[:3] = [time.monotonic_ns()] * 2 + [int(speed * 1_000_000)]
         self.headers = []  # for a node that requires a token
 
     def jump(self, seconds):

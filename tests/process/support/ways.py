@@ -10,9 +10,10 @@ from support import http_client, redis_client
 from support.bystanders import CREATE, DELETE, GET_DATA, SET_DATA, SYNC
 from support.node import ticketd
 from support.redis_client import ReplyError
-from support.zookeeper_wire import OPEN, Client, Closed, acls, buf, create, flag, i32
+from support.zookeeper_wire import ERRORS, OPEN, Client, Closed, acls, buf, create, flag, i32
 
 SERVED, NO_SPACE, PAUSED, UNAVAILABLE = "served", "no space", "paused", "unavailable"
+KEYS_FULL = "no room for keys"
 
 # Each way has some of these needs.
 LEADER = "L"
@@ -22,15 +23,17 @@ SERIES = "R"  # a series that is not paused
 
 # A row has the needs and the request. The requests of a list are first used in their order, and
 # need less afterwards. A % stands for a new word, and a # for the number of the lock "held".
+# A served HTTP request gets a 200, unless its row ends with another status.
 HTTP = """
 L    PUT /series/s
+L    PUT /series/p?format={period}-{number}
 L    PUT /series/s/refs/old
 L    PUT /series/s/refs/voided/void?reason=r
 LS   PUT /series/%
 LSR  PUT /series/s/refs/%
 LSR  PUT /series/s/refs/%/void?reason=r
 LS   PUT /series/p/periods/%?last=5
-L    DELETE /series/s
+L    DELETE /series/s -> 409
 L    GET /series/s
 L    GET /series/s/refs/old
 L    GET /series/s/numbers?limit=2
@@ -40,9 +43,9 @@ LS   POST /seq/a
 LS   POST /seq/a?count=2
 LSK  POST /seq/a Idempotency-Key:%
 LS   POST /seq/a Idempotency-Key:old
-LS   PUT / 1
-LS   PUT /seq/% 1
-LS   DELETE /seq/%
+LS   PUT / 0 -> 409
+LS   PUT /seq/% 2000000
+LS   DELETE /seq/% -> 404
 L    GET /seq/a
 L    GET /seq/a?at_least=0
 L    GET /seq/?key=a
@@ -53,11 +56,11 @@ L    GET /seq?limit=2
 -    GET /seq?limit=2&consistency=stale
 L    POST /lock/held?owner=o&ttl_ms=600000
 L    POST /lock/held?owner=o&ttl_ms=600000&wait_ms=1
-L    POST /lock/held?owner=other
-LS   POST /lock/held?owner=%&wait_ms=1
+L    POST /lock/held?owner=other -> 409
+LS   POST /lock/held?owner=%&wait_ms=1 -> 409
 LS   POST /lock/%?ttl_ms=1&owner=o
 L    PUT /lock/held?owner=o&number=#
-L    DELETE /lock/held?owner=other&number=1
+L    DELETE /lock/held?owner=other&number=1 -> 409
 L    DELETE /lock/held?owner=other
 L    GET /lock/held
 L    GET /lock/held?number=#&wait_ms=1
@@ -152,7 +155,12 @@ ZOOKEEPER = (
 _words = (f"w{number}" for number in itertools.count())
 
 
+def _cause(text, causes, otherwise):
+    return next((cause for words, cause in causes.items() if re.search(words, text)), otherwise)
+
+
 def _http(node, request):
+    request, _, served = request.partition(" -> ")
     method, target, *rest = request.split()
     headers = [each for each in rest if ":" in each]
     body = "".join(each for each in rest if ":" not in each).encode()
@@ -166,8 +174,9 @@ def _http(node, request):
         place = urlsplit(response.headers["location"])
         endpoint = (place.hostname, place.port)
     if response.status == 503:
-        return PAUSED if "paused" in response.text else UNAVAILABLE
-    return {200: SERVED, 404: SERVED, 409: SERVED, 507: NO_SPACE}.get(response.status, response)
+        return _cause(response.text, {"paused": PAUSED, "idempotency keys": KEYS_FULL,
+                                      "^$|leader": UNAVAILABLE}, response)
+    return {int(served or 200): SERVED, 507: NO_SPACE}.get(response.status, response)
 
 
 def _redis(node, request, endpoint=None):
@@ -183,8 +192,11 @@ def _redis(node, request, endpoint=None):
     moved = re.match(r"MOVED \d+ (.*):(\d+)", str(reply))
     if moved and "TICKET" in request:  # every node serves the other commands
         return _redis(node, request, (moved[1], int(moved[2])))
-    return {"NOSPACE": NO_SPACE, "PAUSED": PAUSED, "CLUSTERDOWN": UNAVAILABLE,
-            "TRYAGAIN": UNAVAILABLE}.get(str(reply).split()[0], reply)
+    if str(reply).startswith("EXECABORT"):
+        reply = next(each for each in replies if isinstance(each, ReplyError))
+    return _cause(str(reply), {"^NOSPACE ": NO_SPACE, "^PAUSED ": PAUSED,
+                               "^CLUSTERDOWN ": UNAVAILABLE,
+                               "^TRYAGAIN .*idempotency keys": KEYS_FULL}, reply)
 
 
 def _command(node, request, timeout_ms):
@@ -193,20 +205,22 @@ def _command(node, request, timeout_ms):
                      *(["--", job] if job else []))
     if answer.code == 0:
         return SERVED
-    causes = {"space": NO_SPACE, "paused": PAUSED, "leader|idempotency keys": UNAVAILABLE}
-    return next((each for words, each in causes.items() if re.search(words, answer.err)), answer)
+    return _cause(answer.err, {"space": NO_SPACE, "paused": PAUSED, "idempotency keys": KEYS_FULL,
+                               "leader": UNAVAILABLE}, answer)
 
 
 def _zookeeper(node, kind, body):
     try:
         with contextlib.closing(Client((node.host, node.zookeeper_port), 4000)) as client:
             client.ask(kind, body)
-            return NO_SPACE if client.reply()[2] == -1 else SERVED
+            error = client.reply()[2]
+        served = {CREATE: ("ok", "NodeExists"), DELETE: ("NoNode",)}.get(kind, ("ok",))
+        return NO_SPACE if error == -1 else SERVED if ERRORS[error] in served else ERRORS[error]
     except Closed:
         return UNAVAILABLE
 
 
-# `ask(node, lock_number, expected)` returns one of the four results above, or else the reply.
+# `ask(node, lock_number, expected)` returns one of the results above, or else the reply.
 # Commands retry until their timeout, which is short if they are expected to fail.
 Way = namedtuple("Way", "name needs ask")
 
