@@ -2,29 +2,35 @@
 ticketd_library(sim
   SOURCES checks/convergence_checks.cpp checks/election_checks.cpp checks/liveness_checks.cpp
           checks/oracle.cpp checks/oracle_disk.cpp checks/probes.cpp checks/recovery_check.cpp
-          checks/reference_log.cpp checks/refusal_checks.cpp checks/upgrade_checks.cpp
+          checks/reference_log.cpp checks/refusal_checks.cpp checks/totals_checks.cpp
+          checks/upgrade_checks.cpp
           counter/counter_audit.cpp counter/counter_workload.cpp
           faults/drills.cpp faults/drills_conditions.cpp faults/drills_leader.cpp
-          faults/drills_operators.cpp faults/endurance.cpp faults/faults.cpp
-          faults/minority.cpp faults/operators.cpp faults/partition.cpp
+          faults/drills_operators.cpp faults/endurance.cpp faults/faults.cpp faults/minority.cpp
+          faults/operators.cpp faults/partition.cpp
           founding/founding.cpp founding/founding_world.cpp
           lock/lock_audit.cpp lock/lock_calls.cpp lock/lock_checks.cpp lock/lock_clients.cpp
-          lock/lock_model.cpp lock/lock_ways.cpp lock/lock_workload.cpp
+          lock/lock_drills.cpp lock/lock_model.cpp lock/lock_ways.cpp lock/lock_workload.cpp
           node/disk.cpp node/durable_state.cpp node/engine.cpp node/executor.cpp node/file.cpp
-          node/network.cpp node/process.cpp node/snapshots.cpp node/transport.cpp
+          node/network.cpp node/network_delivery.cpp node/process.cpp node/snapshots.cpp
+          node/transport.cpp
           script/scenario.cpp script/scenario_expect.cpp script/scenario_messages.cpp
           script/scenario_nodes.cpp script/scenario_requests.cpp script/scenario_run.cpp
           script/scenario_script.cpp script/scenario_text.cpp
           series/series_audit.cpp series/series_model.cpp series/series_recovery.cpp
           series/series_workload.cpp
-          ticket/audit.cpp ticket/clients.cpp ticket/clients_requests.cpp ticket/ticket_model.cpp
-          ticket/ticket_ways.cpp
-          tree/tree_audit.cpp tree/tree_clients.cpp tree/tree_drills.cpp tree/tree_ways.cpp
-          tree/tree_workload.cpp
+          ticket/audit.cpp ticket/clients.cpp ticket/clients_answers.cpp ticket/clients_requests.cpp
+          ticket/ticket_model.cpp ticket/ticket_ways.cpp
+          tree/tree_clients.cpp tree/tree_clients_reads.cpp tree/tree_clients_writes.cpp
+          tree/tree_drills.cpp tree/tree_ways.cpp tree/tree_workload.cpp
           calls.cpp command.cpp events.cpp parallel.cpp plan.cpp run.cpp shrink.cpp simulation.cpp
           statistics.cpp workload.cpp
-  LINKS replica net store ticket tree lock series counter services raft base CLI11::CLI11
-        spdlog::spdlog)
+  LINKS tree_models replica net store ticket tree lock series counter services raft base
+        CLI11::CLI11 spdlog::spdlog)
+# tests/services/tree uses these too.
+ticketd_library(tree_models
+  SOURCES tree/tree_audit.cpp tree/tree_model.cpp tree/watch_model.cpp
+  LINKS tree)
 
 ticketd_executable(ticketd-sim SOURCES main.cpp LINKS sim)
 # The simulator allocates constantly, so it uses jemalloc like ticketd. The sanitizers have their own
@@ -38,7 +44,7 @@ ticketd_test(sim
           unit/durable_state_test.cpp unit/election_checks_test.cpp unit/file_test.cpp
           unit/lock_audit_test.cpp unit/oracle_test.cpp unit/parallel_test.cpp
           unit/partition_test.cpp unit/run_test.cpp unit/scenario_test.cpp
-          unit/series_audit_test.cpp
+          unit/series_audit_test.cpp unit/tree_model_test.cpp
   LINKS sim replica net store ticket lock series raft base
   LABELS harness)
 
@@ -62,11 +68,11 @@ endif()
 ticketd_script_test(sim_counter
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py $<TARGET_FILE:ticketd-sim>
           counter
-  DEPENDS ticketd-sim LABELS sim TIMEOUT 400)
+  DEPENDS ticketd-sim LABELS sim harness TIMEOUT 400)
 ticketd_script_test(sim_usage
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py $<TARGET_FILE:ticketd-sim>
           usage
-  DEPENDS ticketd-sim LABELS sim)
+  DEPENDS ticketd-sim LABELS sim harness)
 ticketd_script_test(sim_planted_bugs_fit
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/planted_bugs.py check
   LABELS sim)

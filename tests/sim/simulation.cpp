@@ -17,6 +17,7 @@ namespace {
 
 /// The slower checks run once in this many events.
 constexpr std::uint64_t kCheckEvery = 256;
+constexpr std::uint64_t kCountEvery = 8'192;
 constexpr std::uint64_t kScanEvery = 65'536;
 /// The simulation is considered stuck in a loop if virtual time does not advance for this many
 /// events.
@@ -54,6 +55,7 @@ Simulation::Simulation(const Plan& the_plan, const Knobs& the_knobs, Observer* t
       minority(*this),
       liveness(*this),
       refusals(*this),
+      totals(*this),
       upgrades(*this),
       observer(the_observer) {
   store::set_fatal_handler([](const std::string& message) { throw DiskFailed(message); });
@@ -145,6 +147,7 @@ void Simulation::step() {
     }
     check_hung_leader(*process);
   }
+  if (steps_ % kCountEvery == 0) totals.check_counters();
   if (steps_ % kScanEvery == 0) oracle.scan();
 }
 

@@ -105,6 +105,7 @@ class Simulation {
   Minority minority;
   LivenessChecks liveness;
   RefusalChecks refusals;
+  TotalsChecks totals;
   UpgradeChecks upgrades;
   std::uint64_t cluster_id = 0;
   Observer* const observer = nullptr;

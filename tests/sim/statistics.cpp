@@ -26,9 +26,9 @@ class Text {
   void line(const char* format, Arguments... arguments) {
     char buffer[512];
     std::snprintf(buffer, sizeof buffer, format, arguments...);
-    text_ += buffer;
-    text_ += '\n';
+    line(buffer);
   }
+  void line(const char* text) { text_.append(text) += '\n'; }
   std::string take() { return std::move(text_); }
 
  private:

@@ -63,6 +63,8 @@ struct Way {
   /// What the request needs after its first use.
   Need need = Need::kSpace;
   std::function<void(Process&, Done)> ask;
+  /// True for a change that a member repeats if its answer is lost (docs/requests.md).
+  bool is_repeated = false;
 };
 using Ways = std::vector<Way>;
 

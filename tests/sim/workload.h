@@ -11,6 +11,7 @@
 
 #include "services/service.h"
 #include "services/state_machine.h"
+#include "tests/sim/checks/totals_checks.h"
 #include "tests/sim/plan.h"
 #include "tests/sim/statistics.h"
 #include "tests/sim/way.h"
@@ -58,6 +59,9 @@ class Workload {
   virtual void check_recovery(services::StateStore& /*state*/,
                               const replica::RecoveryPlan& /*plan*/) const {}
 
+  /// Adds each number of the service's status and metrics, with its value according to the model.
+  /// Must always add the same totals, in the same order.
+  virtual void add_totals(const Shown& /*shown*/, Totals& /*totals*/) const {}
   /// Returns each kind of request of the service, for drills and scenarios.
   virtual Ways ways() { return {}; }
 

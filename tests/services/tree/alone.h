@@ -32,7 +32,7 @@ class Alone : public services::Host {
   const services::StateStore& state() const override { return state_; }
   raft::LogFormat log_format() const override { return format; }
   std::string why_closed() const override { return {}; }
-  std::string lack_of_space() override { return {}; }
+  std::string lack_of_space() override { return why_full; }
   raft::Micros timeout() const override { return 1'000'000; }
   void find_leader(std::function<void(services::Leader)> done) override {
     done(services::LeaderHere{});
@@ -57,6 +57,7 @@ class Alone : public services::Host {
 
   raft::Time clock{};
   raft::LogFormat format = raft::kNewestLogFormat;
+  std::string why_full;
   /// Test hook that is called while a range of records is being read from the disk.
   std::function<void()> on_cache;
 

@@ -2,6 +2,11 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+#include <map>
+
+#include "base/random.h"
+
 namespace ticketd::tree {
 namespace {
 
@@ -71,6 +76,44 @@ TEST_CASE_FIXTURE(ExpiryFixture, "session timeouts are paused while the process 
   CHECK(expiry.advance(now).empty());
   CHECK(pass(2 * kSecond).empty());
   CHECK_FALSE(pass(2 * kSecond).empty());
+}
+
+TEST_CASE_FIXTURE(ExpiryFixture,
+                  "under random events, each session expires neither early nor late") {
+  constexpr raft::Micros kSlack = kSecond / 10;
+  struct Expected {
+    std::uint64_t epoch = 0;
+    raft::Micros patience = 0, heard = 0, not_before = 0;
+  };
+  std::map<std::uint64_t, Expected> all;
+  Random random(1);
+  raft::Micros awake = 100 * kSecond;
+  for (std::uint64_t step = 1; step < 50'000; ++step) {
+    const std::uint64_t id = random.below(3), choice = random.below(40);
+    if (choice == 0) {
+      const auto timeout_ms = static_cast<std::uint32_t>(random.between(500, 6'000));
+      expiry.keep(now, id, step, timeout_ms);
+      all[id] = {step, raft::Micros{timeout_ms} * 1'250, awake};
+    } else if (choice == 1 && random.chance(1, 2)) {
+      expiry.drop(id);
+      all.erase(id);
+    } else if (choice < 10) {
+      const raft::Micros ago = random.below(2 * kSecond);
+      expiry.heard(now, id, ago);
+      if (all.contains(id)) all[id].heard = std::max(all[id].heard, awake - ago);
+    }
+    const raft::Micros passed = random.below(random.chance(1, 50) ? 9 * kSecond : kSecond / 4);
+    now = now + passed;
+    awake += std::min(passed, Expiry::kStepMax);
+    for (const Expiry::Silent& silent : expiry.advance(now)) {
+      Expected& own = all.at(silent.session);
+      REQUIRE((silent.epoch == own.epoch && awake >= own.heard + own.patience));
+      own.not_before = awake + Expiry::kAgain;
+    }
+    for (const auto& [session, own] : all) {
+      REQUIRE(awake < std::max(own.heard + own.patience, own.not_before) + kSlack);
+    }
+  }
 }
 
 }  // namespace

@@ -37,8 +37,8 @@ class CachedRecords final : public services::MapRecords {
 struct Nodes {
   /// Prefetches the missing records, then applies the operations, like the server.
   std::vector<Outcome> apply(std::vector<Operation> operations, std::uint64_t time_ms = 0) {
-    BatchCommand& command =
-        last.emplace(Batch{time_ms * 1'000, time_ms, std::move(operations), large_sessions});
+    BatchCommand& command = last.emplace(Batch{time_ms * 1'000, time_ms + wall_clock_lead_ms,
+                                               std::move(operations), large_sessions});
     records.cached.clear();
     rounds = 0;
     std::vector<std::string> keys;
@@ -92,6 +92,8 @@ struct Nodes {
   std::map<std::uint64_t, std::uint64_t> ordinals;
   /// See Batch::large_sessions.
   bool large_sessions = false;
+  /// How far the wall clock is ahead of replicated time.
+  std::uint64_t wall_clock_lead_ms = 0;
   /// Number of prefetches that the last entry needed.
   std::size_t rounds = 0;
 };

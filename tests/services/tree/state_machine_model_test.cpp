@@ -1,212 +1,218 @@
-// Compares the tree's state machine with a simple model, for random writes of several sessions. The
-// model keeps nodes in a map, and copies all of it for each write.
+// Compares the tree's outcomes, records and reads with the simulator's model, under random
+// operations. These are more varied than those of simulated clients.
 #include <doctest/doctest.h>
-#include <rapidcheck.h>
 
+#include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "base/random.h"
+#include "services/tree/execution.h"
 #include "services/tree/path.h"
+#include "services/tree/reader.h"
+#include "tests/services/tree/alone.h"
 #include "tests/services/tree/nodes.h"
+#include "tests/sim/tree/tree_audit.h"
 
 namespace ticketd::tree {
 namespace {
 
-struct ModelNode {
-  std::string data;
-  std::int32_t version = 0;
-  std::uint64_t session = 0;
-  std::uint64_t creations = 0;
-  std::uint64_t deletions = 0;
-};
-
-class Model {
+class TreeAndModel : Alone {
  public:
-  using Tree = std::map<std::string, ModelNode>;
+  explicit TreeAndModel(std::uint64_t seed) : random_(seed) {
+    nodes_.large_sessions = seed % 2 == 0;
+  }
 
-  std::vector<Code> write(std::uint64_t session, const std::vector<Change>& changes) {
-    const Tree before = nodes;
-    std::vector<Code> codes;
-    for (const Change& change : changes) {
-      codes.push_back(
-          std::visit([&](const auto& each) { return carry_out(session, each); }, change));
-      if (codes.back() == Code::kOk) continue;
-      nodes = before;
-      codes.resize(changes.size(), Code::kNotTried);
-      break;
+  /// Applies an entry, and compares everything.
+  void step() {
+    now_ms_ += random_.below(4);
+    nodes_.wall_clock_lead_ms = 1'000 + random_.below(8);  // so the wall clock may go backward
+    std::vector<Operation> operations(random_.between(1, 3));
+    for (Operation& operation : operations) operation = any_operation();
+    const bool is_first = nodes_.records.records.empty();
+    nodes_.records.uncached_reads = 0;
+    const std::vector<Outcome> outcomes = nodes_.apply(operations, now_ms_);
+    // Only an earlier change in the same entry can make a change need unforeseen records.
+    if (!is_first && operations.size() == 1 && outcomes[0].results.size() <= 1) {
+      REQUIRE(nodes_.records.uncached_reads == 0);
     }
-    return codes;
-  }
-  void close(std::uint64_t session) {
-    for (const auto& [path, node] : Tree(nodes)) {
-      if (node.session == session) remove(path);
+    audit_.committed(*nodes_.last, now_ms_ * 1'000);
+    paths_ = model_.subtree("/", model_.zxid());
+    for (std::size_t i = 0; i < operations.size(); ++i) {
+      for (const Event& event : outcomes[i].events) listings_.note(event);
+      for (const Verdict& verdict : outcomes[i].results) codes.insert(verdict.code);
+      note_connection(operations[i], outcomes[i]);
+      const std::string path = any_path();
+      model_.compare(path, outcomes[i].zxid, nodes_.last->node_after(i + 1, path));
     }
+    std::erase_if(sessions_, [this](const auto& each) { return !audit_.has_session(each.first); });
+    compare_all();
   }
 
-  Tree nodes{{"/", {}}, {"/zookeeper", {}}, {"/zookeeper/quota", {}}, {"/zookeeper/config", {}}};
-
-  std::size_t children(const std::string& path) const {
-    std::size_t count = 0;
-    for (const auto& [other, node] : nodes) count += parent_path(other) == path ? 1U : 0U;
-    return count;
-  }
+  std::set<Code> codes;
 
  private:
-  Code carry_out(std::uint64_t session, const Create& change) {
-    const auto parent = nodes.find(std::string(parent_path(change.path)));
-    if (parent == nodes.end()) return Code::kNoNode;
-    const std::string path =
-        change.sequential ? numbered(change.path, parent->second.creations) : change.path;
-    if (nodes.contains(path)) return Code::kNodeExists;
-    if (parent->second.session != 0) return Code::kNoChildrenForEphemerals;
-    ++parent->second.creations;
-    nodes[path].data = *change.data;
-    nodes[path].session = change.kind == Node::Kind::kEphemeral ? session : 0;
-    return Code::kOk;
-  }
-  Code carry_out(std::uint64_t, const Delete& change) {
-    const auto found = nodes.find(change.path);
-    if (found == nodes.end()) return Code::kNoNode;
-    if (change.version != kAnyVersion && change.version != found->second.version) {
-      return Code::kBadVersion;
-    }
-    if (children(change.path) > 0) return Code::kNotEmpty;
-    remove(change.path);
-    return Code::kOk;
-  }
-  Code carry_out(std::uint64_t, const SetData& change) {
-    const auto found = nodes.find(change.path);
-    if (found == nodes.end()) return Code::kNoNode;
-    if (change.version != kAnyVersion && change.version != found->second.version) {
-      return Code::kBadVersion;
-    }
-    found->second.data = *change.data;
-    ++found->second.version;
-    return Code::kOk;
-  }
-  Code carry_out(std::uint64_t, const Check& change) {
-    const auto found = nodes.find(change.path);
-    if (found == nodes.end()) return Code::kNoNode;
-    const bool same = change.version == kAnyVersion || change.version == found->second.version;
-    return same ? Code::kOk : Code::kBadVersion;
-  }
-  Code carry_out(std::uint64_t, const SetAcl&) { return Code::kOk; }
-  Code carry_out(std::uint64_t, const Refuse& change) { return change.code; }
-  Code carry_out(std::uint64_t, const Advance& change) {
-    const auto found = nodes.find(change.path);
-    if (found == nodes.end()) return Code::kNoNode;
-    // Raise the counter to change.number, as if children had been created and deleted again.
-    while (found->second.creations < change.number) {
-      ++found->second.creations;
-      ++found->second.deletions;
-    }
-    return Code::kOk;
+  const services::StateStore& state() const override { return nodes_.state; }
+  void cache(std::vector<std::string> keys, std::function<void()> done) override {
+    nodes_.records.cached.insert(keys.begin(), keys.end());
+    done();
   }
 
-  void remove(const std::string& path) {
-    nodes.erase(path);
-    ++nodes.at(std::string(parent_path(path))).deletions;
+  template <class T>
+  T one_of(std::initializer_list<T> values) {
+    return values.begin()[random_.below(values.size())];
   }
+  template <class Range>
+  auto& element_of(Range& range) {
+    return *std::next(range.begin(), static_cast<long>(random_.below(range.size())));
+  }
+  /// Returns an existing path, or one below it. Some names are hashed, or look sequential.
+  std::string any_path(bool is_below = false) {
+    std::string path = element_of(paths_);
+    if (is_reserved_path(path)) path.clear();
+    if (!is_below && !path.empty() && random_.chance(7, 8)) return path;
+    return path + "/" + one_of<std::string>({"a", "a", numbered("a", 2), std::string(250, 'n')});
+  }
+  Identity anybody() { return {"digest", one_of({"ann:x", "bob:x"})}; }
+  Acl any_acl() {
+    if (random_.chance(2, 3)) return {};
+    const auto permissions = [this] { return static_cast<std::uint32_t>(random_.below(kAll + 1)); };
+    return {{permissions(), anybody()}, {permissions(), {"world", "anyone"}}};
+  }
+  Change any_change() {
+    const std::int32_t version = one_of({-1, -1, -1, 0, 0, 1, 2});
+    std::optional<std::string> data;
+    const auto size = one_of<std::size_t>({0, 3, kInlineDataMax, kInlineDataMax + 1, 2'000});
+    if (random_.chance(5, 6)) data.emplace(size, one_of({'d', 'e', 'f'}));
+    switch (random_.below(12)) {
+      case 0:
+      case 1:
+        return Delete{any_path(), version};
+      case 2:
+      case 3:
+      case 4:
+        return SetData{any_path(), data, version};
+      case 5:
+        return SetAcl{any_path(), any_acl(), version};
+      case 6:
+        return one_of<Change>({Check{any_path(), version}, Check{any_path()}, Refuse{}});
+      case 7:
+        return Advance{any_path(), random_.below(5)};
+      default:
+        Create create{any_path(true), data, any_acl()};
+        create.kind = random_.chance(1, 3) ? usual_kind_ : Node::Kind(random_.below(4));
+        create.sequential = random_.chance(1, 3);
+        if (create.kind == Node::Kind::kTtl) create.ttl_ms = random_.between(1, 12);
+        return create;
+    }
+  }
+  Operation any_operation() {
+    const auto timeout_ms = static_cast<std::uint32_t>(random_.between(1, 9'999));
+    if (sessions_.size() < sessions_min_) return Open{std::string(kPasswordBytes, 'p'), timeout_ms};
+    const auto almost = [this](std::uint64_t value) { return value + one_of({1U, 0U, 2U}) - 1; };
+    const auto usually = [&](std::uint64_t value) {
+      return random_.chance(1, 10) ? almost(value) : value;
+    };
+    auto& [id, own] = element_of(sessions_);
+    const std::uint64_t session = usually(id), epoch = usually(own.epoch);
+    const std::uint64_t ordinal = std::max<std::uint64_t>(usually(own.ordinal + 1), 1);
+    const std::uint64_t choice = random_.below(24);
+    if (choice == 0) return Close{session, epoch, one_of<std::uint64_t>({0, ordinal})};
+    if (choice == 1) {
+      const std::string password(kPasswordBytes, one_of({'p', 'p', 'q'}));
+      return Attach{session, password, random_.between(1, 3), timeout_ms};
+    }
+    if (const std::string& path = element_of(paths_); choice < 7 && !is_reserved_path(path)) {
+      return Sweep{path, usually(znode(path).stat.created)};
+    }
+    own.ordinal = ordinal;
+    Write write{session, epoch, ordinal, {anybody()}, {}};
+    for (int left = one_of({1, 1, 2, 3}); left > 0; --left) write.changes.push_back(any_change());
+    return write;
+  }
+
+  const sim::TreeModel::Znode& znode(const std::string& path) const {
+    return *model_.find(path, model_.zxid());
+  }
+  /// A session takes its timeout from its newest connection.
+  void note_connection(const Operation& operation, const Outcome& outcome) {
+    if (const auto* open = std::get_if<Open>(&operation)) {
+      sessions_[outcome.session] = {open->timeout_ms, outcome.epoch};
+    }
+    const auto* attach = std::get_if<Attach>(&operation);
+    if (attach == nullptr || outcome.fate != Outcome::Fate::kDone) return;
+    Session& own = sessions_.at(attach->session);
+    if (own.epoch != outcome.epoch) own = {attach->timeout_ms, outcome.epoch};
+  }
+  /// Reads as a client would. Lists stay cached, so later ones depend on the events.
+  void compare_family(const std::string& path) {
+    Listings::Names names, expected;
+    std::optional<std::uint64_t> count;
+    std::uint64_t descendants = 0;
+    for (const std::string& other : paths_) {
+      if (sim::TreeModel::parent_of(other) == path)
+        expected.insert(other.substr(other.rfind('/') + 1));
+      if (other != path && other.starts_with(path == "/" ? path : path + "/")) ++descendants;
+    }
+    reader_.children(path, [&](const Found& found) { names = *found.names; });
+    reader_.count(path, [&](std::optional<std::uint64_t> told) { count = told; });
+    REQUIRE((names == expected && count == descendants));
+  }
+  void compare_all() {
+    std::uint64_t data_bytes = 0, ephemerals = 0;
+    for (const std::string& path : paths_) {
+      Found found;
+      reader_.node(path, [&](const Found& told) { found = told; });
+      model_.compare(path, model_.zxid(), found.node);
+      REQUIRE((found.data == znode(path).data && found.node->creations == znode(path).next_number));
+      data_bytes += found.data.value_or("").size();
+      ephemerals += znode(path).stat.owner != 0 ? 1U : 0U;
+    }
+    const Totals totals = nodes_.totals();
+    REQUIRE((totals.nodes == paths_.size() && totals.data_bytes == data_bytes));
+    REQUIRE((totals.sessions == sessions_.size() && totals.ephemerals == ephemerals));
+    compare_family(element_of(paths_));
+    Reader::Ephemerals listed;
+    reader_.all_ephemerals([&](const Reader::Ephemerals& told) { listed = told; });
+    for (auto& [id, expected] : sessions_) {
+      Reader::Paths own;
+      reader_.ephemerals(id, [&](std::optional<Reader::Paths> told) { own = told.value(); });
+      REQUIRE(own == listed[id]);
+      std::ranges::sort(own);
+      REQUIRE(own == model_.ephemerals(id, model_.zxid()));
+      const Session stored = decode_session(*state().find(session_key(id))).value();
+      REQUIRE(stored.timeout_ms == expected.timeout_ms);
+      expected.ordinal = stored.ordinal;  // some writes were out of order
+    }
+    listings_.check_invariants();
+    REQUIRE(nodes_.fault() == "");
+    REQUIRE(state().position().digest == nodes_.records.digest());
+  }
+
+  Random random_;
+  const std::uint64_t sessions_min_ = random_.between(1, 3);
+  const Node::Kind usual_kind_ = Node::Kind(random_.below(4));
+  std::uint64_t now_ms_ = 0;
+  Nodes nodes_;
+  sim::TreeAudit audit_;
+  const sim::TreeModel& model_ = audit_.model();
+  std::vector<std::string> paths_;
+  std::map<std::uint64_t, Session> sessions_;
+  Listings listings_{*this, random_.between(1, 4)};
+  Reader reader_{*this, listings_};
 };
 
-/// Picks one of only a few paths, so that changes often hit the same node.
-rc::Gen<std::string> any_path() {
-  return rc::gen::element<std::string>("/a", "/b", "/a/x", "/a/y", "/b/x", "/a/x/u", "/a/x/v");
-}
-
-rc::Gen<Change> any_change() {
-  return rc::gen::exec([]() -> Change {
-    const std::string path = *any_path();
-    const auto version = *rc::gen::weightedElement<std::int32_t>({{3, -1}, {2, 0}, {1, 1}});
-    const std::string data(*rc::gen::element<std::size_t>(0, 3, kInlineDataMax, kInlineDataMax + 1),
-                           'd');
-    switch (*rc::gen::inRange(0, 9)) {
-      case 0:
-        return Delete{path, version};
-      case 1:
-        return SetData{path, data, version};
-      case 2:
-        return *rc::gen::inRange(0, 4) == 0 ? Change(Check{path, version}) : Delete{path, -1};
-      case 3:
-        return Advance{path, *rc::gen::inRange<std::uint64_t>(0, 20)};
-      default: {
-        const auto kind = *rc::gen::weightedElement<Node::Kind>(
-            {{2, Node::Kind::kPersistent}, {1, Node::Kind::kEphemeral}});
-        return Create{path, data, {}, kind, *rc::gen::inRange(0, 4) == 0, 0};
-      }
-    }
-  });
-}
-
-void compare(const Nodes& nodes, const Model& model) {
-  RC_ASSERT(nodes.totals().nodes == model.nodes.size());
-  std::uint64_t bytes = 0;
-  for (const auto& [path, expected] : model.nodes) {
-    const std::optional<Node> found = nodes.node(path);
-    RC_ASSERT(found.has_value());
-    const bool is_own = path != "/" && path.rfind("/zookeeper", 0) != 0;
-    if (!is_own) continue;
-    RC_ASSERT(found->version == expected.version);
-    RC_ASSERT(found->creations == expected.creations);
-    RC_ASSERT(found->children == expected.creations - expected.deletions);
-    RC_ASSERT(found->data_bytes() == expected.data.size());
-    RC_ASSERT(stat_of(*found).owner == expected.session);
-    bytes += expected.data.size();
+TEST_CASE("random operations have the same outcomes, events and reads as in a simple model") {
+  std::set<Code> codes;
+  for (std::uint64_t seed = 0; seed < 60; ++seed) {
+    CAPTURE(seed);
+    TreeAndModel run(seed);
+    for (int entry = 0; entry < 80; ++entry) run.step();
+    codes.merge(run.codes);
   }
-  RC_ASSERT(nodes.totals().data_bytes == bytes);
-  RC_ASSERT(nodes.fault() == "");
-}
-
-/// Checks node_after() for each operation of the last entry. `trees` holds the model's state after
-/// each operation.
-void compare_steps(const Nodes& nodes, const std::vector<Model::Tree>& trees) {
-  for (std::size_t i = 0; i < trees.size(); ++i) {
-    const std::string path = *any_path();
-    const std::optional<Node> found = nodes.last->node_after(i + 1, path);
-    RC_ASSERT(found.has_value() == trees[i].contains(path));
-    if (!found) continue;
-    const ModelNode& expected = trees[i].at(path);
-    RC_ASSERT(found->data == expected.data);
-    RC_ASSERT(found->version == expected.version);
-    RC_ASSERT(found->creations == expected.creations);
-  }
-}
-
-TEST_CASE("random writes have the same results as in a simple model") {
-  CHECK(rc::check("random writes", [] {
-    Nodes nodes;
-    Model model;
-    std::vector<std::uint64_t> sessions{nodes.open(), nodes.open()};
-    const int entries = *rc::gen::inRange(1, 30);
-    for (int entry = 0; entry < entries; ++entry) {
-      std::vector<Operation> operations;
-      std::vector<std::vector<Code>> expected;
-      std::vector<Model::Tree> trees;
-      for (int left = *rc::gen::inRange(1, 4); left > 0; --left) {
-        std::uint64_t& session = sessions[*rc::gen::inRange<std::size_t>(0, sessions.size())];
-        const auto changes = *rc::gen::resize(
-            3, rc::gen::nonEmpty(rc::gen::container<std::vector<Change>>(any_change())));
-        operations.emplace_back(nodes.write(session, changes));
-        expected.push_back(model.write(session, changes));
-        trees.push_back(model.nodes);
-      }
-      const std::vector<Outcome> outcomes = nodes.apply(operations);
-      for (std::size_t i = 0; i < outcomes.size(); ++i) {
-        std::vector<Code> codes;
-        for (const Verdict& each : outcomes[i].results) codes.push_back(each.code);
-        RC_ASSERT(codes == expected[i]);
-      }
-      compare_steps(nodes, trees);
-      if (*rc::gen::inRange(0, 8) == 0) {
-        std::uint64_t& ended = sessions.front();
-        nodes.apply_one(Close{ended, 1, 0});
-        model.close(ended);
-        ended = nodes.open();
-      }
-      compare(nodes, model);
-    }
-  }));
+  CHECK(codes.size() == 9);
 }
 
 }  // namespace

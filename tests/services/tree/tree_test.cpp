@@ -174,5 +174,30 @@ TEST_CASE("a member answers pending writes before it closes its connections at s
   CHECK(leader.tree.is_idle());
 }
 
+TEST_CASE("while space is low, a write is refused exactly if one of its changes needs space") {
+  const auto changes_of = [](const std::string& path) {
+    return std::vector<Change>{Create{path + "/new", "", {}},
+                               SetData{path, ""},
+                               SetAcl{path, {}},
+                               Delete{path},
+                               Check{path},
+                               Advance{path, 5}};
+  };
+  for (std::size_t first = 0; first < 6; ++first) {
+    for (std::size_t second = 0; second < 6; ++second) {
+      Used used;
+      const std::uint64_t session = used.open();
+      for (const char* path : {"/a", "/b"}) used.create(session, path, "");
+      used.host.why_full = "the disk is full";
+      const Zxid before = used.tree.zxid();
+      const std::vector<Change> changes{changes_of("/a")[first], changes_of("/b")[second]};
+      REQUIRE(used.takes({open(), encode(Write{session, 1, 3, {}, changes}), open()}));
+      used.host.turn(used.tree);
+      CHECK((used.tree.zxid() > before) == (first >= 3 && second >= 3));
+      CHECK(used.tree.totals().sessions == 3);
+    }
+  }
+}
+
 }  // namespace
 }  // namespace ticketd::tree

@@ -2,6 +2,12 @@
 
 #include <doctest/doctest.h>
 
+#include <array>
+#include <set>
+#include <tuple>
+
+#include "base/random.h"
+
 namespace ticketd::tree {
 namespace {
 
@@ -102,6 +108,53 @@ TEST_CASE_FIXTURE(WatchFixture, "forget() removes all watches of a client") {
   CHECK(watches.clients() == 1);
   CHECK(fire(Kind::kCreated, "/m/x").empty());
   CHECK(fire(Kind::kCreated, "/n") == Clients{&b});
+}
+
+/// Returns true if the event fires a watch of this kind on `path`.
+bool fires(const Event& event, const std::string& path, std::uint8_t kind) {
+  const bool is_of_children = event.kind == Kind::kChildrenChanged;
+  if (kind == kRecursiveWatch) {
+    return !is_of_children && (path == "/" || (event.path + "/").starts_with(path + "/"));
+  }
+  if (path != event.path) return false;
+  if (kind == kPersistentWatch || event.kind == Kind::kDeleted) return true;
+  return is_of_children == (kind == kChildWatch);
+}
+
+TEST_CASE_FIXTURE(WatchFixture, "random watches and events notify the same clients as a list") {
+  Random random(1);
+  b.own = {{"digest", "ann:x"}};
+  std::set<std::tuple<Client*, std::string, std::uint8_t>> all;
+  for (int step = 0; step < 20'000; ++step) {
+    Client* client = random.chance(1, 2) ? &a : &b;
+    const std::string path = std::array{"/", "/n", "/n/x", "/nn"}[random.below(4)];
+    const auto kind = static_cast<std::uint8_t>(1 << random.below(4));
+    REQUIRE(watches.has(*client, path, kind) == all.contains({client, path, kind}));
+    const std::uint64_t choice = random.below(12);
+    if (choice == 0) {
+      watches.forget(*client);
+      std::erase_if(all, [&](const auto& each) { return std::get<0>(each) == client; });
+    } else if (choice < 4) {
+      watches.remove(*client, path, kind);
+      all.erase({client, path, kind});
+    } else if (choice < 8) {
+      REQUIRE(watches.add(*client, path, kind));
+      all.emplace(client, path, kind);
+    } else {
+      Event event{Kind(random.between(1, 4)), path, {}};
+      if (random.chance(1, 4)) event.acl = {{kRead, b.own.front()}};
+      std::set<Client*> told;
+      std::erase_if(all, [&](const auto& each) {
+        const auto& [watcher, watched, how] = each;
+        if (!fires(event, watched, how)) return false;
+        if (event.acl.empty() || watcher == &b) told.insert(watcher);
+        return how == kDataWatch || how == kChildWatch;
+      });
+      REQUIRE(watches.fire(event) == Clients(told.begin(), told.end()));
+    }
+    REQUIRE(watches.size() == all.size());
+    watches.check_invariants();
+  }
 }
 
 }  // namespace

@@ -290,6 +290,16 @@ void Oracle::check_clock_rate(std::uint64_t stamp_us) {
           " us, which is off by ", ahead_us - *term_time_.ahead_us, " us (modulo 2^64)");
 }
 
+std::optional<Oracle::LeaderTime> Oracle::leader_time() const {
+  if (!term_time_.ahead_us || term_time_.last_us < term_time_.began_us) return std::nullopt;
+  const Leader& leader = *term_time_.leader;
+  const ProcessState& state = states_[leader.process];
+  if (!state.running || state.view.role != Role::kLeader || state.view.term != term_time_.term) {
+    return std::nullopt;
+  }
+  return LeaderTime{term_time_.term, elapsed_(leader.process) + *term_time_.ahead_us};
+}
+
 // --- Messages ------------------------------------------------------------------------------------
 
 namespace {

@@ -91,6 +91,15 @@ class Oracle {
   }
   bool is_replacing_log(std::uint32_t process) const { return states_[process].replacing_log; }
 
+  /// The replicated time by the clock of a term's leader.
+  struct LeaderTime {
+    raft::Term term;
+    std::uint64_t time_us = 0;
+  };
+  /// Derives the current replicated time from the last committed command. Returns nullopt unless
+  /// its leader still leads.
+  std::optional<LeaderTime> leader_time() const;
+
   /// Compares every disk with the reference log. Slow.
   void scan() const;
 

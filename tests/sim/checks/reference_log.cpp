@@ -75,7 +75,7 @@ const std::vector<ExecutedRequest>& ReferenceLog::append(const raft::Entry& entr
     check_configuration_step(next);
     configurations_.push_back(std::move(next));
   }
-  entries_.push_back({entry.term, committed_in, chain, state_store_.position().digest});
+  entries_.push_back({entry.term, committed_in, chain, position().digest, position().time_us});
   return executed_;
 }
 
@@ -150,6 +150,7 @@ void ReferenceLog::check_tickets(const raft::Entry& entry, const ticket::BatchCo
               ", expected ", text_of(expected), " (kind ", static_cast<int>(operation.kind),
               ", value ", value, ", sequence \"", operation.sequence, "\", key \"", operation.key,
               "\")");
+      if (ticket::takes_numbers(operation.kind) && !expected.replayed) tickets_ += expected.count;
       executed_.push_back({entry.index, operation.kind, model_.stored_name(operation.sequence),
                            value, operation.key, outcome});
     }

@@ -39,6 +39,10 @@ class ReferenceLog {
   raft::Term committed_in(raft::Index index) const { return entries_[index.value].committed_in; }
   /// Digest of the state after this entry.
   std::uint64_t digest(raft::Index index) const { return entries_[index.value].digest; }
+  /// Replicated time after this entry.
+  std::uint64_t time_us(raft::Index index) const { return entries_[index.value].time_us; }
+  /// Number of tickets that the log has issued.
+  std::uint64_t tickets() const { return tickets_; }
   const services::Position& position() const { return state_store_.position(); }
   /// Returns the newest configuration that was committed at or before `index`.
   const raft::ConfigurationAt& configuration(raft::Index index) const;
@@ -72,6 +76,7 @@ class ReferenceLog {
     raft::Term committed_in;  // never decreases
     std::uint64_t chain = 0;
     std::uint64_t digest = 0;
+    std::uint64_t time_us = 0;
   };
   /// An in-memory store of records.
   class Records : public services::Records {
@@ -98,6 +103,7 @@ class ReferenceLog {
   std::vector<raft::ConfigurationAt> configurations_;
   TicketModel model_;
   std::uint64_t written_stamp_us_ = 0;
+  std::uint64_t tickets_ = 0;
   raft::Payload payload_;
   std::unique_ptr<services::Command> command_;
   std::vector<ExecutedRequest> executed_;

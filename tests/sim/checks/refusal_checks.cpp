@@ -9,12 +9,20 @@ namespace ticketd::sim {
 
 void RefusalChecks::note_low_space() { space_was_low_at_ = simulation_.events.now(); }
 
+bool RefusalChecks::is_steady(const Process& process, Micros sent) const {
+  const std::optional<Micros> since = simulation_.liveness.steady_since(process);
+  return since && *since <= sent;
+}
+
 void RefusalChecks::check(const Process& process, std::string_view what, Demand demand, Micros sent,
                           const Response& response) const {
+  simulation_.statistics.steady_requests += is_steady(process, sent) ? 1U : 0U;
+  check_part(process, what, demand, sent, response);
+}
+
+void RefusalChecks::check_part(const Process& process, std::string_view what, Demand demand,
+                               Micros sent, const Response& response) const {
   using enum services::Reason;
-  const std::optional<Micros> steady_since = simulation_.liveness.steady_since(process);
-  const bool is_steady = steady_since && *steady_since <= sent;
-  simulation_.statistics.steady_requests += is_steady ? 1 : 0;
   if (is_served(response)) return;
   const auto* refusal = std::get_if<services::Refusal>(&response);
   const auto is = [refusal](services::Reason why) { return refusal && refusal->why == why; };
@@ -33,7 +41,7 @@ void RefusalChecks::check(const Process& process, std::string_view what, Demand 
   const bool has_newest_format = simulation_.knobs.first_log_format == raft::kNewestLogFormat;
   if (is(kBusy) && (demand.may_be_busy || !has_newest_format)) return;
   if (refusal == nullptr && demand.may_be_unknown) return;
-  require_that(!is_steady, "no fault has affected it");
+  require_that(!is_steady(process, sent), "no fault has affected it");
 }
 
 }  // namespace ticketd::sim

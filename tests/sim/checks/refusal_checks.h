@@ -35,6 +35,11 @@ class RefusalChecks {
   /// Call this with every answer. Throws a Violation if the request should have been served.
   void check(const Process& process, std::string_view what, Demand demand, Micros sent,
              const Response& response) const;
+  /// Like check(), for a part of a call. Does not count it in the statistics.
+  void check_part(const Process& process, std::string_view what, Demand demand, Micros sent,
+                  const Response& response) const;
+  /// Returns true if no fault excuses the failure of a request that was sent at that time.
+  bool is_steady(const Process& process, Micros sent) const;
 
  private:
   Simulation& simulation_;

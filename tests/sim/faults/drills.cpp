@@ -52,6 +52,7 @@ void Drills::drill(bool is_enabled, const std::function<void()>& action) {
   require(simulation_.statistics.drills == 0 || settle(),
           "the cluster did not recover from the previous drill");
   require_equal_statuses();
+  require_true_totals();
   ++simulation_.statistics.drills;
   action();
 }
@@ -65,6 +66,22 @@ void Drills::require_equal_statuses() {
   };
   require(simulation_.run_until([&] { return std::ranges::all_of(members, agrees); }, kSecond),
           "members with the same state report different totals");
+}
+
+void Drills::require_true_totals() {
+  TotalsChecks& totals = simulation_.totals;
+  std::string wrong;
+  const auto are_true = [&] { return (wrong = totals.wrong_gauge()).empty(); };
+  constexpr unsigned kEventsBetween = 128;
+  if (!simulation_.run_until(are_true, kDefaultTimeout, kEventsBetween)) fail("drill: ", wrong);
+  totals.check_counters();
+}
+
+bool Drills::move_leadership() {
+  if (configuration().voter_count() < 3 || !simulation_.plan.faults.has(Fault::kTransfers))
+    return false;
+  transfer_leadership();
+  return true;
 }
 
 bool Drills::has_room() const { return !simulation_.plan.faults.has(Fault::kTinyLimits); }

@@ -58,6 +58,8 @@ class Drills {
   void await(std::string_view event, Window window, const std::function<bool()>& has_happened);
   /// Runs `action` while messages and writes take as long as they may without harm.
   void while_slow(const std::function<void()>& action);
+  /// Transfers leadership, and waits for the new leader. Returns false if the run has no transfers.
+  bool move_leadership();
   /// Returns false if a request may be refused just because another one is pending.
   bool has_room() const;
   Process& random_process();
@@ -75,6 +77,7 @@ class Drills {
   bool is_converged() const;
   bool settle();
   void require_equal_statuses();
+  void require_true_totals();
   void require_service(std::string_view fault, const std::vector<Process*>& healthy,
                        Probes::Kinds kinds = Probes::Kinds::kAll);
   const raft::Configuration& configuration() const;
@@ -106,6 +109,8 @@ class Drills {
   Condition member_is_stalled();
   Condition joiner_is_stalled();
   Condition leadership_moves();
+  Condition leaders_restart();
+  Condition leader_is_dead();
   Condition old_member_runs();
   Condition all_is_slow();
   void request_transfer(std::optional<raft::NodeId> target);

@@ -1,5 +1,6 @@
 // The table of states against requests: each function describes one state, and Endurance checks it.
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "replica/replica.h"
@@ -44,6 +45,8 @@ void Drills::endure_condition() {
   add(plan.faults.has(Fault::kPartitions) && has_spare, &Drills::member_is_cut_off);
   add(plan.faults.has(Fault::kHungDisk) && has_spare, &Drills::member_is_stalled);
   add(plan.faults.has(Fault::kTransfers) && has_spare, &Drills::leadership_moves);
+  add(plan.faults.has(Fault::kStops) && has_spare, &Drills::leaders_restart);
+  add(plan.faults.has(Fault::kCrashes) && has_spare, &Drills::leader_is_dead);
   add(plan.faults.has(Fault::kMembership), &Drills::joiner_is_stalled);
   const std::vector<Process*> members = running();
   const Condition condition = (this->*rows[random_.below(rows.size())])();
@@ -51,10 +54,11 @@ void Drills::endure_condition() {
   const raft::Term term = simulation_.leader()->replica().node().current_term();
   endurance.run(condition, members);
   const Process* leader = simulation_.leader();
-  require(condition.disrupts || condition.renew ||
+  require(condition.disrupts || condition.may_change_leader ||
               (leader != nullptr && leader->replica().node().current_term() == term),
           "drill: the leader was deposed while ", condition.name);
   await_empty_services();
+  require_true_totals();
 }
 
 /// A count that has drifted would reach its limit one day, and refuse requests for no reason.
@@ -70,19 +74,29 @@ Condition Drills::space_is_low() {
   // A node measures its space at the checkpoint after a change, and once a second while it is low.
   // It reports the result every five heartbeats.
   constexpr Micros kReported = 2'500'000;
+  // Write an entry, so that a checkpoint follows. The previous spell's report may still prevent it.
+  constexpr Micros kWriteAgain = 100'000;
+  const auto has_written = std::make_shared<bool>(false);
+  const auto write = [this, has_written, take = ticket_ways(simulation_).front()] {
+    if (*has_written) return;
+    take.ask(*simulation_.leader(), [has_written](const Response& response) {
+      if (is_served(response)) *has_written = true;
+    });
+  };
   return {.name = "process " + std::to_string(member.index()) + " is low on space",
           .expected =
               [votes](const Process&, Need need) {
                 return votes && need == Need::kSpace ? Expected::kNoSpace : Expected::kServed;
               },
           .begin =
-              [this, &member] {
+              [&member, has_written] {
                 member.disk().set_space(true, false);
-                // Write an entry, so that a checkpoint follows.
-                ticket_ways(simulation_).front().ask(*simulation_.leader(), [](const Response&) {});
+                *has_written = false;
               },
           .end = [&member] { member.disk().set_space(false, false); },
-          .onset = kReported,
+          .renew = write,
+          .renewal_max = kWriteAgain,
+          .onset = kReported + kWriteAgain,
           .recovery = kReported,
           .patience = kPrompt};
 }
@@ -152,7 +166,54 @@ Condition Drills::leadership_moves() {
   return {.name = "leadership is transferred again and again",
           .expected = always_served,
           .renew = [this] { request_transfer(std::nullopt); },
-          .renewal_max = log_uniform(random_, kSecond / 4, 4 * kSecond)};
+          .renewal_max = log_uniform(random_, kSecond / 4, 4 * kSecond),
+          .may_change_leader = true};
+}
+
+/// A leader that shuts down fails no request at the other members. It restarts automatically.
+Condition Drills::leaders_restart() {
+  const Micros settled = election_time_limit() + kTreeContact;
+  return {.name = "one leader after the other is restarted",
+          .expected = always_served,
+          .renew = [this] { simulation_.leader()->stop(); },
+          .renewal_max = 2 * settled,
+          .recovery = settled,
+          .may_change_leader = true,
+          .restarts = true};
+}
+
+/// The other members wait for the next leader, and repeat what docs/requests.md lists.
+Condition Drills::leader_is_dead() {
+  // If the first election fails, requests may time out. Every member waits for at least this long.
+  constexpr Micros kQuickElection = 150'000;
+  struct Death {
+    Process* victim = nullptr;
+    bool had_slow_election = false;
+  };
+  const auto death = std::make_shared<Death>();
+  const auto kill = [this, death] {
+    death->victim = simulation_.leader();
+    death->victim->crash();
+    simulation_.events.after(kQuickElection, [&simulation = simulation_, death] {
+      const Process* next = simulation.leader();
+      if (next == nullptr || !next->replica().node().ready_to_serve())
+        death->had_slow_election = true;
+    });
+  };
+  const Micros settled = election_time_limit() + kTreeContact;
+  return {.name = "the former leader is dead",
+          .expected =
+              [death](const Process&, Need) {
+                return death->had_slow_election ? Expected::kAnything : Expected::kServed;
+              },
+          .begin = kill,
+          .end = [this, death] { simulation_.operators.restart(*death->victim); },
+          .onset = settled,
+          .recovery = settled,
+          .may_change_leader = true,
+          .restarts = true,
+          .loses_answers = true,
+          .patience = kPrompt};
 }
 
 /// A voter hears from a member of the cluster that this one was recovered from. It counts for five

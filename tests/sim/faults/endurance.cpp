@@ -15,6 +15,8 @@ constexpr Micros kSpellMax = 35'000'000;
 /// Average number of moments at which requests are sent, in each spell and in each gap.
 constexpr Micros kMomentsPerSpan = 16;
 constexpr Micros kLastAnswerTimeout = 60'000'000;
+/// Time that a forwarded change takes in a drill.
+constexpr Micros kRequestTime = 200;
 
 bool matches(const Response& response, Expected expected) {
   const auto* refusal = std::get_if<services::Refusal>(&response);
@@ -27,10 +29,17 @@ bool matches(const Response& response, Expected expected) {
       return refusal != nullptr && refusal->why == services::Reason::kNoLeader;
     case Expected::kNotServed:
       return !is_served(response);
+    case Expected::kNotRefused:
+      return refusal == nullptr;
     case Expected::kAnything:
       break;
   }
   return true;
+}
+
+bool needs_no_timeout(Expected expected) {
+  return expected == Expected::kServed || expected == Expected::kNoSpace ||
+         expected == Expected::kNoLeader;
 }
 
 }  // namespace
@@ -48,6 +57,11 @@ void Endurance::run(const Condition& condition, const std::vector<Process*>& mem
   members_ = members;
   const Micros aftermath = condition.recovery + kSecond;
   for (const bool is_last : {false, true}) {
+    if (condition.disrupts || condition.may_change_leader) {
+      // Let the condition begin while requests are at any stage of their way.
+      ask_some(1);
+      simulation_.run_for(random_.between(1, kRequestTime));
+    }
     spells_.push_back({simulation_.events.now()});
     condition.begin();
     const bool is_brief = !is_last && condition.onset > 0 && random_.chance(1, 4);
@@ -56,7 +70,8 @@ void Endurance::run(const Condition& condition, const std::vector<Process*>& mem
             true);
     condition.end();
     spells_.back().ended = simulation_.events.now();
-    ask_for(is_last ? 2 * aftermath : log_uniform(random_, aftermath / 16, 2 * aftermath), false);
+    const Micros gap_min = condition.restarts ? aftermath : aftermath / 16;
+    ask_for(is_last ? 2 * aftermath : log_uniform(random_, gap_min, 2 * aftermath), false);
   }
   await_answers();
 }
@@ -72,21 +87,25 @@ void Endurance::ask_for(Micros span, bool renews) {
       renew_at += random_.between(condition_.renewal_max / 2, condition_.renewal_max);
     }
     if (now != ask_at) continue;
-    for (const Way& way : ways_) {
-      Process& member = *members_[random_.below(members_.size())];
-      if (random_.chance(1, 4) && member.up()) ask(way, member);
-    }
+    ask_some(4);
     ask_at += random_.between(1, 1 + 2 * span / kMomentsPerSpan);
+  }
+}
+
+void Endurance::ask_some(std::uint64_t one_in) {
+  for (const Way& way : ways_) {
+    Process& member = *members_[random_.below(members_.size())];
+    if (random_.chance(1, one_in) && member.up()) ask(way, member);
   }
 }
 
 void Endurance::ask(const Way& way, Process& process) {
   ++open_;
-  way.ask(process,
-          [this, &way, &process, sent = simulation_.events.now()](const Response& response) {
-            --open_;
-            check(way, process, sent, response);
-          });
+  const Asked asked{way, process, process.life(), simulation_.events.now()};
+  way.ask(process, [this, asked](const Response& response) {
+    --open_;
+    check(asked, response);
+  });
 }
 
 void Endurance::await_answers() {
@@ -94,36 +113,58 @@ void Endurance::await_answers() {
           "drill: a request is never answered");
 }
 
-void Endurance::check(const Way& way, const Process& process, Micros sent,
-                      const Response& response) const {
-  const Micros now = simulation_.events.now();
-  const auto any_spell = [&](Micros from, Micros until, bool must_contain) {
-    return std::ranges::any_of(spells_, [&](const Spell& spell) {
-      return (must_contain ? sent : now) >= spell.began + from &&
-             (!spell.ended || (must_contain ? now : sent) <= *spell.ended + until);
-    });
-  };
-  const Expected in_effect = condition_.expected(process, way.need);
+/// Returns true if the request was sent at least `onset` after a spell began, and is answered at
+/// most `lingers` after that spell ended.
+bool Endurance::is_within_spell(Micros sent, Micros onset, Micros lingers) const {
+  return std::ranges::any_of(spells_, [&](const Spell& spell) {
+    return sent >= spell.began + onset &&
+           (!spell.ended || simulation_.events.now() <= *spell.ended + lingers);
+  });
+}
+
+/// Returns true if the request was open during a spell, or during the recovery from it.
+bool Endurance::overlaps_spell(Micros sent) const {
+  return std::ranges::any_of(spells_, [&](const Spell& spell) {
+    return !spell.ended || sent <= *spell.ended + condition_.recovery;
+  });
+}
+
+bool Endurance::has_met_restart(const Asked& asked) const {
+  const Process& process = asked.process;
+  return condition_.restarts && (process.stopping() || process.life() != asked.life ||
+                                 asked.sent < process.resumed_at() + condition_.recovery);
+}
+
+Expected Endurance::expected_in_transition(const Asked& asked) const {
+  const Way& way = asked.way;
+  if (condition_.expected(asked.process, way.need) != Expected::kServed) {
+    const bool must_fail = condition_.fails_at_once && is_within_spell(asked.sent, 0, 0);
+    return must_fail ? Expected::kNotServed : Expected::kAnything;
+  }
+  if (condition_.disrupts && way.need != Need::kMember) return Expected::kAnything;
+  const bool is_change = way.need == Need::kChange || way.need == Need::kSpace;
+  const bool may_be_unknown = condition_.loses_answers && is_change && !way.is_repeated;
+  return may_be_unknown ? Expected::kNotRefused : Expected::kServed;
+}
+
+void Endurance::check(const Asked& asked, const Response& response) const {
+  if (has_met_restart(asked)) return;
   Expected expected = Expected::kServed;
   const char* when = " without the condition that ";
   bool must_be_prompt = true;
-  if (any_spell(condition_.onset, condition_.lingers, true)) {
-    expected = in_effect;
+  if (is_within_spell(asked.sent, condition_.onset, condition_.lingers)) {
+    expected = condition_.expected(asked.process, asked.way.need);
     when = " while ";
-  } else if (any_spell(0, condition_.recovery, false)) {
+    must_be_prompt = needs_no_timeout(expected);
+  } else if (overlaps_spell(asked.sent)) {
+    expected = expected_in_transition(asked);
     when = " around the time that ";
     must_be_prompt = false;
-    if (condition_.fails_at_once && in_effect != Expected::kServed && any_spell(0, 0, true)) {
-      expected = Expected::kNotServed;
-    } else if (in_effect != Expected::kServed ||
-               (condition_.disrupts && way.need != Need::kMember)) {
-      expected = Expected::kAnything;
-    }
   }
-  const bool is_late = must_be_prompt && expected < Expected::kNotServed && condition_.patience &&
-                       now - sent > *condition_.patience;
-  require(matches(response, expected) && !is_late, "drill: ", way.name, " at process ",
-          process.index(), " is ", text_of(response), " after ", now - sent, " us", when,
+  const Micros took = simulation_.events.now() - asked.sent;
+  const bool is_late = must_be_prompt && condition_.patience && took > *condition_.patience;
+  require(matches(response, expected) && !is_late, "drill: ", asked.way.name, " at process ",
+          asked.process.index(), " is ", text_of(response), " after ", took, " us", when,
           condition_.name);
 }
 

@@ -23,6 +23,8 @@ enum class Expected {
   kNoLeader,
   /// Refused, or left unknown, perhaps after its timeout.
   kNotServed,
+  /// Served, or left unknown.
+  kNotRefused,
   kAnything,
 };
 
@@ -40,6 +42,13 @@ struct Condition {
   Micros onset = 0, lingers = 0, recovery = 0;
   /// True if the beginning or the end may cause an election. Any request may fail then.
   bool disrupts = false;
+  /// True if the leader may change, although no request may fail because of that.
+  bool may_change_leader = false;
+  /// True if members are stopped or killed. Requests at them may fail until `recovery` after their
+  /// start, and a spell begins only when the cluster has recovered from the previous one.
+  bool restarts = false;
+  /// True if a change that members do not repeat may be left unknown when the condition begins.
+  bool loses_answers = false;
   /// True if requests that must fail cannot be served even before `onset`.
   bool fails_at_once = false;
   /// Time limit for each request that must be served or refused.
@@ -66,10 +75,23 @@ class Endurance {
     std::optional<Micros> ended{};
   };
 
+  /// A request that has just been answered.
+  struct Asked {
+    const Way& way;
+    const Process& process;
+    std::uint32_t life = 0;
+    Micros sent = 0;
+  };
+
   void ask_for(Micros span, bool renews);
+  void ask_some(std::uint64_t one_in);
   void ask(const Way& way, Process& process);
   void await_answers();
-  void check(const Way& way, const Process& process, Micros sent, const Response& response) const;
+  bool is_within_spell(Micros sent, Micros onset, Micros lingers) const;
+  bool overlaps_spell(Micros sent) const;
+  bool has_met_restart(const Asked& asked) const;
+  Expected expected_in_transition(const Asked& asked) const;
+  void check(const Asked& asked, const Response& response) const;
 
   Simulation& simulation_;
   Random& random_;

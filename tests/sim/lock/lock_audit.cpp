@@ -28,8 +28,9 @@ void LockAudit::committed(const services::Command& command) {
   if (batch == nullptr) return;
   const raft::Index index = reference_.last();
   const std::uint64_t time_us = reference_.model().stamp_us();
-  const std::vector<lock::Request> requests =
-      lock::decode_batch(reference_.payload()).value().requests;
+  const lock::Batch decoded = lock::decode_batch(reference_.payload()).value();
+  const std::vector<lock::Request>& requests = decoded.requests;
+  model_.wall_clock_ms = decoded.wall_clock_ms;
   const std::vector<lock::Outcome>& outcomes = batch->effects().outcomes;
   require(outcomes.size() == requests.size(), "entry ", index, " has ", requests.size(),
           " lock requests, but ", outcomes.size(), " outcomes");

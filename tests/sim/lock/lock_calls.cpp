@@ -57,6 +57,7 @@ void LockCalls::send(Process& process, const std::shared_ptr<LockCall>& call) {
 void LockCalls::receive(const std::shared_ptr<LockCall>& call, const lock::Done& reply) {
   call->received_local = call->process->local_now();
   call->committed = simulation_.oracle.reference.last().value;
+  call->received_time = simulation_.oracle.leader_time();
   const auto done = [call, reply](lock::Answer answer) {
     call->answer = answer;
     reply(std::move(answer));
@@ -108,11 +109,28 @@ void LockCalls::check_answer(const LockCall& call) {
   }
   ++outcomes;
   audit_.answered(call.request, call.committed, *outcome);
+  check_time(call, *outcome);
   const bool has_timed_out = call.watch_ms != 0 ? outcome->locks.at(0).number == call.watched_number
                                                 : outcome->verdict == lock::Verdict::kRefused;
   const Micros waited = call.process->local_now() - call.received_local;
   require(!has_timed_out || waited >= wait_of(call), "a lock request asked to wait for ",
           wait_of(call), " us, but timed out after only ", waited, " us");
+}
+
+/// Clients compute the time that is left from the outcome's time. So it must be the leader's time
+/// at some moment of the call. A wait that a member ends itself has the time of the entry instead.
+void LockCalls::check_time(const LockCall& call, const lock::Outcome& outcome) const {
+  const ReferenceLog& reference = simulation_.oracle.reference;
+  const raft::Index index(outcome.index);
+  require(outcome.time_us >= reference.time_us(index), "a lock outcome has time ", outcome.time_us,
+          " us, but its entry has ", reference.time_us(index), " us");
+  if (wait_of(call) != 0 && outcome.time_us == reference.time_us(index)) return;
+  const auto& first = call.received_time;
+  const auto last = simulation_.oracle.leader_time();
+  if (!first || !last || first->term != last->term || reference.term(index) != last->term) return;
+  require(first->time_us <= outcome.time_us && outcome.time_us <= last->time_us,
+          "a lock request of kind ", call.request.index(), " is answered as of ", outcome.time_us,
+          " us, expected ", first->time_us, " to ", last->time_us, " us");
 }
 
 }  // namespace ticketd::sim

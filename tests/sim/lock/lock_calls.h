@@ -8,6 +8,7 @@
 
 #include "services/lock/draft.h"
 #include "services/lock/request.h"
+#include "tests/sim/checks/oracle.h"
 #include "tests/sim/checks/refusal_checks.h"
 #include "tests/sim/lock/lock_audit.h"
 #include "tests/sim/plan.h"
@@ -37,6 +38,7 @@ struct LockCall {
   /// The member's clock and the last committed index when the member received the request.
   raft::Time received_local{};
   std::uint64_t committed = 0;
+  std::optional<Oracle::LeaderTime> received_time{};
   std::optional<lock::Answer> answer{};
 };
 
@@ -62,6 +64,7 @@ class LockCalls {
   void receive(const std::shared_ptr<LockCall>& call, const lock::Done& reply);
   bool run_attempt(LockCall& call, lock::Draft& draft);
   void check_answer(const LockCall& call);
+  void check_time(const LockCall& call, const lock::Outcome& outcome) const;
 
   Simulation& simulation_;
   LockAudit& audit_;

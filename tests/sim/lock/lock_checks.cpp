@@ -10,7 +10,6 @@
 
 #include "replica/replica.h"
 #include "services/lock/locks.h"
-#include "tests/sim/faults/drills.h"
 #include "tests/sim/lock/lock_calls.h"
 #include "tests/sim/lock/lock_model.h"
 #include "tests/sim/simulation.h"
@@ -187,64 +186,6 @@ void check_lock_recovery(services::StateStore& state, const LockModel& model) {
   const std::uint64_t next = ask(lock::Take{"recovered", "owner", 1}).locks.at(0).number;
   require(next > model.last_number(), "after recovery at index ", before.index,
           ", the next lock number would be ", next, ", but it must be above ", model.last_number());
-}
-
-void check_leaving_clients(Simulation& simulation, Drills& drills, LockCalls& calls) {
-  constexpr std::uint64_t kLongMs = 10'000;
-  constexpr Micros kStaysMax = 4'000'000;
-  const auto send = [&](LockCall call) {
-    const auto sent = std::make_shared<LockCall>(std::move(call));
-    calls.send(drills.random_process(), sent);
-    return sent;
-  };
-  const auto held = send({lock::Take{"left", "holder", kLongMs}});
-  drills.await("a lock is taken", {0, Drills::kAtOnce}, [&] { return held->answer.has_value(); });
-  const auto* outcome = std::get_if<lock::Outcome>(&*held->answer);
-  require(outcome != nullptr, "drill: a free lock cannot be taken");
-  for (const LockCall& call :
-       {LockCall{lock::Take{"left", "waiter", 1, kLongMs}},
-        LockCall{lock::Show{"left"}, kLongMs, outcome->locks.at(0).number}}) {
-    const auto waiting = send(call);
-    simulation.run_for(drills.random().below(kStaysMax));
-    waiting->has_left = true;
-    drills.await("a client that has left stops waiting",
-                 {0, Drills::longest(kSecond) + 2 * Drills::kAtOnce}, [&] {
-                   const lock::Table& table = simulation.leader()->service<lock::Locks>().table();
-                   return waiting->answer && table.view("left").waiting == 0;
-                 });
-  }
-}
-
-void check_lock_timing(Simulation& simulation, Drills& drills, LockCalls& calls) {
-  // Skip the drill if other clients are waiting, because the leader limits the number of waiters.
-  if (simulation.leader()->service<lock::Locks>().table().waiting() > 0) return;
-  const std::uint64_t ttl_ms = drills.random().between(100, 200);
-  const std::uint64_t wait_ms = ttl_ms / 4;
-  const auto take = [&](const char* owner, std::uint64_t wait, Drills::Window window,
-                        lock::Verdict expected) {
-    const auto call = std::make_shared<LockCall>();
-    call->request = lock::Take{"drill", owner, ttl_ms, wait};
-    calls.send(drills.random_process(), call);
-    // A member refuses the wait immediately if other clients have used up its limit of long polls.
-    if (wait > 0 && call->answer && std::holds_alternative<services::Refusal>(*call->answer)) {
-      return;
-    }
-    drills.await(std::string("lock client \"") + owner + "\" is answered", window,
-                 [&call] { return call->answer.has_value(); });
-    const auto* outcome = std::get_if<lock::Outcome>(&*call->answer);
-    require(outcome != nullptr && outcome->verdict == expected, "drill: lock client \"", owner,
-            "\" got a wrong answer");
-  };
-  const Micros taken = simulation.events.now();
-  take("holder", 0, {0, Drills::kAtOnce}, lock::Verdict::kDone);
-  take("first-waiter", wait_ms,
-       {Drills::shortest(wait_ms * 1'000), Drills::longest(wait_ms * 1'000) + Drills::kAtOnce},
-       lock::Verdict::kRefused);
-  const Micros passed = simulation.events.now() - taken;
-  const Micros ttl = ttl_ms * 1'000;
-  take("second-waiter", 10 * ttl_ms,
-       {Drills::shortest(ttl) - passed, Drills::longest(ttl) + Drills::kAtOnce - passed},
-       lock::Verdict::kDone);
 }
 
 }  // namespace ticketd::sim

@@ -5,7 +5,6 @@
 
 namespace ticketd::sim {
 
-class Drills;
 class LockCalls;
 class LockModel;
 class Process;
@@ -25,12 +24,5 @@ void check_locks_after_faults(Simulation& simulation, LockCalls& calls, const Lo
 /// Simulates `ticketd recover` for the locks in `state`, which may lag behind `model`. Checks that
 /// the recovered cluster never confirms or reissues an old lock number, and has no old waiters.
 void check_lock_recovery(services::StateStore& state, const LockModel& model);
-
-/// Checks the timing of a lock whose holder never releases it. The first waiter must time out
-/// before the lock expires, and the second waiter must get the lock when it expires.
-void check_lock_timing(Simulation& simulation, Drills& drills, LockCalls& calls);
-
-/// Checks that a waiter and a long poll end within a second, whenever their clients disconnect.
-void check_leaving_clients(Simulation& simulation, Drills& drills, LockCalls& calls);
 
 }  // namespace ticketd::sim

@@ -28,8 +28,8 @@ auto first_after(const auto& history, std::uint64_t index) {
 std::string text_of(const lock::View& view) {
   if (!view.is_held()) return view.name + " (free)";
   return view.name + " (held by " + view.owner + " \"" + view.text + "\" with number " +
-         std::to_string(view.number) + " until " + std::to_string(view.expires_us) + " us, " +
-         std::to_string(view.waiting) + " waiting)";
+         std::to_string(view.number) + " since " + std::to_string(view.since_ms) + " ms until " +
+         std::to_string(view.expires_us) + " us, " + std::to_string(view.waiting) + " waiting)";
 }
 
 // --- Checks --------------------------------------------------------------------------------------
@@ -60,8 +60,8 @@ void LockModel::compare(const lock::View& actual, std::uint64_t number_before) {
   Lock& lock = find(actual.name);
   const bool is_new = lock.number == kNewNumber;
   if (is_new) lock.number = actual.number;
-  const lock::View expected{actual.name,     lock.number,     lock.holder.name, lock.holder.text,
-                            actual.since_ms, lock.expires_us, lock.queue.size()};
+  const lock::View expected{actual.name,   lock.number,     lock.holder.name, lock.holder.text,
+                            lock.since_ms, lock.expires_us, lock.queue.size()};
   require(actual == expected, "after entry ", index_, " at ", now_us_, " us, the lock is ",
           text_of(actual), ", expected ", text_of(expected));
   require(!is_new || actual.number > number_before, "entry ", index_, " gives ", actual.name,
@@ -114,6 +114,7 @@ void LockModel::grant(Lock& lock, Owner owner) {
   ++lock.grants;
   lock.holder = std::move(owner);
   lock.number = kNewNumber;
+  lock.since_ms = wall_clock_ms;
 }
 
 void LockModel::extend(Lock& lock, std::uint64_t ttl_ms) const {
@@ -123,7 +124,7 @@ void LockModel::extend(Lock& lock, std::uint64_t ttl_ms) const {
 
 void LockModel::pass_on(Lock& lock) {
   lock.holder = {};
-  lock.number = lock.expires_us = 0;
+  lock.number = lock.since_ms = lock.expires_us = 0;
   if (lock.queue.empty()) return;
   ++served;
   grant(lock, lock.queue.front().owner);

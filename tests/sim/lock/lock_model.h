@@ -35,6 +35,8 @@ class LockModel {
   std::uint64_t granted = 0, served = 0, expired = 0;
   /// True if a repeated release must succeed for as long as docs/locks.md promises.
   bool remembers_releases = false;
+  /// The leader's wall clock in the entry that is being applied.
+  std::uint64_t wall_clock_ms = 0;
 
  private:
   struct Owner {
@@ -56,7 +58,7 @@ class LockModel {
     Owner holder;
     /// 0 if the lock is free.
     std::uint64_t number = 0;
-    std::uint64_t expires_us = 0;
+    std::uint64_t since_ms = 0, expires_us = 0;
     std::vector<Waiter> queue;
     /// For each owner, the log index of its last Take that was queued.
     std::map<std::string, std::uint64_t> queued_at;

@@ -1,9 +1,13 @@
 #include "tests/sim/lock/lock_ways.h"
 
+#include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
+#include "services/lock/encoding.h"
+#include "services/lock/records.h"
 #include "tests/sim/lock/lock_calls.h"
 #include "tests/sim/lock/lock_model.h"
 #include "tests/sim/simulation.h"
@@ -17,22 +21,46 @@ constexpr std::uint64_t kWayTtlMsMax = 20'000;
 /// Time limit for a cluster that accepts changes to free an expired lock.
 constexpr Micros kOverdue = 1'000'000;
 
-/// Returns a way that sends a change, and then fails if an expired lock is still held.
-Way await_sweeps(Simulation& simulation, const LockModel& model, const Way& change) {
-  const auto check = [&simulation, &model](const Response& response) -> Response {
-    const services::Position& last = simulation.oracle.reference.position();
-    for (const lock::View& view : model.held(last.index.value)) {
-      if (is_served(response) && view.expires_us != 0 &&
-          view.expires_us + kOverdue < last.time_us) {
-        return services::Unknown{text_of(view) + " is overdue"};
-      }
+/// Returns the name of a lock that still has an expired holder or waiter, or that still remembers
+/// releases of more than a minute ago.
+std::optional<std::string> overdue_lock(const ReferenceLog& reference) {
+  constexpr std::uint64_t kRememberedUs = 60'000'000;
+  const auto is_over = [&](std::uint64_t due_us) {
+    return due_us + kOverdue < reference.position().time_us;
+  };
+  for (const auto& [key, value] : reference.records()) {
+    if (!key.starts_with(lock::kLockPrefix)) continue;
+    const lock::Lock stored = lock::decode_lock(value).value();
+    const bool is_overdue =
+        stored.holder ? stored.holder->expires_us != 0 && is_over(stored.holder->expires_us)
+                      : is_over(stored.released_us + kRememberedUs);
+    if (is_overdue || std::ranges::any_of(stored.queue, is_over, &lock::Waiter::until_us)) {
+      return key.substr(lock::kLockPrefix.size());
     }
-    return response;
+  }
+  return std::nullopt;
+}
+
+/// Returns a way that sends a change, and then fails if a lock is overdue.
+Way await_sweeps(Simulation& simulation, const Way& change) {
+  const auto check = [&simulation](const Response& response) -> Response {
+    if (!is_served(response)) return response;
+    const std::optional<std::string> name = overdue_lock(simulation.oracle.reference);
+    return name ? services::Unknown{*name + " is overdue"} : response;
   };
   return {"the expiry of locks", change.need,
           [check, ask = change.ask](Process& process, const Way::Done& done) {
             ask(process, [check, done](const Response& response) { done(check(response)); });
-          }};
+          },
+          change.is_repeated};
+}
+
+/// A repeated release or wait may not show what became of the first attempt.
+bool is_always_repeated(const LockCall& call) {
+  if (call.attempt) return false;
+  const auto* take = std::get_if<lock::Take>(&call.request);
+  return take != nullptr ? take->wait_ms == 0
+                         : !std::holds_alternative<lock::Release>(call.request);
 }
 
 }  // namespace
@@ -53,12 +81,13 @@ Ways lock_ways(Simulation& simulation, LockCalls& calls, const LockModel& model)
   };
   Ways ways;
   const auto add = [&](std::string name, Need need, std::function<LockCall()> make) {
+    const bool is_repeated = is_always_repeated(std::function(make)());
     const auto ask = [&calls, make = std::move(make)](Process& process, const Way::Done& done) {
       const auto call = std::make_shared<LockCall>(make());
       call->done = [done](const lock::Answer& answer) { done(response_of(answer)); };
       calls.send(process, call);
     };
-    ways.push_back({std::move(name), need, ask});
+    ways.push_back({std::move(name), need, ask, is_repeated});
   };
   using enum Need;
   add("a take by the holder", kChange, [] { return LockCall{lock::Take{"way", "a", kHourMs}}; });
@@ -72,11 +101,17 @@ Ways lock_ways(Simulation& simulation, LockCalls& calls, const LockModel& model)
         return LockCall{lock::Take{unused(), "a", random.between(1, kWayTtlMsMax)}};
       });
   add("a renewal", kChange, [number] { return LockCall{lock::Renew{"way", "a", number(), 1}}; });
-  ways.push_back(await_sweeps(simulation, model, ways.back()));
+  ways.push_back(await_sweeps(simulation, ways.back()));
   add("a release", kChange, [] { return LockCall{lock::Release{"way", "b", 1}}; });
   add("leaving a queue", kChange, [] { return LockCall{lock::Leave{"way", "b"}}; });
   add("a transaction that takes a lock", kSpace, [=] {
     return transaction([name = unused()](lock::Draft& draft) { draft.put(name, "a", 1); });
+  });
+  add("a transaction that reads and then takes a lock", kSpace, [=] {
+    return transaction([name = unused()](lock::Draft& draft) {
+      draft.owner("free");
+      draft.put(name, "a", 1);
+    });
   });
   add("a transaction that keeps a lock", kChange,
       [=] { return transaction([](lock::Draft& draft) { draft.put("kept", "a", 0); }); });

@@ -177,6 +177,25 @@ class SeriesWorkload final : public Workload {
     check_series_recovery(state, founding.entries, audit_);
   }
 
+  void add_totals(const Shown& shown, Totals& totals) const override {
+    std::uint64_t issued = 0, voids = 0;
+    for (const auto& [name, one] : audit_.model().all()) {
+      for (const auto& [label, period] : one.periods) {
+        for (const series::Document& line : period.lines) {
+          ++(line.state == series::State::kVoid ? voids : issued);
+        }
+      }
+    }
+    totals.push_back(shown.metric("ticketd_series", audit_.model().all().size()));
+    totals.push_back(shown.metric("ticketd_series_paused", 0));
+    totals.push_back(shown.metric(R"(ticketd_series_numbers{state="issued"})", issued));
+    totals.push_back(shown.metric(R"(ticketd_series_numbers{state="void"})", voids));
+    totals.push_back(shown.metric(R"(ticketd_series_numbers{state="lost"})", 0));
+    totals.push_back({"the traffic of series",
+                      shown.process.service<series::Series>().numbers_applied(), issued + voids,
+                      Total::Kind::kCounter});
+  }
+
   Ways ways() override {
     using namespace series;
     using enum Need;
@@ -187,7 +206,10 @@ class SeriesWorkload final : public Workload {
       const auto ask = [this, make](Process& process, const Way::Done& done) {
         send(process, make("way-" + std::to_string(simulation_.statistics.requests)), done);
       };
-      ways.push_back({std::move(name), need, ask});
+      const Request first = make("").front();
+      const bool is_repeated =
+          std::holds_alternative<Take>(first) || std::holds_alternative<Void>(first);
+      ways.push_back({std::move(name), need, ask, is_repeated});
     };
     using Text = const std::string&;
     add("a repeated declaration", kChange, [](Text) { return Requests{Declare{"way"}}; });
@@ -273,8 +295,8 @@ class SeriesWorkload final : public Workload {
       for (std::size_t i = 0; i < requests.size(); ++i) {
         const series::Answer answer =
             answers != nullptr ? answers->at(i) : series::Answer(std::get<services::Unknown>(all));
-        simulation_.refusals.check(process, sim::text_of(requests[i]), {needs[i]}, sent,
-                                   response_of(answer));
+        simulation_.refusals.check_part(process, sim::text_of(requests[i]), {needs[i]}, sent,
+                                        response_of(answer));
         audit_.answered(ids[i], answer);
         count(requests[i], answer);
         if (i + 1 == requests.size()) done(response_of(answer));

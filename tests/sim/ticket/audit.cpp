@@ -61,7 +61,7 @@ void Audit::committed(const std::vector<ExecutedRequest>& executed) {
 void Audit::answered(const SentRequest& asked, const ticket::Answer& answer) {
   const bool is_unknown = std::holds_alternative<services::Unknown>(answer);
   if (asked.forwarded && !asked.request.key.empty() && (is_unknown || applied_outcome(answer))) {
-    repeated_.insert(fields_of(asked.request));
+    allow_copies(asked);
   }
   if (is_unknown) {
     unknown_[fields_of(asked.request)].push_back(asked.committed);
@@ -70,6 +70,12 @@ void Audit::answered(const SentRequest& asked, const ticket::Answer& answer) {
   // A request that was refused before it was applied must have no entry in the log. finish() checks
   // that.
   if (const std::optional<Outcome> outcome = applied_outcome(answer)) match(asked, *outcome);
+}
+
+void Audit::allow_copies(const SentRequest& asked) {
+  raft::Index& since =
+      repeated_.try_emplace(fields_of(asked.request), asked.committed).first->second;
+  since = std::min(since, asked.committed);
 }
 
 void Audit::match(const SentRequest& asked, const Outcome& outcome) {
@@ -140,11 +146,12 @@ void Audit::check_listing(const ticket::Listing& listing, const ticket::QueryRes
 // unknown. Identical requests are interchangeable, so pair them with their effects in order.
 void Audit::finish() const {
   for (const auto& [fields, effects] : unmatched_) {
-    if (repeated_.contains(fields)) continue;
+    const auto repeated = repeated_.find(fields);
     std::vector<raft::Index> asked;
     if (const auto found = unknown_.find(fields); found != unknown_.end()) asked = found->second;
     std::sort(asked.begin(), asked.end());
     for (std::size_t k = 0; k < effects.size(); ++k) {
+      if (repeated != repeated_.end() && repeated->second < effects[k].index) break;
       const auto& [kind, sequence, value, key] = fields;
       require(k < asked.size() && asked[k] < effects[k].index, "entry ", effects[k].index,
               " matches no client request (outcome: ", text_of(effects[k].outcome),

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <map>
-#include <set>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -43,6 +42,8 @@ class Audit {
   /// the request was never answered.
   void answered(const SentRequest& asked, const ticket::Answer& answer);
   void answered(const SentQuery& asked, const ticket::QueryAnswer& answer) const;
+  /// Accepts any number of copies of the request in the entries that follow its sending.
+  void allow_copies(const SentRequest& asked);
   /// Call this at the end, when nothing more can be committed. Throws a Violation unless every
   /// effect in the log belongs to a request that was answered or has an unknown outcome. In
   /// particular, a refused request must have no effect.
@@ -70,8 +71,9 @@ class Audit {
   std::map<Fields, std::vector<raft::Index>> unknown_;
   /// Requests that may appear in the log more often than clients sent them. This happens when a
   /// member forwards a request with an idempotency key, and then retries it. Only requests that
-  /// succeeded or have an unknown outcome are included.
-  std::set<Fields> repeated_;
+  /// succeeded or have an unknown outcome are included. The value is the earliest
+  /// SentRequest::committed, so a retry does not excuse an earlier attempt that was refused.
+  std::map<Fields, raft::Index> repeated_;
 };
 
 }  // namespace ticketd::sim

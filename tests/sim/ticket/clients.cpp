@@ -12,19 +12,7 @@
 
 namespace ticketd::sim {
 
-using ticket::Kind;
-using services::Reason;
 using services::Refusal;
-
-namespace {
-
-/// Tolerance for a timeout that an event loop handles late.
-constexpr Micros kSlack = 50'000;
-constexpr Micros kMaxRetryDelay = 300'000;
-/// Maximum size of used_keys_.
-constexpr std::size_t kMaxUsedKeys = 200;
-
-}  // namespace
 
 Clients::Clients(Simulation& simulation)
     : simulation_(simulation), random_(simulation.load_random) {}
@@ -92,6 +80,7 @@ void Clients::ask(std::uint32_t number) {
   }
   Process* process = choose_process(client);
   if (process == nullptr) return sleep(number, 1'000 + random_.below(kMaxRetryDelay));
+  if (!stopped_ && !simulation_.plan.calm && random_.chance(1, 32)) send_group(*process);
   if (goes_on) {
     ++simulation_.statistics.retries;
     send_change(number, *process, *client.keyed);
@@ -137,6 +126,25 @@ void Clients::send_change(std::uint32_t number, Process& process, ticket::Reques
     reached(process, id);
     at_front_end(process, id, std::move(request));
   });
+}
+
+/// Sends a Redis transaction besides the client's own requests. The client does not wait for it.
+void Clients::send_group(Process& process) {
+  using Answers = std::vector<ticket::Answer>;
+  const std::vector<ticket::Request> requests = draw_group();
+  ++open_groups_;
+  // A group may take two timeouts if it is forwarded again after a pause.
+  const Micros timeout = 2 * simulation_.knobs.request_timeout * 17 / 16;
+  simulation_.calls.send<Answers>(
+      process, "a group of ticket requests", {}, timeout,
+      [&process, requests](const Calls::Done<Answers>& reply) {
+        process.tickets().ask(requests, ticket::IfFollower::kForward, reply);
+      },
+      [this, requests,
+       committed = simulation_.oracle.reference.last()](const ticket::GroupAnswer& answers) {
+        --open_groups_;
+        check_group(requests, committed, answers);
+      });
 }
 
 void Clients::send_query(std::uint32_t number, Process& process, ticket::Query query, bool stale) {
@@ -244,189 +252,7 @@ void Clients::at_peer_port(Process& process, std::uint64_t id, ticket::Query que
       });
 }
 
-// --- Checking answers ----------------------------------------------------------------------------
-
-void Clients::no_reply(std::uint64_t id, std::uint32_t process, std::uint32_t life, Micros since) {
-  const auto attempt = attempts_.find(id);
-  if (attempt == attempts_.end()) return;  // its process has died
-  const Process& asked = simulation_.process(process);
-  require(!asked.up() || asked.life() != life || asked.resumed_at() > since, "process ", process,
-          " did not answer a request on its peer port in time");
-  note_lost(id, "no reply");
-  check_answers();
-}
-
-/// Ends a request that will get no answer. Its outcome is unknown if any replica received it, even
-/// one that only forwarded it. Otherwise the request had no effect.
-void Clients::note_lost(std::uint64_t id, const char* why) {
-  const Attempt& attempt = attempts_.at(id);
-  const Refusal not_done{Reason::kNoLeader, why};
-  if (std::holds_alternative<SentQuery>(attempt.asked)) {
-    return note(id, ticket::QueryAnswer(not_done));
-  }
-  const bool heard =
-      attempt.reached_replica ||
-      (attempt.session && simulation_.network.session(*attempt.session).request_received);
-  if (heard) return note(id, ticket::Answer(services::Unknown{why}));
-  ++simulation_.statistics.never_received;
-  note(id, ticket::Answer(not_done));
-}
-
-void Clients::note(std::uint64_t id, Answer answer) {
-  require(attempts_.contains(id), "a client got an answer to a request that is not pending");
-  answers_.emplace_back(id, std::move(answer));
-}
-
-void Clients::process_answers() {
-  for (const auto& [id, answer] : std::exchange(answers_, {})) handle_answer(id, answer);
-  // A wait for a number is short, so the periodic checks would rarely see that it was not woken.
-  for (const auto& [id, attempt] : attempts_) {
-    Process& process = *simulation_.processes()[attempt.process];
-    const bool reads = std::holds_alternative<SentQuery>(attempt.asked);
-    if (reads && attempt.demand.may_be_busy && process.up()) process.replica().check_invariants();
-  }
-}
-
-void Clients::handle_answer(std::uint64_t id, const Answer& answer) {
-  const auto found = attempts_.find(id);
-  require(found != attempts_.end(), "a request was answered twice");
-  const Attempt attempt = std::move(found->second);
-  attempts_.erase(found);
-  Client& client = clients_[attempt.client];
-  const bool waits = client.attempt == id;
-  if (waits) client.attempt = 0;
-  check_refusal(attempt, answer);
-  Audit& audit = simulation_.oracle.audit;
-  if (const auto* asked = std::get_if<SentRequest>(&attempt.asked)) {
-    const auto& reply = std::get<ticket::Answer>(answer);
-    check_repeats(*asked, reply);
-    check_permission(asked->request, reply);
-    if (waits) follow(client, attempt.client, *asked, reply);
-    return;
-  }
-  const auto& reply = std::get<ticket::QueryAnswer>(answer);
-  const auto& asked = std::get<SentQuery>(attempt.asked);
-  audit.answered(asked, reply);
-  const bool done = std::holds_alternative<ticket::QueryResult>(reply);
-  ++(done ? simulation_.statistics.reads : simulation_.statistics.refused);
-  if (!waits) return;
-  client.failed = !done;
-  done_ += done;
-  client.done += done;
-  sleep(attempt.client, done ? random_.below(simulation_.knobs.think_time_max + 1)
-                             : 1'000 + random_.below(kMaxRetryDelay));
-}
-
-void Clients::check_refusal(const Attempt& attempt, const Answer& answer) const {
-  const Process& process = simulation_.process(attempt.process);
-  const Response response = std::visit([](const auto& each) { return response_of(each); }, answer);
-  const auto* refusal = std::get_if<Refusal>(&response);
-  const bool is_redirect = refusal != nullptr && refusal->why == Reason::kNoLeader &&
-                           !attempt.forwards && attempt.demand.need != Need::kMember &&
-                           simulation_.leader() != &process;
-  if (is_redirect) return;
-  simulation_.refusals.check(process, "a ticket request", attempt.demand, attempt.started,
-                             response);
-}
-
-/// Checks the answer to a pipeline of equal requests. Each request has its own effect in the log.
-void Clients::check_repeats(const SentRequest& asked, const ticket::Answer& answer) {
-  const auto* done = std::get_if<ticket::Done>(&answer);
-  require(done == nullptr || (done->times >= 1 && done->times <= asked.request.times), "of ",
-          asked.request.times, " requests ", done == nullptr ? 0 : done->times, " were done");
-  for (std::uint32_t i = 0; i < asked.request.times; ++i) {
-    ticket::Answer each = answer;
-    if (done != nullptr && i < done->times) {
-      std::get<ticket::Done>(each).first += i * done->count;
-    } else if (done != nullptr) {
-      each = Refusal{Reason::kOverflow, {}};
-    }
-    simulation_.oracle.audit.answered(asked, each);
-  }
-}
-
-/// Checks that sequences can be deleted only with --allow-delete.
-void Clients::check_permission(const ticket::Request& request, const ticket::Answer& answer) const {
-  const bool allowed = request.kind != Kind::kRemove || simulation_.knobs.allow_delete;
-  const auto* refused = std::get_if<Refusal>(&answer);
-  const bool forbidden = refused != nullptr && refused->why == Reason::kForbidden;
-  require(!(forbidden && allowed), "a permitted request was refused as forbidden");
-  require(allowed || !std::holds_alternative<ticket::Done>(answer),
-          "a sequence was deleted without --allow-delete");
-}
-
-void Clients::follow_key(Client& client, const ticket::Request& request,
-                         const ticket::Answer& answer, bool done) {
-  const auto* refused = std::get_if<Refusal>(&answer);
-  const bool full = refused != nullptr && refused->why == Reason::kKeysFull;
-  const bool reused = refused != nullptr && refused->why == Reason::kKeyReused;
-  simulation_.statistics.keys_full += full;
-  simulation_.statistics.keys_reused += reused;
-  // Sometimes repeat a request that has already completed, to check that the repetition has no
-  // effect.
-  if (!full && (!done || random_.chance(1, 16))) return;
-  client.keyed.reset();
-  if (used_keys_.size() < kMaxUsedKeys) {
-    used_keys_.push_back(request);
-  } else {
-    used_keys_[random_.below(kMaxUsedKeys)] = request;
-  }
-}
-
-void Clients::follow(Client& client, std::uint32_t number, const SentRequest& asked,
-                     const ticket::Answer& answer) {
-  Statistics& statistics = simulation_.statistics;
-  const auto* refused = std::get_if<Refusal>(&answer);
-  const bool for_good = refused != nullptr && (refused->why == Reason::kOverflow ||
-                                               refused->why == Reason::kBehind ||
-                                               refused->why == Reason::kKeyReused);
-  const bool done = std::holds_alternative<ticket::Done>(answer) || for_good;
-  ++(done ? statistics.changes : refused != nullptr ? statistics.refused : statistics.unknown);
-  if (done && std::get_if<ticket::Done>(&answer) != nullptr &&
-      std::get<ticket::Done>(answer).replayed) {
-    ++statistics.replayed;
-  }
-  if (!asked.request.key.empty()) follow_key(client, asked.request, answer, done);
-  if (done && random_.chance(simulation_.knobs.read_back_permille, 1'000)) {
-    client.read_back = asked.request.sequence;
-  }
-  done_ += done;
-  // Many clients may wait for minutes for a small table of keys. The model checks these refusals.
-  client.done += done || (refused != nullptr && refused->why == Reason::kKeysFull);
-  const bool told_where = refused != nullptr && refused->message == "redirected";
-  client.failed = !done && !told_where;
-  sleep(number, done         ? random_.below(simulation_.knobs.think_time_max + 1)
-                : told_where ? 100
-                             : 1'000 + random_.below(kMaxRetryDelay));
-}
-
-void Clients::process_died(std::uint32_t process, std::uint32_t life) {
-  std::vector<std::uint64_t> lost;
-  for (const auto& [id, attempt] : attempts_) {
-    if (attempt.process == process && attempt.life == life) lost.push_back(id);
-  }
-  std::sort(lost.begin(), lost.end());
-  for (const std::uint64_t id : lost) note_lost(id, "the node died");
-  check_answers();
-}
-
-void Clients::check_deadlines() const {
-  const Micros now = simulation_.events.now();
-  const Micros allowed =
-      simulation_.knobs.request_timeout + kSlack + kSlack + 4 * simulation_.knobs.turn_delay_max;
-  for (const auto& [id, attempt] : attempts_) {
-    const Process& process = simulation_.process(attempt.process);
-    const bool reached = attempt.reached || attempt.started >= process.resumed_at();
-    if (!reached || process.paused()) continue;
-    // A node that was paused while waiting for a leader may resend the request after the pause. The
-    // timeout then starts over.
-    const Micros since = std::max(attempt.started, process.resumed_at());
-    const bool late =
-        now - since > allowed && process.local_now() > attempt.started_local + allowed;
-    require(!late, "a client of process ", attempt.process, " has been waiting for ",
-            now - attempt.started, " us");
-  }
-}
+// --- The end of a run ----------------------------------------------------------------------------
 
 void Clients::require_more(std::uint64_t more) {
   for (std::uint32_t number = 0; number < clients_.size(); ++number) {

@@ -47,11 +47,17 @@ class Clients {
   bool all_finished() const;
   /// From now on, clients send no new requests and only finish those that they have begun.
   void stop_new_requests() { stopped_ = true; }
-  bool has_pending() const { return !attempts_.empty(); }
+  bool has_pending() const { return !attempts_.empty() || open_groups_ > 0; }
   std::string describe_unfinished() const;
 
  private:
   using Answer = std::variant<ticket::Answer, ticket::QueryAnswer>;
+
+  /// Tolerance for a timeout that an event loop handles late.
+  static constexpr Micros kSlack = 50'000;
+  static constexpr Micros kMaxRetryDelay = 300'000;
+  /// Maximum size of used_keys_.
+  static constexpr std::size_t kMaxUsedKeys = 200;
   /// One request sent to one process. There is at most one answer.
   struct Attempt {
     std::uint32_t client = 0;
@@ -90,9 +96,11 @@ class Clients {
   ticket::Request draw_request(std::uint32_t client);
   ticket::Request draw_plain_request();
   ticket::Request draw_known_key();
+  std::vector<ticket::Request> draw_group();
   ticket::Query draw_query();
   std::string sequence_name(std::uint64_t number) const;
   void send_change(std::uint32_t client, Process& process, ticket::Request request);
+  void send_group(Process& process);
   void send_query(std::uint32_t client, Process& process, ticket::Query query, bool stale);
   std::uint64_t begin_attempt(std::uint32_t client, Process& process,
                               std::variant<SentRequest, SentQuery> asked);
@@ -109,6 +117,9 @@ class Clients {
   void process_answers();
   void handle_answer(std::uint64_t id, const Answer& answer);
   void check_refusal(const Attempt& attempt, const Answer& answer) const;
+  void check_redirect(const Attempt& attempt, const services::Refusal& refusal) const;
+  void check_group(const std::vector<ticket::Request>& requests, raft::Index committed,
+                   const ticket::GroupAnswer& answers);
   void check_repeats(const SentRequest& asked, const ticket::Answer& answer);
   void check_permission(const ticket::Request& request, const ticket::Answer& answer) const;
   void follow_key(Client& client, const ticket::Request& request, const ticket::Answer& answer,
@@ -124,6 +135,7 @@ class Clients {
   std::vector<Client> clients_;
   std::unordered_map<std::uint64_t, Attempt> attempts_;
   std::uint64_t last_attempt_ = 0;
+  std::size_t open_groups_ = 0;
   /// Completed requests with idempotency keys. Clients sometimes repeat one of them.
   std::vector<ticket::Request> used_keys_;
   std::uint64_t distinct_ = 0;  // number of requests that used a unique batch size

@@ -115,6 +115,17 @@ ticket::Request Clients::draw_request(std::uint32_t number) {
   return request;
 }
 
+std::vector<ticket::Request> Clients::draw_group() {
+  std::vector<ticket::Request> requests;
+  for (const std::uint64_t size = random_.between(1, 5); requests.size() < size;) {
+    ticket::Request request = draw_plain_request();
+    if (request.kind == Kind::kRemove) continue;
+    use_as_counter(request, random_.next());
+    requests.push_back(std::move(request));
+  }
+  return requests;
+}
+
 ticket::Query Clients::draw_query() {
   if (random_.chance(1, 8)) {
     ticket::Listing listing;

@@ -5,10 +5,14 @@
 #include <utility>
 #include <vector>
 
+#include "replica/replica.h"
 #include "services/ticket/answers.h"
 #include "services/ticket/api.h"
+#include "services/ticket/import.h"
+#include "services/ticket/issuer.h"
 #include "tests/sim/faults/drills.h"
 #include "tests/sim/simulation.h"
+#include "tests/sim/violation.h"
 
 namespace ticketd::sim {
 
@@ -38,7 +42,12 @@ void send_changes(Simulation& simulation, Process& process, const TicketRequests
           simulation.oracle.audit.answered({requests[i], committed, true},
                                            ticket::answer_at(all, i));
         }
-        done(response_of(ticket::answer_at(all, 0)));
+        // A counter that is already past the value is no failure of the cluster.
+        const ticket::Answer first = ticket::answer_at(all, 0);
+        const auto* refusal = std::get_if<services::Refusal>(&first);
+        const bool is_verdict = refusal != nullptr && arises_when_applied(refusal->why);
+        done(is_verdict && requests.front().kind == ticket::Kind::kExceed ? Response()
+                                                                          : response_of(first));
       });
 }
 
@@ -46,6 +55,58 @@ Way changing(Simulation& simulation, std::string name, const TicketRequests& req
   return {std::move(name), Need::kSpace,
           [&simulation, requests](Process& process, const Way::Done& done) {
             send_changes(simulation, process, requests, done);
+          }};
+}
+
+/// Returns the leader's reply. A fault other than low space stays in the Imported.
+services::Answer<ticket::Imported> imported_from(const services::LeaderReply& reply) {
+  if (const auto* refusal = std::get_if<services::Refusal>(&reply)) return *refusal;
+  if (const auto* unknown = std::get_if<services::Unknown>(&reply)) return *unknown;
+  const ticket::Imported imported = ticket::decode_imported(std::get<std::string>(reply)).value();
+  if (imported.fault.find("--db-size") == std::string::npos) return imported;
+  return services::Refusal{services::Reason::kNoSpace, imported.fault};
+}
+
+/// Imports one sequence that is new, and one that is already past its number. Like `ticketd
+/// import`, tries again if the leader has changed in the meantime.
+void send_import(Simulation& simulation, Process& process, ticket::Kind kind, int attempts,
+                 const Way::Done& done) {
+  const ReferenceLog& reference = simulation.oracle.reference;
+  const ticket::Move added{"imported-" + std::to_string(simulation.statistics.requests), 5};
+  const std::vector<ticket::Move> moves{added, {"advanced", 1}};
+  for (const ticket::Move& move : moves) {
+    simulation.oracle.audit.allow_copies({{kind, move.sequence, move.last}, reference.last()});
+  }
+  const auto ask = [&process, bytes = ticket::encode_import(moves, kind)](
+                       const Calls::Done<ticket::Imported>& reply) {
+    replica::Replica& member = process.replica();
+    member.ask_leader(process.issuer().machine(), bytes, member.timeout(), true,
+                      [reply](const services::LeaderReply& told) { reply(imported_from(told)); });
+  };
+  const auto check = [=, &simulation, &process,
+                      &reference](const services::Answer<ticket::Imported>& answer) {
+    const auto* imported = std::get_if<ticket::Imported>(&answer);
+    if (imported != nullptr && !imported->fault.empty()) {
+      return simulation.events.after(Drills::kAtOnce,
+                                     [=, &simulation, &process, fault = imported->fault] {
+                                       if (attempts == 1 || !process.up())
+                                         return done(services::Unknown{fault});
+                                       send_import(simulation, process, kind, attempts - 1, done);
+                                     });
+    }
+    require(imported == nullptr || (imported->left_alone == 1 &&
+                                    reference.model().value(added.sequence) == added.last),
+            "the answer to an import does not match the log");
+    done(response_of(answer));
+  };
+  simulation.calls.send<ticket::Imported>(process, "an import", {}, ticket_timeout(simulation), ask,
+                                          check);
+}
+
+Way importing(Simulation& simulation, std::string name, ticket::Kind kind) {
+  return {std::move(name), Need::kSpace,
+          [&simulation, kind](Process& process, const Way::Done& done) {
+            send_import(simulation, process, kind, 3, done);
           }};
 }
 
@@ -78,17 +139,29 @@ Ways ticket_ways(Simulation& simulation) {
     const std::string key = "way-" + std::to_string(simulation.statistics.requests);
     send_changes(simulation, process, {{kTake, "way", 2, key}}, done);
   };
-  return {changing(simulation, "a take", {{kTake, "way", 1}}),
-          {"a take with a key", Need::kSpace, take_with_new_key},
-          changing(simulation, "an advance", {{kAdvance, "advanced", 7}}),
-          changing(simulation, "an increment", {{kIncrement, "way", 3}}),
-          changing(simulation, "a new counter", {{kInitialize, "initialized", 5}}),
-          changing(simulation, "a transaction", {{kTake, "way", 4}, {kRead, "way", 0}}),
-          reading(simulation, "a lookup", {ticket::Lookup{{"way", ""}}, false}),
-          reading(simulation, "a list of sequences", {ticket::Listing{"", "", 4}, false}),
-          reading(simulation, "a wait for a number", {ticket::Lookup{{"way"}}, false, 0}),
-          reading(simulation, "a stale lookup", {ticket::Lookup{{"way"}}, true}),
-          reading(simulation, "a stale list", {ticket::Listing{"", "", 4}, true})};
+  Way repeated_key = changing(simulation, "a repeated key", {{kTake, "way", 6, "way"}});
+  repeated_key.is_repeated = true;
+  Ways ways{changing(simulation, "a take", {{kTake, "way", 1}}),
+            {"a take with a key", Need::kSpace, take_with_new_key, true},
+            repeated_key,
+            changing(simulation, "an advance", {{kAdvance, "advanced", 7}}),
+            changing(simulation, "an increment", {{kIncrement, "way", 3}}),
+            changing(simulation, "a higher counter", {{kExceed, "exceeded", 9}}),
+            importing(simulation, "an import", kAdvance),
+            importing(simulation, "an import of unused names", kCreate),
+            changing(simulation, "a new counter", {{kInitialize, "initialized", 5}}),
+            changing(simulation, "a transaction", {{kTake, "way", 4}, {kRead, "way", 0}}),
+            changing(simulation, "a transaction that reads first",
+                     {{kRead, "way", 0}, {kTake, "way", 5}}),
+            reading(simulation, "a lookup", {ticket::Lookup{{"way", ""}}, false}),
+            reading(simulation, "a list of sequences", {ticket::Listing{"", "", 4}, false}),
+            reading(simulation, "a wait for a number", {ticket::Lookup{{"way"}}, false, 0}),
+            reading(simulation, "a stale lookup", {ticket::Lookup{{"way"}}, true}),
+            reading(simulation, "a stale list", {ticket::Listing{"", "", 4}, true})};
+  if (simulation.knobs.allow_delete) {
+    ways.push_back(changing(simulation, "a deletion of a sequence", {{kRemove, "initialized", 0}}));
+  }
+  return ways;
 }
 
 }  // namespace ticketd::sim

@@ -6,7 +6,8 @@
 
 namespace ticketd::sim {
 
-void TreeAudit::committed(const tree::BatchCommand& entry) {
+void TreeAudit::committed(const tree::BatchCommand& entry, std::uint64_t time_us) {
+  model_.begin_entry(time_us, entry.batch().time_ms);
   const std::vector<tree::Operation>& operations = entry.batch().operations;
   require(entry.outcomes().size() == operations.size(), "an entry of the tree has ",
           operations.size(), " operations, but ", entry.outcomes().size(), " outcomes");
@@ -22,6 +23,7 @@ void TreeAudit::committed(const tree::BatchCommand& entry) {
       require(verdict.stat->created > zxid_, "a new znode has zxid ", verdict.stat->created,
               ", which is not above the previous zxid ", zxid_);
     }
+    model_.apply(operations[i], outcome);
     zxid_ = outcome.zxid;
   }
 }
@@ -65,7 +67,9 @@ TreeAudit::Fate TreeAudit::advance_ordinal(const WriteId& id) {
 TreeAudit::Fate TreeAudit::fate_of(const tree::Write& write, const tree::Outcome& outcome) {
   const WriteId id{write.session, write.epoch, write.ordinal};
   const Fate fate = advance_ordinal(id);
-  if (fate == Fate::kDone) outcomes_.emplace(id, outcome);
+  if (fate != Fate::kDone) return fate;
+  outcomes_.emplace(id, outcome);
+  changes_.emplace(id, write.changes);
   return fate;
 }
 

@@ -3,8 +3,12 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/random.h"
@@ -54,6 +58,10 @@ class TreeClients {
   struct Answer {
     TreeAudit::WriteId id;
     tree::Outcome outcome;
+    const Process* process = nullptr;
+    Micros sent = 0;
+    /// Empty for a request to close the session.
+    std::vector<tree::Change> changes;
   };
 
   void sleep(std::uint32_t client, Micros span);
@@ -65,15 +73,35 @@ class TreeClients {
   template <class Action>
   void run_on_node(const std::shared_ptr<Connection>& connection, Action action);
   void ping(const std::shared_ptr<Connection>& connection);
-  void write(const std::shared_ptr<Connection>& connection);
-  void read_and_watch(const std::shared_ptr<Connection>& connection);
-  void change_watches(const std::shared_ptr<Connection>& connection);
-  void list(const std::shared_ptr<Connection>& connection);
-  void count(const std::shared_ptr<Connection>& connection);
-  tree::Change draw_change(Client& client);
-  std::string draw_path();
   /// Call this when the client has received something on this connection.
   void on_received(Connection& connection);
+  /// Passes the current zxid of the connection's node to `check`, once the model has reached it.
+  void check_later(const Connection& connection, std::function<void(tree::Zxid)> check);
+  void check_write(const Answer& answer) const;
+
+  // Defined in tree_clients_writes.cpp.
+  void write(const std::shared_ptr<Connection>& connection);
+  tree::Change draw_change(Client& client);
+  tree::Change draw_rare_change();
+  std::string draw_path();
+  std::string draw_child(const std::string& path);
+  std::string draw_any_path();
+  tree::Acl draw_acl();
+  tree::Identities draw_identities();
+
+  // Defined in tree_clients_reads.cpp.
+  void read_and_watch(const std::shared_ptr<Connection>& connection);
+  void change_watches(const std::shared_ptr<Connection>& connection);
+  void add_watch(Connection& connection, const std::string& path, std::uint8_t kinds);
+  void check_events(const Connection& connection);
+  void read(const std::shared_ptr<Connection>& connection);
+  void list(Connection& connection, const std::string& path);
+  void count(Connection& connection, const std::string& path);
+  void read_stats(Connection& connection, const std::vector<std::string>& paths);
+  void read_ephemerals(Connection& connection);
+  void sync(Connection& connection);
+  void check_node(const Connection& connection, const std::string& path,
+                  const std::optional<tree::Node>& node);
 
   Simulation& simulation_;
   TreeAudit& audit_;
@@ -83,6 +111,7 @@ class TreeClients {
   std::vector<std::shared_ptr<Connection>> abandoned_;
   std::uint64_t last_connection_id_ = 0;
   std::vector<Answer> answers_;
+  std::deque<std::pair<tree::Zxid, std::function<void(tree::Zxid)>>> checks_;
   bool is_stopped_ = false;
 };
 

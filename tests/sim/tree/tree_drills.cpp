@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "replica/replica.h"
 #include "services/tree/tree.h"
@@ -18,16 +19,25 @@ namespace {
 
 constexpr Micros kSessionTimeout = 4'000'000;
 
-/// A client that opens a session with kSessionTimeout, and then does nothing.
+/// A client that opens a session or attaches to one, and then does nothing.
 class IdleClient final : public tree::Client {
  public:
+  /// Opens a session with kSessionTimeout.
   explicit IdleClient(Process& member) : tree::Client(std::numeric_limits<std::uint64_t>::max()) {
     member.on_loop(
         [this, &member] { member.service<tree::Tree>().open(*this, kSessionTimeout / 1'000); });
   }
+  /// Continues the session of `previous`, with a new timeout.
+  IdleClient(Process& member, const IdleClient& previous, std::uint32_t timeout_ms)
+      : tree::Client(previous.number() - 1) {
+    member.on_loop([this, &member, timeout_ms, old = previous.session] {
+      member.service<tree::Tree>().attach(*this, old.session, old.password, timeout_ms);
+    });
+  }
 
   void on_attached(const std::optional<tree::Attached>& attached) override {
     is_attached = attached.has_value();
+    if (attached) session = *attached;
   }
   void on_written(const tree::Outcome& /*outcome*/) override {}
   void on_event(const tree::Event& /*event*/, tree::Zxid /*zxid*/) override {}
@@ -37,12 +47,21 @@ class IdleClient final : public tree::Client {
   const tree::Identities& identities() const override { return identities_; }
 
   bool is_attached = false;
+  tree::Attached session;
   /// True once the member has closed the connection, and no longer refers to this object.
   bool is_lost = false;
 
  private:
   const tree::Identities identities_;
 };
+
+/// Returns when the cluster must act on a deadline that lies `span` ahead. It rounds the deadline
+/// up to 100 ms, and looks at it every 200 ms.
+Drills::Window window_of_session(const Simulation& simulation, Micros span) {
+  const Micros now = simulation.events.now();
+  return {now + Drills::shortest(span),
+          now + Drills::longest(span + 300 * kMillisecond) + Drills::kAtOnce};
+}
 
 }  // namespace
 
@@ -68,16 +87,64 @@ void check_session_timing(Simulation& simulation, Drills& drills) {
                [&client] { return client.is_lost; });
 }
 
-void await_sweep(Simulation& simulation, Drills& drills) {
+void check_session_endings(Simulation& simulation, Drills& drills, const TreeAudit& audit) {
+  Random& random = drills.random();
+  const auto pause = [&] { simulation.run_for(random.below(kSessionTimeout * 3 / 4)); };
+  Process& member = drills.random_process();
+  IdleClient client(member);
+  drills.await("a session is opened", {0, Drills::kAtOnce}, [&] { return client.is_attached; });
+  pause();
+
+  const bool leaves = random.chance(2, 3);
+  bool ends_soon = leaves && random.chance(1, 2);
+  member.on_loop([&] {
+    member.service<tree::Tree>().heard(client);
+    if (leaves) member.service<tree::Tree>().leave(client, ends_soon);
+  });
+  Micros lifetime = ends_soon ? kSessionTimeout : kSessionTimeout * 5 / 4;
+  Drills::Window end = window_of_session(simulation, lifetime);
+
+  std::optional<IdleClient> successor;
+  if (random.chance(1, 2)) {
+    pause();
+    const auto timeout_ms = static_cast<std::uint32_t>(random.between(4'000, 6'000));
+    successor.emplace(drills.random_process(), client, timeout_ms);
+    drills.await("a session is continued", {0, Drills::kAtOnce},
+                 [&] { return successor->is_attached; });
+    ends_soon = false;
+    lifetime = timeout_ms * kMillisecond * 5 / 4;
+    end = window_of_session(simulation, lifetime);
+  }
+  if (random.chance(1, 2)) {
+    pause();
+    if (drills.move_leadership() && !ends_soon) end = window_of_session(simulation, lifetime);
+  }
+
+  const Micros now = simulation.events.now();
+  drills.await("a session without a living client ends", {end.earliest - now, end.latest - now},
+               [&] { return !audit.has_session(client.session.session); });
+  drills.await("the connections of an ended session are closed", {0, Drills::kAtOnce},
+               [&] { return (leaves || client.is_lost) && (!successor || successor->is_lost); });
+}
+
+void await_sweep(Simulation& simulation, Drills& drills, const TreeModel& model) {
   constexpr Micros kSweepInterval = 60'000'000;
   constexpr Micros kTicks = 1'000'000;
+  constexpr std::uint64_t kFarFuture = std::numeric_limits<std::uint64_t>::max();
   const Process& member = drills.random_process();
-  const auto are_deleted = [&member] {
-    return member.replica().state().list({std::string(tree::kUnusedPrefix), "", 1}).empty();
+  std::vector<std::string> doomed = model.subtree("/", model.zxid());
+  std::erase_if(doomed, [&model](const std::string& path) {
+    const TreeModel::Znode& znode = *model.find(path, model.zxid());
+    return znode.stat.children > 0 || !znode.is_spent(kFarFuture);
+  });
+  const auto are_deleted = [&] {
+    while (!doomed.empty() && !member.replica().state().find(tree::node_key(doomed.back())))
+      doomed.pop_back();
+    return doomed.empty();
   };
   const Micros latest = Drills::longest(TreeClients::kMaxTtlMs * 1'000 + kSweepInterval + kTicks);
   require(simulation.run_until(are_deleted, latest),
-          "drill: a znode outlives its time to live by more than a minute");
+          "drill: an empty container, or a znode whose time to live is over, lasts for a minute");
 }
 
 std::function<void()> prepare_isolated_session(Drills& drills) {

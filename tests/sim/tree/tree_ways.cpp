@@ -21,16 +21,16 @@ constexpr std::uint64_t kFirstVisitor = std::uint64_t{1} << 62;
 
 class TreeWays::Visitor final : public tree::Client {
  public:
-  Visitor(std::uint64_t number, tree::Tree& tree, tree::Change change,
+  Visitor(std::uint64_t number, tree::Tree& tree, std::vector<tree::Change> changes,
           Calls::Done<std::monostate> done)
-      : tree::Client(number), tree_(tree), change_(std::move(change)), done_(std::move(done)) {}
+      : tree::Client(number), tree_(tree), changes_(std::move(changes)), done_(std::move(done)) {}
 
   void on_attached(const std::optional<tree::Attached>& attached) override {
     require(attached.has_value(), "a new session has expired at once");
   }
   void on_settled() override {
     if (std::exchange(has_sent_, true)) return;
-    require(tree_.write(*this, {change_}), "a short write does not fit into a log entry");
+    require(tree_.write(*this, changes_), "a short write does not fit into a log entry");
     tree_.close_session(*this);
   }
   void on_written(const tree::Outcome& outcome) override {
@@ -49,7 +49,7 @@ class TreeWays::Visitor final : public tree::Client {
   }
 
   tree::Tree& tree_;
-  const tree::Change change_;
+  const std::vector<tree::Change> changes_;
   Calls::Done<std::monostate> done_;
   const tree::Identities identities_;
   bool has_sent_ = false;
@@ -58,19 +58,19 @@ class TreeWays::Visitor final : public tree::Client {
 TreeWays::TreeWays(Simulation& simulation) : simulation_(simulation) {}
 TreeWays::~TreeWays() = default;
 
-Way TreeWays::changing(std::string name, Need need, const tree::Change& change) {
+Way TreeWays::changing(std::string name, Need need, const std::vector<tree::Change>& changes) {
   const auto ask = [=, this](Process& process, const Way::Done& done) {
-    const auto visit = [this, &process, change](const Calls::Done<std::monostate>& reply) {
+    const auto visit = [this, &process, changes](const Calls::Done<std::monostate>& reply) {
       auto& tree = process.service<tree::Tree>();
       // Like the front end, accept no client without contact with the leader.
       if (!tree.is_serving()) return reply(services::Refusal{.message = "not serving"});
       visitors_.push_back(
-          std::make_unique<Visitor>(kFirstVisitor + visitors_.size(), tree, change, reply));
+          std::make_unique<Visitor>(kFirstVisitor + visitors_.size(), tree, changes, reply));
       tree.open(*visitors_.back(), kVisitTimeoutMs);
     };
     simulation_.calls.send<std::monostate>(process, name, {need}, kVisitMax, visit, done);
   };
-  return {std::move(name), need, ask};
+  return {std::move(name), need, ask, true};
 }
 
 Ways TreeWays::all() {
@@ -84,13 +84,19 @@ Ways TreeWays::all() {
     simulation_.calls.send<std::monostate>(process, "a sync", {Need::kLeader}, kVisitMax, ask,
                                            done);
   };
+  const tree::SetData write{"/way", "x", tree::kAnyVersion};
+  const tree::Delete deletion{"/gone", tree::kAnyVersion};
+  const tree::Check check{"/way", 0};
   return {
-      changing("a create", Need::kSpace, tree::Create{"/way", "", {}, kPersistent, false, 0}),
+      changing("a create", Need::kSpace, {tree::Create{"/way", "", {}, kPersistent, false, 0}}),
       changing("an ephemeral create", Need::kSpace,
-               tree::Create{"/way/", "", {}, kEphemeral, true, 0}),
-      changing("a write of data", Need::kSpace, tree::SetData{"/way", "x", tree::kAnyVersion}),
-      changing("a deletion of a znode", Need::kChange, tree::Delete{"/gone", tree::kAnyVersion}),
-      changing("a check of a version", Need::kChange, tree::Check{"/way", 0}),
+               {tree::Create{"/way/", "", {}, kEphemeral, true, 0}}),
+      changing("a write of data", Need::kSpace, {write}),
+      changing("a write of an ACL", Need::kSpace, {tree::SetAcl{"/way", {}, tree::kAnyVersion}}),
+      changing("a deletion of a znode", Need::kChange, {deletion}),
+      changing("a check of a version", Need::kChange, {check}),
+      changing("a write between a check and a deletion", Need::kSpace, {check, write, deletion}),
+      changing("a deletion after a check", Need::kChange, {check, deletion}),
       {"a sync", Need::kLeader, sync}};
 }
 

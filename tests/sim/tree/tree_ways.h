@@ -12,7 +12,7 @@ namespace ticketd::sim {
 
 class Simulation;
 
-/// Each request, except for a sync, opens its own session, makes one change, and closes the
+/// Each request, except for a sync, opens its own session, makes one write, and closes the
 /// session. Owned by the tree workload.
 class TreeWays {
  public:
@@ -24,7 +24,7 @@ class TreeWays {
  private:
   class Visitor;
 
-  Way changing(std::string name, Need need, const tree::Change& change);
+  Way changing(std::string name, Need need, const std::vector<tree::Change>& changes);
 
   Simulation& simulation_;
   /// Members refer to visitors until their sessions end, so all are kept.

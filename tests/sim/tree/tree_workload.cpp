@@ -42,7 +42,14 @@ class TreeWorkload final : public Workload {
     const auto* batch = dynamic_cast<const tree::BatchCommand*>(&command);
     if (batch == nullptr) return;
     check_tree_totals(simulation_.oracle.reference);
-    audit_.committed(*batch);
+    const ReferenceLog& reference = simulation_.oracle.reference;
+    audit_.committed(*batch, reference.position().time_us);
+    const TreeModel& model = audit_.model();
+    for (const std::string& path : model.touched()) {
+      const auto stored = reference.records().find(tree::node_key(path));
+      const bool exists = stored != reference.records().end();
+      model.compare(path, model.zxid(), exists ? tree::decode_node(stored->second) : std::nullopt);
+    }
   }
   void stop() override { clients_.stop(); }
   WorkloadCounts counts() const override { return {clients_.writes, clients_.expired_sessions}; }
@@ -58,6 +65,21 @@ class TreeWorkload final : public Workload {
     if (has_clients_) clients_.check_answers();
   }
   void process_ended(const Process& process) override { clients_.process_ended(process); }
+  void add_totals(const Shown& shown, Totals& totals) const override {
+    const TreeModel& model = audit_.model();
+    const std::vector<std::string> paths = model.subtree("/", model.zxid());
+    std::uint64_t bytes = 0;
+    for (const std::string& path : paths)
+      bytes += model.find(path, model.zxid())->data.value_or("").size();
+    totals.push_back(shown.metric("ticketd_tree_nodes", paths.size()));
+    totals.push_back(shown.metric("ticketd_tree_data_bytes", bytes));
+    totals.push_back(shown.metric("ticketd_tree_sessions", audit_.sessions()));
+    // Gauges are compared once the clients have stopped.
+    totals.push_back(shown.metric("ticketd_tree_watches", 0));
+    totals.push_back({"znodes in the status", shown.status.tree_nodes, paths.size()});
+    totals.push_back({"the tree's bytes in the status", shown.status.tree_data_bytes, bytes});
+    totals.push_back({"sessions in the status", shown.status.tree_sessions, audit_.sessions()});
+  }
   Ways ways() override { return ways_.all(); }
 
   std::string leftovers() const override {
@@ -65,9 +87,12 @@ class TreeWorkload final : public Workload {
     return std::to_string(audit_.sessions()) + " sessions of silent clients did not expire";
   }
   void run_drills(Drills& drills) override {
-    drills.drill(has_clients_ && records_at_once_, [&] { await_sweep(simulation_, drills); });
+    drills.drill(has_clients_ && records_at_once_,
+                 [&] { await_sweep(simulation_, drills, audit_.model()); });
     drills.drill(has_clients_ && drills.has_room(),
                  [&] { check_session_timing(simulation_, drills); });
+    drills.drill(has_clients_ && drills.has_room(),
+                 [&] { check_session_endings(simulation_, drills, audit_); });
   }
   std::function<void()> prepare_isolation(Drills& drills) override {
     // Without room, the leader might refuse the member's requests, and the member would then

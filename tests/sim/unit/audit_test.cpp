@@ -147,6 +147,11 @@ TEST_CASE_FIXTURE(History,
     audit.answered(again, services::Refusal{services::Reason::kBusy, "", false});
     CHECK_THROWS_AS(audit.finish(), Violation);
   }
+  SUBCASE("a forwarded retry does not excuse the refusal of an executed request") {
+    audit.answered({take.request, take.committed, true}, services::Refusal{});
+    audit.answered({again.request, again.committed, true}, ticket::Done{0, 2, true});
+    CHECK_THROWS_AS(audit.finish(), Violation);
+  }
   SUBCASE("a forwarded request may appear in the log twice") {
     audit.answered({take.request, take.committed, true}, ticket::Done{0, 2, true});
     CHECK_NOTHROW(audit.finish());
