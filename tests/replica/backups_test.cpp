@@ -3,8 +3,10 @@
 
 #include <doctest/doctest.h>
 
+#include <map>
 #include <string>
 
+#include "base/random.h"
 #include "tests/replica/cluster.h"
 
 namespace ticketd::replica::testing {
@@ -73,6 +75,37 @@ TEST_CASE("a third concurrent backup is refused until one of the first two times
             .starts_with("2 backups are already being read from this member"));
   cluster.world.run_for(Backups::kTimeout);
   first_piece(cluster, 1, third);
+}
+
+TEST_CASE(
+    "under random reads and pauses, a backup is refused exactly while two others are active") {
+  Cluster cluster;
+  cluster.bootstrap(1);
+  cluster.await_leader();
+  Replica& replica = *cluster.at(1).replica;
+  Random random(1);
+  std::map<std::uint64_t, raft::Time> read_at;
+  for (int step = 0; step < 200; ++step) {
+    cluster.world.run_for(random.below(20) * kSecond);
+    std::erase_if(read_at,
+                  [&](const auto& each) { return replica.now() - each.second >= 30 * kSecond; });
+    net::BackupCall call;
+    if (random.chance(1, 2)) {
+      REQUIRE(std::holds_alternative<ticket::Done>(cluster.take(1)));
+      call.at_least = replica.position().index;
+      const bool is_refused = !error_of(cluster.ask(1, call)).empty();
+      REQUIRE(is_refused == (read_at.size() >= 2));
+      if (is_refused) continue;
+      cluster.at(1).disk->checkpoint(100);
+    }
+    const raft::SnapshotChunk piece = first_piece(cluster, 1, call).piece;
+    read_at[piece.file_id] = replica.now();
+    if (random.chance(4, 5)) continue;
+    call.snapshot_id = piece.snapshot_id;
+    call.file_id = piece.file_id;
+    REQUIRE(error_of(cluster.ask(1, call)) == "");  // the last piece
+    read_at.erase(piece.file_id);
+  }
 }
 
 TEST_CASE("a backup no longer counts as active once its last piece has been read") {

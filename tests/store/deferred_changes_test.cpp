@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,7 +24,13 @@ namespace {
 struct DeferringTable {
   DeferringTable() { restart(); }
 
-  void restart() { overlay.emplace(std::make_unique<MapView>(table), 0, 500); }
+  void restart() {
+    const auto counted_table = [this](std::uint64_t) -> const MapTable& {
+      ++table_reads;
+      return table;
+    };
+    overlay.emplace(std::make_unique<MapView>(counted_table, 0), 0, 500);
+  }
   void freeze() {
     overlay->settle();
     frozen = overlay->freeze();
@@ -57,6 +64,7 @@ struct DeferringTable {
 
   Random random{1};
   MapTable table;
+  int table_reads = 0;
   DeferredChanges::Policy policy{.bytes_max = 100'000};
   std::optional<Overlay> overlay;
   std::shared_ptr<const Changes> frozen;
@@ -68,10 +76,13 @@ class RandomDeferring : public DeferringTable {
   explicit RandomDeferring(std::uint64_t seed) {
     random = Random(seed);
     policy.bytes_max = 1ULL << random.between(6, 14);
+    keys_ = seed % 2 == 0 ? 300 : 40;
   }
 
   void step() {
-    for (std::uint64_t i = random.below(12); i > 0; --i) change();
+    // Bursts, trickles and pauses make merges begin and end in every way.
+    if (random.chance(1, 10)) changes_max_ = std::array{1U, 3U, 12U, 12U, 40U}[random.below(5)];
+    for (std::uint64_t i = random.below(changes_max_); i > 0; --i) change();
     read();
     if (random.chance(1, 2)) frozen == nullptr ? freeze_model() : commit_model();
     if (scan_ == nullptr) scan_ = overlay->begin_scan(random.between(1, 20));
@@ -79,6 +90,8 @@ class RandomDeferring : public DeferringTable {
       overlay->end_scan(*std::exchange(scan_, nullptr));
     }
     if (random.chance(1, 50)) crash();
+    if (random.chance(1, 200)) install_snapshot();
+    read();
   }
 
   int deferring_checkpoints = 0;
@@ -86,7 +99,7 @@ class RandomDeferring : public DeferringTable {
 
  private:
   std::string any_key() {
-    return std::string(1, "\0a\xfe"[random.below(3)]) + std::to_string(random.below(300));
+    return std::string(1, "\0a\xfe"[random.below(3)]) + std::to_string(random.below(keys_));
   }
   void change() {
     const std::string key = any_key();
@@ -94,15 +107,20 @@ class RandomDeferring : public DeferringTable {
       overlay->remove(key);
       return model_.remove(key);
     }
-    const std::string value(random.below(random.chance(1, 50) ? 1'500 : 10), key.back());
+    const std::string value(random.below(random.chance(1, 50) ? 1'500 : 10),
+                            static_cast<char>(random.next()));
     overlay->put(key, value);
     model_.put(key, value);
   }
   void read() {
     for (int i = 0; i < 10; ++i) {
       const std::string key = any_key();
-      if (random.chance(1, 4)) overlay->prefetch(key);
+      const bool prefetches = random.chance(1, 4);
+      if (prefetches) overlay->prefetch(key);
+      const bool is_cached = overlay->is_cached(key);
+      table_reads = 0;
       REQUIRE(overlay->find(key) == model_.find(key));
+      REQUIRE((is_cached ? table_reads == 0 : !prefetches));
     }
     filtered_lookups += overlay->is_cached(random_key('a')) ? 1 : 0;
     const services::Range range{any_key().substr(0, random.below(3)),
@@ -120,6 +138,17 @@ class RandomDeferring : public DeferringTable {
     REQUIRE(state_in(table) == stored_model_);
     REQUIRE(deferred_in(table)->bytes() == deferred_bytes());
     deferring_checkpoints += deferred_bytes() > 0 ? 1 : 0;
+    const services::Range all{"", "", 1'000};
+    REQUIRE(overlay->list(all) == model_.list(all));
+    for (const auto& [key, value] : model_.records) REQUIRE(overlay->find(key) == value);
+  }
+  /// Replaces the state with an unrelated one.
+  void install_snapshot() {
+    frozen = nullptr;
+    table.clear();
+    for (std::uint64_t i = 0; i < keys_; ++i) table[any_key()] = "installed";
+    model_.records = stored_model_ = table;
+    overlay->reset(0);
   }
   /// A scan of the earlier overlay goes on, and must be ignored.
   void crash() {
@@ -128,6 +157,9 @@ class RandomDeferring : public DeferringTable {
     restart();
   }
 
+  /// Number of keys of each kind.
+  std::uint64_t keys_ = 0;
+  std::uint64_t changes_max_ = 12;
   services::MapRecords model_;
   MapTable frozen_model_;
   MapTable stored_model_;
@@ -136,7 +168,7 @@ class RandomDeferring : public DeferringTable {
 
 }  // namespace
 
-TEST_CASE("deferring, merging, filtering and restarting never change what is read") {
+TEST_CASE("deferring, merging, filtering, restarts and snapshots never change what is read") {
   int deferring_checkpoints = 0;
   int filtered_lookups = 0;
   for (std::uint64_t seed = 0; seed < 20; ++seed) {

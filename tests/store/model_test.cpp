@@ -25,7 +25,7 @@ class DiskAndModel {
  public:
   explicit DiskAndModel(std::uint64_t seed)
       : random_(seed), options_(small_options(directory_.path())) {
-    options_.checkpoint_bytes = 4096 << random_.below(6);
+    options_.checkpoint_bytes = 4096ULL << random_.below(6);
     options_.checkpoint_interval_us = 1ULL << random_.below(18);
     options_.log_tail_bytes = 1ULL << random_.between(10, 22);
     replica_.emplace(options_);

@@ -1,4 +1,4 @@
-// Properties that hold for any sequence of requests. tests/sim/series has the independent model.
+// Compares random requests with a model, and checks properties that hold for any sequence of them.
 #include "base/random.h"
 
 #include <doctest/doctest.h>
@@ -6,6 +6,7 @@
 #include <set>
 
 #include "tests/services/series/applied.h"
+#include "tests/services/series/model.h"
 
 namespace ticketd::series {
 namespace {
@@ -26,33 +27,86 @@ struct ColdRecords : services::MapRecords {
   int blocking_reads = 0;
 };
 
+std::string one_of(Random& random, std::initializer_list<const char*> texts) {
+  return texts.begin()[random.below(texts.size())];
+}
+
+std::string any_name(Random& random) { return one_of(random, {"s", "s", "s", "s", "st", "t"}); }
+std::string any_reference(Random& random) { return "r" + std::to_string(random.below(30)); }
+/// The series "t" usually has no periods.
+std::string any_period(Random& random, const std::string& name) {
+  return (name == "t") != random.chance(1, 16) ? "" : one_of(random, {"26", "27", "27", "2"});
+}
+
 Request random_change(Random& random) {
-  const std::string name = random.chance(1, 4) ? "t" : "s";
-  const std::string period = random.chance(1, 2) ? "26" : "27";
-  const auto reference = [&random] { return "r" + std::to_string(random.below(30)); };
-  switch (random.below(16)) {
+  const std::string name = any_name(random), period = any_period(random, name);
+  const std::string user = one_of(random, {"", "ann", "bob"});
+  const auto usually = [&random] { return random.chance(3, 4); };
+  switch (random.below(18)) {
     case 0:
     case 1:
-      return Declare{name, {"{period}-{number}", random.between(1, 2), random.between(8, 20)}};
-    case 2:
-      return Delete{name};
-    case 3:
-    case 4:
-      return Void{name, reference(), "why"};
-    case 5:
-      return Continue{name, period, random.below(5)};
-    case 6:
-    case 7: {
-      const std::uint64_t first = random.below(8);
-      return Add{name, period, {{first}, {first + 1, reference()}}};
+    case 2: {
+      const std::string format = period.empty() ? "{number}" : "{period}-{number}";
+      return Declare{name,
+                     {usually() ? format : "x" + format, usually() ? 1 : random.below(3),
+                      random.chance(1, 8) ? kNumberMax : random.between(3, 9)},
+                     usually(),
+                     usually(),
+                     usually()};
     }
+    case 3:
+      return Delete{name};
+    case 4:
+    case 5:
+      return Void{name, any_reference(random), one_of(random, {"why", "because"}), user};
+    case 6:
+      return Continue{name, period, random.below(6), user};
+    case 7:
     case 8:
-      return random.chance(1, 3) ? Request(Pause{}) : Request(ResumeAll{});
-    case 9:
+    case 9: {
+      Add add{name, period, {{random.below(5)}}, user};
+      while (random.chance(1, 2))
+        add.numbers.push_back({add.numbers.back().number + (usually() ? 1 : 2)});
+      std::uint64_t reference = random.below(30);
+      for (Used& used : add.numbers) {
+        if (random.chance(1, 2)) used.reference = "r" + std::to_string(reference++);
+      }
+      return add;
+    }
+    case 10:
+      return random.chance(1, 2) ? Request(Pause{}) : Request(ResumeAll{});
+    case 11:
       return Resume{name};
     default:
-      return Take{name, reference(), period};
+      return Take{name, any_reference(random), period, user};
   }
+}
+
+/// Returns a read of each kind.
+std::vector<Request> random_reads(Random& random) {
+  const std::string name = any_name(random);
+  const std::uint64_t limit = random.between(1, 4);
+  return {Find{name, {any_reference(random), any_reference(random)}},
+          Numbers{name, any_period(random, name), random.below(6), limit},
+          Show{name, one_of(random, {"", "", "2", "26"}), limit},
+          List{one_of(random, {"", "", "s", "st"}), one_of(random, {"", "", "s", "st"}), limit}};
+}
+
+/// Compares the outcome with the model. If space is low, the leader answers only repetitions, and
+/// without the log, so also checks that it would give the same answer.
+Outcome ask_both(Applied<>& series, Model& model, const Request& request) {
+  CAPTURE(request.index());
+  const bool may_be_repetition = std::holds_alternative<Declare>(request) ||
+                                 std::holds_alternative<Take>(request) ||
+                                 std::holds_alternative<Void>(request);
+  const auto early = may_be_repetition ? answer_repetition(series.state, request) : std::nullopt;
+  const Outcome outcome = series.ask(request);
+  Outcome expected = model.ask(request);
+  expected.message = outcome.message;
+  REQUIRE(outcome == expected);
+  if (early || (may_be_repetition && outcome.verdict == Verdict::kRepeated))
+    REQUIRE(early == outcome);
+  return outcome;
 }
 
 /// Returns a change of one of the kinds in the bit set, or a Declare. Without some kinds, a run
@@ -92,31 +146,35 @@ void check_registers(Applied<>& series) {
     REQUIRE(summary.counts == of_series);
     paused += summary.is_paused ? 1 : 0;
   }
+  REQUIRE(totals_of(series.state).series == series.ask(List{}).series.size());
   REQUIRE(totals_of(series.state).counts == all);
   REQUIRE(totals_of(series.state).paused_series == paused);
   REQUIRE(series.state.position().digest == series.records.digest());
 }
 
-TEST_CASE("requests have the same effect in one entry as in several, and leave no hole") {
+TEST_CASE("requests have the outcomes of a model, in one entry as in several, and leave no hole") {
   std::set<Verdict> seen;
   for (std::uint64_t seed = 0; seed < 180; ++seed) {
     CAPTURE(seed);
     Random random(seed);
     const std::uint64_t kinds = seed % 3 == 0 ? ~std::uint64_t{0} : random.next();
     Applied<> together, alone;
-    for (int entry = 0; entry < 12; ++entry) {
+    Model model;
+    for (int entry = 0; entry < 20; ++entry) {
+      model.now_s = together.wall_clock_s = ++alone.wall_clock_s;
       std::vector<Request> requests(random.between(1, 12));
       std::vector<Outcome> outcomes;
       for (Request& request : requests) {
         request = random_change_of(kinds, random);
-        seen.insert(outcomes.emplace_back(alone.ask(request)).verdict);
+        seen.insert(outcomes.emplace_back(ask_both(alone, model, request)).verdict);
       }
       REQUIRE(together.apply_all(requests) == outcomes);
       REQUIRE(together.records.records == alone.records.records);
       check_registers(together);
+      for (const Request& read : random_reads(random)) ask_both(together, model, read);
     }
   }
-  CHECK(seen.size() == 7);
+  CHECK(seen.size() == 9);
 }
 
 TEST_CASE("a request names all records that it needs, in at most three rounds") {
@@ -126,8 +184,7 @@ TEST_CASE("a request names all records that it needs, in at most three rounds") 
     Applied<ColdRecords> series;
     for (int step = 0; step < 100; ++step) {
       const Request request =
-          step % 5 == 4 ? Request(Find{"s", {"r1", "r2"}})
-                        : (step % 9 == 8 ? Request(Numbers{"s", "26"}) : random_change(random));
+          step % 4 == 3 ? random_reads(random)[random.below(4)] : random_change(random);
       series.records.loaded.clear();
       for (int round = 0; round < 3; ++round) {
         std::vector<std::string> keys;
