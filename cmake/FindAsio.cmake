@@ -15,6 +15,9 @@ if(Asio_FOUND AND NOT TARGET Asio::Asio)
   target_compile_definitions(
     third_party_asio PUBLIC ASIO_STANDALONE ASIO_NO_DEPRECATED ASIO_SEPARATE_COMPILATION
                             ASIO_HAS_STD_ALIGNED_ALLOC=1)
+  if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")  # Asio 1.22 does not detect its coroutines
+    target_compile_definitions(third_party_asio PUBLIC ASIO_HAS_CO_AWAIT=1 ASIO_HAS_STD_COROUTINE=1)
+  endif()
   target_link_libraries(third_party_asio PUBLIC Threads::Threads)
   add_library(Asio::Asio ALIAS third_party_asio)
 endif()

@@ -9,6 +9,8 @@ if(TICKETD_SANITIZE)
   # and the address sanitizer reports calls of deleted objects. A downcast to the wrong class and a
   # misaligned cast from void* go unnoticed, except in scripts/fuzz.
   add_compile_options(-fno-sanitize=null,vptr,alignment)
+  # Clang's check for the use of a returned function's variables would slow the tests by a fifth.
+  add_compile_options($<$<CXX_COMPILER_ID:Clang>:-fsanitize-address-use-after-return=never>)
   # Tests start many processes. At a fixed address, the sanitizers' large tables need no
   # relocation.
   set(is_program "$<NOT:$<STREQUAL:$<TARGET_PROPERTY:TYPE>,MODULE_LIBRARY>>")

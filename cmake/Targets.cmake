@@ -45,9 +45,11 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(ticketd_options INTERFACE -Wno-restrict -Wno-maybe-uninitialized)
   # The sanitizers do not check alignment.
   target_compile_options(ticketd_options INTERFACE -Wcast-align=strict)
-  if(TICKETD_SANITIZE STREQUAL "thread")  # warns about fences, which only Asio uses
-    target_compile_options(ticketd_options INTERFACE -Wno-tsan)
-  endif()
+else()
+  # A current clang warns about macros of doctest and templates of GCC 12's library. In a unity
+  # build, it also reports names that shadow those of other files.
+  target_compile_options(ticketd_options INTERFACE -Wno-unknown-warning-option -Wno-c2y-extensions
+                                                   -Wno-deprecated-declarations -Wno-shadow)
 endif()
 target_include_directories(ticketd_options INTERFACE ${TICKETD_PLANTED_DIR} ${PROJECT_SOURCE_DIR})
 target_link_libraries(ticketd_options INTERFACE Threads::Threads)
@@ -95,10 +97,6 @@ function(ticketd_test folder)
   target_link_libraries(${name} PRIVATE ticketd_options test_main doctest::doctest ${arg_LINKS})
   # Optimizing the code of the tests themselves would take far longer than running it.
   target_compile_options(${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Og>)
-  if(TICKETD_SANITIZE MATCHES "address" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    # For the same reason, call the sanitizer's checks instead of inlining them.
-    target_compile_options(${name} PRIVATE --param=asan-instrumentation-with-call-threshold=0)
-  endif()
   add_test(NAME ${folder} COMMAND ${name})
   ticketd_test_properties(${folder} "${folder};${arg_LABELS}" "${arg_TIMEOUT}" "${name}")
 endfunction()

@@ -22,3 +22,10 @@ ticketd_test(store_crash
   LINKS store_fixture store
   LABELS store
   TIMEOUT 300)
+
+# With sanitizers, only these tests run long enough to repay the time for optimizing.
+if(TICKETD_SANITIZE)
+  foreach(target store store_fixture test_store test_store_formats test_store_crash)
+    target_compile_options(${target} PRIVATE -O1)
+  endforeach()
+endif()
