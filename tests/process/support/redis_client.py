@@ -32,6 +32,10 @@ class ReplyError(Exception):
     """An error reply, as the server sent it."""
 
 
+# The null of RESP3. The nulls of RESP2 are None.
+NULL = "null of RESP3"
+
+
 def request(*words):
     """Encodes a request."""
     encoded = (str(word).encode(errors="surrogateescape") for word in words)
@@ -61,9 +65,10 @@ class Connection:
         """Closes the sending side of the connection."""
         self._socket.shutdown(socket.SHUT_WR)
 
-    def reply(self):
+    def reply(self):  # pylint: disable=too-many-return-statements
         """Returns the next reply: text, number, bytes, None, a list of these, or a ReplyError.
-        Raises EOFError if the server has closed the connection."""
+        RESP3 adds NULL and dictionaries. Raises EOFError if the server has closed the
+        connection."""
         line = self._file.readline()
         if not line.endswith(b"\r\n"):
             raise EOFError(line)
@@ -76,7 +81,11 @@ class Connection:
             return int(rest)
         if kind == b"*":
             return None if rest == b"-1" else [self.reply() for _ in range(int(rest))]
-        assert kind == b"$", line
+        if kind == b"%":
+            return {self.reply(): self.reply() for _ in range(int(rest))}
+        if kind == b"_":
+            return NULL
+        assert kind in b"$=", line
         length = int(rest)
         return None if length < 0 else self._file.read(length + 2)[:-2]
 
