@@ -53,6 +53,7 @@ if(NOT TICKETD_SANITIZE)
   process_test(token long)
   process_test(upgrade ALONE long)
   process_test(web_page long)
+  process_test(zookeeper_budgets long)
   process_test(zookeeper_model long)
   # With sanitizers, operators would take minutes. The other two preload the shim.
   process_test(operators long)
