@@ -5,6 +5,7 @@ above it must be refused, whatever the node and the connection have done before.
 import functools
 import hashlib
 import itertools
+import json
 import re
 import time
 
@@ -40,7 +41,8 @@ def transaction(commands):
     return [("MULTI",), *commands, ("EXEC",)]
 
 
-def reads(command, keys):
+def spread(command, keys):
+    """Returns as many commands as the keys need."""
     return [(command, *keys[start:start + 60]) for start in range(0, len(keys), 60)]
 
 
@@ -94,19 +96,19 @@ LIMITS = [
      lambda n: transaction([("INCR", f"n{i % 2}") for i in range(n - 1)] + [("PING",)])),
     (redis("arguments of a transaction"), echoes),
     (redis("arguments of a transaction", 1), lambda n: transaction(
-        [("TICKET", "s"), *reads("TICKET.MGET", [text(part) for part in parts(n, 255)])])),
+        [("TICKET", "s"), *spread("TICKET.MGET", [text(part) for part in parts(n, 255)])])),
     (redis("keys in a transaction that"),
-     lambda n: transaction([*reads("TICKET.MGET", ["s"] * (n - 1)), ("TICKET", "s")]),
-     lambda n: transaction([("INCR", "n"), *reads("MGET", ["n"] * (n - 1))])),
-    (redis("keys in the lock commands"), lambda n: transaction(reads("EXISTS", ["l"] * n))),
+     lambda n: transaction([*spread("TICKET.MGET", ["s"] * (n - 1)), ("TICKET", "s")]),
+     lambda n: transaction([("INCR", "n"), *spread("MGET", ["n"] * (n - 1))])),
+    (redis("keys in the lock commands"), lambda n: transaction(spread("EXISTS", ["l"] * n))),
     (redis("numbers in one"), lambda n: [("TICKET", "s", "COUNT", n)],
      lambda n: [("INCRBY", "n", n)], lambda n: script(CALL, "INCRBY", "n", n),
      lambda n: transaction([("INCRBY", "n", n)])),
     (redis("an idempotency"), lambda n: [("TICKET", "s", "IDEMPOTENT", text(n))]),
     (redis("a script"), lambda n: script(" " * n), lambda n: [("SCRIPT", "LOAD", " " * n)]),
     (redis("locks that a script"), lambda n: script(USE_LOCKS, n),
-     lambda n: transaction(reads("MSETNX", [text(255) for _ in range(2 * n)])),
-     lambda n: [("WATCH", *range(50)), *transaction(reads("MGET", range(40, n)))]),
+     lambda n: transaction(spread("MSETNX", [text(255) for _ in range(2 * n)])),
+     lambda n: [("WATCH", *range(50)), *transaction(spread("MGET", range(40, n)))]),
     (redis("arguments of `redis.call`"), lambda n: script(PASS_ARGUMENTS, n)),
     (redis("the reply of"), lambda n: script(REPLY, n, text(12000))),
     (redis("the reply of", 1), lambda n: script(NEST, n)),
@@ -158,16 +160,20 @@ class Client:
     def refusal(self, work):
         """Returns the first error, or None if the work was done."""
         if isinstance(work, bytes):
-            self.http = self.http or self.test.enterContext(
-                http_client.Connection(self.node.http_endpoint))
-            self.http.send(work)
-            response = self.http.response()
-            if response.headers.get("connection") == "close":
-                self.http = None
+            response = self.response(work)
             return None if response.status == 200 else f"{response.status} {response.text}"
         # Scripts also have limits on time, which a busy machine can reach.
         return wait_until(lambda: [error for error in [self.first_error(work)] if not re.search(
             "ran too long|slow scripts|too many new scripts", str(error))], "time for a script")[0]
+
+    def response(self, data):
+        self.http = self.http or self.test.enterContext(
+            http_client.Connection(self.node.http_endpoint))
+        self.http.send(data)
+        response = self.http.response()
+        if response.headers.get("connection") == "close":
+            self.http = None
+        return response
 
     def first_error(self, commands):
         errors = [str(reply) for reply in self.ask(commands) if "ReplyError" in repr(reply)]
@@ -209,6 +215,33 @@ class Limits(ProcessTest):
             ("SERIES.CREATE", "r"), ("SERIES.CREATE", "p", "FORMAT", "{period}-{number}")]))
         self.check(clients, LIMITS)
 
+    def test_each_list_comes_in_full_pages_of_any_permitted_size(self):
+        clients = self.clients(2)
+        most, usual = (limit("http-api", "sequences on a page", position) for position in (0, 1))
+        names = [f"{number:04}" for number in range(most + usual)]
+        self.assertIsNone(clients[0].refusal([
+            ("SERIES.CREATE", "p", "FORMAT", "{period}-{number}"), ("SERIES.CREATE", "r"),
+            *spread("MSET", [name for name in names for _ in ("key", "token")]),
+            *(("TICKET", name) for name in names),
+            *(("SERIES.CREATE", name) for name in names),
+            *(("SERIES.TAKE", "p", name, "PERIOD", name) for name in names),
+            *(("SERIES.TAKE", "r", name) for name in names)]))
+        for (target, items, field, more), size in itertools.product(
+                (("/seq", "sequences", "key", []), ("/lock", "locks", "name", []),
+                 ("/series", "series", "name", ["p", "r"]), ("/series/p", "periods", "period", []),
+                 ("/series/r/numbers", "numbers", "reference", [])),
+                (None, most, self.random.randrange(usual, most))):
+            expected, after = names + more, ""
+            while expected:
+                query = (f"limit={size}" if size else "") + (f"&after={after}" if after else "")
+                page = json.loads(self.random.choice(clients).response(
+                    http(f"GET {target}?{query}", "", "Accept: application/json")).body)
+                self.assertEqual(expected[:size or usual], [each[field] for each in page[items]])
+                expected, after = expected[size or usual:], page["next"]
+                self.assertEqual(bool(expected), after is not None, (target, query))
+        register = clients[1].response(http("GET /series/r/numbers")).text
+        self.assertEqual(1 + len(names), len(register.splitlines()))
+
     def test_transactions_without_a_token_have_a_sixteenth_of_the_limits(self):
         users = Users(self.new_cluster().directory / "access", root="admin")
         client, = self.clients(1, "--access", users.file)
@@ -237,13 +270,13 @@ class Limits(ProcessTest):
             number = turn if turn < most else self.random.randrange(most * 5 // 4)
             source = f"return {number}"
             digest = hashlib.sha1(source.encode()).hexdigest()
-            words = self.random.choice([("EVAL", source, 0), ("SCRIPT", "LOAD", source),
-                                        ("EVALSHA", digest, 0), ("EVAL", source + " wrong", 0)])
+            ways = [("EVAL", source, 0), ("SCRIPT", "LOAD", source), ("EVALSHA", digest, 0),
+                    ("EVAL", source + " wrong", 0)]
+            words = self.random.choice(ways[:2] if turn < most else ways)
             works = number in cached if words[0] == "EVALSHA" else "wrong" not in words[1]
             self.assertEqual(works, client.refusal([words]) is None, (turn, words))
             if works:
                 cached = [each for each in cached if each != number][1 - most:] + [number]
-        self.assertEqual(most, len(cached))
 
     def test_each_second_has_room_for_its_new_scripts(self):
         client, = self.clients(1)

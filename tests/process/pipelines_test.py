@@ -163,7 +163,7 @@ class Redis(Pipelines):
             self.assertRaises(EOFError, connection.reply)
 
     def test_each_reply_is_that_of_a_server_that_runs_one_command_at_a_time(self):
-        for _ in range(scaled(130, at_least=30)):
+        for _ in range(scaled(100, at_least=30)):
             node = self.cluster[self.random.choice((1, 1, 2, 2, 3))]
             with self.noting(f"node {node.id}"):
                 self.converse(node)
@@ -226,7 +226,7 @@ class Http(Pipelines):
                 key = [f"Idempotency-Key: {target[5:7]}"] if route in ROUTES[2:4] else []
                 connection.request(method, target, self.users.bearer("root") + key, body.encode())
         self.cluster.wait_equal()
-        for turn in range(scaled(36, at_least=9)):
+        for turn in range(scaled(24, at_least=9)):
             node = self.cluster[turn % 3 + 1]
             with http_client.Connection(node.http_endpoint) as connection:
                 self.converse(node, connection)

@@ -23,6 +23,17 @@ DIFFERENCES = re.compile("|".join((
     "types of RESP3", "out of range", "control character", "must be a single line",
     "ran too long", "too much")))
 ERROR = "an error"
+# In these templates, %K is the key for which clients race.
+RACING_FOR_LOCKS = ("SET %K %T NX", "SET %K %T NX EX 3600", "SET %K ann XX", "GETSET %K %T",
+                    "MSETNX %K %T b %T", "DEL %K", "DEL %K b", "MGET %K b", "EXPIRE %K 3600",
+                    "EXPIRE %K 7200", "PERSIST %K", "TTL %K")
+RACING_FOR_COUNTERS = ("INCR %K", "INCRBY %K 5", "GET %K", "SETNX %K %N", "SET %K %N", "EXISTS %K")
+# Runs the first of three commands, and then one of the others, depending on the result. Each
+# command has ten places in ARGV, beginning with its length.
+DECIDE = """
+local function call(at) return redis.call(unpack(ARGV, at + 1, at + ARGV[at])) end
+local found = call(1)
+return (found and found ~= 0 and found ~= -1) and {1, call(11)} or {0, call(21)}"""
 
 
 def comparable(reply):
@@ -46,11 +57,14 @@ def state_of(connection):
 
 
 @unittest.skipIf(NO_REDIS, NO_REDIS)
-class Comparison(ProcessTest):
+class BothServers(ProcessTest):
+    NODES = 2
+
     def setUp(self):
         self.random = seeded_random()
-        cluster = self.new_cluster(2, "--redis-counters", "n*", "--allow-delete", "--durability",
-                                   "low", "--election-timeout", 2000 * SLOWDOWN, redis=True)
+        cluster = self.cluster = self.new_cluster(
+            self.NODES, "--redis-counters", "n*", "--allow-delete", "--durability", "low",
+            "--election-timeout", 2000 * SLOWDOWN, redis=True)
         port = isolation.free_port()
         redis = self.enterContext(subprocess.Popen(  # pylint: disable=consider-using-with
             ["setpriv", "--pdeathsig", "KILL", "redis-server", "--bind", "127.0.0.1", "--port",
@@ -62,7 +76,7 @@ class Comparison(ProcessTest):
                 return self.enterContext(Connection(("127.0.0.1", port)))
             except ConnectionRefusedError:
                 return None
-        # One pair of connections for the leader, and one for the follower.
+        # One pair of connections for each node, beginning with the leader.
         self.pairs = [(self.enterContext(Connection((node.host, node.redis_port))),
                        wait_until(connect_to_redis, "redis-server"))
                       for node in cluster.nodes.values()]
@@ -99,6 +113,8 @@ class Comparison(ProcessTest):
         self.state = state_of(theirs)
         self.assertEqual(self.state, state_of(ours))
 
+
+class Comparison(BothServers):
     def test_commands(self):
         rounds = scaled(2000, at_least=300)
         for _ in range(rounds):
@@ -152,6 +168,65 @@ class Comparison(ProcessTest):
         for _ in range(rounds):
             self.compare(script(self.random, self.random.choice((LOCK_COMMANDS, COUNTER_COMMANDS))))
             self.compare_state()
+        self.assertGreater(self.results, rounds * 0.3)
+
+
+class Races(BothServers):
+    """Two clients use the same key at once. One of them asks a follower that is behind."""
+    NODES = 3
+
+    def draw(self, key):
+        """Returns a command, a transaction or a script for a lock or a counter."""
+        def one(*templates):
+            usual = RACING_FOR_LOCKS if key in LOCKS else RACING_FOR_COUNTERS
+            return command(self.random, [each.replace("%K", key) for each in templates or usual])
+        if key in LOCKS:
+            steps = one("GET %K", "TTL %K", "EXISTS %L"), one(), one()
+        else:
+            steps = one("EXISTS %K"), one("INCR %K", "GET %K"), one("SET %K %N", "SETNX %K %N")
+        padded = [word for words in steps for word in [len(words), *words, *[""] * 9][:10]]
+        return self.random.choice(([one()], [one()], [["MULTI"], one(), one(), ["EXEC"]],
+                                   [["EVAL", DECIDE, 0, *padded]]))
+
+    def outcome_in_redis(self, works, order):
+        """Returns the replies and the state after running `works` in this order on self.state."""
+        theirs = self.pairs[0][1]
+        ask(theirs, [["FLUSHALL"]] + [
+            ["SET", key, value.decode(), *(["EX", ttl] if ttl > 0 else [])]
+            for keys, (values, *ttls) in zip((LOCKS, COUNTERS), self.state)
+            for key, value, ttl in zip(keys, values, ttls) if value])
+        replies = {place: comparable(ask(theirs, works[place])) for place in order}
+        return [replies[place] for place in sorted(replies)], state_of(theirs)
+
+    def race(self, works):
+        """Runs the first work at any other node while node 3 is paused, and then the other two at
+        the same time. Returns their replies."""
+        first, second = (ours for ours, _ in self.random.choices(self.pairs[:2], k=2))
+        self.cluster[3].pause()
+        replies = [ask(first, works[0])]
+        racers = list(zip((second, self.pairs[2][0]), works[1:]))
+        for connection, work in racers:
+            connection.send(b"".join(request(*words) for words in work))
+        self.cluster[3].resume()
+        return replies + [[connection.reply() for _ in work] for connection, work in racers]
+
+    def test_the_outcome_is_that_of_redis_in_one_of_the_two_orders(self):
+        self.cluster.wait_voters(1, 2, 3)
+        ours, rounds = self.pairs[0][0], scaled(400, at_least=100)
+        for _ in range(rounds):
+            key = self.random.choice(("a", "a", "n1"))
+            if self.random.random() < 0.3 or key in COUNTERS:
+                ours.ask("DEL", key)
+            self.state = state_of(self.pairs[2][0])
+            works = [self.draw(key) for _ in range(3)]
+            if key in COUNTERS and self.random.random() < 0.7:
+                works[0] = [["PING"]]  # lets the others race to create the counter
+            replies = self.race(works)
+            if not DIFFERENCES.search(str(replies)):
+                self.results += 1
+                self.assertIn((comparable(replies), state_of(ours)),
+                              [self.outcome_in_redis(works, order)
+                               for order in ((0, 1, 2), (0, 2, 1))], (self.state, works))
         self.assertGreater(self.results, rounds * 0.3)
 
 
