@@ -86,7 +86,7 @@ class Reports(ProcessTest):
         listed = {(place, entry.reference or self.random.choice(("", next(self.references))))
                   for place, entry in register.entries.items() if chance() < kept}
         for period in (each for each in [*register.periods, "new"] if chance() < 0.25):
-            for ahead in self.random.choice(([0], [0, 1], [2], [0, 4], [21], [22])):
+            for ahead in self.random.choice(([0], [0], [0, 1], [2], [0, 4], [21], [22])):
                 place = (period, register.next(period) + ahead)
                 listed |= {(place, each) for each in self.random.choice(
                     ([""], [next(self.references)], [next(self.references)],
@@ -123,14 +123,15 @@ class Reports(ProcessTest):
         printed = dict(re.findall(r"^([a-z ]+)(?:,.*)?: (\d+)$", answer.out, re.M))
         self.assertEqual(totals, {name: int(printed.get(name, 0)) for name in totals})
 
-    def resume(self, register, listed):
-        option = self.random.choice(([], [], ["--yes"], ["--dry-run"]))
+    def resume(self, register, listed, option):
         answer = self.series("resume", register, listed, *option)
         if register.is_contradicted(listed):
             self.assert_exit(1, answer, "nothing was changed")
         elif not option and register.resume_asks(listed):
             self.assert_exit(1, answer, "--yes")
         else:
+            warning = re.search("cannot be undone|is not paused|may be outdated", answer.err)
+            self.assertEqual(register.resume_asks(listed), bool(warning), answer)
             added = register.additions(listed)
             lost = list(added.values()).count("")
             self.assertIn(f"from the list: {len(added) - lost}\nnumbers recorded as lost: {lost}\n",
@@ -162,16 +163,43 @@ class Reports(ProcessTest):
             register.is_paused = True
 
     def test_check_and_resume_agree_with_a_model_of_the_register(self):
-        registers = [self.declare(f"s{number}") for number in range(12)]
+        registers = [self.declare(f"s{number}") for number in range(10)]
         self.take(registers[0], registers[0].periods[0], PAGE - self.random.randrange(4),
                   self.now_s - AGES_S[0])
         self.fill(registers)
         self.restore(registers)
+        for register in registers:
+            issued = sorted((place, entry.reference) for place, entry in register.entries.items()
+                            if entry.state == "issued")
+            with self.noting(f"all but the last of {register.rows()[-30:]}"):
+                self.resume(register, issued[:-1], ["--dry-run"])
         for window, register in itertools.product(WINDOWS_S, registers):
             listed = self.random_list(register)
             with self.noting(f"{window} {register.name}: {register.rows()[-30:]}, {listed[-30:]}"):
                 self.check(register, listed, window)
-                self.resume(register, listed)
+                self.resume(register, listed, self.random.choice(([], ["--yes"], ["--dry-run"])))
+
+    def test_resume_asks_exactly_when_too_many_numbers_would_be_lost(self):
+        cases = [(self.declare(f"s{lost}"), added, lost)
+                 for added, lost in ((2, 22), (2, 23), (990, 1_000), (990, 1_001))]
+        self.restore([register for register, _, _ in cases])
+        for register, added, lost in cases:
+            with self.noting(f"{added} added, {lost} lost"):
+                self.resume(register, [(("new", register.start + lost + n), f"r{n}")
+                                       for n in range(added)], [])
+
+    def test_series_and_periods_are_complete_beyond_one_page(self):
+        names = [f"{number:04}" for number in range(PAGE + self.random.randint(1, 2))]
+        self.put([f"/series/{name}?format=N%7Bperiod%7D-%7Bnumber%7D" for name in names])
+        self.put([f"/series/{names[-1]}/refs/r{period}?period={period}" for period in names])
+        self.restore([])
+        for words in (["get", names[-1]], ["list", names[-1]]):
+            lines = self.node.ticketd("series", *words).out
+            self.assertEqual(names, re.findall(r"N(\d+)-1\b", lines)[-len(names):])
+        listed = json.loads(self.node.ticketd("series", "list", "-o", "json").out)["series"]
+        self.assertEqual(names, [each["name"] for each in listed])
+        self.assert_exit(0, self.node.ticketd("series", "resume", "--all", "--dry-run"))
+        self.assert_exit(1, self.node.ticketd("series", "resume", "--all"), rf"\({len(names)}\)")
 
     # --- Sequences --------------------------------------------------------------------------------
 
