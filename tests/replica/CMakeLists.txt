@@ -12,3 +12,9 @@ ticketd_test(replica
           replica_disk_reads_test.cpp replica_test.cpp replica_together_test.cpp round_trips_test.cpp space_advice_test.cpp
           reply_conversion_test.cpp slots_test.cpp
   LINKS replica_fixture)
+
+ticketd_test(replica_models
+  SOURCES conditions_model_test.cpp limits_model_test.cpp peak_rate_model_test.cpp
+          waiting_model_test.cpp
+  LINKS replica_fixture
+  LABELS replica)
