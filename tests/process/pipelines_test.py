@@ -33,12 +33,11 @@ class Pipelines(ProcessTest):
 
     def setUp(self):
         self.random = seeded_random()
-        self.cluster = self.new_cluster()
+        self.cluster = self.new_cluster(0, "--election-timeout", 2000 * SLOWDOWN)
         self.users = Users(self.cluster.directory / "access", root="admin", ann=ANN.format("a"))
         self.cluster.options += [
             "--access", self.users.file, "--redis-counters", "n*", "--durability", "low",
-            "--web-pages", "http://friend.example", "--election-timeout", 2000 * SLOWDOWN,
-            "--heartbeat", 20, "--request-timeout", "15s"]
+            "--web-pages", "http://friend.example", "--heartbeat", 20, "--request-timeout", "15s"]
         self.cluster.begin(2, redis=True)
         self.cluster.add(3, "--redis-forward", "--redirect", "proxy", redis=True)
         self.cluster[3].join(self.cluster[1])
@@ -66,6 +65,11 @@ def comparable(reply):
     if isinstance(reply, bytes) and b" addr=" in reply:
         return " ".join(re.findall(r" ((?:name|flags|resp|lib-name)=\S*)", reply.decode()))
     return "hello in RESP2" if isinstance(reply, list) and b"proto" in reply else reply
+
+
+def is_open(model):
+    """Returns true in the middle of a transaction that can still succeed."""
+    return model.queued and not model.has_failed
 
 
 class Redis(Pipelines):
@@ -99,8 +103,12 @@ class Redis(Pipelines):
         return templates if stays else [choice(LOG_INS), *templates]
 
     def commands(self, model):
+        guesses = ["AUTH wrong"] * (self.random.random() < 0.1)
+        avoided = self.random.choice(((), ("INCR", "GET %C")))  # counters end the redirects
         for _ in range(self.random.randrange(30)):
-            for template in self.phrase(model):
+            for template in guesses + self.phrase(model):
+                if template.startswith(avoided):
+                    continue
                 is_long = template in TAKES and self.random.random() < 0.002
                 times = PENDING_MAX + 5 if is_long else self.random.choice((1,) * 7 + (3,))
                 yield from [self.words(template)] * (1 if "%T" in template else times)
@@ -127,14 +135,14 @@ class Redis(Pipelines):
         self.check(self.other, [(words, self.other_model.ask(*words))])
 
     def interfere(self, model):
-        """Changes keys, permissions or the leader. Prefers the middle of a transaction."""
+        """Changes keys, and perhaps permissions or the leader."""
         self.ask_as_other(self.random.choice(OF_LOCKS + OF_COUNTERS))
-        chance = 0.3 if model.queued and not model.has_failed else 0.005
+        chance = 0.5 if is_open(model) else 0.005
         if model.user == "ann" and self.random.random() < chance:
             self.store.anns_letter = "b" if self.store.anns_letter == "a" else "a"
             self.users.write(root="admin", ann=ANN.format(self.store.anns_letter))
             reload(self.users.file, *self.cluster.running)
-        elif self.random.random() < chance / 2:
+        elif not model.forwards and self.random.random() < chance:
             leader = self.cluster[2 if self.store.leader == self.cluster[1].redis_address else 1]
             self.store.leader = self.cluster.lead(leader).redis_address
             self.cluster.wait_equal()
@@ -152,7 +160,7 @@ class Redis(Pipelines):
                 pipeline.append(step)
                 if model.is_closed:
                     break
-                if self.random.random() < 0.06:
+                if self.random.random() < (0.2 if is_open(model) else 0.05):
                     self.check(connection, pipeline)
                     self.interfere(model)
             # Nothing of the tail may take effect.
