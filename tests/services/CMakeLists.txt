@@ -1,1 +1,3 @@
-ticketd_test(services SOURCES batch_delay_test.cpp state_store_test.cpp state_machine_test.cpp LINKS services)
+ticketd_test(services
+  SOURCES batch_delay_test.cpp queues_model_test.cpp state_store_test.cpp state_machine_test.cpp
+  LINKS services)

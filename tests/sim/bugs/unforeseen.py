@@ -50,6 +50,37 @@ BUGS = (
                  "continue;\n    const std::string node = ",
                  "continue;\n    if (!member.voter) continue;\n    const std::string node = "),),
         WITH_LEARNER),
+    Bug("refused-repetition-counts-as-not-done",
+        "a take is reported as not done because its repetition was refused", (
+            Edit("replica/tickets/forwarder.cpp",
+                 "if (!may_be_done || net::is_verdict(reply)) {",
+                 "if (!may_be_done || net::is_verdict(reply) ||\n"
+                 "    std::get<net::ErrorReply>(reply).code != Reason::kUnknown) {"),),
+        ("--faults", "give-ups,breaks,transfers,stops,tiny-limits,crashes", "--nodes", "3",
+         "--operations", "300")),
+    Bug("lock-read-has-the-time-of-the-last-entry",
+        "a read of a lock computes the time that is left from the last entry", (
+            Edit("services/lock/locks_leader.cpp",
+                 "outcome.time_us = host().time_us();",
+                 "outcome.time_us = host().state().position().time_us;"),),
+        LOCKS),
+    Bug("ticket-overtakes-incr",
+        "a take is merged with an earlier one, although an increment lies between them", (
+            Edit("services/ticket/batching.cpp",
+                 "    open_.erase(open);\n",
+                 "    if (!takes_numbers(request.kind) || !request.key.empty()) "
+                 "open_.erase(open);\n"),)),
+    Bug("stale-expiry-passes-read-check",
+        "the leader checks the numbers that a transaction has read, but not the expiries", (
+            Edit("services/lock/locks_leader.cpp",
+                 "view.number == step.number && view.expires_us == step.expires_us;",
+                 "view.number == step.number;"),),
+        LOCKS),
+    Bug("second-reign-keeps-old-clock",
+        "the time without a leader counts if the next leader has led before", (
+            Edit("replica/replica_host.cpp",
+                 "if (lead_term_ != node_.current_term() ||",
+                 "if (lead_term_ == raft::Term() ||"),)),
 )
 
 TESTED_BUGS = (
@@ -113,4 +144,34 @@ TESTED_BUGS = (
                  "signal != SIGCHLD) ::sigqueue(",
                  "signal != SIGCHLD && !has_fired()) ::sigqueue("),),
         test=PHASES),
+    Bug("patience-of-lock-never-shrinks",
+        "after one slow reply, `ticketd lock` always waits long for a lost one", (
+            Edit("cli/lock/lock_client.cpp",
+                 "patience_ = std::max(patience_min_, 2 * taken);",
+                 "patience_ = std::max(patience_, 2 * taken);"),),
+        test=PHASES),
+    Bug("write-to-parent-does-not-restart-its-time-to-live",
+        "setData does not restart the time to live of a znode with children", (
+            Edit("services/tree/execution.cpp",
+                 "if (found->kind == Node::Kind::kTtl) found->used_us",
+                 "if (found->kind == Node::Kind::kTtl && found->children == 0) found->used_us"),),
+        test="test_tree"),
+    Bug("removal-uncounts-recursive-watch-of-another",
+        "removing any kind of watch lowers the count of recursive ones", (
+            Edit("services/tree/watches.cpp",
+                 "recursive_ -= count(removed & kRecursiveWatch);",
+                 "recursive_ -= count(kinds & kRecursiveWatch);"),),
+        test="test_tree"),
+    Bug("lists-prefer-older-deferred-changes",
+        "a list prefers the runs that are being merged to newer ones", (
+            Edit("store/records/deferred_changes.cpp",
+                 "(table));\n  merging_.add_walks(range, walks);\n"
+                 "  collecting_.add_walks(range, walks);",
+                 "(table));\n  collecting_.add_walks(range, walks);\n"
+                 "  merging_.add_walks(range, walks);"),),
+        test="test_store_formats"),
+    Bug("deferred-changes-survive-snapshot",
+        "installing a snapshot keeps the deferred changes of the old state", (
+            Edit("store/overlay.cpp", "  deferred_ = {};\n", ""),),
+        test="test_store_formats"),
 )
