@@ -33,7 +33,7 @@ class User(namedtuple("User", "name patterns")):
 ROOT = User("root", dict.fromkeys(NAMED_PERMISSIONS, ("*",)))
 
 
-class EveryDoor(ProcessTest):
+class EveryDoor(ProcessTest):  # pylint: disable=too-many-instance-attributes
     # Each episode has its own names and access rules.
     EPISODES, STEPS = 8, 400
 
@@ -135,8 +135,12 @@ class EveryDoor(ProcessTest):
             each.check_waiters()
         for name, holder in self.locks.holders.items():
             if holder.number.value is None:
-                doors.ask_http(ROOT.name, self.predict(
-                    ROOT, (self.locks, Locks.show, *Locks.show.ways[0], {"name": name}, False)))
+                self.ask_for_lock(doors, Locks.show, name=name)
+
+    def ask_for_lock(self, doors, method, **arguments):
+        """Asks as root, in the first way of the operation."""
+        drawn = self.locks, method, *method.ways[0], arguments, False
+        doors.ask_http(ROOT.name, self.predict(ROOT, drawn))
 
     # --- Totals -----------------------------------------------------------------------------------
 
@@ -186,9 +190,8 @@ class EveryDoor(ProcessTest):
         follower, = self.cluster.followers()
         leader = self.doors[self.cluster.leader()]
         for _, step in list(self.doors[follower].waiting):
-            arguments = {"name": step.arguments["name"], "owner": step.arguments["waiter"]}
-            leader.ask_http(ROOT.name, self.predict(
-                ROOT, (self.locks, Locks.leave, *Locks.leave.ways[0], arguments, False)))
+            self.ask_for_lock(leader, Locks.leave, name=step.arguments["name"],
+                              owner=step.arguments["waiter"])
         self.settle(leader)
         self.doors[follower].close()
         self.assertEqual(0, follower.stop())

@@ -52,8 +52,10 @@ def ask(connection, commands):
 
 def state_of(connection):
     """Returns the values and times to live of the locks, and those of the counters."""
-    return [comparable(ask(connection, [["MGET", *keys], *(["TTL", key] for key in keys)]))
-            for keys in (LOCKS, COUNTERS)]
+    locks, counters = ([["MGET", *keys], *(["TTL", key] for key in keys)]
+                       for keys in (LOCKS, COUNTERS))
+    replies = comparable(ask(connection, locks + counters))
+    return [replies[:len(locks)], replies[len(locks):]]
 
 
 @unittest.skipIf(NO_REDIS, NO_REDIS)

@@ -10,12 +10,13 @@ import subprocess
 import time
 import unittest
 
-from support import isolation, markdown
+from support import isolation, markdown, redis_client
 from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.http_client import Connection, curl
 from support.node import ticketd
+from support.redis_client import ReplyError
 from support.ways import (HTTP_WAYS, KEY, KEYS_FULL, LEADER, NO_SPACE, PAUSED, REDIS_WAYS, SERIES,
-                          SERVED, SPACE, UNAVAILABLE, WAYS)
+                          SERVED, SPACE, UNAVAILABLE, WAYS, with_new_words)
 
 NO_NAMESPACES = isolation.enter_namespaces(network=True, mounts=True)
 
@@ -81,8 +82,8 @@ class States(ProcessTest):
                    for node in self.cluster.nodes.values() for line in list(node.log.lines))
 
     def insist(self, state, differs, refusals):
-        """Fails if `differs()` finds something. A busy machine may cost the cluster its leader now and
-        then. If the logs show that, this asks again."""
+        """Fails if `differs()` finds something. A busy machine may cost the cluster its leader now
+        and then. If the logs show that, this asks again."""
         while difference := differs():
             self.assertNotIn(LEADER, refusals, f"{state}: {difference}")
             self.assertGreater(self.elections_left, 0, f"{state}: {difference}")
@@ -124,6 +125,25 @@ class States(ProcessTest):
             if time.monotonic() >= end:
                 return
 
+    @contextlib.contextmanager
+    def across_the_end(self, node):
+        """Begins each transaction before the block ends a state, and finishes it afterward. It
+        must be carried out exactly if none of its first commands has failed."""
+        with contextlib.ExitStack() as stack:
+            begun = []
+            for way in (way for way in REDIS_WAYS if "MULTI" in way.name):
+                commands = [each.split() for each in with_new_words(way.name).split(";")]
+                for cut in range(1, len(commands)):
+                    connection = stack.enter_context(
+                        redis_client.Connection((node.host, node.redis_port)))
+                    replies = [connection.ask(*words) for words in commands[:cut]]
+                    begun.append((connection, replies, commands[cut:]))
+            yield
+            for connection, replies, rest in begun:
+                last = [connection.ask(*words) for words in rest][-1]
+                self.assertEqual(not any(isinstance(each, ReplyError) for each in replies),
+                                 isinstance(last, list), (replies, rest, last))
+
     def test_missing_nodes(self):
         self.begin(3)
         self.keep("all nodes run", {}, ready=1)
@@ -132,7 +152,9 @@ class States(ProcessTest):
         self.keep("a follower is down", {}, ready=1)
         second.kill()
         self.keep("a majority is down", {LEADER: UNAVAILABLE}, LASTS_S, ready=0, has_leader=0)
-        first.rejoin()
+        with self.across_the_end(*self.cluster.running):
+            first.rejoin()
+            self.settle({}, ready=1)
         self.keep("a majority is back", {}, ready=1, has_leader=1)
 
     def test_low_space(self):

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/random.h"
 #include "tests/replica/cluster.h"
 
 namespace ticketd::replica::testing {
@@ -87,6 +88,43 @@ TEST_CASE("if a sequence runs out during a forwarded batch, only the later reque
   CHECK(cluster.done(2).first == kLast - 1);
   CHECK(cluster.done(2).times == 2);
   CHECK(cluster.why(3) == Reason::kOverflow);
+}
+
+/// Returns the answer in a form that can be compared.
+std::string text_of(const ticket::Answer& answer) {
+  const auto* done = std::get_if<Done>(&answer);
+  if (done == nullptr) return std::to_string(static_cast<int>(std::get<Refusal>(answer).why));
+  return std::to_string(done->first) + " x " + std::to_string(done->times) + " x " +
+         std::to_string(done->count) + (done->replayed ? " again" : "");
+}
+
+TEST_CASE("changes that arrive together get the same answers as one by one at the leader") {
+  Forwarding together;
+  Three alone;
+  REQUIRE((together.upgrade() && alone.upgrade()));
+  Random random(1);
+  for (int burst = 0; burst < 200; ++burst) {
+    const std::string name = std::to_string(burst);
+    const std::uint64_t near_end = std::numeric_limits<std::uint64_t>::max() - random.below(12);
+    std::vector<ticket::Request> requests{{Kind::kAdvance, name, burst % 2 == 0 ? near_end : 0}};
+    while (requests.size() < 12) {
+      const auto times = static_cast<std::uint32_t>(random.between(1, 3));
+      const std::vector<ticket::Request> choices{
+          {Kind::kTake, name, random.between(1, 2), "", times},
+          {Kind::kIncrement, name, 1, "", times},
+          {Kind::kTake, name, 1, name + "-" + std::to_string(times)},
+          {Kind::kTake, "other", 1}};
+      requests.insert(requests.end(), random.between(1, 4), choices[random.below(choices.size())]);
+    }
+    together.answers.clear();
+    together.asked = random.between(1, 3);
+    for (const ticket::Request& request : requests) together.add(request);
+    together.wait();
+    for (std::size_t i = 0; i < requests.size(); ++i) {
+      REQUIRE(text_of(together.answers[i]) ==
+              text_of(alone.change(alone.await_leader(), requests[i])));
+    }
+  }
 }
 
 TEST_CASE("changes that exceed one log entry are forwarded in several calls, in order") {

@@ -1,6 +1,7 @@
 // Requests whose records are not cached, also while the disk is slow or hangs.
 #include <doctest/doctest.h>
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -111,6 +112,36 @@ TEST_CASE("if disk reads hang, the leader hands over leadership, and every reque
   CHECK(std::holds_alternative<Refusal>(*read));
   REQUIRE(cluster.world.run_until([&] { return replica.node().role() != raft::Role::kLeader; }));
   CHECK(std::get<Done>(cluster.change(cluster.await_leader(), take("a"))).first == 1);
+}
+
+TEST_CASE("a leader keeps leading as long as each disk read is in time, whatever it applies") {
+  for (const raft::Micros read_time : {2 * kSecond, 9 * kSecond / 2}) {
+    Sequences cluster;
+    REQUIRE(cluster.upgrade());
+    Cluster::Node& leader = cluster.at(cluster.await_leader());
+    const raft::Term term = leader.replica->node().current_term();
+    leader.disk->prefetch_time = read_time;
+    // The requests themselves may time out.
+    const auto ignore = [](const auto&) {};
+    const auto tickets = [&] {
+      leader.tickets->ask(take("a", 1, "key"), ticket::IfFollower::kRefuse, ignore);
+    };
+    const auto locks = [&] { leader.services->locks.ask(lock::Take{"a", "ann", 1}, ignore); };
+    std::vector<std::function<void()>> changes{tickets, tickets, locks, locks};
+    for (const series::Request& request : std::vector<series::Request>{
+             series::Declare{"a"}, series::Continue{"a", "", 5}, series::Take{"a", "first"},
+             series::Take{"a", "first"}, series::Void{"a", "first", "why"}}) {
+      changes.emplace_back([&, request] { leader.services->series.ask(request, ignore); });
+    }
+    for (const auto& change : changes) {
+      const raft::Index before = leader.replica->position().index;
+      leader.disk->clear_cache();
+      change();
+      cluster.world.run_for(5 * read_time);
+      REQUIRE(leader.replica->node().current_term() == term);
+      REQUIRE(leader.replica->position().index > before);
+    }
+  }
 }
 
 TEST_CASE("the number of waiting queries is limited, even while disk reads hang") {

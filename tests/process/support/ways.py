@@ -155,6 +155,10 @@ ZOOKEEPER = (
 _words = (f"w{number}" for number in itertools.count())
 
 
+def with_new_words(request):
+    return re.sub("%", lambda _: next(_words), request)
+
+
 def _cause(text, causes, otherwise):
     return next((cause for words, cause in causes.items() if re.search(words, text)), otherwise)
 
@@ -228,7 +232,7 @@ Way = namedtuple("Way", "name needs ask")
 def _rows(table, send):
     def way(needs, request):
         def ask(node, lock_number, expected):
-            words = re.sub("%", lambda _: next(_words), request).replace("#", str(lock_number))
+            words = with_new_words(request).replace("#", str(lock_number))
             return send(node, words, {SERVED: 10_000, UNAVAILABLE: 300}.get(expected, 1000))
         return Way(request, needs, ask)
     return [way(*line.split(maxsplit=1)) for line in table.strip().splitlines()]

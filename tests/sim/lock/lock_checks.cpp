@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/random.h"
 #include "replica/replica.h"
 #include "services/lock/locks.h"
 #include "tests/sim/lock/lock_calls.h"
@@ -171,21 +172,30 @@ void check_lock_recovery(services::StateStore& state, const LockModel& model) {
   for (const std::string& entry : lock::StateMachine().recovery(lock_records(state), resumed)) {
     apply_entry(state, entry);
   }
-  const auto ask = [&](lock::Request request) {
-    return apply_entry(state, encode(lock::Batch{before.time_us, wall_clock_ms, {request}}));
+  LockModel recovered = model.recovered(before.index.value);
+  recovered.wall_clock_ms = wall_clock_ms;
+  const auto ask = [&](const lock::Request& request) {
+    const lock::Outcome outcome =
+        apply_entry(state, encode(lock::Batch{before.time_us, wall_clock_ms, {request}}));
+    recovered.apply(request, outcome);
+    return outcome.locks.at(0);
   };
+  Random random(before.index.value);
   for (const lock::View& held : model.held(before.index.value)) {
-    const lock::Outcome renewed = ask(lock::Renew{held.name, held.owner, held.number, 1});
-    const lock::View& view = renewed.locks.at(0);
-    const bool has_expired = held.expires_us != 0 && held.expires_us <= before.time_us;
-    require(renewed.verdict == lock::Verdict::kRefused, "a recovered cluster would renew ",
-            text_of(held));
-    require(view.waiting == 0 && (has_expired || view.number == held.number),
-            "recovery would change lock ", text_of(held), " to ", text_of(view));
+    lock::View view = ask(lock::Renew{held.name, held.owner, held.number, 1});
+    for (int left = 2; left > 0; --left) {
+      const std::string owner = random.chance(3, 4) ? held.owner : "other";
+      const std::uint64_t ttl_ms = random.between(1, kProbeTtlMs);
+      const lock::Step put{held.name, view.number, view.expires_us, lock::Step::Action::kPut,
+                           owner,     ttl_ms};
+      const std::vector<lock::Request> requests{
+          lock::Take{held.name, owner, ttl_ms}, lock::Take{held.name, owner, ttl_ms, ttl_ms},
+          lock::Renew{held.name, owner, view.is_held() ? view.number : held.number, ttl_ms},
+          lock::Release{held.name, owner, held.number}, lock::Commit{{put}}};
+      view = ask(requests[random.below(requests.size())]);
+    }
   }
-  const std::uint64_t next = ask(lock::Take{"recovered", "owner", 1}).locks.at(0).number;
-  require(next > model.last_number(), "after recovery at index ", before.index,
-          ", the next lock number would be ", next, ", but it must be above ", model.last_number());
+  ask(lock::Take{"recovered", "owner", 1});  // the model demands a number above all earlier ones
 }
 
 }  // namespace ticketd::sim

@@ -96,6 +96,19 @@ std::vector<lock::View> LockModel::held(std::uint64_t index) const {
   return views;
 }
 
+LockModel LockModel::recovered(std::uint64_t index) const {
+  LockModel next;
+  next.last_number_ = last_number_;
+  for (const lock::View& view : held(index)) {
+    Lock& lock = next.locks_[view.name];
+    lock.holder = {.name = view.owner, .text = view.text, .is_revoked = true};
+    lock.number = view.number;
+    lock.since_ms = view.since_ms;
+    lock.expires_us = view.expires_us;
+  }
+  return next;
+}
+
 // --- Rules ---------------------------------------------------------------------------------------
 
 /// Returns the lock. First removes waiters that have timed out, and the holder if it has expired.
@@ -139,6 +152,7 @@ Verdict LockModel::predict(const lock::Take& take) {
     lock.expires_us = now_us_ + take.ttl_ms * 1'000;
   }
   if (lock.holder.name == take.owner) {
+    if (lock.holder.is_revoked) grant(lock, {take.owner, take.text});
     extend(lock, take.ttl_ms);
     return Verdict::kDone;
   }
@@ -160,6 +174,7 @@ Verdict LockModel::predict(const lock::Take& take) {
 Verdict LockModel::predict(const lock::Renew& renew) {
   Lock& lock = find(renew.name);
   if (lock.holder.name != renew.owner || lock.number != renew.number) return Verdict::kRefused;
+  if (lock.holder.is_revoked) return Verdict::kRefused;
   extend(lock, renew.ttl_ms);
   return Verdict::kDone;
 }
@@ -210,7 +225,7 @@ Verdict LockModel::predict(const lock::Commit& commit) {
     Lock& lock = find(step.name);
     if (step.action == lock::Step::Action::kRemove) pass_on(lock);
     if (step.action != lock::Step::Action::kPut) continue;
-    if (lock.holder.name != step.owner) grant(lock, {step.owner, ""});
+    if (lock.holder.name != step.owner || lock.holder.is_revoked) grant(lock, {step.owner, ""});
     std::erase_if(lock.queue,
                   [&step](const Waiter& each) { return each.owner.name == step.owner; });
     lock.holder.only_take = 0;

@@ -17,6 +17,9 @@ namespace ticketd::sim {
 /// served out of order. Owned by the LockAudit.
 class LockModel {
  public:
+  /// Returns the model of a cluster that was recovered from the state at `index`.
+  LockModel recovered(std::uint64_t index) const;
+
   /// Applies the request at the outcome's index and time. Throws a Violation if the outcome is
   /// wrong, or if a new holder's number is not larger than all earlier numbers.
   void apply(const lock::Request& request, const lock::Outcome& outcome);
@@ -44,6 +47,8 @@ class LockModel {
     std::string text;
     /// Log index of the owner's lock request if a lock::Abandon may still undo it, otherwise 0.
     std::uint64_t only_take = 0;
+    /// True for a holder from before a recovery. It gets a new number if it takes the lock again.
+    bool is_revoked = false;
   };
   struct Waiter {
     Owner owner;

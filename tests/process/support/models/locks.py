@@ -1,5 +1,8 @@
 """Locks and their queues. No lock expires while a test runs."""
 
+# Each operation is a method, with one argument for each of its fields.
+# pylint: disable=too-many-arguments,too-many-public-methods
+
 import dataclasses
 import itertools
 

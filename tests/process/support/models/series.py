@@ -1,5 +1,8 @@
 """Series and their registers."""
 
+# An operation has one argument for each of its fields.
+# pylint: disable=too-many-arguments
+
 import datetime
 import math
 import re
@@ -32,7 +35,7 @@ class OneSeries:
         self.name, self.definition = name, definition
         self.registers = {}  # by period
         self.documents = {}  # by reference
-        self.newest = None  # the document that a summary shows
+        self.newest = {}  # the document that a summary shows
 
     def fits(self, period):
         return (period is not None) == ("{period}" in self.definition[0])
@@ -54,7 +57,7 @@ class OneSeries:
         form, start, most = self.definition
         return {"name": self.name, "format": form, "start": str(start), "paused": False,
                 "max": None if most == math.inf else str(most), **counts(self.documents.values()),
-                "last_text": self.newest and self.newest["text"]}
+                "last_text": self.newest.get("text")}
 
 
 class Series:
