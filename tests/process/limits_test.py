@@ -15,6 +15,7 @@ from support.redis_client import ReplyError, request
 from support.users import Users
 
 CALL = "return redis.call(unpack(ARGV))"
+CHANGE, WORK = "redis.call(unpack(ARGV)) ", "for i = 1, 1e9 do end "
 # These scripts take a size as their first argument.
 USE_LOCKS = "for i = 1, ARGV[1] do redis.call('get', 'l' .. i) redis.call('get', 'l1') end"
 PASS_ARGUMENTS = "local t = {'mget'} for i = 2, ARGV[1] do t[i] = 'l' end redis.call(unpack(t))"
@@ -262,6 +263,21 @@ class Limits(ProcessTest):
             refusal = client.refusal(script(ALLOCATE + ending, int(most * share), text(16300)))
             expected = "too much memory" if share > 1 else "failed" if ending else "^done"
             self.assertRegex(refusal or "done", expected, share)
+
+    def test_a_script_that_may_be_tried_again_has_changed_nothing(self):
+        client, = self.clients(1)
+        changes = (lambda n: ("INCR", "n"), lambda n: ("SET", "n", 10 * n),
+                   lambda n: ("GETSET", "l", n))
+        look = [("GET", "n"), ("GET", "l")]
+        for change, source in itertools.product(changes, (WORK + CHANGE, CHANGE + WORK)):
+            def is_stopped(change=change, source=source):
+                before = client.ask(look)
+                reply, = client.ask(script(source, *change(next(unique))))
+                if str(reply).startswith("TRYAGAIN"):
+                    self.assertEqual(before, client.ask(look), source)
+                return "slow scripts" in str(reply)
+            wait_until(lambda is_stopped=is_stopped: client.ask(script(WORK) * 30) and is_stopped(),
+                       "the node to stop a slow script")
 
     def test_the_script_that_was_used_least_recently_is_dropped(self):
         client, = self.clients(1)

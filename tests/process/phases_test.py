@@ -4,6 +4,7 @@ node. Also the margin that `ticketd lock` leaves when replies come late, and the
 
 import itertools
 import json
+import math
 import os
 import re
 import signal
@@ -183,10 +184,13 @@ class LockMargin(ProxiedLocks):
     LATE_S = 1.1
     # A reply comes at once, late, later than `ticketd lock` waits at first, or never.
     DELAYS_S = {".": 0, "l": LATE_S, "L": 2.3, "x": None}
+    # In an outage, written as "o", connections break until this long after the last reply.
+    OUTAGE_S = 0.55 * TTL_S
     # The replies for each lock, which are followed by silence. Two are needed to start the job.
     HISTORIES = {"at-the-start": "ll", "after-a-renewal": "lll", "after-a-while": "llllllll",
                  "lost-after-late": "lllxl", "lost-again-and-again": "..x.x.x.",
-                 "lost-after-a-slow-start": "xL..x.", "lost-after-an-outage": "xx..x."}
+                 "lost-after-a-slow-start": "xL..x.", "lost-after-a-silence": "xx..x.",
+                 "two-outages": "..o.o."}
 
     def watch(self, name, contender):
         """Returns how long before the end of its lock the job gets SIGTERM, and if it is alive
@@ -203,11 +207,17 @@ class LockMargin(ProxiedLocks):
 
     def test_the_job_outlasts_late_and_lost_replies_and_ends_in_time_after_the_last_one(self):
         left = {name: list(history) for name, history in self.HISTORIES.items()}
+        replied_at = {}
 
         def delay_of(request):
             name = next((name for name in left if name.encode() in request), None)
             if name is None:
                 return 0
+            if left[name][:1] == ["o"]:
+                if time.monotonic() < replied_at[name] + self.OUTAGE_S:
+                    raise ConnectionError
+                left[name].pop(0)
+            replied_at[name] = time.monotonic()
             return self.DELAYS_S[left[name].pop(0) if left[name] else "x"]
         self.proxy.delay_of = delay_of
         contenders = {name: self.contend(name, "--time-to-live", self.TTL_S, "--request-timeout",
@@ -248,14 +258,17 @@ class Outages(ProcessTest):
     TTL_S = 12 * SLOWDOWN
 
     def await_renewal(self, node, holder):
-        """Waits until the lock has just been renewed. Returns when the next renewal is due."""
-        def is_fresh():
+        """Waits until the lock has just been renewed, and then until the next renewal is almost
+        due. Returns when it is due. The waiter must be in the queue."""
+        def age_s():
             with Connection(node.http_endpoint) as connection:
                 text = connection.request("GET", "/lock/nightly").text
             found = re.search(rf"number {holder.number} .* expires in (\d+) ms, 1 waiting", text)
-            return found and int(found[1]) > (self.TTL_S - 1) * 1000
-        wait_until(is_fresh, lambda: f"a renewal: {holder.log.lines}")
-        return time.monotonic() + self.TTL_S / 6
+            return self.TTL_S - int(found[1]) / 1000 if found else math.nan
+        interval_s = self.TTL_S / 6
+        wait_until(lambda: age_s() < interval_s / 2, lambda: f"a renewal: {holder.log.lines}")
+        wait_until(lambda: age_s() > interval_s * 0.6, "the lock to get older")
+        return time.monotonic() + interval_s * 0.4
 
     @staticmethod
     def lose_to_a_crash(node):
@@ -294,6 +307,24 @@ class Outages(ProcessTest):
                 self.assertEqual(7, holder.finish())
                 self.assertEqual(7, waiter.started().finish())
                 cluster.destroy()
+
+    def test_a_holder_and_a_waiter_outlast_all_members_that_they_have_talked_to(self):
+        cluster = self.new_cluster(1)
+        line = ("nightly", "--peer", cluster[1].peer, "--time-to-live", self.TTL_S, "--", *JOB)
+        holder, waiter = Contender(self, *line).started(), Contender(self, *line).waiting()
+        for node_id in (2, 3, 4):
+            cluster.add(node_id).join(cluster[1])
+        cluster.wait_voters(1, 2, 3, 4)
+        cluster.lead(cluster[2])
+        for _ in range(2):
+            self.await_renewal(cluster[2], holder)
+        self.assert_exit(0, cluster[2].ticketd("remove", 1))
+        cluster[1].wait_exit()
+        cluster[2].kill()
+        for _ in range(2):
+            self.await_renewal(cluster[3], holder)
+        self.assertEqual(7, holder.finish())
+        self.assertEqual(7, waiter.started().finish())
 
 
 class NodePhases(ProcessTest):
