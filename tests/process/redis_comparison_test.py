@@ -172,6 +172,17 @@ class Comparison(BothServers):
             self.compare_state()
         self.assertGreater(self.results, rounds * 0.3)
 
+    def test_each_pair_of_counter_commands_in_a_script(self):
+        for pair in itertools.product(sorted(set(COUNTER_COMMANDS)), repeat=2):
+            for second_key in COUNTERS:
+                self.compare(["DEL", *COUNTERS], ["INCR", self.random.choice(COUNTERS)])
+                self.compare_state()
+                calls = (command(self.random, [template.replace("%C", key, 1)])
+                         for template, key in zip(pair, (COUNTERS[0], second_key)))
+                results = ", ".join(f"redis.call{tuple(words)}" for words in calls)
+                self.compare(["EVAL", f"return {{{results}}}", 0])
+                self.compare_state()
+
 
 class Races(BothServers):
     """Two clients use the same key at once. One of them asks a follower that is behind."""

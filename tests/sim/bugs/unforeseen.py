@@ -7,6 +7,7 @@ LOCKS = (*SHORT, "--lock-clients", "3")
 WITH_LEARNER = ("--faults", "upgrades,stops,crashes", "--nodes", "2", "--learners", "1",
                 "--operations", "300")
 PHASES = "tests/process/phases_test.py"
+LIMITS = "tests/process/limits_test.py"
 
 BUGS = (
     Bug("locks-do-not-expire-while-space-is-low",
@@ -81,6 +82,12 @@ BUGS = (
             Edit("replica/replica_host.cpp",
                  "if (lead_term_ != node_.current_term() ||",
                  "if (lead_term_ == raft::Term() ||"),)),
+    Bug("retake-after-recovery-keeps-expiry",
+        "a holder that takes its lock again after a recovery gets no new time to live", (
+            Edit("services/lock/state_machine.cpp",
+                 "lock.holder->expires_us);\n      extend(",
+                 "lock.holder->expires_us);\n      else extend("),),
+        ("--faults", "crashes", "--lock-clients", "4")),
 )
 
 TESTED_BUGS = (
@@ -174,4 +181,71 @@ TESTED_BUGS = (
         "installing a snapshot keeps the deferred changes of the old state", (
             Edit("store/overlay.cpp", "  deferred_ = {};\n", ""),),
         test="test_store_formats"),
+    Bug("series-command-forgets-unknown-attempt",
+        "`ticketd series` judges a change by its last attempt only", (
+            Edit("cli/series/series_client.cpp", "may_be_done = may_be_done || (",
+                 "may_be_done = ("),),
+        test="tests/process/attempts_test.py"),
+    Bug("void-does-not-restart-ignore-last",
+        "`series check` dates a void from the take of its number", (
+            Edit("cli/series/commands_series.cpp", "document->voided.time_s >= since_s",
+                 "document->recorded.time_s >= since_s"),),
+        test="tests/process/reports_test.py"),
+    Bug("reset-redirects-pending-counters",
+        "RESET ends forwarding, also for earlier commands that still wait", (
+            Edit("redis/connection.cpp", "  principal_.forget();\n",
+                 "  principal_.forget();\n"
+                 "  if (!owner_.options().forward) if_follower_ = ticket::IfFollower::kRefuse;"),),
+        test="tests/process/pipelines_test.py"),
+    Bug("script-pays-for-earlier-garbage",
+        "a script's memory includes the garbage of other scripts", (
+            Edit("redis/lua/interpreter.cpp", "Running{call, used_bytes_ +",
+                 "Running{call, live_bytes_ +"),),
+        test=LIMITS),
+    Bug("tryagain-after-counter-command",
+        "a script that is stopped after its counter command may be tried again", (
+            Edit("redis/lock_call.cpp", "if (!reply && call.counter.has_result() &&",
+                 "if (false &&"),),
+        test=LIMITS),
+    Bug("unanswered-watch-is-forgotten",
+        "a WATCH that the cluster has refused does not stop the next EXEC", (
+            Edit("redis/lock_call.cpp", "if (watches == nullptr) return;",
+                 "if (watches == nullptr || !is_confirmed) return;"),),
+        test="tests/process/states_test.py"),
+    Bug("exists-of-a-second-counter",
+        "a script's EXISTS of a second counter gets the answer for the first", (
+            Edit("redis/counters/script_counter.cpp", "(!is_used() || name_ == arguments[1])",
+                 "(!is_used() || command.name == \"EXISTS\" || name_ == arguments[1])"),),
+        test="tests/process/redis_comparison_test.py"),
+    Bug("holder-stops-learning-members",
+        "`ticketd lock` learns of no new members while its job runs", (
+            Edit("cli/lock/commands_lock.cpp", "(sent));\n      client_.learn_members();",
+                 "(sent));"),),
+        test=PHASES),
+    Bug("renewal-gives-up-early",
+        "a renewal is repeated only until one interval before SIGTERM", (
+            Edit("cli/lock/commands_lock.cpp", "deadlines.terminate, pause);",
+                 "deadlines.terminate - lease_.interval(), pause);"),),
+        test=PHASES),
+    Bug("watcher-misses-release-in-snapshot",
+        "a snapshot wakes the long polls only of locks that are held", (
+            Edit("services/lock/locks.cpp", "waits_.names()) answer_fulfilled(name);",
+                 "waits_.names()) if (table_.find(name)) answer_fulfilled(name);"),),
+        test="test_replica_models"),
+    Bug("expired-report-hides-low-voter",
+        "an expired report of low space hides that of another voter", (
+            Edit("replica/members/member_book.cpp", "    if (fresh && report.status.space_low &&",
+                 "    if (!fresh && report.status.space_low) break;\n"
+                 "    if (report.status.space_low &&"),),
+        test="test_replica_models"),
+    Bug("run-share-off-by-one",
+        "a forwarded take gets a number from beyond the end of its sequence", (
+            Edit("replica/tickets/forwarder.cpp", "offset >= done->times",
+                 "offset > done->times"),),
+        test="test_replica"),
+    Bug("read-rounds-add-up-to-a-hang",
+        "several slow disk reads for one entry count as one that hangs", (
+            Edit("replica/applier.cpp", "  caching_since_ = loop_.now();",
+                 "  if (rounds_ == 1) caching_since_ = loop_.now();"),),
+        test="test_replica"),
 )
