@@ -42,7 +42,7 @@ ALLOWED = {
     "cli/copy": {"base", "client", "net/tls", "store", "zookeeper/jute"},
     "cli": {"net/access", "base", "raft", "services", *BESIDES_TREE, "store", "net", "net/tls",
             "net/serve", "http", "replica", "server", "cli/load", "cli/copy"},
-    "tests/sim": {"base", "raft", "services", *SERVICES, "store", "net", "replica"},
+    "tests/sim": {"base", "base/metrics", "raft", "services", *SERVICES, "store", "net", "replica"},
     "jepsen": {"base", "client", "net/tls", "zookeeper/jute"},
 }
 # The simulator also uses the example service and a table in memory, which are not in the product.

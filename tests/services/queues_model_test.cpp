@@ -72,7 +72,7 @@ class QueuesModel {
       waiters.push_back({done, deadline, times});
       queued_.push_back({id, group, times, deadline});
     }
-    if (requests.size() == 1) return queue_.add(int{last_id_}, std::move(waiters.front()));
+    if (requests.size() == 1) return queue_.add(group + 1, std::move(waiters.front()));
     queue_.add_together(std::move(requests), std::move(waiters));
   }
 

@@ -30,7 +30,7 @@ class Model {
  private:
   using enum Verdict;
   struct One {
-    /// Its counts and its last text are not maintained.
+    /// Only summarize() fills in the counts and the last text.
     Summary summary;
     /// A register is never empty. A line of State::kBefore comes first.
     std::map<std::string, std::vector<Document>> registers{};

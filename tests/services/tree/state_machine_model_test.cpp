@@ -1,5 +1,5 @@
 // Compares the tree's outcomes, records and reads with the simulator's model, under random
-// operations. These are more varied than those of simulated clients.
+// operations. Simulated clients send fewer kinds of operations.
 #include <doctest/doctest.h>
 
 #include <algorithm>

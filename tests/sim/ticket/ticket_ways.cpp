@@ -42,7 +42,7 @@ void send_changes(Simulation& simulation, Process& process, const TicketRequests
           simulation.oracle.audit.answered({requests[i], committed, true},
                                            ticket::answer_at(all, i));
         }
-        // A counter that is already past the value is no failure of the cluster.
+        // Count the request as served if its counter is already past the value.
         const ticket::Answer first = ticket::answer_at(all, 0);
         const auto* refusal = std::get_if<services::Refusal>(&first);
         const bool is_verdict = refusal != nullptr && arises_when_applied(refusal->why);
@@ -62,7 +62,7 @@ Way changing(Simulation& simulation, std::string name, const TicketRequests& req
 services::Answer<ticket::Imported> imported_from(const services::LeaderReply& reply) {
   if (const auto* refusal = std::get_if<services::Refusal>(&reply)) return *refusal;
   if (const auto* unknown = std::get_if<services::Unknown>(&reply)) return *unknown;
-  const ticket::Imported imported = ticket::decode_imported(std::get<std::string>(reply)).value();
+  ticket::Imported imported = ticket::decode_imported(std::get<std::string>(reply)).value();
   if (imported.fault.find("--db-size") == std::string::npos) return imported;
   return services::Refusal{services::Reason::kNoSpace, imported.fault};
 }

@@ -157,7 +157,7 @@ void TreeClients::read_stats(Connection& connection, const std::vector<std::stri
 
 void TreeClients::read_ephemerals(Connection& connection) {
   const std::uint64_t session = connection.session;
-  connection.reader->ephemerals(session, [this, &connection, session](auto paths) {
+  connection.reader->ephemerals(session, [this, &connection, session](const auto& paths) {
     if (connection.is_closed) return;
     check_later(connection, [this, session, paths](tree::Zxid zxid) {
       require(

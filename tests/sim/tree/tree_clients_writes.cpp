@@ -27,7 +27,7 @@ std::string TreeClients::draw_child(const std::string& path) {
 }
 
 std::string TreeClients::draw_any_path() {
-  const std::string path = draw_path();
+  std::string path = draw_path();
   if (random_.chance(1, 2)) return path;
   return draw_child(path) + (random_.chance(1, 4) ? "/leaf" : "");
 }

@@ -56,7 +56,7 @@ class IdleClient final : public tree::Client {
 };
 
 /// Returns when the cluster must act on a deadline that lies `span` ahead. It rounds the deadline
-/// up to 100 ms, and looks at it every 200 ms.
+/// up to 100 ms, and checks it every 200 ms.
 Drills::Window window_of_session(const Simulation& simulation, Micros span) {
   const Micros now = simulation.events.now();
   return {now + Drills::shortest(span),

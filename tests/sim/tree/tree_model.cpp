@@ -53,7 +53,7 @@ void TreeModel::begin_entry(std::uint64_t time_us, std::uint64_t wall_clock_ms) 
 }
 
 void TreeModel::apply(const tree::Operation& operation, const tree::Outcome& outcome) {
-  if (std::exchange(is_new_, false)) zxid_ = outcome.zxid;  // the first operation is no change
+  if (std::exchange(is_new_, false)) zxid_ = outcome.zxid;  // the first one writes no znode
   predicted_.clear();
   std::vector<tree::Verdict> results;
   const auto* closing = std::get_if<tree::Close>(&operation);

@@ -25,7 +25,9 @@ void WatchModel::check_until(tree::Zxid zxid) {
 }
 
 void WatchModel::remove(const std::string& path, std::uint8_t kinds) {
-  if ((watches_[path] &= static_cast<std::uint8_t>(~kinds)) == 0) watches_.erase(path);
+  std::uint8_t& left = watches_[path];
+  left &= static_cast<std::uint8_t>(~kinds);
+  if (left == 0) watches_.erase(path);
 }
 
 bool WatchModel::has(const std::string& path, std::uint8_t kinds) const {

@@ -25,7 +25,7 @@ struct NewTree {
                         .events = {created, {tree::Event::Kind::kChildrenChanged, "/", {}}}};
 };
 
-TEST_CASE_FIXTURE(NewTree, "the outcome of a write must equal that of the tree's model") {
+TEST_CASE_FIXTURE(NewTree, "a write must have the outcome that the tree's model predicts") {
   CHECK_NOTHROW(TreeModel(model).apply(write, outcome));
   SUBCASE("a wrong stat is a violation") { ++outcome.results[0].stat->version; }
   SUBCASE("a missing event is a violation") { outcome.events.pop_back(); }
