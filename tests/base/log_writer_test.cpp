@@ -15,6 +15,8 @@ namespace {
 std::string note(std::uint64_t lines) { return "lost: " + std::to_string(lines) + "\n"; }
 
 constexpr std::size_t kPipeBytes = 4096;
+constexpr std::size_t kLineBytes = 1024;
+constexpr std::size_t kQueuedLines = LogWriter::kWaitingBytesMax / kLineBytes;
 
 /// A pipe with a buffer of one page.
 class Pipe {
@@ -34,12 +36,20 @@ class Pipe {
   void stop_reading() { close(ends_[0]); }
   void close_writing() { close(ends_[1]); }
 
+  std::string read(std::size_t bytes) const {
+    std::string text(bytes, '\0');
+    for (std::size_t at = 0; at < bytes;) {
+      const ssize_t count = ::read(ends_[0], &text[at], bytes - at);
+      REQUIRE(count > 0);
+      at += static_cast<std::size_t>(count);
+    }
+    return text;
+  }
+
   /// Reads until the text ends with `end`.
   std::string read_until(const std::string& end) const {
     std::string text;
-    for (char byte = 0; !text.ends_with(end); text += byte) {
-      REQUIRE(::read(ends_[0], &byte, 1) == 1);
-    }
+    while (!text.ends_with(end)) text += read(1);
     return text;
   }
 
@@ -63,27 +73,27 @@ TEST_CASE("log lines are written in order, and flushed by the destructor") {
   CHECK(pipe.read_until("three\n") == "one\ntwo\nthree\n");
 }
 
+/// Blocks the writer thread in a line that is longer than the pipe, and then writes three times as
+/// many lines as the queue holds. Returns what a reader gets until the queue is empty.
+std::string overfill(LogWriter& log, const Pipe& pipe) {
+  std::string accepted = std::string(3 * kPipeBytes, 'x') + "\n";
+  log.write("!" + accepted);
+  pipe.read_until("!");
+  const std::string line = std::string(kLineBytes - 1, 'y') + "\n";
+  for (std::size_t i = 0; i < 3 * kQueuedLines; ++i) {
+    log.write(line);
+    if (i < kQueuedLines) accepted += line;
+  }
+  return accepted;
+}
+
 TEST_CASE("if the log's reader stalls, lines are dropped and counted instead of blocking") {
   const Pipe pipe;
   LogWriter log(pipe.writing(), note);
-  const std::string line = std::string(1023, 'x') + "\n";
-  constexpr std::size_t kLines = 3 * LogWriter::kWaitingBytesMax / 1024;
-  for (std::size_t i = 0; i < kLines; ++i) log.write(line);
+  const std::string accepted = overfill(log, pipe);
   CHECK_FALSE(log.flush());
-  // The queue may have filled up several times, so there may be several notes about lost lines.
-  std::size_t read = 0;
-  std::size_t lost = 0;
-  while (read + lost < kLines) {
-    const std::string next = pipe.read_until("\n");
-    if (next.starts_with("lost: ")) {
-      lost += std::stoul(next.substr(6));
-    } else {
-      REQUIRE(next == line);
-      ++read;
-    }
-  }
-  CHECK(read + lost == kLines);
-  CHECK(lost >= kLines - 2 * LogWriter::kWaitingBytesMax / line.size() - 1);
+  CHECK(pipe.read(accepted.size()) == accepted);
+  CHECK(pipe.read_until("\n") == note(2 * kQueuedLines));
   log.write("and on\n");
   CHECK(pipe.read_until("\n") == "and on\n");
 }
@@ -97,10 +107,10 @@ TEST_CASE("the destructor does not wait forever for a stalled reader") {
 TEST_CASE("write_and_flush() delivers its line even if the queue is full") {
   const Pipe pipe;
   LogWriter log(pipe.writing(), note);
-  const std::string line = std::string(1023, 'x') + "\n";
-  for (std::size_t i = 0; i < 3 * LogWriter::kWaitingBytesMax / 1024; ++i) log.write(line);
+  const std::string accepted = overfill(log, pipe);
   log.write_and_flush("the end\n");
-  CHECK(pipe.read_until("the end\n").ends_with("x\nthe end\n"));
+  CHECK(pipe.read(accepted.size()) == accepted);
+  CHECK(pipe.read_until("\n") == "the end\n");
 }
 
 TEST_CASE("logging resumes when a new reader replaces one that has exited") {
