@@ -25,9 +25,26 @@ std::vector<pid_t> with_descendants(std::vector<pid_t> processes, bool with_nest
   return processes;
 }
 
-std::set<pid_t> sessions_under(const std::vector<pid_t>& roots) {
+/// Lists the job's processes, parents first. If a parent dies meanwhile, its children turn into
+/// roots, so this looks for new roots, but not forever.
+std::vector<pid_t> processes_of(const JobProcesses& job, bool with_nested = false) {
+  constexpr int kPassesMax = 10;
+  std::vector<pid_t> processes;
+  std::set<pid_t> listed;
+  for (int pass = 0; pass < kPassesMax; ++pass) {
+    std::vector<pid_t> roots = job.roots();
+    std::erase_if(roots, [&](pid_t root) { return listed.contains(root); });
+    if (roots.empty()) break;
+    for (const pid_t process : with_descendants(std::move(roots), with_nested)) {
+      if (listed.insert(process).second) processes.push_back(process);
+    }
+  }
+  return processes;
+}
+
+std::set<pid_t> sessions_of(const std::vector<pid_t>& processes) {
   std::set<pid_t> sessions;
-  for (const pid_t process : with_descendants(roots)) sessions.insert(::getsid(process));
+  for (const pid_t process : processes) sessions.insert(::getsid(process));
   return sessions;
 }
 
@@ -94,17 +111,17 @@ std::set<pid_t> JobProcesses::find_daemons() const {
     (is_member ? members : orphans).push_back(root);
   }
   if (orphans.empty()) return found;
-  const std::set<pid_t> used = sessions_under(members);
+  const std::set<pid_t> used = sessions_of(with_descendants(members));
   for (const pid_t orphan : orphans) {
     if (!used.contains(::getsid(orphan))) found.insert(orphan);
   }
   return found;
 }
 
-void JobProcesses::claim() { claimed.merge(sessions_under(roots())); }
+void JobProcesses::claim() { claimed.merge(sessions_of(processes_of(*this))); }
 
 void JobProcesses::signal(int number, pid_t skipped) {
-  for (const pid_t process : with_descendants(roots(), number == SIGKILL)) {
+  for (const pid_t process : processes_of(*this, number == SIGKILL)) {
     claimed.insert(::getsid(process));
     if (::getpgid(process) != skipped) ::kill(process, number);
     ::kill(process, SIGCONT);  // a stopped process cannot handle the signal
@@ -112,7 +129,7 @@ void JobProcesses::signal(int number, pid_t skipped) {
 }
 
 void JobProcesses::survey() {
-  lasting = std::exchange(surveyed, sessions_under(roots()));
+  lasting = std::exchange(surveyed, sessions_of(with_descendants(roots())));
   std::erase_if(lasting, [this](pid_t session) { return !surveyed.contains(session); });
 }
 

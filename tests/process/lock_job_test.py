@@ -28,6 +28,27 @@ while (number := signal.sigwait(awaited)) != signal.SIGUSR2:
     say(f"got {len(seen)}")
 say(f"all: {' '.join(seen)} end")
 """)
+# Starts N parents, each with a worker in another session. SIGTERM ends one parent after the other,
+# so that some die while the watchdog is listing the job's processes.
+DYING_PARENTS = (sys.executable, "-c", """
+import os, signal, sys, time
+signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})
+for number in range(int(sys.argv[1])):
+    if os.fork() > 0:
+        continue
+    if os.fork() > 0:
+        signal.sigwait({signal.SIGTERM})
+        time.sleep(number / 4000)
+    else:
+        os.setsid()
+        os.write(1, f"worker {number} is ready\\n".encode())
+        if signal.sigtimedwait({signal.SIGTERM}, 60):
+            os.write(1, f"worker {number} has the signal\\n".encode())
+    os._exit(0)
+signal.sigwait({signal.SIGTERM})
+for _ in range(int(sys.argv[1])):
+    os.wait()
+""")
 # Like `su -c`, runs a command in a new session and waits for it. Also clears the environment.
 NEW_SESSION = ("setsid", "-wf", "env", "-i")
 
@@ -110,6 +131,16 @@ class Processes(LockTest):
             holder.process.send_signal(signal.SIGUSR2)
             self.assertEqual(128 + signal.SIGTERM, holder.wait())
             holder.expect("all:")
+
+    def test_a_signal_reaches_all_processes_that_it_turns_into_orphans(self):
+        for _ in range(5):
+            holder = self.contend(command=(*DYING_PARENTS, 50))
+            for number in range(50):
+                holder.expect(f"worker {number} is ready")
+            os.killpg(holder.process.pid, signal.SIGTERM)
+            for number in range(50):
+                holder.expect(f"worker {number} has the signal")
+            self.assertEqual(0, holder.wait())
 
     def test_the_children_of_a_killed_session_leader_keep_the_lock(self):
         # The script runs long enough to differ from a daemon that forks twice.
