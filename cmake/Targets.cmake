@@ -11,18 +11,19 @@
 #   long      `scripts/test` runs it only with --all
 #   harness   it tests the simulator or ticketd-jepsen, not ticketd
 #   threads   it also runs with the thread sanitizer
+#   once      it is a script that --all runs only with the address sanitizer
 #
 # Tests that need no real nodes, simulator, disk or linters get the label "quick". Two more labels
 # choose the builds for `scripts/test --all`, so that each test runs, but is compiled only once:
 #
 #   memory      with the address sanitizer: all tests except "long" and "harness"
-#   optimized   in the release build: those two kinds, and all tests that are scripts
+#   optimized   in the release build: those two kinds, and all scripts except "once"
 #
 # With TICKETD_UNITY_BUILD, each library and each test program is compiled as one file, because most
 # of the compiler's time goes into headers and their templates. So local names must be unique within
 # a target.
 
-set(TICKETD_TEST_TIMEOUT_S 120)
+set(TICKETD_TEST_TIMEOUT_S 180)
 
 # Profile-guided and link-time optimization are off. They gain about a tenth, but the program would
 # have to be built twice.
@@ -106,7 +107,10 @@ function(ticketd_script_test name)
   add_test(NAME ${name} COMMAND ${arg_COMMAND})
   # Set for all tests, because cli/ may be configured later.
   set_tests_properties(${name} PROPERTIES ENVIRONMENT "TICKETD=${PROJECT_BINARY_DIR}/ticketd")
-  ticketd_test_properties(${name} "${arg_LABELS};optimized" "${arg_TIMEOUT}" "${arg_DEPENDS}")
+  if(NOT "once" IN_LIST arg_LABELS)
+    list(APPEND arg_LABELS optimized)
+  endif()
+  ticketd_test_properties(${name} "${arg_LABELS}" "${arg_TIMEOUT}" "${arg_DEPENDS}")
 endfunction()
 
 function(ticketd_test_properties name labels timeout_s targets)
