@@ -25,19 +25,18 @@ std::vector<pid_t> with_descendants(std::vector<pid_t> processes, bool with_nest
   return processes;
 }
 
-/// Lists the job's processes, parents first. If a parent dies meanwhile, its children turn into
-/// roots, so this looks for new roots, but not forever.
+/// Lists the job's processes. A walk may miss a process whose parent or sibling exits meanwhile, so
+/// this walks until it finds nothing new, but not forever.
 std::vector<pid_t> processes_of(const JobProcesses& job, bool with_nested = false) {
-  constexpr int kPassesMax = 10;
+  constexpr int kWalksMax = 10;
   std::vector<pid_t> processes;
   std::set<pid_t> listed;
-  for (int pass = 0; pass < kPassesMax; ++pass) {
-    std::vector<pid_t> roots = job.roots();
-    std::erase_if(roots, [&](pid_t root) { return listed.contains(root); });
-    if (roots.empty()) break;
-    for (const pid_t process : with_descendants(std::move(roots), with_nested)) {
+  for (int walk = 0; walk < kWalksMax; ++walk) {
+    const std::size_t before = processes.size();
+    for (const pid_t process : with_descendants(job.roots(), with_nested)) {
       if (listed.insert(process).second) processes.push_back(process);
     }
+    if (processes.size() == before) break;
   }
   return processes;
 }

@@ -29,9 +29,12 @@ while (number := signal.sigwait(awaited)) != signal.SIGUSR2:
 say(f"all: {' '.join(seen)} end")
 """)
 # Starts N parents, each with a worker in another session. SIGTERM ends one parent after the other,
-# so that some die while the watchdog is listing the job's processes.
+# so that some die while the watchdog is listing the job's processes. With a second argument of 1,
+# the command adopts the orphans itself, like `tini -s`.
 DYING_PARENTS = (sys.executable, "-c", """
-import os, signal, sys, time
+import ctypes, os, signal, sys, time
+PR_SET_CHILD_SUBREAPER = 36
+assert ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, int(sys.argv[2]), 0, 0, 0) == 0
 signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})
 for number in range(int(sys.argv[1])):
     if os.fork() > 0:
@@ -133,8 +136,8 @@ class Processes(LockTest):
             holder.expect("all:")
 
     def test_a_signal_reaches_all_processes_that_it_turns_into_orphans(self):
-        for _ in range(5):
-            holder = self.contend(command=(*DYING_PARENTS, 50))
+        for adopts in (0, 1) * 4:
+            holder = self.contend(command=(*DYING_PARENTS, 50, adopts))
             for number in range(50):
                 holder.expect(f"worker {number} is ready")
             os.killpg(holder.process.pid, signal.SIGTERM)
