@@ -32,16 +32,19 @@ say(f"all: {' '.join(seen)} end")
 # so that some die while the watchdog is listing the job's processes. With a second argument of 1,
 # the command adopts the orphans itself, like `tini -s`.
 DYING_PARENTS = (sys.executable, "-c", """
-import ctypes, os, signal, sys, time
+import ctypes, os, select, signal, sys
 PR_SET_CHILD_SUBREAPER = 36
 assert ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, int(sys.argv[2]), 0, 0, 0) == 0
 signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})
+previous = None
 for number in range(int(sys.argv[1])):
-    if os.fork() > 0:
+    if parent := os.fork():
+        previous = os.pidfd_open(parent)
         continue
     if os.fork() > 0:
         signal.sigwait({signal.SIGTERM})
-        time.sleep(number / 4000)
+        if previous is not None:
+            select.select([previous], [], [])
     else:
         os.setsid()
         os.write(1, f"worker {number} is ready\\n".encode())
