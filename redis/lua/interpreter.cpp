@@ -185,7 +185,7 @@ class ResultWriter {
 
 class Interpreter::State {
  public:
-  State() : lua_(lua_newstate(allocate, this)) {
+  explicit State(const ScriptClocks& clocks) : timer_(clocks), lua_(lua_newstate(allocate, this)) {
     ENSURE(lua_ != nullptr);
     for (const lua_CFunction open : {luaopen_base, luaopen_math, luaopen_string}) {
       lua_pushcfunction(lua_, open);
@@ -381,7 +381,7 @@ class Interpreter::State {
   lua_State* const lua_;
 };
 
-Interpreter::Interpreter() : state_(std::make_unique<State>()) {}
+Interpreter::Interpreter(const ScriptClocks& clocks) : state_(std::make_unique<State>(clocks)) {}
 Interpreter::~Interpreter() = default;
 
 Result<std::string> Interpreter::compile(std::string_view source) {

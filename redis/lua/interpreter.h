@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/result.h"
+#include "redis/lua/script_timer.h"
 #include "redis/parser.h"
 #include "redis/reply.h"
 
@@ -22,7 +23,7 @@ class Interpreter {
   /// Carries out a redis.call(). An error ends the script, unless fails_in_redis_too().
   using Call = std::function<Result<Value>(Arguments)>;
 
-  Interpreter();
+  explicit Interpreter(const ScriptClocks& clocks = {});
   ~Interpreter();
 
   /// Returns the bytecode of a script.

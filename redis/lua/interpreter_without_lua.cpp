@@ -6,7 +6,7 @@ namespace ticketd::redis {
 
 class Interpreter::State {};
 
-Interpreter::Interpreter() = default;
+Interpreter::Interpreter(const ScriptClocks& /*clocks*/) {}
 Interpreter::~Interpreter() = default;
 
 Result<std::string> Interpreter::compile(std::string_view /*source*/) {

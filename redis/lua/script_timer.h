@@ -3,11 +3,27 @@
 
 #include <chrono>
 #include <ctime>
+#include <functional>
 #include <optional>
+#include <utility>
 
 #include "redis/limits.h"
 
 namespace ticketd::redis {
+
+/// The clocks of a ScriptTimer. Tests replace them, so that the machine's speed does not matter.
+struct ScriptClocks {
+  using Duration = std::chrono::nanoseconds;
+
+  std::function<Duration()> elapsed = [] {
+    return std::chrono::steady_clock::now().time_since_epoch();
+  };
+  std::function<Duration()> processor = [] {
+    timespec time{};
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+    return std::chrono::seconds(time.tv_sec) + Duration(time.tv_nsec);
+  };
+};
 
 /// Measures the processor time of each script, and of all scripts in the current second. Elapsed
 /// time is not used, because fast scripts would then fail on a busy machine. Reading the processor
@@ -17,23 +33,25 @@ class ScriptTimer {
  public:
   enum class Verdict { kGoOn, kScriptTooSlow, kAllTooSlow };
 
+  explicit ScriptTimer(ScriptClocks clocks) : clocks_(std::move(clocks)) {}
+
   /// Call this before each script.
   void start() {
-    next_check_ = Clock::now() + kScriptTimeFree;
+    next_check_ = clocks_.elapsed() + kScriptTimeFree;
     last_processor_time_.reset();
     script_time_ = {};
   }
 
   /// Call this before each instruction.
   Verdict check() {
-    const Clock::time_point now = Clock::now();
+    const Duration now = clocks_.elapsed();
     if (now < next_check_) return Verdict::kGoOn;
     next_check_ = now + kScriptTimeFree;
     if (now >= second_ends_) {
       second_ends_ = now + std::chrono::seconds(1);
       second_time_ = {};
     }
-    const Duration time = processor_time();
+    const Duration time = clocks_.processor();
     const Duration spent = time - last_processor_time_.value_or(time);
     last_processor_time_ = time;
     script_time_ += spent;
@@ -47,17 +65,11 @@ class ScriptTimer {
   }
 
  private:
-  using Clock = std::chrono::steady_clock;
-  using Duration = std::chrono::nanoseconds;
+  using Duration = ScriptClocks::Duration;
 
-  static Duration processor_time() {
-    timespec time{};
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
-    return std::chrono::seconds(time.tv_sec) + Duration(time.tv_nsec);
-  }
-
-  Clock::time_point next_check_;
-  Clock::time_point second_ends_;
+  const ScriptClocks clocks_;
+  Duration next_check_{};
+  Duration second_ends_{};
   /// Unset until the script has used up kScriptTimeFree.
   std::optional<Duration> last_processor_time_;
   Duration script_time_{};

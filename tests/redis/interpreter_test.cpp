@@ -2,9 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include <algorithm>
 #include <chrono>
-#include <ctime>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -13,23 +11,48 @@
 namespace ticketd::redis {
 namespace {
 
+using namespace std::chrono_literals;
+
+const std::string kNil = "$-1\r\n";
 const std::string kTooSlow = "ERR the script ran too long (limit: 5 ms)";
+const std::string kTryAgain = "TRYAGAIN slow scripts have recently used too much time on this node";
 const std::string kTooLarge = "ERR the script used too much memory (limit: 1048576 bytes)";
 
-/// An interpreter whose redis.call() records its arguments, and returns `answer`.
+/// An interpreter whose redis.call() records its arguments, and returns `answer`. Unless it gets
+/// real clocks, its time passes only when a test says so.
 struct Sandbox {
+  Sandbox() : interpreter({[this] { return elapsed; }, [this] { return processor; }}) {}
+  explicit Sandbox(const ScriptClocks& clocks) : interpreter(clocks) {}
+
   /// Returns the reply, or the text of the error.
   std::string run(const std::string& source, Protocol protocol = Protocol::kResp2) {
     const Result<std::string> bytecode = interpreter.compile(source);
     if (!bytecode) return bytecode.error().message;
     const auto call = [this](Arguments arguments) {
       called.assign(arguments.begin(), arguments.end());
+      work(kCallTime);
+      elapsed += preempted_in_call;
       return answer;
     };
     const Result<std::string> reply = interpreter.run(*bytecode, keys, values, call, protocol);
     return reply ? *reply : reply.error().message;
   }
 
+  /// Runs a script that needs this much processor time, and is preempted in each redis.call().
+  std::string run_for(std::chrono::microseconds time, std::chrono::milliseconds preempted = 0ms) {
+    preempted_in_call = preempted;
+    return run("for i = 1, " + std::to_string(time / kCallTime) + " do redis.call('x') end");
+  }
+
+  void work(ScriptClocks::Duration time) {
+    elapsed += time;
+    processor += time;
+  }
+
+  static constexpr auto kCallTime = 50us;
+  ScriptClocks::Duration elapsed{};
+  ScriptClocks::Duration processor{};
+  ScriptClocks::Duration preempted_in_call{};
   Interpreter interpreter;
   std::vector<std::string_view> keys{"a", "b"};
   std::vector<std::string_view> values{std::string_view("x\0y", 3), ""};
@@ -40,7 +63,7 @@ struct Sandbox {
 }  // namespace
 
 TEST_CASE_FIXTURE(Sandbox, "the result of a script becomes a reply by the rules of Redis") {
-  CHECK(run("") == "$-1\r\n");
+  CHECK(run("") == kNil);
   CHECK(run("return false", Protocol::kResp3) == "_\r\n");
   CHECK(run("return true") == ":1\r\n");
   CHECK(run("return -3.9") == ":-3\r\n");
@@ -69,7 +92,7 @@ TEST_CASE_FIXTURE(Sandbox, "redis.call raises the error of a command, and redis.
   answer = Error{"NOPERM no"};
   CHECK(run("redis.call('x') return 1") == "NOPERM no");
   CHECK(run("return redis.pcall('x').err") == "$9\r\nNOPERM no\r\n");
-  CHECK(run("return (pcall(redis.call, 'x'))") == "$-1\r\n");
+  CHECK(run("return (pcall(redis.call, 'x'))") == kNil);
 }
 
 // The leak sanitizer is the judge: the texts are long enough to be on the heap.
@@ -135,56 +158,59 @@ TEST_CASE("a script that runs too long fails, even if it catches the error") {
            "table.insert({}, -2^31, 1)",
        }) {
     CAPTURE(source);
-    Sandbox sandbox;
+    Sandbox sandbox(ScriptClocks{});
     CHECK(sandbox.run(source) == kTooSlow);
     CHECK(sandbox.run("return 1") == ":1\r\n");
   }
 }
 
-TEST_CASE_FIXTURE(Sandbox, "a script that needs a part of its time succeeds on a busy node") {
-  using namespace std::chrono_literals;
-  const auto processor_time = [] { return 1us * std::clock(); };
-  const auto loop = [](int turns) { return "for i = 1, " + std::to_string(turns) + " do end"; };
-  const auto time_of = [&](int turns) {
-    const auto began = processor_time();
-    run(loop(turns));
-    return processor_time() - began;
-  };
-  int turns = 100;
-  while (std::min({time_of(turns), time_of(turns), time_of(turns)}) < 700us) turns += turns / 4;
-  // Together, the scripts need more than the budget of one second, but over several seconds.
-  int failures = 0;
-  for (int i = 0; i < 160; ++i) {
-    failures += run(loop(turns)) == "$-1\r\n" ? 0 : 1;
-    std::this_thread::sleep_for(20ms);
-    const auto busy_until = processor_time() + (i % 10 == 0 ? 6ms : 0ms);
-    while (processor_time() < busy_until) {
+TEST_CASE("the time in which a script's thread does not run counts only as elapsed time") {
+  const ScriptClocks clocks;
+  const auto elapsed = clocks.elapsed();
+  const auto processor = clocks.processor();
+  std::thread([] {
+    const ScriptClocks own;
+    const auto end = own.processor() + 50ms;
+    while (own.processor() < end) {
     }
+  }).join();
+  CHECK(clocks.elapsed() - elapsed >= 49ms);
+  CHECK(clocks.processor() - processor < 49ms);
+}
+
+TEST_CASE_FIXTURE(Sandbox, "each script gets its whole processor time, also on a busy node") {
+  for (const auto preempted : {0ms, 1ms, 30ms}) {
+    CAPTURE(preempted.count());
+    // Together, the scripts need more than the budget of one second, but over several seconds.
+    for (int i = 0; i < 50; ++i) {
+      REQUIRE(run_for(4'900us, preempted) == kNil);
+      work(50ms);  // for other requests
+    }
+    CHECK(run_for(5'300us, preempted) == kTooSlow);
   }
-  // A virtual machine counts some of the time in which it was suspended as processor time.
-  CHECK(failures <= 3);
 }
 
 TEST_CASE_FIXTURE(Sandbox, "slow scripts share a time budget, which does not affect fast scripts") {
-  std::string reply = kTooSlow;
-  for (int i = 0; i < 1'000 && reply == kTooSlow; ++i) reply = run("while true do end");
-  CHECK(reply.starts_with("TRYAGAIN slow scripts"));
-  // Retry a few times, because even a fast script can count as slow if the process is preempted.
-  for (int i = 0; i < 10 && reply != ":1\r\n"; ++i) reply = run("return 1");
-  CHECK(reply == ":1\r\n");
+  for (int second = 0; second < 3; ++second) {
+    CAPTURE(second);
+    // The first 100 microseconds of each script are free, so each uses 3 ms of the budget.
+    for (int i = 0; i < 33; ++i) REQUIRE(run_for(3'100us) == kNil);
+    CHECK(run_for(3'100us) == kTryAgain);
+    CHECK(run_for(100us) == kNil);
+    CHECK(run_for(100us, 10ms) == kNil);
+    elapsed += 850ms;
+    CHECK(run_for(300us) == kTryAgain);
+    elapsed += 50ms;
+  }
 }
 
 TEST_CASE("a script that uses too much memory fails, even if it catches the error") {
-  // Use one large allocation, so that even a slow machine hits the memory limit before the time
-  // limit.
-  std::string grow = "local s = 'x' for i = 1, 14 do s = s .. s end s = s";
-  for (int i = 0; i < 64; ++i) grow += " .. s";
+  const std::string grow = "local s = 'x' while true do s = s .. s end";
   CHECK(Sandbox().run(grow) == kTooLarge);
   CHECK(Sandbox().run("return pcall(function() " + grow + " end)") == kTooLarge);
   for (const char* source :
        {"local function f() return 1 + f() end f()", "return unpack({}, -2^31, 2^31 - 1)"}) {
-    const std::string reply = Sandbox().run(source);
-    CHECK((reply == kTooLarge || reply == kTooSlow));
+    CHECK(Sandbox().run(source) == kTooLarge);
   }
 }
 
@@ -196,7 +222,7 @@ TEST_CASE_FIXTURE(Sandbox, "the garbage of earlier scripts does not count toward
 }
 
 TEST_CASE_FIXTURE(Sandbox, "the sizes of a script and of its reply are limited") {
-  CHECK(run(std::string(8192, ' ')) == "$-1\r\n");
+  CHECK(run(std::string(8192, ' ')) == kNil);
   CHECK(run(std::string(8193, ' ')) == "ERR the script has 8193 bytes: the limit is 8192");
   CHECK(run("return " + std::string(4000, '(')).find("too many syntax levels") !=
         std::string::npos);
