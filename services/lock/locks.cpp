@@ -11,6 +11,11 @@
 #include "base/metrics/page.h"
 #include "services/lock/encoding.h"
 
+namespace ticketd::services {
+template class Proposer<lock::Request, lock::Outcome>;
+template class LeaderService<lock::Request, lock::Outcome>;
+}  // namespace ticketd::services
+
 namespace ticketd::lock {
 
 using services::Reason;

@@ -14,6 +14,12 @@
 #include "services/lock/table.h"
 #include "services/lock/waits.h"
 
+// Compiled once, in locks.cpp, and not in every file that uses the service.
+namespace ticketd::services {
+extern template class Proposer<lock::Request, lock::Outcome>;
+extern template class LeaderService<lock::Request, lock::Outcome>;
+}  // namespace ticketd::services
+
 namespace ticketd::lock {
 
 struct Options {

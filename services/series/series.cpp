@@ -10,6 +10,11 @@
 #include "services/series/reads.h"
 #include "services/series/words.h"
 
+namespace ticketd::services {
+template class Proposer<series::Request, series::Outcome>;
+template class LeaderService<series::Request, series::Outcome>;
+}  // namespace ticketd::services
+
 namespace ticketd::series {
 
 namespace {

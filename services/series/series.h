@@ -11,6 +11,12 @@
 #include "services/series/request.h"
 #include "services/series/state_machine.h"
 
+// Compiled once, in series.cpp, and not in every file that uses the service.
+namespace ticketd::services {
+extern template class Proposer<series::Request, series::Outcome>;
+extern template class LeaderService<series::Request, series::Outcome>;
+}  // namespace ticketd::services
+
 namespace ticketd::series {
 
 struct Options {
