@@ -38,6 +38,7 @@ target_compile_options(
             -Wsign-conversion
             -Wnon-virtual-dtor
             -Wold-style-cast
+            -Wredundant-decls
             # Messages contain relative paths such as "raft/node.cpp".
             -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")

@@ -39,12 +39,14 @@ class NewFiles(unittest.TestCase):
         self.assert_finds("unused-import", "a.py", "import os\n")
         self.assert_finds("no-untyped-def", "a.py", "def one():\n    return 1\n")
 
-    def test_a_header_is_checked_with_the_source_that_includes_it(self):
+    def test_a_header_is_checked_once_whether_or_not_a_source_includes_it(self):
         fault = "#pragma once\ninline int rest(int* p) { return sizeof(p) / sizeof(*p); }\n"
-        source = '#include "DIRECTORY/a.h"\n\nint one() { return 1; }\n'
-        done = self.lint("a.h", fault, [("a.cpp", source)])
-        self.assertEqual(1, done.returncode, done)
-        self.assertEqual(1, done.stdout.count("[bugprone-"), done)
+        between = ("b.h", '#pragma once\n#include "DIRECTORY/a.h"\n')
+        for include in ('#include "DIRECTORY/a.h"\n\n', '#include "DIRECTORY/b.h"\n\n', ""):
+            source = ("a.cpp", include + "int one() { return 1; }\n")
+            done = self.lint("a.h", fault, [source, *([between] if "b.h" in include else [])])
+            self.assertEqual(1, done.returncode, done)
+            self.assertEqual(1, done.stdout.count("[bugprone-"), done)
 
     def test_correct_files_pass(self):
         for name, text in (("a.cpp", "int one() { return 1; }\n"),
