@@ -294,7 +294,8 @@ class Node:
         """Returns what `status -o json` prints, or None if the node does not respond."""
         if not self.running or self.paused:
             return None
-        answer = self.ticketd("status", "-o", "json")
+        # Tests poll this thousands of times, and the search for leaks takes a third of its time.
+        answer = self.ticketd("status", "-o", "json", env={"LSAN_OPTIONS": "detect_leaks=0"})
         return json.loads(answer.out) if answer.code == 0 else None
 
     def data_bytes(self):
