@@ -31,7 +31,10 @@ BASE = "docker.io/library/debian:trixie-slim"
 # Like the real image, ours has no documentation except for licenses.
 SLIM = ["path-exclude=/usr/share/man/*", "path-exclude=/usr/share/doc/*",
         "path-include=/usr/share/doc/*/copyright", "force-unsafe-io"]
-LAUNCHER = '#!/bin/sh\nexec "$@" -O0 -g0 -funsigned-char --param=ggc-min-heapsize=2000000\n'
+# The compiler yields to the tests that run at the same time.
+LAUNCHER = """#!/bin/sh
+exec nice -n 19 "$@" -O0 -g0 -funsigned-char --param=ggc-min-heapsize=2000000
+"""
 DIE_WITH_PARENT = ["setpriv", "--pdeathsig", "KILL"]
 # Arguments: the container's number, the file of the bridge's network namespace, and a link name.
 CONNECT = """ip link add eth0 address "02:00:00:00:00:0$1" type veth peer name "$3" netns "$2"
