@@ -63,7 +63,21 @@ foreach(label IN LISTS ticketd_selections)
 endforeach()
 
 option(TICKETD_UNITY_BUILD "Compile the sources of each target as one file" ON)
-set(ticketd_unity UNITY_BUILD ${TICKETD_UNITY_BUILD} UNITY_BUILD_BATCH_SIZE 0)
+set(ticketd_properties UNITY_BUILD ${TICKETD_UNITY_BUILD} UNITY_BUILD_BATCH_SIZE 0)
+
+# Without optimization, reading the headers of other libraries is much of the compiler's work.
+if(TICKETD_SANITIZE AND CMAKE_CXX_COMPILER_ID MATCHES "Clang")
+  file(CONFIGURE OUTPUT third_party/headers.cpp CONTENT "")
+  add_library(third_party_headers OBJECT ${PROJECT_BINARY_DIR}/third_party/headers.cpp)
+  target_link_libraries(third_party_headers PRIVATE ticketd_options Asio::Asio spdlog::spdlog)
+  target_precompile_headers(third_party_headers PRIVATE
+    <algorithm> <charconv> <deque> <filesystem> <fstream> <map> <set> <span> <variant>
+    <asio/io_context.hpp> <asio/ip/tcp.hpp> <asio/post.hpp> <asio/steady_timer.hpp>
+    <nlohmann/json.hpp> <spdlog/spdlog.h>)
+  # Asio's headers define variables that need its library.
+  target_link_libraries(ticketd_options INTERFACE $<LINK_ONLY:Asio::Asio>)
+  list(APPEND ticketd_properties PRECOMPILE_HEADERS_REUSE_FROM third_party_headers)
+endif()
 
 # The compiler needs up to 1.4 GB for a library. Without this limit, a machine with many cores and
 # little memory, such as Docker's on a laptop, would kill it.
@@ -79,7 +93,7 @@ function(ticketd_library name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;LINKS")
   ticketd_planted_sources(sources ${arg_SOURCES})
   add_library(${name} STATIC ${sources})
-  set_target_properties(${name} PROPERTIES ${ticketd_unity})
+  set_target_properties(${name} PROPERTIES ${ticketd_properties})
   target_link_libraries(${name} PRIVATE ticketd_options PUBLIC ${arg_LINKS})
 endfunction()
 
@@ -95,7 +109,7 @@ function(ticketd_test folder)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "SOURCES;LINKS;LABELS")
   set(name test_${folder})
   add_executable(${name} ${arg_SOURCES})
-  set_target_properties(${name} PROPERTIES ${ticketd_unity})
+  set_target_properties(${name} PROPERTIES ${ticketd_properties})
   target_link_libraries(${name} PRIVATE ticketd_options test_main doctest::doctest ${arg_LINKS})
   # Optimizing the code of the tests themselves would take far longer than running it.
   target_compile_options(${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Og>)

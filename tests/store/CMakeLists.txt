@@ -27,5 +27,6 @@ ticketd_test(store_crash
 if(TICKETD_SANITIZE)
   foreach(target store store_fixture test_store test_store_formats test_store_crash)
     target_compile_options(${target} PRIVATE -O1)
+    set_target_properties(${target} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
   endforeach()
 endif()
