@@ -9,7 +9,7 @@
 # A test has its folder's name as a label. Give it more labels if they apply:
 #
 #   long      `scripts/test` runs it only with --all
-#   harness   it tests the simulator or ticketd-jepsen, not ticketd
+#   harness   it needs the simulator or ticketd-jepsen, which take long to compile
 #   threads   it also runs with the thread sanitizer
 #   once      it is a script that --all runs only with the address sanitizer
 #

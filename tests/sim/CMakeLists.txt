@@ -54,7 +54,7 @@ set(minutes 0.5)
 ticketd_script_test(sim_fresh_seeds
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py $<TARGET_FILE:ticketd-sim>
           fresh 5000 ${minutes} 0 --jobs 1
-  DEPENDS ticketd-sim LABELS sim once TIMEOUT 400)
+  DEPENDS ticketd-sim LABELS sim harness TIMEOUT 400)
 ticketd_script_test(sim_founding
   COMMAND ticketd-sim --founding --seeds 1..20000 --minutes ${minutes} --jobs 1 --quiet
   DEPENDS ticketd-sim LABELS sim long TIMEOUT 400)
@@ -82,4 +82,4 @@ ticketd_script_test(sim_scenarios
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/scenarios_test.py
           $<TARGET_FILE:ticketd-sim> ${CMAKE_CURRENT_SOURCE_DIR}/scenarios
           ${PROJECT_SOURCE_DIR}/docs/testing.md
-  DEPENDS ticketd-sim LABELS sim)
+  DEPENDS ticketd-sim LABELS sim harness)
