@@ -19,7 +19,7 @@ if(NOT TICKETD_SANITIZE)
   # Compiles a clone, which takes long if the compiler cache is empty.
   set_tests_properties(package_root PROPERTIES TIMEOUT 900)
   # Compiles without the cache, in the time that other tests leave. So it starts first.
-  set_tests_properties(package_container PROPERTIES TIMEOUT 1800 COST 1800)
+  set_tests_properties(package_container PROPERTIES TIMEOUT 1200 COST 1200)
   # Downloads a Debian system.
   set_tests_properties(package_first_cluster PROPERTIES TIMEOUT 600)
 endif()
