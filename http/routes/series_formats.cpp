@@ -1,9 +1,11 @@
 #include "http/routes/series_formats.h"
 
 #include <algorithm>
+#include <array>
 #include <initializer_list>
 #include <nlohmann/json.hpp>
 #include <string_view>
+#include <utility>
 
 #include "base/check.h"
 #include "base/escaped.h"
@@ -21,6 +23,17 @@ using series::State;
 
 /// A cell that begins with one of these is a formula.
 constexpr std::string_view kFormulaSigns = "=+-@";
+/// The signs and words that spreadsheets accept in a value, as simplified() writes them.
+constexpr std::string_view kValueSigns = " .,:/+-%$()";
+constexpr std::string_view kTruthValues = " true false wahr falsch ";
+constexpr std::string_view kAfterDigits = " e am pm vorm nachm ";
+constexpr std::string_view kMonthNames =
+    " jan feb mar apr may jun jul aug sep sept oct nov dec january february march april june july"
+    " august september october november december"
+    " mrz mai okt dez januar janner februar marz juni juli oktober dezember ";
+constexpr std::string_view kWeekdayNames =
+    " mon tue wed thu fri sat sun monday tuesday wednesday thursday friday saturday sunday"
+    " mo di mi do fr sa so montag dienstag mittwoch donnerstag freitag samstag sonntag ";
 
 std::string state_name(State state) {
   switch (state) {
@@ -59,27 +72,70 @@ ordered_json with_counts(ordered_json json, const series::Counts& counts) {
   return json;
 }
 
-/// Returns true if a spreadsheet would show something else, as for 007, 2026-03, 1e5 or 20 digits.
-bool looks_like_a_value(std::string_view text) {
-  constexpr std::size_t kExactDigitsMax = 15;
-  constexpr std::string_view kDigits = "0123456789";
-  if (text.find_first_not_of(kDigits) == std::string_view::npos) {
-    return text.size() > kExactDigitsMax || (text.size() > 1 && text.front() == '0');
+/// Returns true if `word` is in `list`, whose words have a space on both sides.
+bool is_listed(std::string_view word, std::string_view list) {
+  for (std::size_t at = list.find(word); at != std::string_view::npos;
+       at = list.find(word, at + 1)) {
+    if (list[at - 1] == ' ' && list[at + word.size()] == ' ') return true;
   }
-  // No date has four dashes, but a UUID does.
-  return text.find_first_of(kDigits) != std::string_view::npos && text.front() != 'e' &&
-         text.front() != 'E' && std::ranges::count(text, '-') < 4 &&
-         text.find_first_not_of("0123456789 .,:/+-eE%$()") == std::string_view::npos;
+  return false;
 }
 
-/// Returns true for TRUE, FALSE, and text such as DEC-12, which would become a date.
-bool is_truth_or_date(std::string_view text) {
-  if (text.size() < 4 || text.size() > 10) return false;
-  const std::string small = access::to_lower_case(text);
-  const std::string_view months = " jan feb mar apr may jun jul aug sep oct nov dec ";
-  return small == "true" || small == "false" ||
-         (months.find(' ' + small.substr(0, 3) + ' ') != std::string_view::npos &&
-          small.find_first_not_of("0123456789 -/.", 3) == std::string::npos);
+/// Returns the text in lower case, with ASCII in place of the other characters that a date or an
+/// amount may have.
+std::string simplified(std::string_view text) {
+  constexpr std::array<std::pair<std::string_view, std::string_view>, 6> kReplacements{
+      {{"ä", "a"}, {"Ä", "a"}, {"€", "$"}, {"£", "$"}, {"\u00a0", " "}, {"\u202f", " "}}};
+  std::string simple = access::to_lower_case(text);
+  for (const auto& [from, to] : kReplacements) {
+    for (std::size_t at = simple.find(from); at != std::string::npos; at = simple.find(from, at)) {
+      simple.replace(at, from.size(), to);
+    }
+  }
+  return simple;
+}
+
+bool is_numeral(char character) { return character >= '0' && character <= '9'; }
+bool is_small_letter(char character) { return character >= 'a' && character <= 'z'; }
+
+/// Returns true if `word` can be a part of a date, a time or a number at this place.
+bool is_part_of_value(std::string_view before, std::string_view word, std::string_view after) {
+  if (word == "t") return !before.empty() && after.find(':') != std::string_view::npos;
+  if (is_listed(word, kAfterDigits)) return std::ranges::any_of(before, is_numeral);
+  // SO-2026-17 and SO4711 are not dates, although they begin with a German weekday.
+  if (is_listed(word, kWeekdayNames)) {
+    return !before.empty() || !(after.starts_with('-') || std::ranges::all_of(after, is_numeral));
+  }
+  return is_listed(word, kMonthNames);
+}
+
+/// Returns true if an English or a German spreadsheet may show something else, as for 007, 2026-03,
+/// 1e5, 5. Mai, 3 PM, WAHR or 20 digits. In doubt it returns true, because a mark loses nothing.
+bool looks_like_a_value(std::string_view given) {
+  constexpr std::size_t kExactDigitsMax = 15;
+  if (std::ranges::all_of(given, is_numeral)) {
+    return given.size() > kExactDigitsMax || (given.size() > 1 && given.front() == '0');
+  }
+  // No date has four dashes, but a UUID does.
+  if (std::ranges::count(given, '-') >= 4) return false;
+  const std::string simple = simplified(given);
+  const std::string_view text = simple;
+  if (std::ranges::none_of(text, is_numeral)) {
+    const std::size_t first = text.find_first_not_of(' ');
+    return first != std::string_view::npos &&
+           is_listed(text.substr(first, text.find_last_not_of(' ') + 1 - first), kTruthValues);
+  }
+  for (std::size_t at = 0; at < text.size();) {
+    std::size_t end = at;
+    while (end < text.size() && is_small_letter(text[end])) ++end;
+    const bool fits =
+        end == at
+            ? is_numeral(text[at]) || kValueSigns.find(text[at]) != std::string_view::npos
+            : is_part_of_value(text.substr(0, at), text.substr(at, end - at), text.substr(end));
+    if (!fits) return false;
+    at = std::max(end, at + 1);
+  }
+  return true;
 }
 
 bool begins_formula(std::string_view text) {
@@ -90,8 +146,7 @@ bool begins_formula(std::string_view text) {
 
 std::string csv_cell(std::string_view given, char separator) {
   const std::string text = escaped(given);
-  const bool is_marked = begins_formula(text) || looks_like_a_value(text) ||
-                         is_truth_or_date(text) || text.starts_with('\'');
+  const bool is_marked = begins_formula(text) || looks_like_a_value(text) || text.starts_with('\'');
   std::string cell = is_marked ? "'" : "";
   for (std::size_t at = 0; at < text.size(); ++at) {
     // A spreadsheet that expects the other separator ignores our quotes, and begins a cell here.

@@ -79,5 +79,34 @@ TEST_CASE("a cell of the register never becomes a formula, and keeps its digits"
   CHECK(RegisterCsv{';'}.header().starts_with("\ufeffnumber;text;"));
 }
 
+// LibreOffice Calc 7.4 changes these with "detect special numbers", in en-US, en-GB or de-DE.
+TEST_CASE("a cell is marked if an English or a German spreadsheet would change it") {
+  const std::vector<std::vector<std::string>> kinds{
+      {"January 2026", "SEPT-26", "Dec-00001", "January 5, 2026", "5-Mar-26", "2026-May-05"},
+      {"März 2026", "MÄR-26", "Mrz 2026", "Jänner-26", "5. Mai", "Okt-26", "5. Dezember 2026"},
+      {"Friday, January 5, 2026", "Mon 1/5", "Tue2026-01-05", "Mo. 5.1.2026", "Mai-30Mo"},
+      {"10:30", "100:00", "5 AM", "10:30 PM", "5 nachm.", "January 5 2026 3:00 PM"},
+      {"2026-03-05", "5.3.", "3/5", "2026-03-05T10:30", "2026-03-05t10:30:15.123"},
+      {"5%", "5 %", "$5", "£5", "5€", "5\u00a0€", "1.234,56 €", "($5)"},
+      {"1.50", "1,000", "1 1/2", "(5)", "5-", "1E+5", "1,5E3"},
+      {" 5", "5 ", "\u00a05", "\u202f5"},
+      {"WAHR", "Falsch", " TRUE", "false "}};
+  for (const std::vector<std::string>& texts : kinds) {
+    for (const std::string& text : texts) {
+      const std::string cell = cell_for(text);
+      CHECK_MESSAGE((cell == "'" + text || cell == "\"'" + text + '"'), cell);
+    }
+  }
+}
+
+TEST_CASE("a cell that no spreadsheet changes has no mark") {
+  for (const std::string text :
+       {"INV-2026-00001", "SO-2026-00001", "SO4711", "PM-17", "E-2026-1", "T-1000", "2026-Q1",
+        "2026-03-05T10:30:15Z", "12345678-1234-4123-8123-123456789012", "123456789012345", "May",
+        "marketing-5", "may be number 2", "true or false", "5 EUR", " ", ""}) {
+    CHECK_MESSAGE(cell_for(text).find('\'') == std::string::npos, text);
+  }
+}
+
 }  // namespace
 }  // namespace ticketd::http
