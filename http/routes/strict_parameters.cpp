@@ -18,6 +18,56 @@ constexpr std::size_t kShownNameBytes = 60;
 
 }  // namespace
 
+/// Reads a flat JSON object without building a tree, and stops at the first error. The library's
+/// parse() with a callback would take quadratic time for a list of objects.
+class StrictParameters::JsonReader final : public nlohmann::json::json_sax_t {
+ public:
+  JsonReader(StrictParameters& parameters, Names known) : parameters_(parameters), known_(known) {}
+
+  bool start_object(std::size_t /*size*/) override { return names_.empty() || refuse_value(); }
+  bool end_object() override { return true; }
+  bool key(std::string& name) override {
+    name_ = name;
+    parameters_.check_known(name, known_);
+    if (!names_.insert(name).second) parameters_.fail(name + " is given more than once");
+    return !parameters_.refusal();
+  }
+
+  bool null() override { return true; }
+  bool string(std::string& value) override { return add(std::move(value)); }
+  bool number_integer(std::int64_t value) override { return add(std::to_string(value)); }
+  bool number_unsigned(std::uint64_t value) override { return add(std::to_string(value)); }
+
+  bool number_float(double /*value*/, const std::string& /*text*/) override {
+    return refuse_value();
+  }
+  bool boolean(bool /*value*/) override { return refuse_value(); }
+  bool binary(binary_t& /*value*/) override { return refuse_value(); }
+  bool start_array(std::size_t /*size*/) override { return refuse_value(); }
+  bool end_array() override { return false; }
+  bool parse_error(std::size_t /*position*/, const std::string& /*token*/,
+                   const nlohmann::json::exception& /*error*/) override {
+    return false;
+  }
+
+ private:
+  bool add(std::string value) {
+    parameters_.add(name_, std::move(value));
+    return true;
+  }
+  bool refuse_value() {
+    parameters_.fail(name_ + " must be a string or a whole number");
+    return false;
+  }
+
+  StrictParameters& parameters_;
+  const Names known_;
+  /// All names so far, including those whose value is null.
+  std::set<std::string> names_;
+  /// The name of the next value.
+  std::string name_;
+};
+
 StrictParameters::StrictParameters(const Request& request,
                                    std::initializer_list<std::string_view> known) {
   add_form(request.query(), known);
@@ -49,25 +99,8 @@ void StrictParameters::add_form(std::string_view form, Names known) {
 }
 
 void StrictParameters::add_json(std::string_view body, Names known) {
-  using nlohmann::json;
-  std::set<std::string> names;
-  const auto on_event = [&](int depth, json::parse_event_t event, const json& parsed) {
-    if (depth == 1 && event == json::parse_event_t::key) {
-      const auto& name = parsed.get_ref<const std::string&>();
-      check_known(name, known);
-      if (!names.insert(name).second) fail(name + " is given more than once");
-    }
-    return true;
-  };
-  const json object = json::parse(body, on_event, false);
-  if (!object.is_object()) return fail("the body is not valid JSON");
-  for (const auto& [name, value] : object.items()) {
-    if (value.is_string() || value.is_number_integer()) {
-      add(name, value.is_string() ? value.get<std::string>() : value.dump());
-    } else if (!value.is_null()) {
-      fail(name + " must be a string or a whole number");
-    }
-  }
+  JsonReader reader(*this, known);
+  if (!nlohmann::json::sax_parse(body, &reader)) fail("the body is not valid JSON");
 }
 
 void StrictParameters::check_known(const std::string& name, Names known) {

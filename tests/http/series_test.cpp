@@ -37,8 +37,10 @@ TEST_CASE("no parameter is ignored") {
   CHECK(period_in("/?period=1&period=1") == twice);
   CHECK(period_in("/?period=1", R"({"period": 2})") == twice);
   CHECK(period_in("/", R"({"period": 1, "period": 2})") == twice);
-  for (const char* body : {R"({"period": 26.5})", R"({"period": {"a": 1}})", R"({"period": 1)",
-                           R"({"period": 1} x)", "period=%ff", "%1b[2J=1"}) {
+  for (const char* body :
+       {R"({"period": 26.5})", R"({"period": {"a": 1}})", R"({"period": 1)", R"({"period": 1} x)",
+        R"({"period": {}})", R"({"period": []})", R"({"period": true})",
+        R"({"period": null, "period": 1})", "period=%ff", "%1b[2J=1"}) {
     CHECK(period_in("/", body).starts_with("400 "));
     CHECK(period_in("/", body).find('\x1b') == std::string::npos);
   }
