@@ -97,6 +97,25 @@ class Proxies(ProcessTest):
                     self.assertEqual(status, curl("-d", "", proxy.url + "seq/a").status)
                     self.assertEqual(len(script), len(server.requests))
 
+    def test_the_documented_test_of_paths_passes_only_proxies_that_keep_references_apart(self):
+        node = self.cluster.begin(1)[1]
+        curl("-X", "PUT", node.url + "series/invoices")
+        path, expected = re.search(r"\$ curl http://tickets.example:8080/(\S+)\n +(.*\n)",
+                                   (ROOT / PAGE).read_text("utf-8")).groups()
+        for kind in PROXIES:
+            proxy = self.in_front_of(kind, [node.http] * 3)
+            self.assertEqual(expected, curl(proxy.url + path).text, kind.title)
+
+        def replacing(old, new):
+            return (f'if ($request_uri ~ "^(.*){old}(.*)$") {{ set $changed "$1{new}$2"; }}'
+                    f"proxy_pass http://{node.http}$changed;")
+        # Apache without nocanon decodes %25.
+        for location in (f"proxy_pass http://{node.http}/;", replacing("%25", "%"),
+                         replacing("%2F%2F", "%2F"), replacing("%2B", "%20")):
+            proxy = self.start_proxy(
+                Nginx, f"server {{ listen 8080; location / {{ {location} }} }}")
+            self.assertNotEqual(expected, curl(proxy.url + path).text, location)
+
     def test_the_proxies_allow_the_longest_wait_for_a_lock(self):
         for kind in PROXIES:
             for page in (PAGE, SOCKET_PAGE):
