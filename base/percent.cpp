@@ -18,8 +18,21 @@ int hexadecimal(char c) {
 
 bool is_plain(char c) {
   return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-         std::string_view("-._~/").find(c) != std::string_view::npos ||
-         static_cast<unsigned char>(c) >= 0x80;
+         std::string_view("-._~/").find(c) != std::string_view::npos;
+}
+
+std::string encoded_except(std::string_view text, bool (*is_kept)(char)) {
+  constexpr std::string_view kDigits = "0123456789ABCDEF";
+  std::string encoded;
+  for (const char c : text) {
+    if (is_kept(c)) {
+      encoded.push_back(c);
+    } else {
+      const auto value = static_cast<unsigned char>(c);
+      encoded += {'%', kDigits[value >> 4], kDigits[value & 15]};
+    }
+  }
+  return encoded;
 }
 
 }  // namespace
@@ -50,17 +63,10 @@ Result<std::string> percent_decoded(std::string_view text, Plus plus) {
 }
 
 std::string percent_encoded(std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
-  std::string encoded;
-  for (const char c : text) {
-    if (is_plain(c)) {
-      encoded.push_back(c);
-    } else {
-      const auto value = static_cast<unsigned char>(c);
-      encoded += {'%', kDigits[value >> 4], kDigits[value & 15]};
-    }
-  }
-  return encoded;
+  return encoded_except(
+      text, [](char c) { return is_plain(c) || static_cast<unsigned char>(c) >= 0x80; });
 }
+
+std::string query_encoded(std::string_view text) { return encoded_except(text, is_plain); }
 
 }  // namespace ticketd

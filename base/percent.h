@@ -17,5 +17,7 @@ Result<std::string> percent_decoded(std::string_view text, Plus plus);
 
 /// Encodes all ASCII characters as %XX, except letters, digits and -._~/.
 std::string percent_encoded(std::string_view text);
+/// Like percent_encoded(), but also encodes the bytes outside ASCII, as the query of a URL needs.
+std::string query_encoded(std::string_view text);
 
 }  // namespace ticketd

@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "base/escaped.h"
+#include "base/percent.h"
+
 namespace ticketd::http {
 
 namespace {
@@ -9,14 +12,18 @@ namespace {
 /// Returns the body of a 405 for "/". A common cause is a client that turned POST into GET when it
 /// followed a redirect.
 std::string how_to_take_a_ticket(std::string_view server) {
+  // A follower redirects the request, so both commands need -L.
+  const std::string url = shell_quoted(std::string(server) + "/");
   return "Take tickets with POST, for example:\n"
-         "  curl -X POST " +
-         std::string(server) +
-         "/\n"
+         "  curl -L -X POST " +
+         url +
+         "\n"
          "If your client changed POST to GET when it followed a redirect, run the nodes with\n"
          "--redirect 307 or --redirect 308, or have the client keep the method:\n"
          "  curl -L --post301 -d '' " +
-         std::string(server) + "/\n";
+         url +
+         "\n"
+         "Add the options that you need to reach the node, such as --cacert or --unix-socket.\n";
 }
 
 /// Recommends %2F only for a slash inside a key. Encoding any other would start a new sequence.
@@ -24,7 +31,6 @@ std::string_view why_not_found(std::string_view path) {
   if (path.find("//") != std::string_view::npos) {
     return "Not found. The path has two slashes in a row: remove one, or add the missing part.";
   }
-  if (path.ends_with('/')) return "Not found. The path ends with a slash: remove it.";
   if (path.starts_with("/seq/") || path.starts_with("/lock/")) {
     return "A key must be a single path segment, with nothing after it. If the slash is part of "
            "the key, encode it as %2F.";
@@ -43,6 +49,11 @@ std::string line(std::string_view text) { return std::string(text) + "\n"; }
 
 std::string origin(std::string_view host, bool secure) {
   return (secure ? "https://" : "http://") + std::string(host.empty() ? "HOST:PORT" : host);
+}
+
+std::string how_to_see_more(std::string_view last, bool has_after) {
+  return line("To see more, add after=" + query_encoded(last) +
+              (has_after ? " and remove the old value" : ""));
 }
 
 [[gnu::noinline]] Response bad_request(const Error& why) {
@@ -68,6 +79,11 @@ Response of_foreign_page() {
 
 Response not_found(std::string_view path) {
   return {.status = Status::kNotFound, .body = line(why_not_found(path))};
+}
+
+Response slash_at_the_end() {
+  return {.status = Status::kNotFound,
+          .body = line("Not found. The path ends with a slash: remove it.")};
 }
 
 Response method_not_allowed(std::string_view path, std::string allow, std::string_view server) {

@@ -21,6 +21,9 @@ std::string line(std::string_view text);
 /// Returns the URL of `host`, with https if `secure` is set. If `host` is empty, the URL contains
 /// the placeholder HOST:PORT.
 std::string origin(std::string_view host, bool secure);
+/// Returns the last line of a page that ends with the name `last`. `has_after` is true if the
+/// request has the parameter `after`, which must not be repeated.
+std::string how_to_see_more(std::string_view last, bool has_after);
 
 /// Returns a 400 response with `why` as its body.
 Response bad_request(const Error& why);
@@ -29,6 +32,8 @@ Response denied(const access::Refusal& refusal);
 /// Returns the 403 response to a cross-site request from a web page (CSRF).
 Response of_foreign_page();
 Response not_found(std::string_view path);
+/// Returns the 404 response to a request that would have a route without its last slash.
+Response slash_at_the_end();
 /// Returns a 405 response. `allow` is the value of the Allow header. `server` is the URL at which
 /// the client reached this server.
 Response method_not_allowed(std::string_view path, std::string allow, std::string_view server);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 #include <variant>
 
 #include "base/check.h"
@@ -40,6 +41,19 @@ struct Credentials {
 /// Browsers send no credentials with a preflight.
 bool is_preflight(const Request& request, Framing framing) {
   return request.method == Method::kOptions && !framing.site.empty();
+}
+
+/// Returns the response to a client that lacks the route's permission. Reads only the path.
+std::optional<Response> check_permission(const Exchange& exchange, const Route& route) {
+  if (!route.needs || route.has_names_in_parameters) return std::nullopt;
+  std::string_view name = exchange.key();
+  std::string decoded;
+  if (name.find('%') != std::string_view::npos) {
+    // A malformed name is checked as it was sent. The handler refuses it.
+    if (auto valid = percent_decoded(name, Plus::kPlus)) name = decoded = *std::move(valid);
+  }
+  if (route.or_needs && exchange.may(*route.or_needs, {name})) return std::nullopt;
+  return exchange.refuse(*route.needs, {name});
 }
 
 }  // namespace
@@ -92,8 +106,8 @@ void Connection::take(std::string_view& input) {
 
 void Connection::answer(const Request& request, const Route& route, Framing framing) {
   Exchange exchange(*this, request, route, framing);
-  if (const auto refusal = route.needs ? exchange.refuse(*route.needs) : std::nullopt) {
-    return push(*refusal, framing);
+  if (const auto refusal = check_permission(exchange, route)) {
+    return exchange.answer(*refusal, route.counted);
   }
   if (connection_.refusal() && !route.is_essential) {
     return push(words_for(*connection_.refusal()), framing);

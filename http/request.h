@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "http/parser/accept.h"
 #include "http/status.h"
 
 namespace ticketd::http {
@@ -27,10 +28,7 @@ struct Request {
   std::string_view host{};
   /// True if the request arrived over TLS.
   bool secure = false;
-  /// See Accept::prefers_json().
-  bool prefers_json = false;
-  /// See Accept::prefers_html(). True for browsers.
-  bool prefers_html = false;
+  Accept accept{};
   /// True if the body is a form or has no content type.
   bool form = true;
   /// Number of Idempotency-Key headers, and the value of the last one as sent.
@@ -45,6 +43,8 @@ struct Request {
   /// Empty if the parser discarded the body.
   std::string_view body{};
 
+  /// Returns true if a route that offers plain text and JSON should respond with JSON.
+  bool prefers_json() const { return accept.prefers(Media::kJson, Media::kText); }
   /// The target without its query.
   std::string_view path() const { return target.substr(0, target.find('?')); }
   /// The part after the '?'.

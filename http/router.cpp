@@ -48,9 +48,9 @@ std::string allowed_methods(std::span<const Route> routes, std::string_view path
   return allow;
 }
 
-[[gnu::flatten]] const Route* route_of(std::span<const Route> routes, const Request& request) {
-  const std::string_view path = request.path();
-  const Method method = request.method == Method::kHead ? Method::kGet : request.method;
+[[gnu::flatten]] const Route* route_of(std::span<const Route> routes, Method method,
+                                       std::string_view path) {
+  if (method == Method::kHead) method = Method::kGet;
   for (const Route& route : routes) {
     if (route.method == method && matches(route, path)) {
       return &route;
@@ -62,13 +62,18 @@ std::string allowed_methods(std::span<const Route> routes, std::string_view path
 [[gnu::noinline]] Response without_route(std::span<const Route> routes, const Request& request) {
   const std::string_view path = request.path();
   const bool reads = request.method == Method::kGet || request.method == Method::kHead;
-  if (path == "/" && reads && request.prefers_html) return see_status();
+  const bool is_browser = request.accept.prefers(Media::kHtml, Media::kText) &&
+                          request.accept.prefers(Media::kHtml, Media::kJson);
+  if (path == "/" && reads && is_browser) return see_status();
   // The target "*" is only valid for OPTIONS.
   std::string allow = path == "*" && request.method != Method::kOptions
                           ? std::string()
                           : allowed_methods(routes, path);
   if (allow.empty()) {
-    return not_found(path);
+    const bool has_extra_slash =
+        path.ends_with('/') && !path.ends_with("//") &&
+        route_of(routes, request.method, path.substr(0, path.size() - 1)) != nullptr;
+    return has_extra_slash ? slash_at_the_end() : not_found(path);
   }
   return method_not_allowed(path, std::move(allow), origin(request.host, request.secure));
 }
@@ -97,7 +102,7 @@ std::string_view method_name(Method method) {
 
 std::variant<const Route*, Response> find_route(std::span<const Route> routes,
                                                 const Request& request) {
-  if (const Route* route = route_of(routes, request)) {
+  if (const Route* route = route_of(routes, request.method, request.path())) {
     return route;
   }
   return without_route(routes, request);
@@ -117,7 +122,7 @@ std::variant<const Route*, Response> find_route(std::span<const Route> routes,
 }
 
 bool wants_body(std::span<const Route> routes, const Request& request) {
-  const Route* route = route_of(routes, request);
+  const Route* route = route_of(routes, request.method, request.path());
   return route != nullptr && route->takes_body;
 }
 

@@ -29,9 +29,15 @@ struct Route {
   std::function<void(Exchange&)> answer;
   /// If true, the parser keeps the bodies of requests to this route.
   bool takes_body = false;
-  /// The permission that every request to this route needs. Permissions for sequences depend on the
-  /// request, so `answer` checks them.
+  /// The permission that is checked before `answer` parses anything. It applies to the name at the
+  /// path's first parameter, or to the empty name if there is none.
   std::optional<access::Permission> needs{};
+  /// A permission that is accepted instead of `needs`.
+  std::optional<access::Permission> or_needs{};
+  /// True if the names are in the query or the body, so that `answer` must check the permission.
+  bool has_names_in_parameters = false;
+  /// The operation under which the metrics count a request that lacks the permission.
+  const metrics::Operation* counted = nullptr;
   /// If true, this route works even while the node refuses other requests.
   bool is_essential = false;
   /// The service's own operations that `answer` counts. The metrics list them from the start.

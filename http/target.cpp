@@ -26,6 +26,13 @@ std::optional<Parameter> take_parameter(std::string_view& text) {
   return std::nullopt;
 }
 
+bool has_parameter(std::string_view query, std::string_view name) {
+  while (const auto parameter = take_parameter(query)) {
+    if (parameter->is(name)) return true;
+  }
+  return false;
+}
+
 std::optional<std::uint64_t> number(std::string_view text) {
   std::uint64_t result = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), result);

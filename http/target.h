@@ -23,6 +23,9 @@ struct Parameter {
 /// if no parameter is left.
 std::optional<Parameter> take_parameter(std::string_view& text);
 
+/// Returns true if the query has the parameter, with or without a value.
+bool has_parameter(std::string_view query, std::string_view name);
+
 /// Parses an unsigned 64-bit number. Accepts only decimal digits.
 std::optional<std::uint64_t> number(std::string_view text);
 

@@ -55,23 +55,35 @@ void Accept::add_range(std::string_view range) {
       break;
     }
   }
-  const auto note = [&](std::string_view name, int& known) {
-    if (equals_ignoring_case(type, name)) {
-      known = std::max(known, weighs);
+  const auto note = [&](Media media, Match match) {
+    Range& known = ranges_[static_cast<std::size_t>(media)];
+    if (match > known.match || (match == known.match && weighs > known.thousandths)) {
+      known = {match, static_cast<std::uint16_t>(weighs)};
     }
   };
-  note("application/json", json_);
-  note("text/html", html_);
-  note("text/plain", plain_);
-  note("text/*", any_text_);
-  note("*/*", any_);
+  const auto is = [type](std::string_view name) { return equals_ignoring_case(type, name); };
+  if (is("*/*")) {
+    for (const Media media : {Media::kText, Media::kCsv, Media::kHtml, Media::kJson}) {
+      note(media, Match::kAnyType);
+    }
+  }
+  if (is("text/*")) {
+    for (const Media media : {Media::kText, Media::kCsv, Media::kHtml}) {
+      note(media, Match::kAnySubtype);
+    }
+  }
+  if (is("application/*")) note(Media::kJson, Match::kAnySubtype);
+  if (is("application/json")) note(Media::kJson, Match::kExact);
+  if (is("text/plain")) note(Media::kText, Match::kExact);
+  if (is("text/csv")) note(Media::kCsv, Match::kExact);
+  if (is("text/html")) note(Media::kHtml, Match::kExact);
 }
 
-bool Accept::prefers_json() const {
-  const int plain = plain_ >= 0 ? plain_ : any_text_ >= 0 ? any_text_ : any_;
-  return json_ > 0 && json_ >= plain;
+bool Accept::prefers(Media other, Media usual) const {
+  const Range& wanted = ranges_[static_cast<std::size_t>(other)];
+  const Range& rival = ranges_[static_cast<std::size_t>(usual)];
+  if (wanted.thousandths != rival.thousandths) return wanted.thousandths > rival.thousandths;
+  return wanted.thousandths > 0 && (wanted.match == Match::kExact || wanted.match > rival.match);
 }
-
-bool Accept::prefers_html() const { return html_ > 0 && html_ >= json_; }
 
 }  // namespace ticketd::http

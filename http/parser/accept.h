@@ -1,33 +1,39 @@
 // Content negotiation (RFC 9110, 12.5.1).
 #pragma once
 
+#include <array>
+#include <cstdint>
 #include <string_view>
 
 namespace ticketd::http {
 
-/// Chooses between plain text, JSON and HTML based on the Accept headers of a request. Ignores
+/// The media types among which routes choose.
+enum class Media : std::uint8_t { kText, kCsv, kHtml, kJson };
+
+/// Chooses between two media types based on the Accept headers of a request. Ignores
 /// malformed media ranges.
 class Accept {
  public:
   /// Adds the value of one Accept header. There may be several.
   void add(std::string_view value);
 
-  /// Returns true if the client explicitly accepts application/json, and weights it at least as
-  /// high as text/plain. Clients that accept anything therefore get plain text.
-  bool prefers_json() const;
-  /// Returns true if the client explicitly accepts text/html, and weights it at least as high as
-  /// JSON. Browsers send such headers.
-  bool prefers_html() const;
+  /// Returns true if a route that offers both types should respond with `other`. The higher weight
+  /// wins. With equal weights, `other` wins if the client names it, or matches it more specifically
+  /// than `usual`. So clients that accept both through "*/*", or neither, get the usual type.
+  bool prefers(Media other, Media usual) const;
 
  private:
+  enum class Match : std::uint8_t { kNone, kAnyType, kAnySubtype, kExact };
+  /// The most specific media range that matches a type.
+  struct Range {
+    Match match = Match::kNone;
+    std::uint16_t thousandths = 0;
+  };
+
   void add_range(std::string_view range);
 
-  // Weights in thousandths. Negative if the type is not listed.
-  int json_ = -1;
-  int html_ = -1;
-  int plain_ = -1;
-  int any_text_ = -1;
-  int any_ = -1;
+  /// Indexed by Media.
+  std::array<Range, 4> ranges_{};
 };
 
 }  // namespace ticketd::http

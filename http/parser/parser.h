@@ -10,7 +10,6 @@
 #include <variant>
 
 #include "http/options.h"
-#include "http/parser/accept.h"
 #include "http/parser/cross_site.h"
 #include "http/parser/line_scanner.h"
 #include "http/request.h"
@@ -66,7 +65,6 @@ class Parser {
     /// The host in an absolute target such as http://host/path. Takes precedence over the Host
     /// header (RFC 9112, 3.2.2).
     std::string_view authority;
-    Accept accept;
     CrossSiteCheck cross_site;
     bool keeps_body = false;
     std::size_t hosts = 0;

@@ -151,7 +151,7 @@ bool Parser::read_header(std::string_view name, std::string_view value) {
     }
     fields_.expects_continue = true;
   } else if (equals_ignoring_case(name, "accept")) {
-    fields_.accept.add(value);
+    fields_.request.accept.add(value);
   } else if (equals_ignoring_case(name, "content-type")) {
     fields_.request.form = equals_ignoring_case(take_element(value, ';'), kForm);
   } else if (equals_ignoring_case(name, "idempotency-key")) {
@@ -212,8 +212,6 @@ void Parser::read_connection(std::string_view value) {
   }
   request.of_foreign_page = fields_.cross_site.is_cross_site(request.host);
   request.origin = fields_.cross_site.origin();
-  request.prefers_json = fields_.accept.prefers_json();
-  request.prefers_html = fields_.accept.prefers_html();
   request.persistent = !fields_.close && (!request.http10 || fields_.keep_alive);
   // llhttp_.content_length is the declared length, unless the body is chunked.
   if (!fields_.chunked && llhttp_.content_length > limits_.body_bytes) {

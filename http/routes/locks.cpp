@@ -75,18 +75,16 @@ class Parameters {
     if (!error_) error_ = Error{std::move(message)};
     return {};
   }
-  /// If the request is invalid or the client lacks the permission, sends an error response and
-  /// returns true.
-  bool refuse(const Operation* counted, const access::Subject& subject) const {
+  /// If the request is invalid, sends an error response and returns true.
+  bool refuse(const Operation* counted) const {
     const Request& request = exchange_.request();
     std::optional<Response> refusal;
     if (!request.form && !request.body.empty()) {
       refusal = {.status = Status::kUnsupportedMediaType,
                  .body = line("Send the parameters in the query, or as a form with the "
                               "Content-Type application/x-www-form-urlencoded.")};
-    } else {
-      refusal =
-          error_ ? bad_request(*error_) : exchange_.refuse(access::Permission::kLock, subject);
+    } else if (error_) {
+      refusal = bad_request(*error_);
     }
     if (refusal) exchange_.answer(*refusal, counted);
     return refusal.has_value();
@@ -192,7 +190,7 @@ Response shown(const Outcome& outcome, bool as_json) {
                    as_json);
 }
 
-Response listed(const Outcome& page, bool as_json) {
+Response listed(const Outcome& page, bool as_json, bool has_after) {
   if (as_json) {
     Json locks = Json::array();
     for (const View& view : page.locks) locks.push_back(json_of(view, page.time_us));
@@ -201,11 +199,12 @@ Response listed(const Outcome& page, bool as_json) {
   }
   Response response;
   for (const View& view : page.locks) response.body += line(text_of(view, page.time_us));
-  if (page.more) {
-    response.body += line("To see more, add after=" + percent_encoded(page.locks.back().name));
-  }
+  if (page.more) response.body += how_to_see_more(page.locks.back().name, has_after);
   return response;
 }
+
+Response first_page(const Outcome& page, bool as_json) { return listed(page, as_json, false); }
+Response later_page(const Outcome& page, bool as_json) { return listed(page, as_json, true); }
 
 /// Responds to one request when the service has answered.
 struct Responder {
@@ -214,7 +213,7 @@ struct Responder {
   Responder(const Exchange& exchange, const Operation* counted, Format* how, std::size_t locks = 1)
       : reply(exchange.later(counted, locks * kViewBytes)),
         format(how),
-        as_json(exchange.request().prefers_json),
+        as_json(exchange.request().prefers_json()),
         waits(counted == &lock::kWaitOperation) {}
 
   void operator()(const lock::Answer& answer) const {
@@ -242,7 +241,7 @@ void take_lock(const Exchange& exchange, lock::Locks& locks) {
   Parameters given(exchange);
   lock::Take take{given.name(), given.owner(), given.ttl_ms(), given.wait_ms(), given.text("text")};
   const Operation* counted = take.wait_ms == 0 ? &lock::kChangeOperation : &lock::kWaitOperation;
-  if (given.refuse(counted, {take.name})) return;
+  if (given.refuse(counted)) return;
   if (take.wait_ms != 0 && !exchange.begin_waiting()) {
     take.wait_ms = 0;  // the lock may be free, or this may be its holder's renewal
     return locks.ask(std::move(take), Responder(exchange, counted, taken_at_once));
@@ -256,7 +255,7 @@ void renew_lock(const Exchange& exchange, lock::Locks& locks) {
   lock::Renew renew{given.name(), given.owner(),
                     given.number("number", 1, kFencingNumberMax).value_or(0), given.ttl_ms()};
   if (renew.number == 0) given.fail("number is missing: add number=N, your lock's fencing number");
-  if (given.refuse(&lock::kChangeOperation, {renew.name})) return;
+  if (given.refuse(&lock::kChangeOperation)) return;
   locks.ask(std::move(renew), Responder(exchange, &lock::kChangeOperation, renewed));
 }
 
@@ -266,7 +265,7 @@ void release_lock(const Exchange& exchange, lock::Locks& locks) {
   const std::string name = given.name();
   const std::string owner = given.owner();
   const auto number = given.number("number", 1, kFencingNumberMax);
-  if (given.refuse(&lock::kChangeOperation, {name})) return;
+  if (given.refuse(&lock::kChangeOperation)) return;
   const Responder responder(exchange, &lock::kChangeOperation, number ? released : dequeued);
   if (!number) return locks.ask(lock::Leave{name, owner}, responder);
   locks.ask(lock::Release{name, owner, *number}, responder);
@@ -283,7 +282,7 @@ void show_lock(const Exchange& exchange, lock::Locks& locks) {
         "lock)");
   }
   const Operation* counted = wait_ms == 0 ? &lock::kReadOperation : &lock::kWaitOperation;
-  if (given.refuse(counted, {name})) return;
+  if (given.refuse(counted)) return;
   if (wait_ms != 0 && !exchange.begin_waiting()) {
     return exchange.later(counted, 0).send(no_room_to_wait(), metrics::Outcome::kNotDone);
   }
@@ -296,8 +295,13 @@ void list_locks(const Exchange& exchange, lock::Locks& locks) {
   Parameters given(exchange);
   const lock::List list{given.text("prefix"), given.text("after"),
                         given.number("limit", 1, lock::kPageMax).value_or(kListedDefault)};
-  if (given.refuse(&lock::kReadOperation, {list.prefix, true})) return;
-  locks.ask(list, Responder(exchange, &lock::kReadOperation, listed, list.limit));
+  if (given.refuse(&lock::kReadOperation)) return;
+  if (const auto refusal = exchange.refuse(access::Permission::kLock, {list.prefix, true})) {
+    return exchange.answer(*refusal, &lock::kReadOperation);
+  }
+  const bool has_after = has_parameter(exchange.request().query(), "after");
+  locks.ask(list, Responder(exchange, &lock::kReadOperation, has_after ? later_page : first_page,
+                            list.limit));
 }
 
 }  // namespace
@@ -310,6 +314,9 @@ std::vector<Route> lock_routes(lock::Locks& locks) {
         .method = method,
         .answer = [&locks, handler](const Exchange& exchange) { handler(exchange, locks); },
         .takes_body = method != Method::kGet,
+        .needs = access::Permission::kLock,
+        .has_names_in_parameters = path == "/lock",
+        .counted = method == Method::kGet ? &lock::kReadOperation : &lock::kChangeOperation,
         .is_essential = method == Method::kPut || method == Method::kDelete,
         .operations = {&lock::kChangeOperation, &lock::kReadOperation, &lock::kWaitOperation}};
   };

@@ -14,13 +14,7 @@ namespace ticketd::http {
 
 namespace {
 
-/// Returns true if the query contains "verbose", with or without a value.
-bool is_verbose(std::string_view query) {
-  while (const auto parameter = take_parameter(query)) {
-    if (parameter->is("verbose")) return true;
-  }
-  return false;
-}
+bool is_verbose(std::string_view query) { return has_parameter(query, "verbose"); }
 
 std::string line_of(const Check& check) {
   return check.fault.empty() ? "ok " + std::string(check.name) + "\n"
@@ -47,7 +41,7 @@ void show_status(const Exchange& exchange, Monitor& monitor) {
   auto& sequences = std::get<ticket::Listing>(listing);
   const Reply reply = exchange.later(nullptr, bytes_at_most({.what = ticket::Read{sequences}}));
   const auto done = [reply](const Response& response) { reply.send(response); };
-  if (!exchange.request().prefers_html) return monitor.status(done);
+  if (!exchange.request().accept.prefers(Media::kHtml, Media::kJson)) return monitor.status(done);
   // The list is only shown to clients that may read every sequence with this prefix.
   if (!exchange.may(access::Permission::kRead, {sequences.prefix, true})) sequences.limit = 0;
   monitor.status_page(exchange, std::move(sequences), done);

@@ -103,21 +103,17 @@ Response voided(const Outcome& outcome, bool wants_json) {
   return wants_json ? numbered(outcome, true) : as_text(line(void_text(outcome.documents.front())));
 }
 
-std::string more_after(const std::string& last) {
-  return line("To see more, add after=" + percent_encoded(last));
-}
-
-Response with_periods(const Outcome& outcome, bool wants_json) {
+Response with_periods(const Outcome& outcome, bool wants_json, bool has_after) {
   if (wants_json) return as_json(shown_json(outcome));
   return as_text(shown_text(outcome) +
-                 (outcome.more ? more_after(outcome.periods.back().label) : ""));
+                 (outcome.more ? how_to_see_more(outcome.periods.back().label, has_after) : ""));
 }
 
-Response page_of_series(const Outcome& page, bool wants_json) {
+Response page_of_series(const Outcome& page, bool wants_json, bool has_after) {
   if (!wants_json) {
     std::string text;
     for (const series::Summary& summary : page.series) text += line_for(summary);
-    return as_text(text + (page.more ? more_after(page.series.back().name) : ""));
+    return as_text(text + (page.more ? how_to_see_more(page.series.back().name, has_after) : ""));
   }
   ordered_json all = ordered_json::array();
   for (const series::Summary& summary : page.series) all.push_back(json_for(summary));
@@ -206,26 +202,28 @@ class Call : public StrictParameters {
   }
   std::uint64_t limit() { return number("limit", 1, series::kPageMax).value_or(kPageDefault); }
   std::string user() const { return exchange_.principal().user_name(); }
-
-  /// If the request is invalid or the client lacks the permission, sends an error response and
-  /// returns true.
-  bool refuse(const series::Request& request, Permission needed, const access::Subject& subject) {
-    require(series::check(request));
-    const std::optional<Response> response =
-        refusal() ? refusal() : exchange_.refuse(needed, subject);
-    if (response) exchange_.answer(*response, series::operation_of(request));
-    return response.has_value();
+  Format paged(Response (*page)(const Outcome& outcome, bool wants_json, bool has_after)) const {
+    return [page, has_after = text("after").has_value()](const Outcome& outcome, bool wants_json) {
+      return page(outcome, wants_json, has_after);
+    };
   }
 
-  /// `elements` is the maximum number of documents, periods or series in the response. `subject`
-  /// may point into `request`.
-  void ask(series::Series& service, series::Request&& request, Permission needed,
-           const access::Subject& subject, Format format, std::size_t elements = 1) {
-    if (refuse(request, needed, subject)) return;
+  /// If the request is invalid, sends an error response and returns true.
+  bool refuse(const series::Request& request) {
+    require(series::check(request));
+    if (refusal()) exchange_.answer(*refusal(), series::operation_of(request));
+    return refusal().has_value();
+  }
+
+  /// `elements` is the maximum number of documents, periods or series in the response.
+  void ask(series::Series& service, series::Request&& request, Format format,
+           std::size_t elements = 1) {
+    if (refuse(request)) return;
     const Reply reply = exchange_.later(series::operation_of(request), elements * kElementBytes);
-    service.ask(std::move(request),
-                [reply, format = std::move(format), wants_json = exchange_.request().prefers_json](
-                    const series::Answer& answer) { respond(reply, answer, format, wants_json); });
+    service.ask(
+        std::move(request),
+        [reply, format = std::move(format), wants_json = exchange_.request().prefers_json()](
+            const series::Answer& answer) { respond(reply, answer, format, wants_json); });
   }
 
  private:
@@ -245,21 +243,18 @@ void declare(const Exchange& exchange, series::Series& service) {
   max = call.number("max", 0, series::kNumberMax).value_or(max);
   request.may_take = exchange.may(Permission::kTake, {request.series});
   request.may_advance = exchange.may(Permission::kAdvance, {request.series});
-  call.ask(service, request, request.may_advance ? Permission::kAdvance : Permission::kTake,
-           {request.series}, defined);
+  call.ask(service, request, defined);
 }
 
 void remove(const Exchange& exchange, series::Series& service) {
   Call call(exchange, {});
-  const series::Delete request{call.name()};
-  call.ask(service, request, Permission::kDelete, {request.series}, deleted);
+  call.ask(service, series::Delete{call.name()}, deleted);
 }
 
 void take(const Exchange& exchange, series::Series& service) {
   Call call(exchange, {"period"});
-  series::Request request = series::Take{call.name(), call.reference(), call.period(), call.user()};
-  const access::Subject subject{std::get<series::Take>(request).series};
-  call.ask(service, std::move(request), Permission::kTake, subject, numbered);
+  call.ask(service, series::Take{call.name(), call.reference(), call.period(), call.user()},
+           numbered);
 }
 
 void make_void(const Exchange& exchange, series::Series& service) {
@@ -267,7 +262,7 @@ void make_void(const Exchange& exchange, series::Series& service) {
   const series::Void request{call.name(), call.reference(), call.text("reason").value_or(""),
                              call.user()};
   if (request.reason.empty()) call.fail("reason is missing: add reason=TEXT, for the register");
-  call.ask(service, request, Permission::kTake, {request.series}, voided);
+  call.ask(service, request, voided);
 }
 
 void continue_period(const Exchange& exchange, series::Series& service) {
@@ -276,7 +271,7 @@ void continue_period(const Exchange& exchange, series::Series& service) {
   if (!last) call.fail("last is missing: add last=N, the last number of the other system");
   const series::Continue request{call.name(), call.segment(1, "the period"), last.value_or(0),
                                  call.user()};
-  call.ask(service, request, Permission::kAdvance, {request.series}, continued);
+  call.ask(service, request, continued);
 }
 
 void look_up(const Exchange& exchange, series::Series& service) {
@@ -289,7 +284,7 @@ void look_up(const Exchange& exchange, series::Series& service) {
     if (!lookup.documents.empty()) return numbered(lookup, wants_json);
     return as_text(line(without_number(reference, lookup.series.front())), Status::kNotFound);
   };
-  call.ask(service, request, Permission::kRead, {request.series}, found);
+  call.ask(service, request, found);
 }
 
 void read_register(const Exchange& exchange, series::Series& service) {
@@ -300,11 +295,10 @@ void read_register(const Exchange& exchange, series::Series& service) {
   if (separator != "comma" && separator != "semicolon") {
     call.fail("separator must be comma or semicolon");
   }
-  if (exchange.request().prefers_json) {
-    return call.ask(service, request, Permission::kRead, {request.series}, page_of_numbers,
-                    request.limit);
+  if (exchange.request().accept.prefers(Media::kJson, Media::kCsv)) {
+    return call.ask(service, request, page_of_numbers, request.limit);
   }
-  if (call.refuse(request, Permission::kRead, {request.series})) return;
+  if (call.refuse(request)) return;
   const bool has_limit = call.text("limit").has_value();
   if (!has_limit) request.limit = series::kPageMax;
   CsvDownload{&service, exchange.later(&series::kReadOperation, kRegisterBytesMax), request,
@@ -315,41 +309,58 @@ void read_register(const Exchange& exchange, series::Series& service) {
 void show(const Exchange& exchange, series::Series& service) {
   Call call(exchange, {"after", "limit"});
   const series::Show request{call.name(), call.text("after").value_or(""), call.limit()};
-  call.ask(service, request, Permission::kRead, {request.series}, with_periods, request.limit + 1);
+  call.ask(service, request, call.paged(with_periods), request.limit + 1);
 }
 
 void list(const Exchange& exchange, series::Series& service) {
   Call call(exchange, {"prefix", "after", "limit"});
   const series::List request{call.text("prefix").value_or(""), call.text("after").value_or(""),
                              call.limit()};
-  call.ask(service, request, Permission::kRead, {request.prefix, true}, page_of_series,
-           request.limit);
+  if (call.refuse(request)) return;
+  if (const auto refusal = exchange.refuse(Permission::kRead, {request.prefix, true})) {
+    return exchange.answer(*refusal, &series::kReadOperation);
+  }
+  call.ask(service, request, call.paged(page_of_series), request.limit);
 }
 
 }  // namespace
 }  // namespace series_handlers
 
 std::vector<Route> series_routes(series::Series& series) {
-  const auto route = [&series](Method method, std::string_view path, auto handler) {
+  using access::Permission;
+  namespace handlers = series_handlers;
+  const auto route = [&series](Method method, std::string_view path, Permission needs,
+                               auto handler) {
+    const metrics::Operation* counted = method == Method::kGet      ? &series::kReadOperation
+                                        : handler == handlers::take ? &series::kTakeOperation
+                                                                    : &series::kChangeOperation;
     // Even a GET reads its body, so that no parameter is ignored.
     return Route{
         .path = path,
         .method = method,
         .answer = [&series, handler](const Exchange& exchange) { handler(exchange, series); },
         .takes_body = true,
+        .needs = needs,
+        .counted = counted,
         .operations = {&series::kTakeOperation, &series::kChangeOperation,
                        &series::kReadOperation}};
   };
-  namespace handlers = series_handlers;
-  return {route(Method::kPut, "/series/{name}/refs/{reference}", handlers::take),
-          route(Method::kGet, "/series/{name}/refs/{reference}", handlers::look_up),
-          route(Method::kPut, "/series/{name}/refs/{reference}/void", handlers::make_void),
-          route(Method::kGet, "/series/{name}/numbers", handlers::read_register),
-          route(Method::kPut, "/series/{name}/periods/{period}", handlers::continue_period),
-          route(Method::kPut, "/series/{name}", handlers::declare),
-          route(Method::kGet, "/series/{name}", handlers::show),
-          route(Method::kDelete, "/series/{name}", handlers::remove),
-          route(Method::kGet, "/series", handlers::list)};
+  Route declare = route(Method::kPut, "/series/{name}", Permission::kTake, handlers::declare);
+  declare.or_needs = Permission::kAdvance;
+  Route list = route(Method::kGet, "/series", Permission::kRead, handlers::list);
+  list.has_names_in_parameters = true;
+  return {
+      route(Method::kPut, "/series/{name}/refs/{reference}", Permission::kTake, handlers::take),
+      route(Method::kGet, "/series/{name}/refs/{reference}", Permission::kRead, handlers::look_up),
+      route(Method::kPut, "/series/{name}/refs/{reference}/void", Permission::kTake,
+            handlers::make_void),
+      route(Method::kGet, "/series/{name}/numbers", Permission::kRead, handlers::read_register),
+      route(Method::kPut, "/series/{name}/periods/{period}", Permission::kAdvance,
+            handlers::continue_period),
+      std::move(declare),
+      route(Method::kGet, "/series/{name}", Permission::kRead, handlers::show),
+      route(Method::kDelete, "/series/{name}", Permission::kDelete, handlers::remove),
+      std::move(list)};
 }
 
 }  // namespace ticketd::http

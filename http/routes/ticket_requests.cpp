@@ -131,6 +131,12 @@ std::optional<std::uint64_t> count_in(std::string_view body) {
   return number(std::string_view(bare).substr(std::string_view("count=").size()));
 }
 
+[[gnu::noinline]] std::string how_to_set_count(const Request& request, std::uint64_t count) {
+  const std::string parameter = "count=" + std::to_string(count);
+  if (has_parameter(request.query(), "count")) return "change the query to have " + parameter;
+  return (request.target == request.path() ? "add ?" : "add &") + parameter + " to the URL";
+}
+
 ticketd::Status read_take(const Request& request, std::string_view key, ParsedRequest& asked) {
   auto& take = std::get<ticket::Request>(asked.what);
   if (auto valid = read_name(key, take.sequence); !valid) return valid;
@@ -140,11 +146,11 @@ ticketd::Status read_take(const Request& request, std::string_view key, ParsedRe
     take.value = count->value_or(1);
     if (count->has_value()) asked.shape = Shape::kRange;
   }
-  if (request.prefers_json) asked.shape = Shape::kTicketJson;
+  if (request.prefers_json()) asked.shape = Shape::kTicketJson;
   // The client would use numbers that it did not get, and that others get too.
   if (const auto meant = count_in(request.body); meant && *meant != take.value) {
-    return Error{"count belongs in the query, not in the body: add ?count=" +
-                 std::to_string(*meant) + " to the URL"};
+    return Error{"count belongs in the query, not in the body: " +
+                 how_to_set_count(request, *meant)};
   }
   return read_idempotency_key(request, take.key);
 }

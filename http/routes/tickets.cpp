@@ -13,13 +13,17 @@ namespace ticketd::http {
 
 namespace {
 
+bool has_names_in_parameters(const TicketRoute& route) {
+  return route.parse == look_up_sequences || route.parse == list_sequences;
+}
+
+bool is_forbidden(const TicketRoute& route, const Options& options) {
+  return route.counted == &metrics::kDelete && !options.allow_delete;
+}
+
 /// Returns the error response if the client lacks the permission for one of the sequences.
 std::optional<Response> refuse(const Exchange& exchange, access::Permission permission,
-                               const ParsedRequest& asked) {
-  if (const auto* change = std::get_if<ticket::Request>(&asked.what)) {
-    return exchange.refuse(permission, {change->sequence});
-  }
-  const ticket::Query& query = std::get<ticket::Read>(asked.what).query;
+                               const ticket::Query& query) {
   if (const auto* listing = std::get_if<ticket::Listing>(&query)) {
     return exchange.refuse(permission, {listing->prefix, true});
   }
@@ -69,7 +73,7 @@ class Handler {
       : route_(route),
         service_(service),
         mode_(route.path.starts_with("/seq") ? options.redirect_sequences : options.redirect),
-        is_forbidden_(route.counted == &metrics::kDelete && !options.allow_delete) {}
+        is_forbidden_(is_forbidden(route, options)) {}
 
   [[gnu::flatten]] void operator()(const Exchange& exchange) const {
     auto parsed = route_.parse(exchange.request(), exchange.key());
@@ -80,8 +84,11 @@ class Handler {
     if (asked == nullptr) {
       return exchange.answer(std::get<Response>(parsed), route_.counted);
     }
-    if (const auto refusal = refuse(exchange, route_.needs, *asked)) {
-      return exchange.answer(*refusal, route_.counted);
+    if (has_names_in_parameters(route_)) {
+      const ticket::Query& query = std::get<ticket::Read>(asked->what).query;
+      if (const auto refusal = refuse(exchange, route_.needs, query)) {
+        return exchange.answer(*refusal, route_.counted);
+      }
     }
     ask(exchange, *asked);
   }
@@ -125,10 +132,15 @@ class Handler {
 std::vector<Route> ticket_routes(ticket::Api& service, const Options& options) {
   std::vector<Route> routes;
   for (const TicketRoute& route : kTicketRoutes) {
+    // No token helps with a forbidden route, so do not ask for one.
+    const auto needs = is_forbidden(route, options) ? std::nullopt : std::optional(route.needs);
     routes.push_back({.path = route.path,
                       .method = route.method,
                       .answer = Handler(route, service, options),
-                      .takes_body = route.method == Method::kPut || route.method == Method::kPost});
+                      .takes_body = route.method == Method::kPut || route.method == Method::kPost,
+                      .needs = needs,
+                      .has_names_in_parameters = has_names_in_parameters(route),
+                      .counted = route.counted});
   }
   return routes;
 }

@@ -13,18 +13,30 @@ bool prefers_json(const std::vector<std::string>& values) {
   for (const std::string& value : values) {
     accept.add(value);
   }
-  return accept.prefers_json();
+  return accept.prefers(Media::kJson, Media::kText);
 }
 
 TEST_CASE("JSON is chosen if the Accept header ranks it at least as high as text") {
-  for (const char* value :
-       {"application/json", "Application/JSON", " application/json ; charset=utf-8",
-        "application/json;q=0.001", "application/json, text/plain", "text/plain, application/json",
-        "text/plain;q=0.5, application/json;q=0.5", "*/*;q=0.1, application/json;q=0.9",
-        "application/json, */*", "text/html, application/json;q=0.9, text/*;q=0.8",
-        "text/plain;q=0, */*, application/json;q=0.5", ",, application/json ,",
-        "application/json;q=1.000", "application/json;x=\"a,b;q=0\";Q=1",
-        "application/json;q=0, application/json;q=0.2"}) {
+  for (const char* value : {"application/json",
+                            "Application/JSON",
+                            " application/json ; charset=utf-8",
+                            "application/json;q=0.001",
+                            "application/json, text/plain",
+                            "text/plain, application/json",
+                            "text/plain;q=0.5, application/json;q=0.5",
+                            "*/*;q=0.1, application/json;q=0.9",
+                            "application/json, */*",
+                            "text/html, application/json;q=0.9, text/*;q=0.8",
+                            "text/plain;q=0, */*, application/json;q=0.5",
+                            ",, application/json ,",
+                            "application/json;q=1.000",
+                            "application/json;x=\"a,b;q=0\";Q=1",
+                            "application/json;q=0, application/json;q=0.2",
+                            "application/*",
+                            "application/*, */*",
+                            "text/plain;q=0, */*",
+                            "text/*;q=0.5, */*",
+                            "text/csv, application/json;q=0.1"}) {
     CAPTURE(value);
     CHECK(prefers_json({value}));
   }
@@ -32,11 +44,13 @@ TEST_CASE("JSON is chosen if the Accept header ranks it at least as high as text
 
 TEST_CASE("JSON is not chosen if the Accept header omits it, rejects it, or ranks text higher") {
   for (const char* value :
-       {"", "*/*", "application/*", "text/plain", "application/json;q=0", "application/json;q=0.0",
-        "application/json;q=0.8, text/plain", "application/json;q=0.8, text/*",
-        "application/json;q=0.8, */*;q=0.9", "text/*;q=0.9, application/json;q=0.8, */*;q=0.1",
-        "application/jsonx", "application/json/x", "text/html;x=\"a, application/json\"",
-        "text/html;x=\"a\\\", application/json\"", "application/problem+json"}) {
+       {"", "*/*", "text/*, application/*", "text/plain", "application/json;q=0",
+        "application/json;q=0.0", "application/json;q=0.8, text/plain",
+        "application/json;q=0.8, text/*", "application/json;q=0.8, */*;q=0.9",
+        "text/*;q=0.9, application/json;q=0.8, */*;q=0.1", "application/jsonx",
+        "application/json/x", "text/html;x=\"a, application/json\"",
+        "text/html;x=\"a\\\", application/json\"", "application/problem+json",
+        "application/*, application/json;q=0", "application/*, text/plain", "*/*;q=0"}) {
     CAPTURE(value);
     CHECK_FALSE(prefers_json({value}));
   }
@@ -55,11 +69,12 @@ TEST_CASE("HTML is chosen if the Accept header ranks it at least as high as JSON
   const auto prefers_html = [](const char* value) {
     Accept accept;
     accept.add(value);
-    return accept.prefers_html();
+    return accept.prefers(Media::kHtml, Media::kJson);
   };
   CHECK(prefers_html("text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8"));
   CHECK(prefers_html("text/html;q=0.1"));
-  for (const char* value : {"", "*/*", "text/*", "text/html;q=0", "application/json",
+  CHECK(prefers_html("text/*"));
+  for (const char* value : {"", "*/*", "text/html;q=0.5, */*", "text/html;q=0", "application/json",
                             "text/html;q=0.5, application/json",
                             // The defaults of Java's HttpURLConnection.
                             "text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2",

@@ -28,7 +28,7 @@ TEST_CASE("every error message is a single line") {
 TEST_CASE("the error for a wrong method on / contains the right curl command") {
   const Response response = method_not_allowed("/", "POST, PUT", "http://there:80");
   CHECK(response.allow == "POST, PUT");
-  CHECK(response.body.find("curl -X POST http://there:80/\n") != std::string::npos);
+  CHECK(response.body.find("curl -L -X POST http://there:80/\n") != std::string::npos);
   CHECK(response.body.find("--redirect 307") != std::string::npos);
   CHECK(response.body.find("curl -L --post301") != std::string::npos);
   CHECK(method_not_allowed("/seq", "GET, HEAD", "h").body.find("GET, HEAD") != std::string::npos);

@@ -23,7 +23,7 @@ inline std::string describe(const Request& request) {
                                            "DELETE", "OPTIONS", "other"};
   return std::string(kNames[static_cast<int>(request.method)]) + " " + std::string(request.target) +
          " host=" + std::string(request.host) + (request.http10 ? " 1.0" : "") +
-         (request.persistent ? " keep" : " close") + (request.prefers_json ? " json" : "") +
+         (request.persistent ? " keep" : " close") + (request.prefers_json() ? " json" : "") +
          (request.form ? "" : " no form") +
          (request.idempotency_keys == 0
               ? ""

@@ -79,7 +79,7 @@ TEST_CASE("a 404 recommends %2F only for a slash inside a key") {
   const std::pair<const char*, const char*> cases[] = {{"/seq/a/", "ends with a slash"},
                                                        {"/seq/a/?count=2", "ends with a slash"},
                                                        {"/lock/a/", "ends with a slash"},
-                                                       {"/status/", "ends with a slash"},
+                                                       {"/series/a/refs/", "%2F"},
                                                        {"//seq/a", "two slashes"},
                                                        {"/seq//a", "two slashes"},
                                                        {"/seq/a/b", "%2F"},

@@ -136,7 +136,7 @@ TEST_CASE_FIXTURE(ServerFixture,
   const std::string wrong_method = exchange("GET /" + rest);
   CHECK(wrong_method.starts_with("HTTP/1.1 405 Method Not Allowed\r\n"));
   CHECK(wrong_method.find("\r\nAllow: POST, PUT\r\n") != std::string::npos);
-  CHECK(body_of(wrong_method).find("curl -X POST http://h/") != std::string::npos);
+  CHECK(body_of(wrong_method).find("curl -L -X POST http://h/") != std::string::npos);
   CHECK(body_of(exchange("HEAD /" + rest)) == "");
   CHECK(exchange("OPTIONS *" + rest).starts_with("HTTP/1.1 405 "));
   CHECK(exchange("POST /a" + rest).starts_with("HTTP/1.1 404 Not Found\r\n"));

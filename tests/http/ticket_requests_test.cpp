@@ -24,7 +24,7 @@ std::variant<ParsedRequest, Response> parse(Method method, const std::string& ta
   request.method = method;
   request.target = target;
   request.host = "h";
-  request.prefers_json = sent.json;
+  if (sent.json) request.accept.add("application/json");
   request.form = sent.form;
   request.idempotency_keys = sent.keys.size();
   request.idempotency_key = sent.keys.empty() ? std::string_view() : sent.keys.back();
@@ -124,9 +124,10 @@ TEST_CASE("a body that has only a count is refused, unless that many numbers are
            "count=10", "count=10\n", R"({"count":10})", "{\n  \"count\": \"10\"\n}", "'{count:10}'",
            multipart({"count"})}) {
     CAPTURE(body);
-    for (const char* target : {"/", "/seq/a", "/seq/a?count=2"}) {
+    for (const char* target : {"/", "/seq/a"}) {
       check_bad(kPost, target, "add ?count=10", {.body = body});
     }
+    check_bad(kPost, "/seq/a?count=2", "change the query to have count=10", {.body = body});
     CHECK(parsed(kPost, "/?count=10", {.body = body}) == "take '' 10 as range");
   }
 }

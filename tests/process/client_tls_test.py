@@ -110,7 +110,7 @@ class Clients(ProcessTest):
         self.assertEqual((301, https(self.cluster.leader())),
                          (redirect.status, redirect.headers["location"]))
         self.assertEqual(200, curl(*trust, "-L", "--post301", "-d", "", https(follower)).status)
-        self.assertIn(f"curl -X POST {https(follower)}\n", curl(*trust, https(follower)).text)
+        self.assertIn(f"-X POST {https(follower)}\n", curl(*trust, https(follower)).text)
 
     @unittest.skipIf(NO_NODE, NO_NODE)
     def test_nodejs_takes_a_ticket_over_tls(self):

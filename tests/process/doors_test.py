@@ -103,7 +103,10 @@ class EveryDoor(ProcessTest):  # pylint: disable=too-many-instance-attributes
             verdict, result = FORBIDDEN, {}
         else:
             verdict, result = method(model, user, **arguments)
-        return Step(method.counted, template, part, arguments, verdict, result)
+        # The permission is checked before the node reads that a request wants to wait.
+        is_refused_wait = method.counted == "lock_wait" and verdict == FORBIDDEN
+        counted = "lock" if is_refused_wait else method.counted
+        return Step(counted, template, part, arguments, verdict, result)
 
     def act(self):
         doors = self.random.choice(list(self.doors.values()))

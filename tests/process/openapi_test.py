@@ -265,6 +265,26 @@ class OpenApi(ProcessTest):
                 if response.status == 200:
                     self.assertIn(first, response.headers["content-type"], (method, url, accept))
 
+    def test_the_document_tells_generated_clients_which_header_gets_json(self):
+        header = re.search(r"`(Accept: [^`]+)`", self.document["info"]["description"])[1]
+        response = curl("-H", header, self.leader.url + "series/a/refs/first")
+        self.assertEqual("2026-1", json.loads(response.body)["text"])
+
+    def test_accept_chooses_among_the_media_types_that_an_operation_offers(self):
+        for path, method, operation in self.operations():
+            types = list(resolved(self.document, operation["responses"]["200"]).get("content", ()))
+            if method == "head" or len(types) < 2:
+                continue
+            parameters = self.parameters(operation)
+            sent = [(p, taken[0]) for p, (taken, _) in zip(parameters, self.values(parameters))
+                    if taken[0] != "-"]
+            for wanted, other in itertools.permutations(types):
+                for accept in (f"{other};q=0.5, {wanted};q=0.6, image/png",
+                               f"{other};q=0.5, */*", wanted.split("/")[0] + "/*"):
+                    url, response = self.send(self.leader, path, method, sent, None, accept)
+                    if response.status == 200 and response.body:
+                        self.assertIn(wanted, response.headers["content-type"], (url, accept))
+
     def test_a_generated_client_has_room_for_every_integer(self):
         for schema in objects_in(self.as_served):
             if schema.get("type") == "integer":

@@ -126,6 +126,17 @@ class EveryRequest(ProcessTest):
         with Connection(self.node.http_endpoint) as connection:
             self.check(ROUTES, ask)
 
+    def test_http_routes_check_the_permission_before_parameters_and_bodies(self):
+        with Connection(self.node.http_endpoint) as connection:
+            for route, needed in ROUTES.items():
+                method, path = re.sub(r"{\w+}", "a", route).split()
+                if needed is None or path in ("/seq", "/seq/", "/lock", "/series"):
+                    continue
+                for user, status in ((None, 401), ("tree", 403)):
+                    response = connection.request(method, path + "?count=x&limit=x&at_least=x",
+                                                  self.users.bearer(user), b"{not JSON")
+                    self.assertEqual(status, response.status, route)
+
     def test_each_redis_command_requires_the_right_permission(self):
         endpoint = (self.node.host, self.node.redis_port)
         with redis_client.Connection(endpoint) as connection:
