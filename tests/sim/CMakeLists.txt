@@ -50,13 +50,16 @@ ticketd_test(sim
 
 # Seeds derived from the commit, as many as fit into the time limit. One process only, because other
 # tests run at the same time. .ci/run tries more seeds.
-set(minutes 0.5)
 ticketd_script_test(sim_fresh_seeds
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py $<TARGET_FILE:ticketd-sim>
-          fresh 5000 ${minutes} 0 --jobs 1
+          fresh 5000 0.3 0 --jobs 1
+  DEPENDS ticketd-sim LABELS sim harness TIMEOUT 400)
+ticketd_script_test(sim_mixes
+  COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py $<TARGET_FILE:ticketd-sim>
+          mixes ${CMAKE_CURRENT_SOURCE_DIR}/mixes 0.03 0 --jobs 1
   DEPENDS ticketd-sim LABELS sim harness TIMEOUT 400)
 ticketd_script_test(sim_founding
-  COMMAND ticketd-sim --founding --seeds 1..20000 --minutes ${minutes} --jobs 1 --quiet
+  COMMAND ticketd-sim --founding --seeds 1..20000 --minutes 0.5 --jobs 1 --quiet
   DEPENDS ticketd-sim LABELS sim long TIMEOUT 400)
 # Seeds that once found a bug.
 if(NOT TICKETD_SANITIZE)

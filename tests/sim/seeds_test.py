@@ -2,7 +2,7 @@
 """Runs the simulator with new seeds, or with seeds that once found a bug.
 
 Usage: seeds_test.py EXECUTABLE fresh COUNT MINUTES AFTER [OPTION...]
-       seeds_test.py EXECUTABLE mixes FILE MINUTES_EACH [OPTION...]
+       seeds_test.py EXECUTABLE mixes FILE MINUTES_EACH AFTER [OPTION...]
        seeds_test.py EXECUTABLE regression FILE
        seeds_test.py EXECUTABLE counter
        seeds_test.py EXECUTABLE usage
@@ -42,8 +42,9 @@ def options_in(path):
         return [options for line in lines if (options := line.split("#")[0].split())]
 
 
-def mixes(executable, path, minutes, *options):
-    return sum(fresh(executable, 100_000, minutes, 0, *mix, *options) for mix in options_in(path))
+def mixes(executable, path, minutes, after, *options):
+    return sum(fresh(executable, 5000, minutes, after, *mix, *options) != 0
+               for mix in options_in(path))
 
 
 def regression(executable, path):
