@@ -8,7 +8,7 @@ import threading
 
 from support.harness import ProcessTest, main, scaled
 from support.http_client import Connection, NoAnswer, NotConnected, request_bytes
-from support.pace import wait_until
+from support.load import Load, wait_unless_failed
 
 REQUESTS = scaled(100_000, at_least=4_000)
 CLIENTS = 16
@@ -88,13 +88,16 @@ class ExactlyOnce(ProcessTest):
         def answered():
             return sum(len(client.values) for client in clients)
 
+        def wait_answered(goal):
+            wait_unless_failed(cluster.nodes.values(), lambda: answered() >= goal,
+                               lambda: f"{goal} answers, not {answered()}", 60)
+
         for kill in range(KILLS):
-            goal = total * (kill + 1) // (KILLS + 2)
-            wait_until(lambda: answered() >= goal, lambda: f"{goal} answers, not {answered()}", 60)
+            wait_answered(total * (kill + 1) // (KILLS + 2))
             victim = cluster.leader() if kill % 2 == 0 else cluster.followers()[0]
             victim.kill()
             victim.rejoin(wait=False)
-        wait_until(lambda: answered() == total, lambda: f"all answers, not {answered()}", 60)
+        wait_answered(total)
         for client in clients:
             client.join()
 
@@ -113,6 +116,13 @@ class ExactlyOnce(ProcessTest):
         for sequence in SEQUENCES:
             self.assertEqual(list(range(len(values[sequence]))), sorted(values[sequence]), sequence)
         cluster.wait_equal()
+
+    def test_a_wait_for_a_load_fails_when_a_node_stops_with_a_critical_error(self):
+        cluster = self.new_cluster(2)
+        with Load([cluster[1]], clients=1) as load:
+            self.assert_exit(0, cluster[1].ticketd("remove", 2))
+            with self.assertRaisesRegex(AssertionError, "node 2 has exited .* critical .*removed"):
+                load.wait_done(10**9)
 
 
 if __name__ == "__main__":

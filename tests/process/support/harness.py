@@ -185,6 +185,11 @@ class ProcessTest(unittest.TestCase):
         return answer
 
 
+def running_nodes():
+    """Returns the nodes of all clusters whose processes exist."""
+    return [node for cluster in _clusters for node in cluster.nodes.values() if node.running]
+
+
 def absent(packages):
     """Returns a skip message for tests that need these Debian packages. Exits instead if
     TICKETD_TEST_PACKAGES=1, so that missing packages do not go unnoticed."""

@@ -1,11 +1,13 @@
 """Clients that take tickets as fast as they can, and record every operation."""
 
 import random
+import signal
 import threading
 import time
 from urllib.parse import urlsplit
 
 from support.checker import DONE, REFUSED, UNKNOWN, Operation, violations
+from support.harness import running_nodes
 from support.http_client import Connection, NoAnswer, NotConnected
 from support.pace import wait_until
 
@@ -14,18 +16,32 @@ CLIENT_TIMEOUT_S = 12
 MAX_REDIRECTS = 4
 
 
+def wait_unless_failed(nodes, condition, what, timeout_s):
+    """Like wait_until(), but fails at once if one of the nodes has exited with an error."""
+    def checked():
+        for node in nodes:
+            if not node.running and node.wait_exit() not in (0, -signal.SIGKILL, -signal.SIGTERM):
+                cause = node.logged(" critical ")
+                raise AssertionError(f"node {node.id} has exited with {node.process.returncode}: "
+                                     f"{cause.string if cause else node.log.lines[-1]}")
+        return condition()
+    return wait_until(checked, what, timeout_s)
+
+
 class Load:
     """Takes tickets during a `with` block, or until stop().
 
     Each client stays with the node that answered last, follows redirects with a POST, and tries
     another node after a failure. `nodes` may be replaced at any time. A request that gets no
-    response within `timeout_s` fails."""
+    response within `timeout_s` fails. A wait fails as soon as a node that was running during the
+    load has exited with an error."""
 
     def __init__(self, nodes, clients=16, timeout_s=CLIENT_TIMEOUT_S):
         self.nodes = list(nodes)
         self.timeout_s = timeout_s
         self._clients = [_Client(self, number) for number in range(clients)]
         self.stopping = threading.Event()
+        self._watched = set(running_nodes())
 
     def __enter__(self):
         for client in self._clients:
@@ -45,10 +61,14 @@ class Load:
     def done_count(self):
         return sum(client.done for client in self._clients)
 
+    def _wait(self, condition, what, timeout_s):
+        self._watched.update(running_nodes())
+        return wait_unless_failed(self._watched, condition, what, timeout_s)
+
     def wait_done(self, more, timeout_s=30):
         """Waits until this many more tickets have been taken."""
         goal = self.done_count() + more
-        wait_until(lambda: self.done_count() >= goal, f"{more} more tickets under load", timeout_s)
+        self._wait(lambda: self.done_count() >= goal, f"{more} more tickets under load", timeout_s)
 
     def wait_first_since(self, moment, not_from=(), timeout_s=20):
         """Waits for a ticket that was returned after `moment` by a server that is not in
@@ -58,7 +78,7 @@ class Load:
                         for operation in client.since(moment)
                         if operation.outcome == DONE and operation.server not in not_from),
                        default=None)
-        return (wait_until(first, "a ticket after a fault", timeout_s) - moment) / 1e9
+        return (self._wait(first, "a ticket after a fault", timeout_s) - moment) / 1e9
 
     # --- Afterwards -------------------------------------------------------------------------------
 
