@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """The table of states against requests: in each degraded state, every way to ask is served or
-refused as documented, at every node, and for as long as the state lasts."""
+refused as documented, at every node, and for as long as the state lasts. The first change of a
+record takes effect exactly if it is served."""
 
 import contextlib
 import functools
@@ -16,7 +17,7 @@ from support.http_client import Connection, curl
 from support.node import ticketd
 from support.redis_client import ReplyError
 from support.ways import (HTTP_WAYS, KEY, KEYS_FULL, LEADER, NO_SPACE, PAUSED, REDIS_WAYS, SERIES,
-                          SERVED, SPACE, UNAVAILABLE, WAYS, with_new_words)
+                          SERVED, SPACE, UNAVAILABLE, WAYS, first_changes, with_new_words)
 
 NO_NAMESPACES = isolation.enter_namespaces(network=True, mounts=True)
 
@@ -34,6 +35,16 @@ def gauge(node, name):
 def wrong_gauges(node, expected):
     return [f"{name} at node {node.id} is not {value}" for name, value in expected.items()
             if gauge(node, name) != value]
+
+
+def expected_result(way, refusals):
+    """`refusals` has the result for each need that the state does not meet."""
+    return next((refusals[need] for need in refusals if need in way.needs), SERVED)
+
+
+def wrong_effect(change, node, result):
+    is_done = change.is_done(node)
+    return is_done != (result == SERVED) and f"{change.name}: {result}, but done is {is_done}"
 
 
 class Table(unittest.TestCase):
@@ -57,6 +68,7 @@ class States(ProcessTest):
         self.random = seeded_random()
         self.cluster = self.new_cluster(0, *OPTIONS)
         self.lock_number = None
+        self.prepared, self.tried = [], []
         self.settled_changes, self.elections_left = 0, 3
 
     def begin(self, size, *options):
@@ -93,8 +105,7 @@ class States(ProcessTest):
             self.settle(refusals, ready=1)
 
     def difference(self, way, node, refusals):
-        """`refusals` has the result for each need that the state does not meet."""
-        expected = next((refusals[need] for need in refusals if need in way.needs), SERVED)
+        expected = expected_result(way, refusals)
         result = way.ask(node, self.lock_number, expected)
         if result == expected:
             return None
@@ -110,10 +121,27 @@ class States(ProcessTest):
             wait_until(lambda differs=differs: not differs(), differs)
         self.settled_changes = self.changes_of_role()
 
+    def prepare(self, node, changes):
+        """Creates the records that `node` is asked to change in the next state."""
+        for change in changes:
+            change.prepare(node)
+            self.prepared.append((change, node))
+
+    def try_first_changes(self, state, refusals):
+        """Also checks the effects of all changes so far, unless reads must wait for a leader."""
+        while self.prepared:
+            change, node = self.prepared.pop()
+            self.insist(state, functools.partial(self.difference, change, node, refusals), refusals)
+            self.tried.append((state, change, node, expected_result(change, refusals)))
+        while self.tried and LEADER not in refusals:
+            earlier, change, node, result = self.tried.pop()
+            self.insist(earlier, functools.partial(wrong_effect, change, node, result), refusals)
+
     def keep(self, state, refusals, lasts_s=0, **gauges):
         """Asks in every way at every node, in random order, again and again."""
         self.settle(refusals, **gauges)
         end = time.monotonic() + lasts_s
+        self.try_first_changes(state, refusals)
         cells = [(way, node) for way in WAYS for node in self.cluster.running]
         while True:
             self.random.shuffle(cells)
@@ -148,8 +176,11 @@ class States(ProcessTest):
         self.begin(3)
         self.keep("all nodes run", {}, ready=1)
         first, second = self.cluster.followers()
+        self.prepare(second, first_changes())
         first.kill()
         self.keep("a follower is down", {}, ready=1)
+        self.prepare(next(node for node in self.cluster.running if node is not second),
+                     first_changes())
         second.kill()
         self.keep("a majority is down", {LEADER: UNAVAILABLE}, LASTS_S, ready=0, has_leader=0)
         with self.across_the_end(*self.cluster.running):
@@ -166,6 +197,7 @@ class States(ProcessTest):
         self.begin(2)
         for leader in self.cluster.nodes.values():
             self.cluster.lead(leader)
+            self.prepare(self.cluster[1], first_changes())
             with self.filled(disk):
                 wait_until(lambda url=leader.url: curl("-d", "", url).status == 507, "low space")
                 self.keep(f"node 2 is low on space, and node {leader.id} leads", {SPACE: NO_SPACE},
@@ -183,6 +215,7 @@ class States(ProcessTest):
 
     def test_no_room_for_keys(self):
         self.begin(2)
+        self.prepare(self.cluster[2], first_changes())
         limit = gauge(self.cluster[1], "idempotency_keys")
         for node in self.cluster.running:
             node.stop()
@@ -193,6 +226,8 @@ class States(ProcessTest):
     def test_paused_series(self):
         self.begin(1)
         node = self.cluster[1]
+        # A recovery also moves sequences and ends locks, which would look like a change.
+        self.prepare(node, [each for each in first_changes() if "series" in each.name.lower()])
         node.stop()
         self.assert_exit(0, ticketd("recover", "--path", node.directory, "--db-size", 20, "--yes"))
         node.rejoin()

@@ -9,6 +9,7 @@ from urllib.parse import urlsplit
 from support import http_client, redis_client
 from support.bystanders import CREATE, DELETE, GET_DATA, SET_DATA, SYNC
 from support.node import ticketd
+from support.pace import wait_until
 from support.redis_client import ReplyError
 from support.zookeeper_wire import ERRORS, OPEN, Client, Closed, acls, buf, create, flag, i32
 
@@ -146,6 +147,45 @@ L    list
 LS   lock % --no-wait -- true
 L    unlock free
 """
+# The first change of a record cannot be repeated, so each gets a new record, whose name is the @.
+# A key has the requests that create a record, and one that reads it. Each change has its needs, its
+# request, and a pattern that the read matches only after the change.
+FIRST_CHANGES = {
+    ("PUT /series/@?max=5", "PUT /series/@/refs/a", "GET /series/@"): (
+        ("LS", "PUT /series/@/refs/a/void?reason=r", "1 void"),
+        ("LS", "SERIES.VOID @ a r", "1 void"),
+        ("LS", "series void @ a --reason r", "1 void"),
+        ("LS", "PUT /series/@?max=9", "max 9"),
+        ("LS", "SERIES.CREATE @ MAX 9", "max 9"),
+        ("LS", "series create @ --max 9", "max 9")),
+    ("PUT /series/@?format={period}-{number}", "PUT /series/@/periods/p?last=5", "GET /series/@"): (
+        ("LS", "PUT /series/@/periods/p?last=9", "last p-9"),
+        ("LS", "series continue @ 9 --period p", "last p-9"),
+        ("LSR", "PUT /series/@/refs/a?period=p", "1 issued")),
+    ("PUT /series/@", "GET /series/@"): (
+        ("LS", "PUT /series/@?start=9", "start 9"),
+        ("L", "DELETE /series/@", "no series"),
+        ("L", "series delete @", "no series")),
+    ("PUT /seq/n@ 5", "GET /seq/n@"): (
+        ("LS", "PUT /seq/n@ 9", "^9"),
+        ("LS", "SET n@ 9", "^9"),
+        ("LS", "DELETE /seq/n@", "^-1"),
+        ("LS", "DEL n@", "^-1")),
+    ("POST /lock/@?owner=o&ttl_ms=600000", "GET /lock/@"): (
+        ("L", "PUT /lock/@?owner=o&number=#&ttl_ms=3600000", r"expires in \d{7} ms"),
+        ("L", "POST /lock/@?owner=o&ttl_ms=3600000", r"expires in \d{7} ms"),
+        ("L", "DELETE /lock/@?owner=o&number=#", "free"),
+        ("L", "unlock @", "free")),
+    ("SET @ o PX 600000", "GET /lock/@"): (
+        ("L", "PEXPIRE @ 3600000", r"expires in \d{7} ms"),
+        ("L", "SET @ o PX 3600000", r"expires in \d{7} ms"),
+        ("L", "DEL @", "free"),
+        ("L", "MULTI; DEL @; EXEC", "free"),
+        ("L", "EVAL return(redis.call('del','@')) 0", "free")),
+    ("znode create /@", "znode read /@"): (
+        ("LS", "znode write /@", "changed"),
+        ("L", "znode delete /@", "NoNode")),
+}
 SET_ACL = 7
 ZOOKEEPER = (
     ("LS", CREATE, create("/z")), ("LS", SET_DATA, buf("/z") + buf("x") + i32(-1)),
@@ -218,7 +258,7 @@ def _zookeeper(node, kind, body):
         with contextlib.closing(Client((node.host, node.zookeeper_port), 4000)) as client:
             client.ask(kind, body)
             error = client.reply()[2]
-        served = {CREATE: ("ok", "NodeExists"), DELETE: ("NoNode",)}.get(kind, ("ok",))
+        served = {CREATE: ("ok", "NodeExists"), DELETE: ("ok", "NoNode")}.get(kind, ("ok",))
         return NO_SPACE if error == -1 else SERVED if ERRORS[error] in served else ERRORS[error]
     except Closed:
         return UNAVAILABLE
@@ -229,11 +269,15 @@ def _zookeeper(node, kind, body):
 Way = namedtuple("Way", "name needs ask")
 
 
+def _timeout_ms(expected):
+    return {SERVED: 10_000, UNAVAILABLE: 300}.get(expected, 1000)
+
+
 def _rows(table, send):
     def way(needs, request):
         def ask(node, lock_number, expected):
             words = with_new_words(request).replace("#", str(lock_number))
-            return send(node, words, {SERVED: 10_000, UNAVAILABLE: 300}.get(expected, 1000))
+            return send(node, words, _timeout_ms(expected))
         return Way(request, needs, ask)
     return [way(*line.split(maxsplit=1)) for line in table.strip().splitlines()]
 
@@ -244,3 +288,57 @@ WAYS = [*HTTP_WAYS, *REDIS_WAYS, *_rows(COMMANDS, _command),
         *(Way(f"ZooKeeper request {kind}", needs,
               lambda node, *_, kind=kind, body=body: _zookeeper(node, kind, body))
           for needs, kind, body in ZOOKEEPER)]
+
+
+def _send(node, request, expected=SERVED):
+    """Sends a request in the protocol that its words belong to."""
+    first, second, *rest = request.split()
+    if first == "znode":
+        path = rest[0]
+        return _zookeeper(node, *{"create": (CREATE, create(path)),
+                                  "write": (SET_DATA, buf(path) + buf("changed") + i32(-1)),
+                                  "delete": (DELETE, buf(path) + i32(-1))}[second])
+    if second.startswith("/"):
+        return _http(node, request)
+    if first.isupper():
+        return _redis(node, request)
+    return _command(node, request, _timeout_ms(expected))
+
+
+class FirstChange:
+    """A new record, and a way that changes it for the first time."""
+
+    def __init__(self, requests, needs, request, pattern):
+        name = next(_words)
+        *self.preparation, self._read = (each.replace("@", name) for each in requests)
+        self.name, self.needs, self._pattern = request.replace("@", name), needs, pattern
+        self._lock_number = ""
+
+    def prepare(self, node):
+        for request in self.preparation:
+            wait_until(lambda request=request: _send(node, request) == SERVED, request)
+        if "#" in self.name:
+            self._lock_number = re.search(r"number (\d+)", self._describe(node))[1]
+
+    def ask(self, node, _lock_number, expected):
+        return _send(node, self.name.replace("#", self._lock_number), expected)
+
+    def is_done(self, node):
+        return bool(re.search(self._pattern, self._describe(node)))
+
+    def _describe(self, node):
+        target = self._read.split()[-1]
+        if self._read.startswith("znode"):
+            with contextlib.closing(Client((node.host, node.zookeeper_port), 4000)) as client:
+                client.ask(SYNC, buf(target))
+                client.ask(GET_DATA, buf(target) + flag(False))
+                client.reply()
+                _, _, error, body = client.reply()
+            return body.text() if ERRORS[error] == "ok" else ERRORS[error]
+        with http_client.Connection(node.http_endpoint) as connection:
+            return connection.request("GET", target).text
+
+
+def first_changes():
+    return [FirstChange(requests, *change)
+            for requests, changes in FIRST_CHANGES.items() for change in changes]
