@@ -51,6 +51,7 @@ def shape(command, line):
     """Replaces everything that may differ from run to run by a placeholder."""
     line = re.sub(r"\w{3}, \d\d \w{3} \d{4} \d\d:\d\d:\d\d GMT", "<date>", line)
     line = re.sub(r"(?<![\d.])\d+\.\d+\.\d+([-+][\w.]+)?(?![\w.])", "<version>", line)
+    line = re.sub(r"\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b", "<uuid>", line)
     if command.startswith("ticketd status"):
         line = re.sub(r"\b[0-9a-f]{16}\b", "<hash>", line)
         # Also replace a lone dash, which the output shows for a number that is not known yet.
