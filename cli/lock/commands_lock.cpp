@@ -1,4 +1,5 @@
 // lock: runs a command while holding a lock.
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -11,6 +12,7 @@
 #include <cstring>
 #include <mutex>
 #include <random>
+#include <system_error>
 #include <thread>
 
 #include "base/escaped.h"
@@ -70,21 +72,41 @@ std::string owner_prefix() {
   return std::string(host.data()) + ":";
 }
 
+/// Identifies this process's PID namespace. Sandboxes on one host use the same process ids.
+std::string owner_suffix() {
+  struct stat about {};
+  ::stat("/proc/self/ns/pid", &about);
+  return hex(about.st_ino).substr(8);  // the number has 32 bits
+}
+
 /// Returns a unique owner id, HOST:PID:RANDOM. The random part is needed because processes in
 /// different containers may have the same host name and process id.
 std::string new_owner() {
   std::random_device random;
   return owner_prefix() + std::to_string(::getpid()) + ":" +
-         hex(std::uint64_t{random()} << 32 | random());
+         hex(std::uint64_t{random()} << 32 | random()) + owner_suffix();
 }
 
 /// Returns true if `owner` is a `ticketd lock` that waits for this process. Only the environment
-/// can tell that about an owner with another host name, as seen from a container.
+/// can tell that about an owner with another host name or PID namespace.
 bool runs_under(const std::string& owner) {
   const std::string prefix = owner_prefix();
-  if (owner.starts_with(prefix)) return is_in_job_of(std::atoi(owner.c_str() + prefix.size()));
+  if (owner.starts_with(prefix) && owner.ends_with(owner_suffix())) {
+    return is_in_job_of(std::atoi(owner.c_str() + prefix.size()));
+  }
   const char* const inherited = std::getenv("TICKETD_LOCK_OWNER");
   return inherited != nullptr && owner == inherited;
+}
+
+/// Fails if the Renewer could not start, as after `unshare --pid` without --fork.
+Status check_threads() {
+  try {
+    std::thread([] {}).join();
+    return {};
+  } catch (const std::system_error& error) {
+    return Error{std::string("cannot start a thread to renew the lock: ") + error.what() +
+                 (error.code().value() == EINVAL ? "; add --fork to `unshare --pid`" : "")};
+  }
 }
 
 /// Renews the lock on a separate thread, so that a slow member cannot delay the forwarding of
@@ -297,8 +319,8 @@ class LockedRun {
 
   int run_command(const LockClient::Answer& held) {
     const std::uint64_t number = held.view.number;
-    const std::string children = "/proc/self/task/" + std::to_string(::getpid()) + "/children";
-    if (::access(children.c_str(), R_OK) != 0) {
+    if (!can_list_children()) {
+      const std::string children = "/proc/self/task/" + std::to_string(::getpid()) + "/children";
       print_error("warning: cannot read " + children +
                   ", so the lock does not cover the command's children; mount /proc");
     }
@@ -360,6 +382,10 @@ class LockedRun {
 
 int run_with_lock(const LockCommand& command, const Result<net::Security>& security,
                   const std::function<void()>& on_barred) {
+  if (const Status checked = check_threads(); !checked) {
+    print_error(checked.error().message);
+    return kExitLockError;
+  }
   const Result<Addresses> contacts = security ? contacts_of(command.target) : security.error();
   if (!contacts) {
     print_error(contacts.error().message);

@@ -137,7 +137,7 @@ class Watchdog {
     const bool was_seen = (signals_in(witness_, "ShdPnd") & bit_of(signal)) != 0;
     // A signal that also reached the watchdog came from `pkill -f`, and may have missed the job.
     const bool was_for_group = was_seen && take_signal(set_of({signal}), {}) == 0;
-    job_.signal(signal, was_for_group ? group_ : 0);
+    job_.signal(signal, was_for_group ? std::optional(group_) : std::nullopt);
     forwarded_ = signal;
     if (!was_seen) return;
     // Wait until the witness has discarded the signal, or the next one would not be forwarded.
@@ -239,7 +239,9 @@ const Job::Report& Job::wait() {
   sigset_t awaited = interrupts_.signals_;
   ::sigaddset(&awaited, SIGCHLD);
   int status = 0;
-  while (::waitpid(watchdog_, &status, WNOHANG) == 0) {
+  // Reap other children too, because process 1 of a container adopts all of its orphans.
+  for (pid_t child = 0; (child = ::waitpid(-1, &status, WNOHANG)) >= 0 && child != watchdog_;) {
+    if (child != 0) continue;
     const int signal = ::sigwaitinfo(&awaited, nullptr);
     if (signal > 0 && signal != SIGCHLD) ::sigqueue(watchdog_, SIGRTMIN, {.sival_int = signal});
   }

@@ -1,5 +1,6 @@
 #include "cli/lock/job_processes.h"
 
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -7,10 +8,62 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <iterator>
+#include <sstream>
 #include <utility>
 
 namespace ticketd::cli {
 namespace {
+
+/// Returns the value of a line "NAME:\tVALUE" in a file, or an empty string.
+std::string field_in(const std::string& path, std::string_view name) {
+  const std::string label = std::string(name) + ":\t";
+  std::ifstream file(path);
+  for (std::string line; std::getline(file, line);) {
+    if (line.starts_with(label)) return line.substr(label.size());
+  }
+  return "";
+}
+
+/// Returns the ids of /proc/`entry` in nested PID namespaces. The first is its id in /proc.
+std::vector<pid_t> ids_of(const std::string& entry) {
+  std::istringstream ids(field_in("/proc/" + entry + "/status", "NSpid"));
+  return {std::istream_iterator<pid_t>(ids), std::istream_iterator<pid_t>()};
+}
+
+/// Returns how many levels our PID namespace lies below the one that /proc shows: 0, except in a
+/// sandbox without its own /proc. Returns nullopt if /proc does not show this process at all.
+std::optional<std::size_t> namespace_depth() {
+  static const auto kDepth = []() -> std::optional<std::size_t> {
+    if (::access("/proc/self/status", R_OK) != 0) return std::nullopt;
+    const std::vector<pid_t> ids = ids_of("self");
+    return ids.empty() ? 0 : ids.size() - 1;
+  }();
+  return kDepth;
+}
+
+/// Returns the directory of a process in /proc, or one that does not exist.
+std::string directory_of(pid_t process) {
+  if (namespace_depth() == 0) return "/proc/" + std::to_string(process);
+  // The description of a pidfd has the id by which /proc knows the process.
+  const int handle = static_cast<int>(::syscall(SYS_pidfd_open, process, 0));
+  const std::string id = field_in("/proc/self/fdinfo/" + std::to_string(handle), "Pid");
+  if (handle >= 0) ::close(handle);
+  return "/proc/" + (id.empty() ? "0" : id);
+}
+
+/// Translates the id that /proc gives to a descendant or an ancestor of this process. Returns 0 if
+/// that process is gone, or is outside our PID namespace.
+pid_t from_proc(pid_t listed) {
+  const std::optional<std::size_t> depth = namespace_depth();
+  if (depth == 0) return listed;
+  const std::vector<pid_t> ids = ids_of(std::to_string(listed));
+  return depth && *depth < ids.size() ? ids[*depth] : 0;
+}
+
+pid_t parent_of(pid_t process) {
+  return from_proc(std::atoi(status_field(process, "PPid").c_str()));
+}
 
 bool is_watchdog(pid_t process) { return status_field(process, "Name") == kWatchdogName; }
 
@@ -50,28 +103,29 @@ std::set<pid_t> sessions_of(const std::vector<pid_t>& processes) {
 }  // namespace
 
 std::string status_field(pid_t process, std::string_view name) {
-  const std::string label = std::string(name) + ":\t";
-  std::ifstream status("/proc/" + std::to_string(process) + "/status");
-  for (std::string line; std::getline(status, line);) {
-    if (line.starts_with(label)) return line.substr(label.size());
-  }
-  return "";
+  return field_in(directory_of(process) + "/status", name);
 }
 
 std::vector<pid_t> children_of(pid_t process) {
   std::vector<pid_t> children;
   std::error_code failed;
-  const std::string threads = "/proc/" + std::to_string(process) + "/task";
+  const std::string threads = directory_of(process) + "/task";
   for (std::filesystem::directory_iterator at(threads, failed), end; at != end;
        at.increment(failed)) {
     std::ifstream list(at->path() / "children");
-    for (pid_t child = 0; list >> child;) children.push_back(child);
+    for (pid_t listed = 0; list >> listed;) {
+      if (const pid_t child = from_proc(listed); child > 0) children.push_back(child);
+    }
   }
   return children;
 }
 
+bool can_list_children() {
+  return !status_field(::getpid(), "Name").empty() &&
+         ::access("/proc/thread-self/children", R_OK) == 0;
+}
+
 bool is_in_job_of(pid_t holder) {
-  const auto parent_of = [](pid_t each) { return std::atoi(status_field(each, "PPid").c_str()); };
   for (pid_t child = ::getpid(), parent = ::getppid(); parent > 0;) {
     const pid_t next = parent_of(parent);
     if (next == holder && is_watchdog(parent)) {
@@ -119,7 +173,7 @@ std::set<pid_t> JobProcesses::find_daemons() const {
 
 void JobProcesses::claim() { claimed.merge(sessions_of(processes_of(*this))); }
 
-void JobProcesses::signal(int number, pid_t skipped) {
+void JobProcesses::signal(int number, std::optional<pid_t> skipped) {
   for (const pid_t process : processes_of(*this, number == SIGKILL)) {
     claimed.insert(::getsid(process));
     if (::getpgid(process) != skipped) ::kill(process, number);

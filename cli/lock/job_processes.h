@@ -1,8 +1,12 @@
 // Finds the processes of the command that `ticketd lock` runs.
+//
+// All ids are valid in this process's PID namespace, even if /proc belongs to an outer one. A
+// process group or session whose leader is outside the namespace has the id 0.
 #pragma once
 
 #include <sys/types.h>
 
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -13,9 +17,12 @@ namespace ticketd::cli {
 /// The process name of the watchdog. It differs from "ticketd" to survive `killall -9 ticketd`.
 inline constexpr const char* kWatchdogName = "lock-watchdog";
 
-/// Returns a field of /proc/PID/status, such as "PPid", or an empty string.
+/// Returns a field of /proc/PID/status, such as "State", or an empty string. Ids in the text may
+/// belong to another PID namespace.
 std::string status_field(pid_t process, std::string_view name);
 std::vector<pid_t> children_of(pid_t process);
+/// Returns false if children_of() finds nothing, because /proc does not show this process.
+bool can_list_children();
 /// Returns true if this process belongs to the job of the `ticketd lock` with the id `holder`.
 bool is_in_job_of(pid_t holder);
 
@@ -31,7 +38,7 @@ struct JobProcesses {
   /// are not mistaken for daemons.
   void claim();
   /// Claims the sessions, and signals the job's processes outside the process group `skipped`.
-  void signal(int number, pid_t skipped = 0);
+  void signal(int number, std::optional<pid_t> skipped = std::nullopt);
   /// Updates `surveyed` and `lasting`. Call this at regular intervals.
   void survey();
 

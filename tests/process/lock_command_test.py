@@ -12,8 +12,8 @@ import time
 import unittest
 
 from support import isolation
-from support.contender import (ERROR, LOST, NOT_TAKEN, SHORT_TTL, STUBBORN, WAITS, Contender,
-                               LockTest, shown)
+from support.contender import (ERROR, LOST, NOT_TAKEN, SHORT_TTL, WAITS, Contender, LockTest,
+                               shown)
 from support.harness import SLOWDOWN, TICKETD, ProcessTest, main, wait_until
 from support.http_client import curl
 from support.late_replies import LateReplies
@@ -80,14 +80,6 @@ class OneNode(LockTest):
         self.assertEqual([(0, "sent\n", ""), (NOT_TAKEN, "", "")],
                          [(answer.code, answer.out, answer.err) for answer in answers])
         self.assertGreater(self.shown()["expires_in_ms"], 300_000)
-
-    def test_the_command_is_terminated_if_a_lock_renewal_is_refused(self):
-        holder = self.contend(*SHORT_TTL, command=STUBBORN).started()
-        curl("-X", "DELETE", "-d", f"owner={self.shown()['owner']}", "-d",
-             f"number={holder.number}", f"{self.node.url}lock/{self.name}")
-        holder.expect("terminated")
-        self.assertEqual(LOST, holder.wait())
-        holder.expect("lost the lock .* refused to renew")
 
     def test_a_killed_waiter_gets_the_lock_only_briefly(self):
         holder = self.contend("--time-to-live", "1h").started()

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """The job of `ticketd lock`: its processes, its signals, and the terminal."""
 
+import itertools
 import os
 import pty
 import re
@@ -9,10 +10,12 @@ import shlex
 import signal
 import subprocess
 import sys
+import unittest
 
 from support import isolation
-from support.contender import LOST, NOT_TAKEN, SHORT_TTL, STUBBORN, LockTest, children_of, state_of
-from support.harness import SLOWDOWN, TICKETD, main, wait_until
+from support.contender import (ERROR, LOST, NOT_TAKEN, SHORT_TTL, STUBBORN, WAITS, Contender,
+                               LockTest, children_of, descendants_of, name_of, shown, state_of)
+from support.harness import SLOWDOWN, TICKETD, TIMING, main, wait_until
 
 # Survives all signals, and prints each one. SIGUSR2 ends it.
 COUNTS = (sys.executable, "-c", """
@@ -58,6 +61,41 @@ for _ in range(int(sys.argv[1])):
 # Like `su -c`, runs a command in a new session and waits for it. Also clears the environment.
 NEW_SESSION = ("setsid", "-wf", "env", "-i")
 
+UNSHARE = ("unshare", *(("--user", "--map-root-user") if os.geteuid() != 0 else ()))
+# A PID namespace that keeps the caller's /proc, in which all processes have other ids.
+SANDBOX = (*UNSHARE, "--pid", "--fork", "--kill-child")
+CONTAINER = (*SANDBOX, "--mount-proc")
+NO_SANDBOX = ("sanitizers need the /proc of their own namespace" if not TIMING else
+              "cannot create a PID namespace"
+              if subprocess.run([*CONTAINER, "true"], check=False).returncode != 0 else None)
+# Starts a bystander, runs a command, and prints its exit code. Then stays until the end of its
+# input, because the kernel kills all processes of a namespace when the first one exits.
+CALLER = ("sh", "-c", """trap : TERM; exec 3<&0; setsid cat <&3 &
+                         setpriv --pdeathsig KILL "$@"; echo "exit code $?"; wait""", "sh")
+# The places where `ticketd lock` may run. In all namespaces but the last two, the leaders of its
+# process group and of its session are outside.
+PLACES = {
+    "on a host": CALLER,
+    "in a sandbox": (*CONTAINER, *CALLER),
+    "in a sandbox with the /proc of its host": (*SANDBOX, *CALLER),
+    "in two such sandboxes": (*SANDBOX, *SANDBOX, *CALLER),
+    "with its own session in such a sandbox": (*SANDBOX, *CALLER, "setsid"),
+    "as process 1 of a container": (*CALLER, *CONTAINER, "setsid"),
+}
+KILLED = 128 + signal.SIGTERM
+# For each shape of job: a script in which "$@" is COUNTS, how often it runs that, and the exit code
+# after SIGTERM and SIGUSR2.
+SHAPES = {
+    "a plain program": ('echo "started $$ 0"; exec sleep 600', 0, KILLED),
+    "a program that survives SIGTERM": ('exec "$@"', 1, 0),
+    "a shell with children": ('"$@" & ("$@"; true); true', 2, KILLED),
+    "a pipeline": ('"$@" >&2 | "$@"', 2, KILLED),
+    "a shell that ignores SIGTERM": ('trap "" TERM USR2; "$@"; exit 7', 1, 7),
+    "a new process group": ('set -m; "$@" & wait', 1, KILLED),
+    "a new session": ('setsid "$@"; true', 1, KILLED),
+    "a stopped job": ('"$@"; true', 1, KILLED),
+}
+
 
 class Terminal:
     """An interactive bash with job control."""
@@ -94,27 +132,6 @@ class Terminal:
 
 
 class Processes(LockTest):
-    def test_after_sigterm_the_lock_is_held_until_the_whole_job_has_exited(self):
-        holder = self.contend(command=STUBBORN).started()
-        holder.process.terminate()
-        holder.expect("terminated")
-        wait_until(lambda: not state_of(holder.command), "the first process to end")
-        self.assert_exit(NOT_TAKEN, self.run_locked("--no-wait", "--", "true"))
-        self.assertEqual(128 + signal.SIGTERM, holder.finish())
-        self.assertFalse(self.shown()["held"])
-
-    def test_ticketd_lock_also_signals_and_waits_for_a_child_in_another_process_group(self):
-        # timeout(1) moves itself and its command into a new process group.
-        stubborn = '''trap "echo terminated" TERM; echo "started $$ $TICKETD_LOCK_NUMBER"
-                      while true; do sleep 600 & wait; done'''
-        holder = self.contend(command=("sh", "-c", 'timeout 600 sh -c "$0"; true', stubborn))
-        holder.started()
-        holder.process.terminate()
-        holder.expect("terminated")
-        self.assert_exit(NOT_TAKEN, self.run_locked("--no-wait", "--", "true"))
-        holder.process.kill()
-        wait_until(lambda: not state_of(holder.command), "the watchdog to kill the child", 10)
-
     def test_the_child_of_a_suspended_ticketd_lock_is_killed_before_the_lock_expires(self):
         holder = self.contend(*SHORT_TTL, command=STUBBORN).started()
         (child,) = children_of(holder.command)
@@ -235,6 +252,103 @@ class Processes(LockTest):
         self.assertEqual(-signal.SIGINT, holder.wait())
 
 
+class PlacedJob(Contender):
+    """A job of one of the SHAPES, which has started in one of the PLACES. Its process ids are those
+    that the test sees."""
+
+    def __init__(self, test, place, shape, *options):
+        self.name = f"{shape} {place}"
+        script, self.workers, self.exit_code = SHAPES[shape]
+        super().__init__(test, self.name, "--peer", test.node.peer, *options, "--",
+                         "bash", "-c", script, "bash", *COUNTS, under=PLACES[place])
+        self.expect_times("started", max(self.workers, 1))
+        everybody = descendants_of(self.process.pid)
+        watchdog = next(pid for pid in everybody if name_of(pid) == "lock-watchdog")
+        self.ticketd = next(pid for pid in everybody if watchdog in children_of(pid))
+        self.command = children_of(watchdog)[0]
+        self.members = [self.command, *descendants_of(self.command)]
+        self.bystander = wait_until(
+            lambda: next((pid for pid in everybody if name_of(pid) == "cat"), None), "a bystander")
+        if shape == "a stopped job":
+            for pid in self.members:
+                os.kill(pid, signal.SIGSTOP)
+
+    def expect_times(self, start, times):
+        self.log.wait(lambda: sum(line.startswith(start) for line in self.log.lines) >= times, 20)
+        found = sum(line.startswith(start) for line in self.log.lines)
+        assert found == times, f"expected {start!r} {times} times in {self.log.lines}"
+
+    def expect_end(self, exit_code):
+        self.expect(f"exit code {exit_code}$")
+        assert not any(map(state_of, self.members)), "a process of the job is left"
+        assert state_of(self.bystander) in ("R", "S"), "the bystander got a signal"
+
+
+@unittest.skipIf(NO_SANDBOX, NO_SANDBOX)
+class ShapesAndPlaces(LockTest):
+    def test_each_process_gets_each_signal_once_and_keeps_the_lock_until_it_exits(self):
+        for place, shape in itertools.product(PLACES, SHAPES):
+            with self.noting(f"{shape} {place}"):
+                job = PlacedJob(self, place, shape)
+                os.kill(job.ticketd, signal.SIGTERM)
+                if job.workers > 0:
+                    job.expect_times("got 1", job.workers)
+                    if job.exit_code == KILLED:
+                        wait_until(lambda pid=job.command: not state_of(pid), "the shell to end")
+                    os.killpg(os.getpgid(job.ticketd), signal.SIGTERM)
+                    job.expect_times("got 2", job.workers)
+                    self.assertTrue(shown(self.node, job.name)["held"])
+                    os.kill(job.ticketd, signal.SIGUSR2)
+                    job.expect_times("all: SIGTERM SIGTERM end", job.workers)
+                job.expect_end(job.exit_code)
+                self.assertFalse(shown(self.node, job.name)["held"])
+
+    def test_each_process_gets_sigterm_and_then_sigkill_when_the_lock_is_lost(self):
+        jobs = []
+        for place, shape in itertools.product(PLACES, SHAPES):
+            jobs.append(PlacedJob(self, place, shape, "--time-to-live", 12))
+            self.assert_exit(0, self.node.ticketd("unlock", jobs[-1].name))
+        for job in jobs:
+            with self.noting(job.name):
+                job.expect_times("got 1", job.workers)
+                job.expect_end(LOST)
+                job.expect("lost the lock .* refused to renew")
+
+    def test_without_a_usable_proc_there_is_a_warning_and_the_command_still_gets_signals(self):
+        for mount in ("mount -t tmpfs none /proc", "unshare --pid --fork mount -t proc none /proc"):
+            under = (*CONTAINER, "sh", "-c", f'{mount} && exec "$@"', "sh")
+            holder = self.contend(command=COUNTS, under=under).started()
+            holder.expect("warning: .* does not cover the command's children")
+            os.kill(children_of(holder.process.pid)[0], signal.SIGUSR2)
+            self.assertEqual(0, holder.wait())
+
+    def test_no_lock_is_taken_if_only_the_children_would_be_in_a_new_namespace(self):
+        self.assert_exit(ERROR, self.run_locked("--", "true", under=(*UNSHARE, "--pid")), "--fork")
+        self.assertFalse(self.shown()["held"])
+
+    def test_as_process_1_ticketd_lock_reaps_orphans_that_are_not_from_its_job(self):
+        under = (*CONTAINER, "sh", "-c", 'sleep 600 & exec "$@"', "sh")
+        holder = self.contend(under=under).started()
+        orphan = children_of(children_of(holder.process.pid)[0])[0]
+        os.kill(orphan, signal.SIGKILL)
+        wait_until(lambda: not os.path.exists(f"/proc/{orphan}"), "the zombie to disappear")
+        self.assertEqual(0, holder.finish())
+
+    def test_a_job_that_asks_for_its_own_lock_fails_on_either_side_of_a_sandbox(self):
+        again = (TICKETD, "lock", *self.lock, "--wait", 20, "--", "true")
+        for outside, inside in ((SANDBOX, ()), (CONTAINER, ()), ((), SANDBOX), ((), CONTAINER)):
+            holder = self.contend(command=(*inside, *again), under=outside)
+            holder.expect("already runs under the lock")
+            self.assertEqual(NOT_TAKEN, holder.wait())
+
+    def test_a_job_waits_for_a_holder_that_has_the_same_process_id_in_another_sandbox(self):
+        holder = self.contend(under=CONTAINER).started()
+        waiter = Contender(self, "outer", "--peer", self.node.peer, "--",
+                           TICKETD, "lock", *self.lock, "--", *WAITS, under=CONTAINER).waiting()
+        self.assertEqual(0, holder.finish())
+        self.assertEqual(0, waiter.started().finish())
+
+
 class Terminals(LockTest):
     def locked(self, *command, name=None):
         return shlex.join([str(TICKETD), "lock", name or self.name, *self.lock[1:], "--", *command])
@@ -289,6 +403,16 @@ class Terminals(LockTest):
         terminal.type("\x03", "got 1.*got 1")
         os.killpg(terminal.foreground(), signal.SIGUSR2)
         terminal.type("", "(all: SIGINT end.*){2}<prompt>")
+
+    @unittest.skipIf(NO_SANDBOX, NO_SANDBOX)
+    def test_ctrl_c_reaches_a_job_in_a_sandbox_once(self):
+        terminal = Terminal(self)
+        for sandbox, wrapper in itertools.product((SANDBOX, CONTAINER), ((), ("setsid",))):
+            line = f"{shlex.join(sandbox)} {self.locked(*wrapper, *COUNTS)}\n"
+            terminal.type(line, r"started \d")
+            terminal.type("\x03", "got 1")
+            os.kill(children_of(terminal.foreground())[0], signal.SIGUSR2)
+            terminal.type("", "all: SIGINT end.*<prompt>")
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 import json
 import subprocess
 from pathlib import Path
+from urllib.parse import quote
 
 from support.harness import SLOWDOWN, Cluster, ProcessTest, close_cleanly
 from support.http_client import curl
@@ -28,20 +29,29 @@ def state_of(pid):
     return "" if state in "ZX" else state
 
 
+def name_of(pid):
+    return Path(f"/proc/{pid}/comm").read_text("utf-8").strip()
+
+
 def children_of(pid):
     return [int(word) for word in
             Path(f"/proc/{pid}/task/{pid}/children").read_text("ascii").split()]
 
 
+def descendants_of(pid):
+    return [each for child in children_of(pid) for each in (child, *descendants_of(child))]
+
+
 def shown(node, name):
-    return json.loads(curl("-H", "Accept: application/json", f"{node.url}lock/{name}").body)
+    url = f"{node.url}lock/{quote(name, safe='')}"
+    return json.loads(curl("-H", "Accept: application/json", url).body)
 
 
 class Contender:
     """A `ticketd lock` in the background."""
 
-    def __init__(self, test, *arguments):
-        self.process = spawn(["lock", *arguments], under=("env", "--default-signal"),
+    def __init__(self, test, *arguments, under=()):
+        self.process = spawn(["lock", *arguments], under=("env", "--default-signal", *under),
                              stdin=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.log = Log()
         self.log.follow(self.process.stdout)
@@ -96,8 +106,8 @@ class LockTest(ProcessTest):
     def run_locked(self, *arguments, **options):
         return ticketd("lock", *self.lock, *arguments, **options)
 
-    def contend(self, *options, command=WAITS):
-        return Contender(self, *self.lock, *options, "--", *command)
+    def contend(self, *options, command=WAITS, under=()):
+        return Contender(self, *self.lock, *options, "--", *command, under=under)
 
     def shown(self):
         return shown(self.node, self.name)
