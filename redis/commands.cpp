@@ -54,6 +54,8 @@ constexpr auto kCommands = std::to_array<Command>({
     {CommandId::kPersist, "PERSIST", kLock, 2, 2, "write fast", nullptr, Keys::kFirst},
     {CommandId::kPexpire, "PEXPIRE", kLock, 3, kAny, "write fast", nullptr, Keys::kFirst},
     {CommandId::kExpire, "EXPIRE", kLock, 3, kAny, "write fast", nullptr, Keys::kFirst},
+    {CommandId::kPexpireAt, "PEXPIREAT", kLock, 3, kAny, "write fast", nullptr, Keys::kFirst},
+    {CommandId::kExpireAt, "EXPIREAT", kLock, 3, kAny, "write fast", nullptr, Keys::kFirst},
     {CommandId::kPttl, "PTTL", kLock, 2, 2, "readonly fast", nullptr, Keys::kFirst},
     {CommandId::kTtl, "TTL", kLock, 2, 2, "readonly fast", nullptr, Keys::kFirst},
     {CommandId::kLockNumber, "LOCK.NUMBER", kLock, 3, 3, "readonly fast", nullptr, Keys::kFirst},

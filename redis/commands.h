@@ -37,6 +37,8 @@ enum class CommandId : std::uint8_t {
   kPersist,
   kPexpire,
   kExpire,
+  kPexpireAt,
+  kExpireAt,
   kPttl,
   kTtl,
   kLockNumber,

@@ -1,5 +1,6 @@
 // Lock commands and scripts. Each runs as one transaction of the lock service. Any node can run
 // these transactions, so clients are never redirected.
+#include <chrono>
 #include <utility>
 #include <variant>
 
@@ -71,6 +72,8 @@ void Connection::transact(std::uint64_t place, const std::shared_ptr<LockCall>& 
   call_begun();
   ++reads_;
   ++changes_;
+  call->wall_clock_ms =
+      std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
   run_lock_call(place, call);
 }
 

@@ -20,7 +20,8 @@ bool is_watch(const LockCall& call) {
 Result<std::string> attempt_command(LockCall& call, lock::Draft& draft, Protocol protocol) {
   // The locks that are watched already count toward the draft's limit, as they will for EXEC.
   if (is_watch(call)) call.watches->are_unchanged(draft);
-  const auto value = run_lock_command(*call.command, views_of(call.words), draft, call.principal);
+  const auto value = run_lock_command(*call.command, views_of(call.words), draft, call.principal,
+                                      call.wall_clock_ms);
   if (!value) return value.error();
   std::string bytes;
   ReplyWriter(bytes, protocol).value(*value);
@@ -37,7 +38,8 @@ Result<std::string> attempt_transaction(LockCall& call, lock::Draft& draft, Prot
   }
   std::vector<Value> results;
   for (const Transaction::Words& words : call.transaction->lock_commands()) {
-    auto value = run_lock_command(*find_command(words[0]), views_of(words), draft, call.principal);
+    auto value = run_lock_command(*find_command(words[0]), views_of(words), draft, call.principal,
+                                  call.wall_clock_ms);
     if (!value)
       return Error{"EXECABORT Transaction discarded because of: " + value.error().message};
     results.push_back(*std::move(value));
@@ -58,8 +60,8 @@ Result<std::string> attempt_script(LockCall& call, lock::Draft& draft, Interpret
       return Error{"ERR a script cannot use both locks and counters"};
     }
     uses_locks = is_for_locks;
-    return is_for_locks ? run_lock_command(**command, arguments, draft, call.principal)
-                        : call.counter.call(**command, arguments, call.principal);
+    if (!is_for_locks) return call.counter.call(**command, arguments, call.principal);
+    return run_lock_command(**command, arguments, draft, call.principal, call.wall_clock_ms);
   };
   const std::vector<std::string_view> views = views_of(call.words);
   const Arguments all(views);

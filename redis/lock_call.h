@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -41,6 +42,8 @@ struct LockCall {
   std::shared_ptr<Transaction> transaction{};
 
   std::size_t script_keys = 0;
+  /// This node's clock when the call began to run. All attempts use it, to get equal results.
+  std::int64_t wall_clock_ms = 0;
   ScriptCounter counter{};
   /// The encoded reply of the last attempt.
   Result<std::string> reply = std::string();

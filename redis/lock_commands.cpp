@@ -24,21 +24,22 @@ constexpr std::string_view kNotPositive = "ERR invalid expire time: it must be g
 
 Value integer_reply(std::int64_t value) { return value; }
 
-/// Parses a time to live and multiplies it by `unit_ms` to get milliseconds. Returns 0 if the time
-/// is not positive.
-Result<std::uint64_t> parse_ttl_ms(std::string_view text, std::int64_t unit_ms) {
-  const std::optional<std::int64_t> ttl = parse_integer(text);
-  if (!ttl) return Error{std::string(kNotAnInteger)};
-  if (*ttl > static_cast<std::int64_t>(lock::kTtlMsMax) / unit_ms ||
-      *ttl < std::numeric_limits<std::int64_t>::min() / unit_ms) {
+/// Parses a time in units of `unit_ms`, and returns the milliseconds from `now_ms` until then, or 0
+/// if that time has come. `now_ms` is 0 for a duration, and the wall clock for a date.
+Result<std::uint64_t> parse_ttl_ms(std::string_view text, std::int64_t unit_ms,
+                                   std::int64_t now_ms) {
+  const std::optional<std::int64_t> time = parse_integer(text);
+  if (!time) return Error{std::string(kNotAnInteger)};
+  if (*time > (now_ms + static_cast<std::int64_t>(lock::kTtlMsMax)) / unit_ms ||
+      *time < std::numeric_limits<std::int64_t>::min() / unit_ms) {
     return Error{"ERR invalid expire time: the limit is " + std::to_string(lock::kTtlMsMax) +
-                 " ms"};
+                 (now_ms == 0 ? " ms" : " ms from now")};
   }
-  return static_cast<std::uint64_t>(std::max<std::int64_t>(*ttl, 0) * unit_ms);
+  return static_cast<std::uint64_t>(std::max(*time * unit_ms, now_ms) - now_ms);
 }
 
 Result<std::uint64_t> parse_positive_ttl_ms(std::string_view text, std::int64_t unit_ms) {
-  Result<std::uint64_t> ttl_ms = parse_ttl_ms(text, unit_ms);
+  Result<std::uint64_t> ttl_ms = parse_ttl_ms(text, unit_ms, 0);
   if (ttl_ms && *ttl_ms == 0) return Error{std::string(kNotPositive)};
   return ttl_ms;
 }
@@ -167,9 +168,10 @@ Value remove_locks(Arguments names, lock::Draft& draft) {
   return removed;
 }
 
-Result<Value> expire_lock(Arguments arguments, std::int64_t unit_ms, lock::Draft& draft) {
+Result<Value> expire_lock(Arguments arguments, std::int64_t unit_ms, std::int64_t now_ms,
+                          lock::Draft& draft) {
   if (arguments.size() > 3) return Error{"ERR wrong number of arguments: locks take no options"};
-  const auto ttl_ms = parse_ttl_ms(arguments[2], unit_ms);
+  const auto ttl_ms = parse_ttl_ms(arguments[2], unit_ms, now_ms);
   if (!ttl_ms) return ttl_ms.error();
   if (*ttl_ms == 0) return remove_locks(arguments.subspan(1, 1), draft);
   const std::string* owner = draft.owner(arguments[1]);
@@ -230,6 +232,8 @@ Arguments integers_of(const Command& command, Arguments arguments) {
     case CommandId::kOfCounters:
     case CommandId::kExpire:
     case CommandId::kPexpire:
+    case CommandId::kExpireAt:
+    case CommandId::kPexpireAt:
     case CommandId::kGetRange:
       return arguments.subspan(2);
     default:
@@ -263,7 +267,7 @@ bool fails_in_redis_too(const Error& error) {
 }
 
 Result<Value> run_lock_command(const Command& command, Arguments arguments, lock::Draft& draft,
-                               access::Principal& principal) {
+                               access::Principal& principal, std::int64_t wall_clock_ms) {
   const KeyList keys = keys_of(command, arguments);
   if (auto checked = check_lock_keys(keys, draft, principal); !checked) return checked.error();
   const auto is_held = [&draft](std::string_view name) { return draft.owner(name) != nullptr; };
@@ -299,9 +303,13 @@ Result<Value> run_lock_command(const Command& command, Arguments arguments, lock
     case CommandId::kExists:
       return integer_reply(std::ranges::count_if(keys, is_held));
     case CommandId::kPexpire:
-      return expire_lock(arguments, kMillisecond, draft);
+      return expire_lock(arguments, kMillisecond, 0, draft);
     case CommandId::kExpire:
-      return expire_lock(arguments, kSecond, draft);
+      return expire_lock(arguments, kSecond, 0, draft);
+    case CommandId::kPexpireAt:
+      return expire_lock(arguments, kMillisecond, wall_clock_ms, draft);
+    case CommandId::kExpireAt:
+      return expire_lock(arguments, kSecond, wall_clock_ms, draft);
     case CommandId::kPttl:
       return time_to_live(keys[0], kMillisecond, draft);
     case CommandId::kTtl:

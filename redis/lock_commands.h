@@ -1,6 +1,8 @@
 // The commands for locks, such as GET, SET and DEL. A key is a lock, and its value is the owner.
 #pragma once
 
+#include <cstdint>
+
 #include "base/result.h"
 #include "net/access/principal.h"
 #include "redis/commands.h"
@@ -15,9 +17,10 @@ namespace ticketd::redis {
 
 /// Runs a command for which is_lock_command() is true. The caller must have checked the number of
 /// arguments. `principal` must have permission for every key, or the command fails. On error, the
-/// command has changed nothing, and the message is the complete error reply.
+/// command has changed nothing, and the message is the complete error reply. EXPIREAT and PEXPIREAT
+/// subtract `wall_clock_ms` from their date to get a time to live.
 Result<Value> run_lock_command(const Command& command, Arguments arguments, lock::Draft& draft,
-                               access::Principal& principal);
+                               access::Principal& principal, std::int64_t wall_clock_ms);
 
 /// Returns the command for locks or counters that a redis.call() names. Requires an argument.
 Result<const Command*> command_of_script(Arguments arguments, const CounterKeys& counters);

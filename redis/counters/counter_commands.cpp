@@ -109,6 +109,8 @@ constexpr auto kCounterCommands = [] {
       for_counters("PSETEX", kAdvance, set_expiring_counter),
       for_expiry("EXPIRE"),
       for_expiry("PEXPIRE"),
+      for_expiry("EXPIREAT"),
+      for_expiry("PEXPIREAT"),
       for_expiry("PERSIST"),
       for_counters("DEL", kDelete, remove_counters, kAll),
       for_counters("UNLINK", kDelete, remove_counters, kAll),

@@ -35,6 +35,7 @@ constexpr auto kUnsupported = std::to_array<Unsupported>({
      "over HTTP"},
     {"APPEND FLUSHALL FLUSHDB GETDEL GETEX RENAME SETRANGE ",
      "ticketd has only locks and counters. Keep other data, such as a cache, in Redis"},
+    {"EXPIRETIME PEXPIRETIME ", "a lock has a time to live, not a date. Use TTL or PTTL"},
     {"KEYS SCAN ", "list counters with `ticketd list`, and locks with GET /lock over HTTP"},
 });
 

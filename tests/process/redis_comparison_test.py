@@ -26,7 +26,7 @@ ERROR = "an error"
 # In these templates, %K is the key for which clients race.
 RACING_FOR_LOCKS = ("SET %K %T NX", "SET %K %T NX EX 3600", "SET %K ann XX", "GETSET %K %T",
                     "MSETNX %K %T b %T", "DEL %K", "DEL %K b", "MGET %K b", "EXPIRE %K 3600",
-                    "EXPIRE %K 7200", "PERSIST %K", "TTL %K")
+                    "EXPIRE %K 7200", "EXPIREAT %K 1", "PERSIST %K", "TTL %K")
 RACING_FOR_COUNTERS = ("INCR %K", "INCRBY %K 5", "GET %K", "SETNX %K %N", "SET %K %N", "EXISTS %K")
 # Runs the first of three commands, and then one of the others, depending on the result. Each
 # command has ten places in ARGV, beginning with its length.

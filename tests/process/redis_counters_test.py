@@ -56,6 +56,7 @@ class SharedCluster(CounterTest):
                 (f"SET {key} 11", "ERR SET must move a counter forward, but the sequence is"),
                 (f"SET {key} 20 PX 1", "OK"), (f"SETEX {key} 1 21", "OK"), (f"EXPIRE {key} 0", 0),
                 (f"EXPIRE {key} 9 NX", 0), (f"PERSIST {key}", 0), (f"PTTL {key}", -1),
+                (f"EXPIREAT {key} 1", 0), (f"PEXPIREAT {key} 1", 0),
                 (f"DEL {key}", "--allow-delete"), (f"INCR {key}", 22), (f"INCR {key}", 23),
                 ("MULTI", "OK"), (f"INCR {key}", "QUEUED"), (f"EXPIRE {key} 9", "QUEUED"),
                 (f"TICKET.GET {key}", "QUEUED"), ("EXEC", [24, 0, 24]))

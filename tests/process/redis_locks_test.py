@@ -3,10 +3,14 @@
 
 import json
 import logging
+import sys
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
-from support.harness import Cluster, ProcessTest, absent, close_cleanly, main, scaled
+from support import markdown
+from support.harness import Cluster, ProcessTest, absent, close_cleanly, main, scaled, wait_until
 from support.http_client import curl
 from support.redis_client import Connection, request
 
@@ -26,6 +30,14 @@ for _, name in ipairs(KEYS) do
 end
 return #KEYS
 """
+
+
+class Libraries(unittest.TestCase):
+    def test_the_table_of_libraries_names_exactly_the_files_that_run_one(self):
+        here = Path(__file__)
+        rows = markdown.rows("docs/moving-from-redis.md", "## Libraries")
+        self.assertEqual({here, *here.parent.glob("redis_programs/*.*")},
+                         {here.parent / name for row in rows for name in markdown.names(row[2])})
 
 
 @unittest.skipIf(NO_REDIS_PY, NO_REDIS_PY)
@@ -106,6 +118,39 @@ class RedisLocks(ProcessTest):
             connection.end()
             replies = [str(connection.reply()) for _ in steps]
         self.assertEqual([reply for _, reply in steps], replies)
+
+    def cronlock(self, node, job, grace_s, release_s=86400):
+        """Sends the commands of cronlock, as lines, and runs `job` if it gets the lock. The value
+        of the lock is the date until which other machines leave it alone."""
+        with Connection((node.host, node.redis_port)) as connection:
+            def ask(line):
+                connection.send(f"{line}\r\n".encode())
+                return connection.reply()
+            self.assertEqual(["PONG", "OK"], [ask("PING"), ask("SELECT 0")])
+            now = int(time.time())
+            if ask(f"SETNX cronlock.job {now + release_s}") != 1 and (
+                    int(ask("GET cronlock.job")) >= now
+                    or int(ask(f"GETSET cronlock.job {now + release_s}")) > now):
+                return "skipped"
+            job()
+            self.assertEqual(now + release_s, int(ask(f"GETSET cronlock.job {now + grace_s}")))
+            self.assertEqual(1, ask(f"EXPIREAT cronlock.job {now + grace_s}"))
+            return "done"
+
+    def test_the_commands_of_cronlock_run_a_job_once_and_leave_no_lock_behind(self):
+        first, second, third = (self.cluster[node_id] for node_id in (1, 2, 3))
+        client = self.client(third)
+
+        def is_skipped_elsewhere():
+            self.assertEqual("skipped", self.cronlock(second, self.fail, grace_s=600))
+        self.assertEqual("done", self.cronlock(first, is_skipped_elsewhere, grace_s=600))
+        is_skipped_elsewhere()
+        self.assertTrue(500 < client.ttl("cronlock.job") <= 600)
+        self.assertEqual(1, client.delete("cronlock.job"))  # CRONLOCK_RESET
+        # A machine dies during its job, and its date passes. Another one takes the lock over.
+        self.assertRaises(SystemExit, self.cronlock, first, sys.exit, grace_s=600, release_s=-5)
+        self.assertEqual("done", self.cronlock(third, is_skipped_elsewhere, grace_s=2))
+        wait_until(lambda: not client.exists("cronlock.job"), "the lock to expire")
 
     def test_a_cluster_client_keeps_its_lock_when_the_leader_changes(self):
         logging.getLogger("redis.cluster").setLevel(logging.CRITICAL)

@@ -47,10 +47,11 @@ COMMANDS = {
     "SCRIPT EXISTS x": ANY,
     "UNLINK a": "lock", "SETEX a 1 b": "lock", "PSETEX a 1 b": "lock", "GETSET a b": "lock",
     "MSET a b": "lock", "MSETNX a b": "lock", "MGET a": "lock", "GETRANGE a 0 1": "lock",
-    "PERSIST a": "lock",
+    "PERSIST a": "lock", "EXPIREAT a 1": "lock", "PEXPIREAT a 1": "lock",
     # The key n is a counter.
     "INCR n": "take", "INCRBY n 2": "take", "SET n 0 NX": "take", "SETNX n 0": "take",
     "EXPIRE n 1": "take", "PEXPIRE n 1": "take", "PERSIST n": "take",
+    "EXPIREAT n 1": "take", "PEXPIREAT n 1": "take",
     "SET n 0": "advance", "SET n 1 NX": "advance", "SETNX n 1": "advance", "SETEX n 1 0": "advance",
     "PSETEX n 1 0": "advance", "GET n": "read", "MGET n": "read", "EXISTS n": "read",
     "TTL n": "read", "PTTL n": "read", "DEL n": "delete", "UNLINK n": "delete",

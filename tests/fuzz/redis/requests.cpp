@@ -124,6 +124,7 @@ void check_in_transaction(const Command& command, Arguments arguments) {
 /// Runs a lock command or an EVAL script, and checks that the leader could decode the resulting
 /// changes.
 void check_with_locks(const Command& command, Arguments arguments) {
+  constexpr std::int64_t kWallClockMs = 1'000'000;
   static Interpreter interpreter;
   access::Guard guard;
   access::Principal principal(guard, "127.0.0.1");
@@ -134,10 +135,10 @@ void check_with_locks(const Command& command, Arguments arguments) {
     const auto called = command_of_script(words, kCounters);
     if (!called) return called.error();
     if (!is_lock_command(**called)) return Value();
-    return run_lock_command(**called, words, draft, principal);
+    return run_lock_command(**called, words, draft, principal, kWallClockMs);
   };
   if (is_lock_command(command)) {
-    const bool has_failed = !run_lock_command(command, arguments, draft, principal);
+    const bool has_failed = !run_lock_command(command, arguments, draft, principal, kWallClockMs);
     ENSURE(!has_failed || !lock::is_change(draft.commit()));
   } else if (const auto bytecode = interpreter.compile(arguments[1])) {
     const Arguments keys = arguments.subspan(3, keys_of(command, arguments).size());

@@ -1,11 +1,16 @@
 """Random Redis commands and Lua scripts, including wrong ones."""
 
+import time
+
 LOCKS = ("a", "b", "c")
 COUNTERS = ("n1", "n2")
 TOKENS = ("ann", "ann", "ann", "bob", "17")
 # Times to live are whole hours, so that both servers agree on them after rounding.
 SECONDS = (3600, 7200, 3600, 0, -1, "x", "1.5")
 MILLISECONDS = (3_600_000, 7_200_000, 3_600_000, 0, -1, "")
+NOW = int(time.time())
+DATES = (NOW + 3600, NOW + 7200, NOW + 3600, NOW - 1, 3600, 0, -1, "x")
+DATES_MS = (*((NOW + seconds) * 1000 for seconds in (3600, 7200, 3600, -1)), NOW, -2**63, "1.5")
 POSITIONS = (0, 1, 2, 9, -1, -2, -9, "x")
 
 # In these templates, each capital letter after a % is replaced with a random word of its kind.
@@ -14,13 +19,14 @@ LOCK_COMMANDS = (
     "SET %L %T NX XX", "SETNX %L %T", "SETEX %L %S %T", "PSETEX %L %M %T", "GETSET %L %T",
     "MSET %L %T %L %T", "MSETNX %L %T %L %T", "MSETNX %L %T %L", "GET %L", "GET", "MGET %L %L",
     "GETRANGE %L %P %P", "EXISTS %L %L", "DEL %L", "UNLINK %L %L", "EXPIRE %L %S",
-    "PEXPIRE %L %M", "PERSIST %L", "TTL %L", "SREM %L x")
+    "PEXPIRE %L %M", "EXPIREAT %L %D", "PEXPIREAT %L %F", "PERSIST %L", "TTL %L", "SREM %L x")
 COUNTER_COMMANDS = (
     "INCR %C", "INCR %C", "INCRBY %C %N", "GET %C", "MGET %C %C", "EXISTS %C", "EXISTS %C %C",
     "SET %C %N", "SET %C %N NX", "SETNX %C %N", "TTL %C", "DEL %C %C", "UNLINK %C")
-WRONG_TIMES = ("SET %C %N EX 0", "SET %C %N NX PX -1", "SET %C %N EX 5 PX 7", "SETEX %C 0 %N")
+WRONG_TIMES = ("SET %C %N EX 0", "SET %C %N NX PX -1", "SET %C %N EX 5 PX 7", "SETEX %C 0 %N",
+               f"EXPIREAT %L {2**63 - 1}", f"EXPIREAT %L {-2**63}", f"PEXPIREAT %L {2**63}")
 WORDS = {"L": LOCKS, "C": COUNTERS, "T": TOKENS, "S": SECONDS, "M": MILLISECONDS, "P": POSITIONS,
-         "N": (0, 1, 5, 40, 1000)}
+         "D": DATES, "F": DATES_MS, "N": (0, 1, 5, 40, 1000)}
 
 ATOMS = ("nil", "true", "false", "0", "1", "2", "3", "-1", "1.5", "-0.5", "2^40", "'2'", "'1.9'",
          "''", "'abc'", "'-NO way'", "'a\\nb'", "'a\\tb'", "ARGV[1]", "KEYS", "{}", "{7, 8, 9}")
@@ -41,7 +47,7 @@ EXPRESSIONS = (
     "{redis.error_reply(E).err}", "redis.error_reply(E)", "hours(redis.call(R))",
     "hours(redis.call(R))", "hours(redis.pcall(R))", "caught(pcall(redis.call, R))",
     "hours(redis.pcall('getrange', 'a', E, E))", "hours(redis.pcall('getrange', 'a', '00', 1))",
-    "hours(redis.pcall('hset', 'h', 1, 2))")
+    "hours(redis.pcall('expireat', 'a', '01'))", "hours(redis.pcall('hset', 'h', 1, 2))")
 # These functions hide what may differ: the texts of errors, addresses, and elapsed time.
 PRELUDE = """
 local function text(v) return type(v) == 'table' and 'table' or tostring(v) end

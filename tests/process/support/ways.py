@@ -125,6 +125,8 @@ LS   MULTI; PERSIST kept; SET % t PX 1; EXEC
 LS   EVAL return(redis.call('set','%','t','PX',1)) 0
 L    DEL %
 L    UNLINK %
+L    EXPIREAT % 1
+L    PEXPIREAT % 1
 L    SREM free other
 L    GET kept
 L    MGET kept free
