@@ -132,9 +132,9 @@ Result<std::vector<ConfigLine>> parse_config(std::string_view text, const std::s
     Result<ConfigLine> parsed = parse_line(line);
     if (!parsed) return Error{place + parsed.error().message};
     parsed->number = number;
-    const auto before = std::find_if(lines.begin(), lines.end(), [&](const ConfigLine& other) {
-      return other.row == parsed->row && !other.row->accepts.repeats;
-    });
+    const auto before = parsed->row->accepts.repeats
+                            ? lines.end()
+                            : std::ranges::find(lines, parsed->row, &ConfigLine::row);
     if (before != lines.end()) {
       return Error{place + parsed->row->name + " is already set on line " +
                    std::to_string(before->number)};

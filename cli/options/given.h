@@ -48,6 +48,10 @@ struct Given {
     values[option.index()] = std::move(texts);
     origins[option.index()] = std::move(origin);
   }
+  void add(Option option, std::string text, Origin origin) {
+    values[option.index()].push_back(std::move(text));
+    origins[option.index()] = std::move(origin);
+  }
   const Origin& origin(Option option) const { return origins[option.index()]; }
   /// Returns the option as the user wrote it, such as "--raft-port", "TICKETD_RAFT_PORT" or
   /// "ticketd.conf:7: raft_port".

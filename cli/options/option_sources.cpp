@@ -110,9 +110,7 @@ Status add_file(Given& given, const Surroundings& surroundings) {
       alone.set(row, {line.value}, origin);
       if (Values(alone).fault()) wrong.insert(&row);
     }
-    std::vector<std::string> values = file.all(row);
-    values.push_back(line.value);
-    file.set(row, std::move(values), std::move(origin));
+    file.add(row, line.value, std::move(origin));
   }
   if (may_do_without && is_closed(file, surroundings)) return {};
   if (is_found) given.set("config", {name}, {Origin::Source::kService, {}});
