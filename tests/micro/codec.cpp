@@ -64,7 +64,7 @@ void encode_append_response(benchmark::State& state) { encode(state, append_resp
 void decode_append_response(benchmark::State& state) { decode(state, append_response()); }
 
 BENCHMARK(encode_append_request)->ArgName("entries")->Arg(1)->Arg(64);
-BENCHMARK(decode_append_request)->ArgName("entries")->Arg(1)->Arg(64);
+BENCHMARK(decode_append_request)->ArgName("entries")->Arg(1)->Arg(64)->Arg(net::kEntriesMax);
 BENCHMARK(encode_append_response);
 BENCHMARK(decode_append_response);
 
