@@ -14,10 +14,11 @@ namespace ticketd::raft {
 ///   5  more ephemeral nodes for each session of the tree; commands of the lock service
 ///   6  ticket commands that create a sequence below the start value of new sequences, or serve
 ///      Redis counters; commands of the series service
+///   7  series commands of version 2 (see series::Batch)
 using LogFormat = std::uint32_t;
 
 inline constexpr LogFormat kOldestLogFormat = 3;
-inline constexpr LogFormat kNewestLogFormat = 6;
+inline constexpr LogFormat kNewestLogFormat = 7;
 /// The first log format that supports permanent learners. Older releases would promote such a
 /// learner if it rejoined with an empty disk.
 inline constexpr LogFormat kLearnersStaySince = 4;

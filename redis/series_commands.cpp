@@ -40,7 +40,8 @@ Result<Keywords> keywords_of(Arguments pairs, std::initializer_list<std::string_
 Status parse_declare(Arguments arguments, access::Principal& principal, series::Request& request) {
   const Result<Keywords> given = keywords_of(arguments.subspan(2), {"FORMAT", "START", "MAX"});
   if (!given) return given.error();
-  series::Declare declare{.series = std::string(arguments[1]), .is_explicit = !given->empty()};
+  series::Declare declare{.series = std::string(arguments[1])};
+  declare.omit({!given->contains("FORMAT"), !given->contains("START"), !given->contains("MAX")});
   declare.may_advance = principal.may(access::Permission::kAdvance, {declare.series});
   for (const auto& [keyword, value] : *given) {
     if (keyword == "FORMAT") {

@@ -13,6 +13,7 @@
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <initializer_list>
 #include <limits>
 #include <optional>
 #include <string>
@@ -53,6 +54,17 @@ struct FieldWriter {
     out.u8(static_cast<std::uint8_t>(choice));
   }
   void flag(bool flag) { choice(flag, true); }
+  /// Up to eight flags in one byte. If only the first can be true, that is the byte of flag().
+  void flags(std::initializer_list<const bool*> all) {
+    unsigned bits = 0, position = 0;
+    for (const bool* each : all) bits |= (*each ? 1U : 0U) << position++;
+    out.u8(static_cast<std::uint8_t>(bits));
+  }
+  /// A number that a later release has added at the very end of a record or a reply. It is left out
+  /// if it is 0, so that earlier releases can read the rest.
+  void appended(std::uint64_t number) {
+    if (number != 0) out.varint(number);
+  }
   /// Returns true if there is a value, which the caller must list next.
   template <class T>
   bool present(const std::optional<T>& value) {
@@ -109,6 +121,14 @@ struct FieldReader {
     choice = static_cast<Choice>(code);
   }
   void flag(bool& flag) { choice(flag, true); }
+  void flags(std::initializer_list<bool*> all) {
+    unsigned bits = in.u8();
+    for (bool* each : all) *each = std::exchange(bits, bits / 2) % 2 == 1;
+    require(bits == 0);
+  }
+  void appended(std::uint64_t& value) {
+    if (in.remaining() > 0) number(value, 1);
+  }
   template <class T>
   bool present(std::optional<T>& value) {
     bool is_present = false;

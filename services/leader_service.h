@@ -85,6 +85,8 @@ class LeaderService : public Proposer<Request, Outcome> {
     };
     if (auto refusal = this->closed()) {
       done(Answers(asked.size(), *refusal));
+    } else if (!adapt_to_log_format(asked.front())) {
+      done(Answers(asked.size(), Refusal{Reason::kBusy, std::string(kNeedsNewerFormat)}));
     } else if (is_read(effect_of(asked.front()))) {
       serve_reads(std::move(asked), timeout, std::move(done));
     } else {
@@ -121,6 +123,9 @@ class LeaderService : public Proposer<Request, Outcome> {
   /// Answers a read from the leader's state, which has every change that was acknowledged before.
   /// Should use only records that are cached, or that needs_of() names.
   virtual Answer read(const Request& request) = 0;
+  /// Rewrites a request that the active log format does not allow, or returns false if that is not
+  /// possible. Sees only the first change of a group.
+  virtual bool adapt_to_log_format(Request& /*request*/) const { return true; }
   /// Called before read(), and again after the keys have been loaded.
   virtual Needs needs_of(const Request& /*read*/) const { return {}; }
   /// Returns the reason if the leader must not queue this change. An override must end with full().
@@ -213,7 +218,9 @@ class LeaderService : public Proposer<Request, Outcome> {
     // leader checks that the format allows the service. The same holds for a retry: a member that
     // is catching up may see an old format by then, and its refusal would deny the first attempt.
     if (host().state().position().index != raft::Index(0)) {
-      const std::string old = this->machine().obstacle(host().log_format());
+      const std::string old = adapt_to_log_format(requests.front())
+                                  ? this->machine().obstacle(host().log_format())
+                                  : std::string(kNeedsNewerFormat);
       if (!old.empty()) return done(Answers(requests.size(), Refusal{Reason::kBusy, old}));
     }
     const Effect effect = effect_of(requests.front());

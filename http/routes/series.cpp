@@ -155,7 +155,7 @@ struct CsvDownload {
     if (page == nullptr || page->is_refused()) return respond(reply, answer, nullptr, false);
     for (const series::Document& document : page->documents) *body += csv.row(document);
     if (body->size() > kRegisterBytesMax) {
-      const std::string command = series::command_for("list", numbers.series, " --csv");
+      const std::string command = series::command_for("list", numbers.series, "", " --csv");
       return reply.send(as_text(line("the register is too large for one response: add after and "
                                      "limit, or run " +
                                      command),
@@ -236,7 +236,8 @@ class Call : public StrictParameters {
 
 void declare(const Exchange& exchange, series::Series& service) {
   Call call(exchange, {"format", "start", "max"});
-  series::Declare request{.series = call.name(), .is_explicit = !call.empty()};
+  series::Declare request{.series = call.name()};
+  request.omit({!call.text("format"), !call.text("start"), !call.text("max")});
   auto& [format, start, max] = request.definition;
   format = call.text("format").value_or(format);
   start = call.number("start", 0, series::kNumberMax).value_or(start);
@@ -266,12 +267,17 @@ void make_void(const Exchange& exchange, series::Series& service) {
 }
 
 void continue_period(const Exchange& exchange, series::Series& service) {
-  Call call(exchange, {"last"});
+  Call call(exchange, {"last", "instead_of"});
   const auto last = call.number("last", 0, series::kNumberMax);
   if (!last) call.fail("last is missing: add last=N, the last number of the other system");
-  const series::Continue request{call.name(), call.segment(1, "the period"), last.value_or(0),
-                                 call.user()};
-  call.ask(service, request, continued);
+  const auto instead_of = call.number("instead_of", 0, series::kNumberMax);
+  const std::string name = call.name(), period = call.segment(1, "the period");
+  if (!instead_of) {
+    return call.ask(service, series::Continue{name, period, last.value_or(0), call.user()},
+                    continued);
+  }
+  call.ask(service, series::Correct{name, period, last.value_or(0), *instead_of, call.user()},
+           continued);
 }
 
 void look_up(const Exchange& exchange, series::Series& service) {

@@ -220,10 +220,10 @@ std::string line_for(const Document& document) {
 }
 
 std::string line_for(const series::Summary& summary) {
+  const std::string last = summary.last_text.empty() ? "" : "last " + summary.last_text + ", ";
   return escaped(summary.name) + ": " +
-         (summary.last_text.empty()
-              ? "no number yet"
-              : "last " + summary.last_text + ", " + text_of(summary.counts)) +
+         (last.empty() && summary.counts.is_empty() ? "no number yet"
+                                                    : last + text_of(summary.counts)) +
          (summary.is_paused ? ", paused\n" : "\n");
 }
 

@@ -21,7 +21,6 @@ class StrictParameters {
   /// A parameter is an error if it is not in `known`, or if it occurs twice.
   StrictParameters(const Request& request, std::initializer_list<std::string_view> known);
 
-  bool empty() const { return values_.empty(); }
   /// Both return nullopt if the parameter is missing.
   std::optional<std::string> text(std::string_view name) const;
   std::optional<std::uint64_t> number(const std::string& name, std::uint64_t least,

@@ -108,6 +108,8 @@ struct ServiceCall {
   std::string request;
   /// How long the caller waits for the reply, in microseconds.
   std::uint64_t timeout_us = 0;
+  /// The oldest protocol version whose nodes can decode `request`. Not sent.
+  std::uint8_t oldest_version = 0;
 
   bool operator==(const ServiceCall&) const = default;
 };

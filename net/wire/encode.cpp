@@ -109,6 +109,10 @@ void encode(const Frame& frame, std::string& out, std::uint8_t version) {
 }
 
 Status check(const Call& call, std::uint8_t version) {
+  const auto* service_call = std::get_if<ServiceCall>(&call);
+  if (service_call != nullptr && version < service_call->oldest_version) {
+    return Error{"the request needs a newer protocol version"};
+  }
   std::string bytes;
   Writer writer(bytes, version);
   writer.alternative("kind", call);

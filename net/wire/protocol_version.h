@@ -6,7 +6,7 @@
 namespace ticketd::net {
 
 /// The version that this build tries first.
-inline constexpr std::uint8_t kProtocolVersion = 5;
+inline constexpr std::uint8_t kProtocolVersion = 6;
 /// The oldest version that this build supports. Older versions are supported so that nodes can be
 /// upgraded one by one.
 inline constexpr std::uint8_t kOldestProtocolVersion = 2;
@@ -20,5 +20,7 @@ inline constexpr std::uint8_t kOldestVersionOfForwardCalls = 4;
 inline constexpr std::uint8_t kOldestVersionOfAcknowledgments = 5;
 /// The first version that carries the changes of Redis counters.
 inline constexpr std::uint8_t kOldestVersionOfCounters = 5;
+/// The first version that carries the series requests of log format 7.
+inline constexpr std::uint8_t kOldestVersionOfSeriesCorrections = 6;
 
 }  // namespace ticketd::net

@@ -45,11 +45,12 @@ constexpr bool kIsOneOf = (std::is_same_v<Request, Kinds> || ...);
 
 template <class Request>
 constexpr Permission kSeriesPermission =
-    kIsOneOf<Request, series::Take, series::Void>                    ? Permission::kTake
-    : kIsOneOf<Request, series::Find, series::Numbers, series::Show> ? Permission::kRead
-    : kIsOneOf<Request, series::Continue>                            ? Permission::kAdvance
-    : kIsOneOf<Request, series::Delete>                              ? Permission::kDelete
-                                                                     : Permission::kAdmin;
+    kIsOneOf<Request, series::Take, series::Void>          ? Permission::kTake
+    : kIsOneOf<Request, series::Continue, series::Correct> ? Permission::kAdvance
+    : kIsOneOf<Request, series::Delete>                    ? Permission::kDelete
+    : kIsOneOf<Request, series::Find, series::Numbers, series::Show, series::ShowPause>
+        ? Permission::kRead
+        : Permission::kAdmin;
 
 /// Returns the message for a refusal, with advice for the operator.
 std::string in_words(const access::Refusal& refusal) {

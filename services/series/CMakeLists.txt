@@ -1,4 +1,4 @@
 ticketd_library(series
-  SOURCES changes.cpp checks.cpp encoding.cpp format.cpp reads.cpp records.cpp series.cpp
-          state_machine.cpp words.cpp
+  SOURCES changes.cpp checks.cpp encoding.cpp format.cpp reads.cpp records.cpp refusals.cpp
+          series.cpp state_machine.cpp words.cpp
   LINKS services raft metrics base)

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "services/series/reads.h"
+#include "services/series/refusals.h"
 #include "services/series/words.h"
 
 namespace ticketd::series {
@@ -20,14 +21,6 @@ constexpr std::uint64_t kSampleAgeS = 86'400;
 /// random order.
 constexpr std::uint64_t kRecordOverheadBytes = 11;
 constexpr std::uint64_t kLinkPagePercent = 69;
-
-Outcome conflict(std::string message) { return {Verdict::kConflict, std::move(message)}; }
-
-/// Returns "series 'invoices'" or "period 2026 of series 'invoices'".
-std::string name_of(const OpenSeries& series, std::string_view period = {}) {
-  return (period.empty() ? "" : "period " + std::string(period) + " of ") + "series " +
-         in_single_quotes(series.name);
-}
 
 /// Applies one batch. Links and lines are written at once. Many requests share the totals, a series
 /// and a period, so these are decoded once, and written at the end.
@@ -51,7 +44,7 @@ class Execution {
       if (series) effects.formats.emplace(name, series->format);
     }
     for (const auto& [key, period] : periods_) {
-      if (period) write(key, encode(*period));
+      write(key, period ? std::optional(encode(*period)) : std::nullopt);
     }
     write(kTotalsKey, encode(totals_));
     effects.totals = totals_;
@@ -167,11 +160,12 @@ class Execution {
 
   Outcome apply(const Declare& declare) {
     std::optional<OpenSeries>& series = series_named(declare.series);
-    const Definition& wanted = declare.definition;
+    const Definition wanted =
+        series ? declare.applied_to(series->stored.definition) : declare.definition;
     if (series && series->stored.definition == wanted) {
       return with_summary(Verdict::kRepeated, *series);
     }
-    if (auto refusal = refuse(series, declare)) return *std::move(refusal);
+    if (auto refusal = refuse_declaration(series, declare)) return *std::move(refusal);
     StoredSeries stored = series ? series->stored : StoredSeries{.id = totals_.next_id++};
     stored.definition = wanted;
     if (!series) {
@@ -179,40 +173,6 @@ class Execution {
       if (stored.is_paused(totals_)) ++totals_.paused_series;
     }
     return with_summary(Verdict::kDone, series.emplace(declare.series, std::move(stored)));
-  }
-
-  /// Returns a refusal unless the request may create the series, or change its definition.
-  static std::optional<Outcome> refuse(const std::optional<OpenSeries>& series,
-                                       const Declare& declare) {
-    const auto needs = [&declare](bool has, const std::string& permission) {
-      return has ? std::nullopt
-                 : std::optional(Outcome{Verdict::kForbidden, "this change of series " +
-                                                                  in_single_quotes(declare.series) +
-                                                                  " needs the permission " +
-                                                                  permission});
-    };
-    if (!series) return needs(declare.may_take, "take");
-    const Definition& has = series->stored.definition;
-    const Definition& wanted = declare.definition;
-    const auto differs = [&](const std::string& why) {
-      return conflict(name_of(*series) + " has " + text_of(has) + ", but the request has " +
-                      text_of(wanted) + ". " + why);
-    };
-    // A request that merely omits `max` must not remove the limit.
-    const bool raises_max = wanted.format == has.format && wanted.start == has.start &&
-                            wanted.max > has.max && wanted.max != kNumberMax;
-    const bool has_issued = !series->stored.counts.is_empty();
-    if (raises_max && (has_issued || !declare.may_take)) {
-      return needs(declare.may_advance, "advance");
-    }
-    if (has_issued) return differs("It has issued numbers, so only its max can be raised");
-    if (!declare.is_explicit) return differs("To replace the definition, name the format");
-    if (series->stored.highest &&
-        (wanted.start != has.start || wanted.max < series->stored.highest ||
-         Format::parse(wanted.format)->has_period() != series->format.has_period())) {
-      return differs("That does not fit the numbers from before ticketd: delete the series first");
-    }
-    return needs(declare.may_take, "take");
   }
 
   /// The periods and links of the series stay, but nothing refers to their id anymore.
@@ -233,11 +193,7 @@ class Execution {
       return Outcome{Verdict::kPaused, pause_text(series.summary(totals_))};
     }
     const std::uint64_t number = next_number(series, take.period);
-    if (number > series.stored.definition.max) {
-      return conflict(name_of(series, take.period) + " has reached its max of " +
-                      std::to_string(series.stored.definition.max) +
-                      ": declare the series again with a higher max");
-    }
+    if (number > series.stored.definition.max) return reached_max(series, take.period);
     append(series, take.period, number, link,
            {.packed_reference = std::string(link.rest()), .recorded = stamp(take.user)});
     ++taken_;
@@ -261,6 +217,11 @@ class Execution {
         ++counts.voids;
       });
     } else {
+      const std::optional<Place> place = series.number_like(request.reference);
+      if (batch_.version > 1 && place &&
+          state_.find(line_key(series.stored.id, place->period, place->number))) {
+        return number_is_no_reference(series, *place);
+      }
       // The reference may have a number that Add has yet to bring back.
       if (series.stored.is_paused(totals_))
         return {Verdict::kPaused, pause_text(series.summary(totals_))};
@@ -271,27 +232,38 @@ class Execution {
   }
 
   Outcome apply(OpenSeries& series, const Continue& request) {
-    const std::optional<StoredPeriod>& period = period_of(series, request.period);
-    const Definition& definition = series.stored.definition;
-    const bool is_known = period && period->before ? period->before == request.last
-                                                   : request.last + 1 == definition.start;
-    if (is_known) return with_summary(Verdict::kRepeated, series);
-    const std::string name = name_of(series, request.period);
-    if (period && !period->counts.is_empty()) {
-      return conflict(name + " has issued numbers, up to " + std::to_string(period->last) +
-                      ", so it cannot continue another system's numbers");
+    return continue_after(series, request, std::nullopt);
+  }
+
+  Outcome apply(OpenSeries& series, const Correct& request) {
+    return continue_after(series, {request.series, request.period, request.last, request.user},
+                          request.instead_of);
+  }
+
+  Outcome continue_after(OpenSeries& series, const Continue& request,
+                         std::optional<std::uint64_t> instead_of) {
+    std::optional<StoredPeriod>& period = period_of(series, request.period);
+    StoredSeries& stored = series.stored;
+    const bool is_at_start = request.last + 1 == stored.definition.start;
+    const bool is_known = period && period->before ? period->before == request.last : is_at_start;
+    if (!is_known) {
+      auto refusal = refuse_continuation(series, period, request, instead_of);
+      if (refusal) return *std::move(refusal);
+      if (!series.format.has_period()) stored.highest.reset();
+      if (is_at_start) {  // the period has no number anymore
+        period.reset();
+        if (stored.last_period == request.period) stored.last_period.clear();
+      } else {
+        StoredPeriod& continued = set_last(series, request.period, request.last, false);
+        continued.before = request.last;
+        continued.continued = stamp(request.user);
+      }
     }
-    const std::uint64_t next = next_number(series, request.period);
-    if (request.last < next) {
-      return conflict(name + " continues at " + std::to_string(next) + ", and never goes back");
-    }
-    if (request.last > definition.max) {
-      return conflict(name + " ends at its max of " + std::to_string(definition.max));
-    }
-    StoredPeriod& continued = set_last(series, request.period, request.last, false);
-    continued.before = request.last;
-    continued.continued = stamp(request.user);
-    return with_summary(Verdict::kDone, series);
+    Outcome outcome = with_summary(is_known ? Verdict::kRepeated : Verdict::kDone, series);
+    Summary& summary = outcome.series.front();
+    summary.last_period = request.period;
+    summary.last_text = period ? series.format.text(request.period, period->last) : "";
+    return outcome;
   }
 
   Outcome apply(OpenSeries& series, const Add& add) {
@@ -356,6 +328,7 @@ class Execution {
 
   Outcome apply(const Pause& /*pause*/) {
     ++totals_.pauses;
+    if (batch_.version > 1) totals_.paused_s = batch_.wall_clock_s;
     totals_.is_paused = true;
     totals_.paused_series = totals_.series;
     return {};

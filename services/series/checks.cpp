@@ -60,6 +60,11 @@ Status check_own(const Continue& request) {
   return Error{"last must be at most " + std::to_string(kNumberMax)};
 }
 
+Status check_own(const Correct& request) {
+  if (request.last <= kNumberMax && request.instead_of <= kNumberMax) return {};
+  return Error{"a number must be at most " + std::to_string(kNumberMax)};
+}
+
 Status check_own(const Add& add) {
   for (const Used& used : add.numbers) {
     if (used.reference.empty()) continue;

@@ -17,8 +17,8 @@ using services::Is;
 
 namespace {
 
-/// The format version, which is stored in the second byte of a log entry.
-constexpr std::uint8_t kVersion = 1;
+/// The newest Batch::version. The version is stored in the second byte of a log entry.
+constexpr std::uint8_t kVersion = 2;
 /// Ample for a message with several escaped texts.
 constexpr std::size_t kMessageBytesMax = 8 << 10;
 static_assert(kTextBytesMax == services::kFieldBytesMax && kNumberMax == services::kFieldNumberMax);
@@ -56,7 +56,8 @@ void fields(auto& io, Is<Definition> auto& definition) {
 void fields(auto& io, Is<Declare> auto& declare) {
   io.name(declare.series);
   io.nested(declare.definition);
-  io.flag(declare.is_explicit);
+  auto& [format, start, max] = declare.omitted;
+  io.flags({&declare.is_explicit, &format, &start, &max});
   io.flag(declare.may_take);
   io.flag(declare.may_advance);
 }
@@ -81,6 +82,14 @@ void fields(auto& io, Is<Continue> auto& request) {
   io.name(request.series);
   io.text(request.period);
   io.number(request.last);
+  io.text(request.user);
+}
+
+void fields(auto& io, Is<Correct> auto& request) {
+  io.name(request.series);
+  io.text(request.period);
+  io.number(request.last);
+  io.number(request.instead_of);
   io.text(request.user);
 }
 
@@ -123,6 +132,8 @@ void fields(auto& io, Is<List> auto& list) {
   io.text(list.after);
   io.number(list.limit, 1, kPageMax);
 }
+
+void fields(auto& io, Is<ShowPause> auto& show) { io.name(show.series); }
 
 void fields(auto& io, Is<Batch> auto& batch) {
   io.number(batch.time_us);
@@ -180,6 +191,7 @@ void fields(auto& io, Is<Outcome> auto& outcome) {
   io.list(outcome.documents, kPageMax);
   io.flag(outcome.more);
   io.number(outcome.now_s);
+  io.appended(outcome.paused_s);
 }
 
 // --- Records -------------------------------------------------------------------------------------
@@ -199,6 +211,7 @@ void fields(auto& io, Is<Totals> auto& totals) {
   io.number(totals.bytes);
   io.nested(totals.older);
   io.nested(totals.newer);
+  io.appended(totals.paused_s);
 }
 
 void fields(auto& io, Is<StoredSeries> auto& series) {
@@ -235,8 +248,20 @@ void fields(auto& io, Is<Line> auto& line) {
   io.nested(line.voided);
 }
 
+bool needs_second_version(const Request& request) {
+  const auto* declare = std::get_if<Declare>(&request);
+  return declare != nullptr ? declare->omitted != Omitted{}
+                            : is_one_of<Correct, ShowPause>(request);
+}
+
+bool rewrite_for_first_version(Request& request) {
+  if (auto* declare = std::get_if<Declare>(&request)) declare->omitted = {};
+  if (const auto* show = std::get_if<ShowPause>(&request)) request = Show{show->series, "", 1};
+  return !needs_second_version(request);
+}
+
 std::string encode(const Batch& batch) {
-  return services::encoded_entry(kServiceNumber, kVersion, batch);
+  return services::encoded_entry(kServiceNumber, batch.version, batch);
 }
 
 std::string encode(const Request& request) { return encoded(request); }
@@ -248,15 +273,18 @@ std::string encode(const Link& link) { return encoded(link); }
 std::string encode(const Line& line) { return encoded(line); }
 
 Result<Batch> decode_batch(std::string_view entry) {
-  if (entry.size() > 1 && static_cast<std::uint8_t>(entry[1]) > kVersion) {
+  const auto version = static_cast<std::uint8_t>(entry.size() > 1 ? entry[1] : 0);
+  if (version > kVersion) {
     return Error{"a series command that a newer ticketd has written: upgrade this node"};
   }
-  auto batch =
-      entry.size() > 1 && entry[1] == kVersion ? decoded<Batch>(entry.substr(2)) : std::nullopt;
-  const auto fits = [](const Request& each) { return is_change(each) && is_applicable(each); };
+  auto batch = version > 0 ? decoded<Batch>(entry.substr(2)) : std::nullopt;
+  const auto fits = [version](const Request& each) {
+    return is_change(each) && is_applicable(each) && (version > 1 || !needs_second_version(each));
+  };
   if (!batch || !std::ranges::all_of(batch->requests, fits)) {
     return Error{"a malformed series command"};
   }
+  batch->version = version;
   return *std::move(batch);
 }
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "raft/log_format.h"
 #include "services/call_encoding.h"
 #include "services/series/records.h"
 #include "services/series/request.h"
@@ -17,6 +18,9 @@ namespace ticketd::series {
 /// The first byte of the service's log entries.
 inline constexpr std::uint8_t kServiceNumber = 's';
 
+/// The first log format with commands of version 2.
+inline constexpr raft::LogFormat kSecondVersionSince = 7;
+
 /// The content of a log entry.
 struct Batch {
   std::uint64_t time_us = 0;
@@ -24,7 +28,20 @@ struct Batch {
   std::uint64_t wall_clock_s = 0;
   /// Contains only changes (see is_change()).
   std::vector<Request> requests;
+  /// An entry is always applied by the rules of its version. Version 2 adds Correct and
+  /// Declare::omitted, refuses a Void that names a number, and records the time of a Pause.
+  std::uint8_t version = 2;
 };
+
+/// Returns the newest Batch::version that the log format allows.
+inline std::uint8_t version_in(raft::LogFormat format) {
+  return format < kSecondVersionSince ? 1 : 2;
+}
+/// Returns true if a release without log format 7 cannot decode the request.
+bool needs_second_version(const Request& request);
+/// Rewrites the request into the one that such a release would have sent. Returns false if there is
+/// none.
+bool rewrite_for_first_version(Request& request);
 
 std::string encode(const Batch& batch);
 std::string encode(const Request& request);

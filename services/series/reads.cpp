@@ -1,5 +1,6 @@
 #include "services/series/reads.h"
 
+#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -31,6 +32,11 @@ class MissingRecords {
       period_ = request.period;
     }
     if constexpr (requires { request.reference; }) add_reference(request.reference);
+    if constexpr (std::is_same_v<Typed, Void>) {
+      const OpenSeries series(name_, cached<StoredSeries>(series_key(name_)).value());
+      const std::optional<Place> place = series.number_like(request.reference);
+      if (place) is_cached(line_key(*id_, place->period, place->number));
+    }
     if constexpr (requires { request.references; }) {
       for (const std::string& reference : request.references) add_reference(reference);
     }
@@ -140,6 +146,11 @@ Outcome answer_with(const services::StateStore& state, const OpenSeries& series,
   return outcome;
 }
 
+Outcome answer_with(const services::StateStore& state, const OpenSeries& /*series*/,
+                    const ShowPause& /*show*/) {
+  return {.paused_s = totals_of(state).paused_s};
+}
+
 template <class Read>
 Outcome answer_in_series(const services::StateStore& state, const Read& read) {
   auto stored = find_record<StoredSeries>(state, series_key(read.series));
@@ -178,6 +189,7 @@ Outcome answer_read(const services::StateStore& state, const Request& read) {
   if (const auto* find = std::get_if<Find>(&read)) return answer_in_series(state, *find);
   if (const auto* show = std::get_if<Show>(&read)) return answer_in_series(state, *show);
   if (const auto* numbers = std::get_if<Numbers>(&read)) return answer_in_series(state, *numbers);
+  if (const auto* show = std::get_if<ShowPause>(&read)) return answer_in_series(state, *show);
   const auto& list = std::get<List>(read);
   const Totals totals = totals_of(state);
   Outcome outcome;
@@ -204,7 +216,8 @@ std::optional<Outcome> answer_repetition(const services::StateStore& state, cons
     return refusal ? refusal : series.repeat(state, *take);
   }
   if (declare != nullptr) {
-    if (declare->definition != series.stored.definition) return std::nullopt;
+    const Definition& current = series.stored.definition;
+    if (declare->applied_to(current) != current) return std::nullopt;
     return Outcome{.verdict = Verdict::kRepeated, .series = {series.summary(totals_of(state))}};
   }
   auto known = series.find(state, std::get<Void>(change).reference);
@@ -226,11 +239,12 @@ OpenSeries::OpenSeries(std::string_view its_name, StoredSeries record)
       format(Format::parse(stored.definition.format).value()) {}
 
 Summary OpenSeries::summary(const Totals& totals) const {
+  const bool has_last = stored.highest && stored.last_period.empty() != format.has_period();
   return {std::string(name),
           stored.definition,
           stored.counts,
           stored.last_period,
-          stored.highest ? format.text(stored.last_period, stored.last) : "",
+          has_last ? format.text(stored.last_period, stored.last) : "",
           stored.is_paused(totals)};
 }
 
@@ -260,6 +274,12 @@ std::optional<Document> OpenSeries::find(const services::StateStore& state,
   auto line = find_record<Line>(state, line_key(stored.id, link->period, *link->number));
   ENSURE(line.has_value());
   return document(link->period, *link->number, *std::move(line));
+}
+
+std::optional<Place> OpenSeries::number_like(std::string_view reference) const {
+  if (reference.find_first_not_of("0123456789") == std::string_view::npos) return std::nullopt;
+  std::optional<Place> place = format.place_of(reference, stored.definition.max);
+  return place && place->period.size() <= kPeriodBytesMax ? place : std::nullopt;
 }
 
 std::optional<Outcome> OpenSeries::repeat(const services::StateStore& state,

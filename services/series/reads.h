@@ -46,6 +46,9 @@ struct OpenSeries {
   Summary summary(const Totals& totals) const;
   Document document(std::string_view period, std::uint64_t number, Line line) const;
   std::optional<Document> find(const services::StateStore& state, std::string_view reference) const;
+  /// Returns the number that a user may mean by this reference. Returns nullopt for mere digits,
+  /// because ordinary ids look like that too.
+  std::optional<Place> number_like(std::string_view reference) const;
   /// Returns the outcome of the request if its reference has a document.
   std::optional<Outcome> repeat(const services::StateStore& state, const Take& take) const;
   /// Returns a refusal if the format has a period and the request has none, or the reverse.

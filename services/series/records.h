@@ -46,15 +46,20 @@ struct Totals {
   /// For the rate of growth. `newer` becomes `older` when it is a day old.
   Sample older{};
   Sample newer{};
+  /// The time of the last pause, by the wall clock of the recovering machine. Before log format 7,
+  /// it is not recorded, and is 0.
+  std::uint64_t paused_s = 0;
 };
 
 struct StoredSeries {
   std::uint64_t id = 0;
   Definition definition{};
   Counts counts{};
-  /// The highest number of all periods, including numbers from before ticketd.
+  /// The highest number of all periods, including numbers from before ticketd. A Correct of one of
+  /// several periods does not lower it.
   std::optional<std::uint64_t> highest{};
-  /// The current period, and its last number. Valid if `highest` is set.
+  /// The current period, and its last number. Valid if `highest` is set, unless a Correct has
+  /// removed that period and left its label empty.
   std::string last_period{};
   std::uint64_t last = 0;
   /// See Totals::pauses.

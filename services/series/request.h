@@ -46,6 +46,15 @@ struct Definition {
 // --- Changes -------------------------------------------------------------------------------------
 // `period` is empty for a series whose format has none. `user` is empty without an access file.
 
+/// The parts of a definition that a client has left out.
+struct Omitted {
+  bool format = false;
+  bool start = false;
+  bool max = false;
+
+  bool operator==(const Omitted&) const = default;
+};
+
 /// Creates a series, replaces the definition of one that has issued nothing, or raises its `max`.
 struct Declare {
   std::string series;
@@ -56,6 +65,20 @@ struct Declare {
   /// The client's permissions. Only the state shows which of them the request needs.
   bool may_take = true;
   bool may_advance = true;
+  /// An existing series keeps these parts. They have their default values in `definition`.
+  Omitted omitted{};
+
+  /// Sets `is_explicit` and `omitted`.
+  void omit(Omitted parts) {
+    is_explicit = parts != Omitted{true, true, true};
+    omitted = is_explicit ? parts : Omitted{};
+  }
+  /// Returns the definition that the request wants for a series that has `current`.
+  Definition applied_to(const Definition& current) const {
+    return {omitted.format ? current.format : definition.format,
+            omitted.start ? current.start : definition.start,
+            omitted.max ? current.max : definition.max};
+  }
 };
 
 /// Deletes a series that has issued nothing.
@@ -84,6 +107,16 @@ struct Continue {
   std::string series;
   std::string period;
   std::uint64_t last = 0;
+  std::string user{};
+};
+
+/// Replaces the number of a Continue, in a period that has issued nothing. Only this request can go
+/// back, and it names the wrong number, so that an old script cannot do so by accident.
+struct Correct {
+  std::string series;
+  std::string period;
+  std::uint64_t last = 0;
+  std::uint64_t instead_of = 0;
   std::string user{};
 };
 
@@ -145,13 +178,22 @@ struct List {
   std::uint64_t limit = kPageMax;
 };
 
+/// Reads a series, and the time of the last recovery.
+struct ShowPause {
+  std::string series;
+};
+
 /// The position of a type in this list is its code in the log, so add new types at the end.
 using Request = std::variant<Declare, Delete, Take, Void, Continue, Add, Resume, ResumeAll, Pause,
-                             Find, Numbers, Show, List>;
+                             Find, Numbers, Show, List, Correct, ShowPause>;
+
+template <class... Kinds>
+bool is_one_of(const Request& request) {
+  return (std::holds_alternative<Kinds>(request) || ...);
+}
 
 inline bool is_change(const Request& request) {
-  return !std::holds_alternative<Find>(request) && !std::holds_alternative<Numbers>(request) &&
-         !std::holds_alternative<Show>(request) && !std::holds_alternative<List>(request);
+  return !is_one_of<Find, Numbers, Show, List, ShowPause>(request);
 }
 
 // --- Outcomes ------------------------------------------------------------------------------------
@@ -245,7 +287,8 @@ struct Outcome {
   Verdict verdict = Verdict::kDone;
   /// The reason for a refusal, in one line with users' text escaped.
   std::string message{};
-  /// The series of a Declare, a Continue or a read.
+  /// The series of a Declare or a read. For a Continue or a Correct, the series with the last
+  /// number of the request's period.
   std::vector<Summary> series{};
   std::vector<Period> periods{};
   /// For a Take or a Void, the document of the reference, if it has one.
@@ -254,6 +297,8 @@ struct Outcome {
   bool more = false;
   /// The leader's wall clock at the time of a read.
   std::uint64_t now_s = 0;
+  /// For a ShowPause, Totals::paused_s.
+  std::uint64_t paused_s = 0;
 
   bool is_refused() const { return verdict > Verdict::kRepeated; }
   bool operator==(const Outcome&) const = default;

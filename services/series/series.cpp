@@ -22,11 +22,6 @@ namespace {
 /// The code of a Take, and the lengths of its four texts.
 constexpr std::size_t kTakeFramingBytesMax = 7;
 
-template <class... Kinds>
-bool is_one_of(const Request& request) {
-  return (std::holds_alternative<Kinds>(request) || ...);
-}
-
 }  // namespace
 
 Series::Series(Options options)
@@ -64,6 +59,10 @@ std::optional<std::size_t> Series::size_in_group(const Request& request) const {
   if (take == nullptr) return std::nullopt;
   return kTakeFramingBytesMax + take->series.size() + take->reference.size() + take->period.size() +
          take->user.size();
+}
+
+bool Series::adapt_to_log_format(Request& request) const {
+  return host().log_format() >= kSecondVersionSince || rewrite_for_first_version(request);
 }
 
 bool Series::is_complete(const Request& request, const Outcome& outcome) const {
@@ -104,7 +103,8 @@ Answer Series::read(const Request& request) {
 }
 
 Series::Entry Series::make_entry(Group& group, std::uint64_t time_us) {
-  Batch batch{time_us, options_.wall_clock_ms() / 1'000, std::move(group.requests)};
+  Batch batch{time_us, options_.wall_clock_ms() / 1'000, std::move(group.requests),
+              version_in(host().log_format())};
   return {encode(batch), std::make_unique<BatchCommand>(std::move(batch))};
 }
 
@@ -132,7 +132,9 @@ void Series::write_metrics(metrics::Page& page) const {
 }
 
 std::string Series::status() const {
-  return totals_.series == 0 && !totals_.is_paused ? "" : encode(totals_);
+  Totals shown = totals_;
+  shown.paused_s = 0;  // earlier releases cannot read it
+  return shown.series == 0 && !shown.is_paused ? "" : encode(shown);
 }
 
 bool has_promised_parts(const Request& request, const Outcome& outcome) {

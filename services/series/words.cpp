@@ -6,9 +6,26 @@ namespace ticketd::series {
 
 std::string in_single_quotes(std::string_view text) { return "'" + escaped(text) + "'"; }
 
-std::string command_for(std::string_view action, std::string_view series, std::string_view rest) {
-  return "`ticketd series " + std::string(action) + " " + shell_quoted(escaped(series)) +
-         std::string(rest) + "`";
+std::string shell_word(std::string_view text) {
+  if (!has_raw_bytes(text)) return shell_quoted(std::string(text));
+  std::string word = "$'";
+  for (const char letter : escaped(text)) word += letter == '\'' ? "\\x27" : std::string(1, letter);
+  return word + "'";
+}
+
+std::string period_option(const std::string& period) {
+  if (period.empty()) return "";
+  return (period.starts_with('-') ? " --period=" : " --period ") + shell_quoted(period);
+}
+
+std::string command_for(std::string_view action, std::string_view series,
+                        std::string_view arguments, std::string_view options) {
+  std::string words = " " + shell_word(series) + std::string(arguments);
+  // A word that begins with a dash must follow "--", and therefore all options.
+  const bool has_dash = series.starts_with('-') || arguments.starts_with(" '-") ||
+                        (arguments.starts_with(" -") && arguments != " -");
+  words = has_dash ? std::string(options) + " --" + words : words + std::string(options);
+  return "`ticketd series " + std::string(action) + words + "`";
 }
 
 std::string text_of(const Definition& definition) {

@@ -9,10 +9,20 @@
 
 namespace ticketd::series {
 
+/// Part of the refusal of a void that names a number.
+inline constexpr std::string_view kVoidNeedsReference =
+    "a void needs the reference of the document";
+
 /// Returns the text in single quotes.
 std::string in_single_quotes(std::string_view text);
-/// Returns a command to type, such as "`ticketd series resume invoices FILE`".
-std::string command_for(std::string_view action, std::string_view series, std::string_view rest);
+/// Returns the text as one word for a shell. A control character needs the $'...' of Bash or Zsh.
+std::string shell_word(std::string_view text);
+/// Returns " --period 2026", or an empty string for no period.
+std::string period_option(const std::string& period);
+/// Returns a command to type, such as "`ticketd series resume invoices FILE --yes`". Each argument
+/// and each option begins with a space.
+std::string command_for(std::string_view action, std::string_view series,
+                        std::string_view arguments, std::string_view options = "");
 
 /// Returns text such as "format INV-{number}, start 1, max 999".
 std::string text_of(const Definition& definition);

@@ -19,7 +19,7 @@ from support.node import ticketd
 
 FOLDER = Path(__file__).parent / "released"
 # Names of the earlier releases, oldest first.
-NAMES = ("47ce03f", "173d1f1", "6514a30")
+NAMES = ("47ce03f", "173d1f1", "6514a30", "a9af12c")
 
 FORWARD = 1000
 SEQUENCES = ("orders", "rows", "moved", "nearly", 'a/b é"', *(f"many-{n:03}" for n in range(200)))
@@ -67,15 +67,22 @@ def write(node):
         connection.request("PUT", _path("nearly"), body=str(2**64 - 2).encode())
         for number in range(5):
             _take_under_key(connection, number)
+        for path in ("?format=I-%7Bperiod%7D-%7Bnumber%7D&start=2", "/periods/25?last=4710",
+                     "/refs/a?period=25", "/refs/b?period=26", "/refs/a/void?reason=late",
+                     "/refs/draft/void?reason=gone", "/refs/I-26-2/void?reason=by+number"):
+            connection.request("PUT", "/series/invoices" + path)
 
 
-def read(node):
+def read(node, has_series=True):
     """Returns the node's contents. As a side effect, takes a number from the unnamed sequence."""
+    paths = ("", "/numbers?period=25", "/numbers?period=26", "/refs/draft", "/refs/I-26-2")
     with Connection(node.http_endpoint) as connection:
         return {"next": int(connection.post().text),
                 "sequences": {sequence: connection.request("GET", _path(sequence)).text
                               for sequence in SEQUENCES},
-                "keys": [_take_under_key(connection, number) for number in range(5)]}
+                "keys": [_take_under_key(connection, number) for number in range(5)],
+                **({"series": [connection.request("GET", "/series/invoices" + path).text
+                               for path in paths]} if has_series else {})}
 
 
 # --- Recording ------------------------------------------------------------------------------------

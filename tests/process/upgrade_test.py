@@ -31,7 +31,8 @@ class Data(ProcessTest):
                         expected["next"] += 1
                         node.program = each
                         node.rejoin()
-                        self.assertEqual(expected, releases.read(node), directory)
+                        self.assertEqual(expected, releases.read(node, "series" in expected),
+                                         directory)
                         self.assertEqual(0, node.stop())
 
     def test_series_start_paused_after_a_backup_from_before_series_is_restored(self):
@@ -110,12 +111,12 @@ class Cluster(ProcessTest):
                     load.wait_done(scaled(200, at_least=20))
                     first, second, third = (cluster[node_id] for node_id in order)
                     self.change(first, TICKETD, load)
-                    self.assert_refuses_series(first)
+                    self.assert_old_series(first, release)
                     self.change(second, TICKETD, load)
                     self.change(first, old, load)
                     self.change(third, TICKETD, load)
                     self.change(first, TICKETD, load)
-                    self.assert_refuses_series(third)
+                    self.assert_old_series(third, release)
                     self.upgrade_and_issue(cluster)
                     load.wait_done(scaled(200, at_least=20))
                 cluster.wait_equal()
@@ -125,7 +126,11 @@ class Cluster(ProcessTest):
                 if TIMING:
                     self.assertLess(longest_s, 1.0)
 
-    def assert_refuses_series(self, node):
+    def assert_old_series(self, node, release):
+        if release == "a9af12c":
+            wait_until(lambda: put(node, "early?start=5").startswith("200"), "a declaration")
+            self.assertEqual("200 5", put(node, "early/refs/a"))
+            return
         for path in ("invoices", "invoices/refs/early"):
             self.assertRegex(put(node, path), "^503 .*upgrade all members.*`ticketd upgrade`")
         self.assert_exit(1, node.ticketd("series", "create", "invoices"), "`ticketd upgrade`")
@@ -134,7 +139,7 @@ class Cluster(ProcessTest):
         """Activates the newest log format, and takes a number of a series at each node."""
         wait_until(lambda: cluster[1].ticketd("upgrade").code == 0, "the upgrade")
         for node in cluster.nodes.values():
-            wait_until(lambda node=node: node.status()["log_format"] == 6, "log format 6")
+            wait_until(lambda node=node: node.status()["log_format"] == 7, "log format 7")
             self.assertRegex(put(node, "invoices"), "^200 ")
             self.assertEqual(f"200 {node.id}", put(node, f"invoices/refs/order-{node.id}"))
             self.assertEqual("200 1", put(node, "invoices/refs/order-1"))
@@ -149,31 +154,27 @@ class Cluster(ProcessTest):
         wait_until(lambda: cluster[1].ticketd("transfer", 1).code == 0, "node 1 leads", 20)
         # Wait for this refusal, because the new leader must first learn which log formats the
         # members support.
-        self.wait_refused(cluster[1], "which only reads log formats up to 5, not 6")
-        self.wait_formats(cluster[1], 5, [6, 6, 5])
+        self.wait_refused(cluster[1], "which only reads log formats up to 6, not 7")
+        self.wait_formats(cluster[1], 6, [7, 7, 6])
         self.assertEqual(0, cluster[3].stop())
         self.wait_refused(cluster[1], "node 3 does not respond")
         cluster[3].program = TICKETD
         cluster[3].rejoin()
-        self.wait_formats(cluster[1], 5, [6, 6, 6])
-        names = cluster.directory / "names"
-        names.write_text("new\t0\n", encoding="ascii")
-        self.assert_exit(1, cluster[1].ticketd("import", "--never-used", names), "ticketd upgrade")
+        self.wait_formats(cluster[1], 6, [7, 7, 7])
         self.assertIn("is now active", self.assert_exit(0, cluster[2].ticketd("upgrade")).out)
         self.assertIn("already", self.assert_exit(0, cluster[2].ticketd("upgrade")).out)
-        self.assert_exit(0, cluster[1].ticketd("import", "--never-used", names))
         cluster.wait_equal()
         for node, end in ((cluster[2], Node.stop), (cluster[3], Node.kill)):
-            self.wait_formats(node, 6, [6, 6, 6])
+            self.wait_formats(node, 7, [7, 7, 7])
             end(node)
             self.assert_refuses_data(old, node)
             node.rejoin()
         self.assertEqual(1, ticket(cluster[3]))
 
-    def test_counters_are_refused_until_the_new_log_format_is_active(self):
+    def test_counters_and_unused_names_are_refused_until_their_log_format_is_active(self):
         cluster = self.new_cluster()
         old = cluster.add(1)
-        old.program = releases.unpack_program(releases.NAMES[-1], cluster.directory)
+        old.program = releases.unpack_program("6514a30", cluster.directory)
         new = cluster.add(2, "--redis-counters", "n", redis=True).join(old.start())
         self.assertIn("`ticketd upgrade`", redis_cli(new, "INCR", "n"))
         self.assertEqual("(nil)", redis_cli(new, "GET", "n"))
@@ -181,8 +182,41 @@ class Cluster(ProcessTest):
         old.program = TICKETD
         cluster.lead(old.rejoin())
         wait_until(lambda: "`ticketd upgrade`" in redis_cli(new, "INCR", "n"), "the refusal")
+        names = cluster.directory / "names"
+        names.write_text("new\t0\n", encoding="ascii")
+        self.assert_exit(1, old.ticketd("import", "--never-used", names), "ticketd upgrade")
         wait_until(lambda: old.ticketd("upgrade").code == 0, "the upgrade")
         self.assertEqual("(integer) 1", redis_cli(new, "INCR", "n"))
+        self.assert_exit(0, old.ticketd("import", "--never-used", names))
+
+    def test_series_follow_the_old_rules_at_every_member_until_log_format_7_is_active(self):
+        cluster = self.new_cluster()
+        old = cluster.add(1)
+        old.program = released = releases.unpack_program("a9af12c", cluster.directory)
+        new = cluster.add(2).join(old.start())
+
+        def series(words, program=TICKETD):
+            return ticketd("series", *words.split(), "--peer", new.peer, program=program)
+
+        correct = "continue continued 47 --instead-of 470"
+        for words in ("create continued", "continue continued 470"):
+            self.assert_exit(0, series(words))
+        for leader in (old, new):
+            cluster.lead(leader)
+            name = f"led-by-{leader.id}"
+            self.assert_exit(0, series(f"create {name} --start 5"))
+            self.assertRegex(put(new, f"{name}?format=A%7Bnumber%7D"), "^200 .*start 1")
+            self.assertEqual("200 A1", put(new, f"{name}/refs/a"))
+            self.assertIn("still issued", series(f"void {name} A1 --reason no").err)
+            self.assert_exit(1, series(correct), "`ticketd upgrade`")
+            cluster.wait_equal()
+        self.assertEqual(0, old.stop())
+        old.program = TICKETD
+        old.rejoin()
+        wait_until(lambda: old.ticketd("upgrade").code == 0, "the upgrade")
+        self.assert_exit(0, series(correct))
+        self.assertEqual("48\n", series("take continued a", released).out)
+        self.assertIn("48\tissued", series("list continued", released).out)
 
     def wait_refused(self, node, reason):
         wait_until(lambda: reason in self.assert_exit(1, node.ticketd("upgrade")).err, reason, 20)

@@ -18,7 +18,18 @@ Batch every_change() {
            Continue{"s", "26", 254, "ann"}, Take{"s", "a", "26", "bob"},
            Take{"s", "123e4567-e89b-12d3-a456-426614174000", "26"}, Void{"s", "a", "why", "cy"},
            Void{"s", "b", "early"}, Pause{}, Add{"s", "27", {{2}, {3, "c"}}, "dee"}, Resume{"s"},
-           ResumeAll{}}};
+           ResumeAll{}},
+          1};
+}
+
+Batch every_change_of_version_2() {
+  Batch batch = every_change();
+  batch.version = 2;
+  Declare higher_max{"s", {.max = 999}};
+  higher_max.omit({.format = true, .start = true});
+  batch.requests.insert(batch.requests.end(),
+                        {higher_max, Continue{"s", "25", 700}, Correct{"s", "25", 70, 700, "eve"}});
+  return batch;
 }
 
 TEST_CASE("an entry of log format 6 and the records that it writes keep their bytes") {
@@ -29,15 +40,33 @@ TEST_CASE("an entry of log format 6 and the records that it writes keep their by
   CHECK(series.state.position().digest == 14'860'739'022'668'760'362U);
   for (const auto& record : series.records.records) {
     CHECK(series.machine.accepts(record.first, record.second));
-    CHECK_FALSE(series.machine.accepts(record.first, record.second + "x"));
+    CHECK_FALSE(series.machine.accepts(record.first, record.second + '\0'));
   }
+}
+
+TEST_CASE("an entry of log format 7 and the records that it writes keep their bytes") {
+  const std::string entry = encode(every_change_of_version_2());
+  CHECK(hash64(entry) == 8'176'642'782'217'568'522U);
+  Applied<> series;
+  for (const Outcome& outcome : series.apply_entry(entry)) CHECK(outcome.verdict == Verdict::kDone);
+  CHECK(series.state.position().digest == 11'696'819'979'662'542'096U);
+}
+
+TEST_CASE("an entry of log format 6 is applied by the rules of its time") {
+  const std::vector<Request> requests{Declare{"s", {"I-{number}"}}, Take{"s", "a"},
+                                      Void{"s", "I-1", "by number"}};
+  CHECK(Applied<>().apply_entry(encode(Batch{1, 1, requests, 1})).back().verdict == Verdict::kDone);
+  CHECK(Applied<>().apply_all(requests).back().verdict == Verdict::kConflict);
+  Batch mixed = every_change_of_version_2();
+  mixed.version = 1;
+  CHECK_FALSE(decode_batch(encode(mixed)).ok());
 }
 
 TEST_CASE("a damaged entry is refused, or applied without a crash") {
   Random random(1);
   std::size_t refused = 0;
   for (int round = 0; round < 5'000; ++round) {
-    std::string entry = encode(every_change());
+    std::string entry = encode(every_change_of_version_2());
     for (int i = 0; i <= round % 3; ++i) {
       entry[random.between(1, entry.size() - 1)] =
           static_cast<char>(random.below(round % 2 ? 8 : 256));
@@ -55,7 +84,7 @@ TEST_CASE("a damaged entry is refused, or applied without a crash") {
 
 TEST_CASE("entries with a read or a newer version, and invalid calls, are refused") {
   CHECK_FALSE(decode_batch(encode(Batch{1, 1, {List{}}})).ok());
-  std::string newer = encode(every_change());
+  std::string newer = encode(every_change_of_version_2());
   ++newer[1];
   CHECK(decode_batch(newer).error().message.find("upgrade") != std::string::npos);
   for (const Request& request : std::vector<Request>{

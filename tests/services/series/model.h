@@ -35,6 +35,8 @@ class Model {
     /// A register is never empty. A line of State::kBefore comes first.
     std::map<std::string, std::vector<Document>> registers{};
     std::vector<Document> early_voids{};
+    /// The highest number that a period has continued after, even if it was corrected.
+    std::optional<std::uint64_t> highest_before{};
 
     const Definition& definition() const { return summary.definition; }
     std::uint64_t next(const std::string& period) const {
@@ -61,7 +63,8 @@ class Model {
     Summary summarize() const {
       Summary all = summary;
       for (const auto& [period, lines] : registers) count(lines, all.counts);
-      if (!registers.empty()) all.last_text = text(all.last_period, next(all.last_period) - 1);
+      if (registers.contains(all.last_period))
+        all.last_text = text(all.last_period, next(all.last_period) - 1);
       return all;
     }
   };
@@ -101,11 +104,18 @@ class Model {
   }
 
   Outcome run(const Declare& declare) {
-    const Definition& wanted = declare.definition;
+    Definition wanted = declare.definition;
+    if (all_.contains(declare.series)) {
+      const Definition& has = all_[declare.series].definition();
+      if (declare.omitted.format) wanted.format = has.format;
+      if (declare.omitted.start) wanted.start = has.start;
+      if (declare.omitted.max) wanted.max = has.max;
+    }
     if (!all_.contains(declare.series)) {
       if (!declare.may_take) return {kForbidden};
       all_[declare.series] = {{.name = declare.series, .is_paused = are_new_ones_paused_}};
-    } else if (const Verdict verdict = redefine(all_[declare.series], declare); verdict != kDone) {
+    } else if (const Verdict verdict = redefine(all_[declare.series], declare, wanted);
+               verdict != kDone) {
       if (verdict != kRepeated) return {verdict};
       return {.verdict = verdict, .series = {all_[declare.series].summarize()}};
     }
@@ -114,8 +124,8 @@ class Model {
     for (auto& [period, lines] : one.registers) lines[0].text = one.text(period, *lines[0].number);
     return {.series = {one.summarize()}};
   }
-  static Verdict redefine(const One& one, const Declare& declare) {
-    const Definition &has = one.definition(), &wanted = declare.definition;
+  static Verdict redefine(const One& one, const Declare& declare, const Definition& wanted) {
+    const Definition& has = one.definition();
     if (has == wanted) return kRepeated;
     const bool has_issued = !one.summarize().counts.is_empty();
     const bool only_raises_max = wanted.max > has.max && wanted.max != kNumberMax &&
@@ -124,13 +134,16 @@ class Model {
       return declare.may_advance ? kDone : kForbidden;
     }
     if (has_issued || !declare.is_explicit) return kConflict;
-    for (const auto& [period, lines] : one.registers) {
-      if (wanted.start != has.start || wanted.max < lines[0].number) return kConflict;
+    if (one.highest_before) {
+      if (wanted.start != has.start || wanted.max < one.highest_before) return kConflict;
       if (has_period(wanted) != has_period(has)) return kConflict;
     }
     return declare.may_take ? kDone : kForbidden;
   }
-  Outcome run(const Pause&) { return pause_all(true); }
+  Outcome run(const Pause&) {
+    paused_s_ = now_s;
+    return pause_all(true);
+  }
   Outcome run(const ResumeAll&) {
     return are_new_ones_paused_ ? pause_all(false) : Outcome{kRepeated};
   }
@@ -172,6 +185,11 @@ class Model {
   Verdict run(One& one, const Void& request, Outcome& outcome) {
     const Stamp stamp{now_s, request.user};
     if (!one.find(request.reference)) {
+      for (const auto& [period, lines] : one.registers) {
+        const auto line = std::ranges::find(lines, request.reference, &Document::text);
+        const bool is_number = line != lines.end() && line->state != State::kBefore;
+        if (is_number && one.definition().format != "{number}") return kConflict;
+      }
       if (one.summary.is_paused) return kPaused;
       one.early_voids.push_back({.reference = request.reference, .recorded = stamp});
     }
@@ -181,19 +199,33 @@ class Model {
     outcome.documents = {known};
     return is_repeated ? kRepeated : kDone;
   }
-  Verdict run(One& one, const Continue& request, Outcome& outcome) {
+  Verdict run(One& one, const Correct& request, Outcome& outcome) {
+    return run(one, {request.series, request.period, request.last, request.user}, outcome,
+               request.instead_of);
+  }
+  Verdict run(One& one, const Continue& request, Outcome& outcome,
+              std::optional<std::uint64_t> instead_of = {}) {
     const auto& [name, period, last, user] = request;
     const auto lines = one.registers.contains(period) ? one.registers[period] : outcome.documents;
     const bool continues = !lines.empty() && lines[0].state == State::kBefore;
-    const bool is_repeated =
-        last + 1 == (continues ? *lines[0].number + 1 : one.definition().start);
+    const std::uint64_t start = one.definition().start;
+    const bool is_repeated = last + 1 == (continues ? *lines[0].number + 1 : start);
     if (!is_repeated) {
-      if (lines.size() > (continues ? 1U : 0U)) return kConflict;
-      if (last < one.next(period) || last > one.definition().max) return kConflict;
+      if (lines.size() > (continues ? 1U : 0U) || last > one.definition().max) return kConflict;
+      if (instead_of && (!continues || lines[0].number != instead_of)) return kConflict;
+      if (instead_of ? last + 1 < start : last < one.next(period)) return kConflict;
       one.registers.erase(period);
-      one.append({State::kBefore, "", period, last, "", {now_s, user}});
+      if (period.empty()) one.highest_before.reset();
+      if (last >= start) {
+        one.append({State::kBefore, "", period, last, "", {now_s, user}});
+        one.highest_before = std::max(one.highest_before.value_or(0), last);
+      } else if (one.summary.last_period == period) {
+        one.summary.last_period.clear();
+      }
     }
-    outcome.series = {one.summarize()};
+    Summary& summary = outcome.series.emplace_back(one.summarize());
+    summary.last_period = period;
+    summary.last_text = one.registers.contains(period) ? one.registers[period].back().text : "";
     return is_repeated ? kRepeated : kDone;
   }
   Verdict run(One& original, const Add& request, Outcome&) {
@@ -238,6 +270,10 @@ class Model {
     }
     return kDone;
   }
+  Verdict run(One&, const ShowPause&, Outcome& outcome) {
+    outcome.paused_s = paused_s_;
+    return kDone;
+  }
   Verdict run(One& one, const Show& show, Outcome& outcome) {
     for (const auto& [label, lines] : one.registers) {
       Period period{label, *lines.back().number, lines.back().text};
@@ -251,6 +287,7 @@ class Model {
 
   std::map<std::string, One> all_;
   bool are_new_ones_paused_ = false;
+  std::uint64_t paused_s_ = 0;
 };
 
 }  // namespace ticketd::series

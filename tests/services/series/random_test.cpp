@@ -42,17 +42,19 @@ Request random_change(Random& random) {
   const std::string name = any_name(random), period = any_period(random, name);
   const std::string user = one_of(random, {"", "ann", "bob"});
   const auto usually = [&random] { return random.chance(3, 4); };
-  switch (random.below(18)) {
+  switch (random.below(21)) {
     case 0:
     case 1:
     case 2: {
       const std::string format = period.empty() ? "{number}" : "{period}-{number}";
-      return Declare{name,
-                     {usually() ? format : "x" + format, usually() ? 1 : random.below(3),
-                      random.chance(1, 8) ? kNumberMax : random.between(3, 9)},
-                     usually(),
-                     usually(),
-                     usually()};
+      Declare declare{name,
+                      {usually() ? format : "x" + format, usually() ? 1 : random.below(3),
+                       random.chance(1, 8) ? kNumberMax : random.between(3, 9)},
+                      usually(),
+                      usually(),
+                      usually()};
+      if (declare.is_explicit) declare.omit({!usually(), !usually(), !usually()});
+      return declare;
     }
     case 3:
       return Delete{name};
@@ -77,6 +79,11 @@ Request random_change(Random& random) {
       return random.chance(1, 2) ? Request(Pause{}) : Request(ResumeAll{});
     case 11:
       return Resume{name};
+    case 12:
+      return Void{name, one_of(random, {"1", "x1", "27-1", "27-2", "x27-1"}), "by number", user};
+    case 13:
+    case 14:
+      return Correct{name, period, random.below(4), random.below(6), user};
     default:
       return Take{name, any_reference(random), period, user};
   }
@@ -88,7 +95,7 @@ std::vector<Request> random_reads(Random& random) {
   const std::uint64_t limit = random.between(1, 4);
   return {Find{name, {any_reference(random), any_reference(random)}},
           Numbers{name, any_period(random, name), random.below(6), limit},
-          Show{name, one_of(random, {"", "", "2", "26"}), limit},
+          Show{name, one_of(random, {"", "", "2", "26"}), limit}, ShowPause{name},
           List{one_of(random, {"", "", "s", "st"}), one_of(random, {"", "", "s", "st"}), limit}};
 }
 
@@ -184,7 +191,7 @@ TEST_CASE("a request names all records that it needs, in at most three rounds") 
     Applied<ColdRecords> series;
     for (int step = 0; step < 100; ++step) {
       const Request request =
-          step % 4 == 3 ? random_reads(random)[random.below(4)] : random_change(random);
+          step % 4 == 3 ? random_reads(random)[random.below(5)] : random_change(random);
       series.records.loaded.clear();
       for (int round = 0; round < 3; ++round) {
         std::vector<std::string> keys;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "services/series/state_machine.h"
 #include "tests/sim/violation.h"
 #include "tests/sim/workload.h"
 
@@ -129,6 +130,10 @@ void ReferenceLog::check_log_format(const raft::Entry& entry) const {
     require(log_format >= machine->first_log_format(), "entry ", entry.index,
             " belongs to service ", unsigned{machine->number()}, ", but log format ", log_format,
             " does not support that service");
+  }
+  if (services::StateMachines::owns(series::StateMachine(), entry.payload.view())) {
+    require(series::decode_batch(entry.payload.view())->version == series::version_in(log_format),
+            "entry ", entry.index, " has the wrong version for log format ", log_format);
   }
 }
 

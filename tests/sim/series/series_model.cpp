@@ -117,9 +117,15 @@ series::Outcome predict_change(ModelSeries& one, const series::Continue& request
   const auto found = one.periods.find(request.period);
   const SeriesModel::Period none{one.definition.start};
   const SeriesModel::Period& period = found == one.periods.end() ? none : found->second;
-  if (request.last + 1 == period.first) {
-    return {.verdict = kRepeated, .series = {summarize(request.series, one)}};
-  }
+  const auto confirm = [&](series::Verdict verdict) {
+    series::Summary summary = summarize(request.series, one);
+    summary.last_period = request.period;
+    summary.last_text = one.periods.contains(request.period)
+                            ? text_for(one, request.period, one.next(request.period) - 1)
+                            : "";
+    return series::Outcome{.verdict = verdict, .series = {summary}};
+  };
+  if (request.last + 1 == period.first) return confirm(kRepeated);
   if (!period.lines.empty() || request.last < period.first || request.last > one.definition.max) {
     return {kConflict};
   }
@@ -130,7 +136,7 @@ series::Outcome predict_change(ModelSeries& one, const series::Continue& request
                                           .text = text_for(one, request.period, request.last),
                                           .recorded = {time_s, request.user}}};
   one.last_period = std::max(one.last_period, request.period);
-  return {.series = {summarize(request.series, one)}};
+  return confirm(kDone);
 }
 
 // --- Reads ---------------------------------------------------------------------------------------

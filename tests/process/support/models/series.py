@@ -36,6 +36,7 @@ class OneSeries:
         self.registers = {}  # by period
         self.documents = {}  # by reference
         self.newest = {}  # the document that a summary shows
+        self.highest_before = None  # of all periods, even if it was corrected
 
     def fits(self, period):
         return (period is not None) == ("{period}" in self.definition[0])
@@ -52,6 +53,19 @@ class OneSeries:
             period=period, number=number)
         return {"number": None if number is None else str(number), "text": text, "period": period,
                 "reference": reference, "time": now(), "user": user.name, "state": state}
+
+    def continue_after(self, user, period, last):
+        self.registers.pop(period, None)
+        if period is None:
+            self.highest_before = None
+        if last < self.definition[1]:
+            if self.newest.get("period") == period:
+                self.newest = {}
+            return
+        self.registers[period] = [self.document(user, "before", period, last)]
+        self.highest_before = max(self.highest_before or 0, last)
+        if not self.newest or (period or "") >= (self.newest["period"] or ""):
+            self.newest = self.registers[period][0]
 
     def summary(self):
         form, start, most = self.definition
@@ -81,7 +95,7 @@ class Series:
                 "period": (periods + 4 * tuple(filter(series.fits, periods) if series else ()),
                            ("a b", "p" * 65, "..", "a\u200b")),
                 "label": (periods, ()), "last": ((0, 1, 2, 5), (-1, 2**63)),
-                "number": ((None, 0, 1, 2, 3), (-1,))}
+                "wrong": ((None, None, 1, 2, 5), (-1,)), "number": ((None, 0, 1, 2, 3), (-1,))}
 
     def totals(self):
         numbers = counts([each for series in self.all.values()
@@ -102,9 +116,9 @@ class Series:
         allowing = ["advance"] if raises else []
         if series.has_issued() or not is_explicit:
             return allowing
-        if series.registers and (
+        if series.highest_before is not None and (
                 wanted[1] != start or ("{period}" in wanted[0]) != ("{period}" in form)
-                or wanted[2] < max(map(series.next_number, series.registers)) - 1):
+                or wanted[2] < series.highest_before):
             return allowing
         return [*allowing, "take"]
 
@@ -114,11 +128,12 @@ class Series:
     def declare(self, user, name, form, start, most):
         if not (user.may("take", name) or user.may("advance", name)):
             return FORBIDDEN, {}
-        wanted = form or "{number}", 1 if start is None else start, most or math.inf
         series = self.all.get(name)
+        is_explicit = (form, start, most) != (None, None, None)
+        kept = series.definition if series and is_explicit else ("{number}", 1, math.inf)
+        wanted = tuple(old if new is None else new for old, new in zip(kept, (form, start, most)))
         if series and series.definition == wanted:
             return REPLAYED, {"json": series.summary(), "okay": "OK"}
-        is_explicit = (form, start, most) != (None, None, None)
         allowing = self.may_change(series, wanted, is_explicit) if series else ["take"]
         if not any(user.may(permission, name) for permission in allowing):
             return FORBIDDEN if allowing else CONFLICT, {}
@@ -189,24 +204,24 @@ class Series:
         return DONE, {"text": document["text"], "json": document}
 
     @operation("advance", "series_change", """
-        PUT /series/{name}/periods/{period} last={last} -> json
-        series continue {name} {last} --period={period} -> json""")
-    def continue_period(self, user, name, period, last):
+        PUT /series/{name}/periods/{period} last={last} instead_of={wrong} -> json
+        series continue {name} {last} --period={period} --instead-of={wrong} -> json""")
+    def continue_period(self, user, name, period, last, wrong):
         if refusal := self.refusal(name, period):
             return refusal
         series = self.all[name]
+        _, start, most = series.definition
         register = series.registers.get(period, [])
-        is_continued = register and register[0]["state"] == "before"
-        if last == (int(register[0]["number"]) if is_continued else series.definition[1] - 1):
-            return REPLAYED, {"json": series.summary()}
-        if any(counts(register).values()) or not (
-                series.next_number(period) <= last <= series.definition[2]):
-            return CONFLICT, {}
-        before = series.document(user, "before", period, last)
-        series.registers[period] = [before]
-        if not series.newest or (period or "") >= (series.newest["period"] or ""):
-            series.newest = before
-        return DONE, {"json": series.summary()}
+        before = int(register[0]["number"]) if register and register[0]["state"] == "before" else None
+        verdict = REPLAYED if last == (start - 1 if before is None else before) else DONE
+        if verdict == DONE:
+            least = series.next_number(period) if wrong is None else start - 1
+            if any(counts(register).values()) or wrong not in (None, before) or not (
+                    least <= last <= most):
+                return CONFLICT, {}
+            series.continue_after(user, period, last)
+        last_text = series.registers[period][-1]["text"] if period in series.registers else None
+        return verdict, {"json": {**series.summary(), "last_text": last_text}}
 
     @operation("delete", "series_change", """
         DELETE /series/{name} -> json

@@ -1,0 +1,32 @@
+// Why a series refuses a change, and what the client can do instead. Log entries depend on the
+// verdicts, but not on the messages.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "services/series/reads.h"
+
+namespace ticketd::series {
+
+Outcome conflict(std::string message);
+/// Returns "series 'invoices'" or "period 2026 of series 'invoices'".
+std::string name_of(const OpenSeries& series, std::string_view period = {});
+
+/// Returns a refusal unless the request may create the series, or change its definition.
+std::optional<Outcome> refuse_declaration(const std::optional<OpenSeries>& series,
+                                          const Declare& declare);
+/// Returns a refusal unless the period may continue after the request's number. `instead_of` is set
+/// for a Correct.
+std::optional<Outcome> refuse_continuation(const OpenSeries& series,
+                                           const std::optional<StoredPeriod>& period,
+                                           const Continue& request,
+                                           std::optional<std::uint64_t> instead_of);
+/// Refuses a take in a period that has no number left.
+Outcome reached_max(const OpenSeries& series, std::string_view period);
+/// Refuses a void whose reference is the text of this number.
+Outcome number_is_no_reference(const OpenSeries& series, const Place& place);
+
+}  // namespace ticketd::series
