@@ -24,8 +24,9 @@ ticketd_library(cli
           options/installed_service.cpp
           rpc/rpc_client.cpp rpc/credentials.cpp rpc/local_node.cpp rpc/member_snapshot.cpp
           rpc/membership.cpp
-          series/commands_resume.cpp series/commands_series.cpp series/comparison.cpp
-          series/document_list.cpp series/series_client.cpp
+          series/commands_check.cpp series/commands_resume.cpp series/commands_series.cpp
+          series/comparison.cpp series/document_list.cpp series/list_cells.cpp
+          series/list_columns.cpp series/resume_plan.cpp series/series_client.cpp
   LINKS cli_options copy load server status http net tls store raft services ticket lock base spdlog::spdlog nlohmann_json::nlohmann_json)
 
 # Each build asks git for the version. The program's own version() goes before that of base, so that a new

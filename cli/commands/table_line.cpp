@@ -17,10 +17,12 @@ void skip_spaces(std::string_view& text) {
 }
 
 /// If `line` starts with a quoted cell, removes the cell and returns its contents.
-std::optional<std::string> take_quoted(std::string_view& line, std::string_view separator) {
+std::optional<std::string> take_quoted(std::string_view& line, std::string_view separator,
+                                       bool allows_single_quotes) {
   std::string_view rest = line;
   skip_spaces(rest);
-  if (!rest.starts_with('"') && !rest.starts_with('\'')) return std::nullopt;
+  if (!rest.starts_with('"') && !(allows_single_quotes && rest.starts_with('\'')))
+    return std::nullopt;
   const char quote = rest.front();
   std::string text;
   while (true) {
@@ -61,11 +63,14 @@ Result<std::string> table_text(std::string_view saved) {
   return plain_text(saved);
 }
 
-Result<std::vector<Cell>> cells_of(std::string_view line, std::string_view separator) {
+bool Cell::is_blank() const { return without_padding(text).empty(); }
+
+Result<std::vector<Cell>> cells_of(std::string_view line, std::string_view separator,
+                                   bool allows_single_quotes) {
   std::vector<Cell> cells;
   while (true) {
     if (separator == " ") line = without_padding(line);
-    if (std::optional<std::string> quoted = take_quoted(line, separator)) {
+    if (std::optional<std::string> quoted = take_quoted(line, separator, allows_single_quotes)) {
       cells.push_back({*std::move(quoted), true});
     } else {
       const std::string_view text = line.substr(0, line.find(separator));

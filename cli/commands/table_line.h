@@ -16,11 +16,14 @@ struct Cell {
   /// Without quotes. An unquoted cell keeps the blanks around it.
   std::string text;
   bool is_quoted = false;
+
+  bool is_blank() const;
 };
 
 /// Splits a line at `separator`. A cell may be in double or single quotes, within which two quotes
 /// stand for one. If the separator is a space, several of them count as one.
-Result<std::vector<Cell>> cells_of(std::string_view line, std::string_view separator);
+Result<std::vector<Cell>> cells_of(std::string_view line, std::string_view separator,
+                                   bool allows_single_quotes = true);
 
 /// Returns the separator of a table with numbers: a tab, a bar, a semicolon or a comma, whichever
 /// splits the most lines. Returns a space if there is none of them.

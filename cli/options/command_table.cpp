@@ -215,8 +215,9 @@ prints the reason and exits with 1.
   ticketd copy-tree --from zk1:2181,zk2:2181 --to ticketd1:2181,ticketd2:2181 --follow
 )"},
     {CommandName::kSeries, "series", "ACTION ...", "number documents, and account for every number",
-     R"(A series issues consecutive numbers, each to one reference such as an order id, and remembers
-that for ever. Taking again prints the same number, so it is safe to repeat.
+     R"(A series issues consecutive numbers, each to one reference, and remembers that for ever. Taking
+again prints the same number, so it is safe to repeat. Use a random UUID that you store with the
+document as its reference: the ids of rows repeat in another service, and after a restore.
 
   create NAME            declare a series, or raise its --max
   take NAME REFERENCE    print the number of the reference, and issue one if it has none
@@ -226,17 +227,19 @@ that for ever. Taking again prints the same number, so it is safe to repeat.
   list                   print all series
   list NAME              print the register; with --csv, for a spreadsheet
   check NAME FILE        compare the register with FILE; exit with 1 if they differ
-  resume NAME FILE       after a recovery: add the numbers in FILE, and end the pause
-  resume --all           end the pause of all other series, and of new ones
+  check --all FILE       the same for all series
+  resume NAME FILE       after a recovery: add the numbers and voids in FILE, and end the pause
+  resume --all [FILE]    the same for all series, including new ones
   continue NAME LAST     continue after the numbers of another system
   delete NAME            delete a series that has issued nothing
 
-FILE is your application's list of documents, with a reference and a number on each line, in a
-form that `import` reads. Use - for standard input. Before you export it for `resume`, let the
-application store every number that it has received.
+FILE is your application's list of documents, such as a CSV file. Its header names the columns
+reference and number, and optionally state (issued, void or draft), reason and series. Use - for
+standard input. Before you export it for `resume`, let the application store every number that it
+has received.
 
   ticketd series create invoices --format 'INV-{period}-{number:5}'
-  ticketd series take invoices order-4711 --period 2026
+  ticketd series take invoices 6f1c2a7e-5b0d-4c3e-9a41-2d8e7f60b1c9 --period 2026
   ticketd series list invoices --period 2026 --csv > invoices-2026.csv
 )",
      "create take get void list check resume continue delete"},

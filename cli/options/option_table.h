@@ -250,6 +250,8 @@ inline constexpr OptionRow kOptions[] = {
     {kOfSeries, "period", 0, "LABEL", nullptr, kNoField,
      "take, continue: the period, such as 2026, if the format has {period}. list, check: only "
      "this period"},
+    {kOfSeries, "instead_of", 0, "N", nullptr, kSeriesNumber,
+     "continue: correct this mistyped number, in a period that has issued nothing"},
     {kOfSeries, "reason", 0, "TEXT", nullptr, kNoField, "void: the reason, for the register"},
     {kOfSeries, "csv", 0, nullptr, nullptr, kNoField, "list: print the register for a spreadsheet"},
     {kOfSeries, "separator", 0, "WHICH", "comma", kSeparators,
@@ -258,7 +260,8 @@ inline constexpr OptionRow kOptions[] = {
      "check: ignore numbers that were issued or voided this recently, because the application may "
      "not have stored that yet"},
     {kOfSeries, "all", 0, nullptr, nullptr, kNoField,
-     "resume: end the pause of all remaining series, including future ones"},
+     "check, resume: all series, with a FILE that has the column series. resume ends the pause of "
+     "future series too"},
     {kLocking, "no_wait", 0, nullptr, nullptr, kNoField,
      "do not wait: exit with code 75 if someone else holds the lock"},
     {kLocking, "wait", 0, "TIME", nullptr, kNoField,

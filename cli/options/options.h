@@ -138,7 +138,8 @@ struct ImportCommand {
 
 struct SeriesCommand {
   Target target;
-  /// For `list NAME` and `check` this is a series::Numbers, which stands for all pages.
+  /// For `list NAME` and `check` this is a series::Numbers, which stands for all pages. For
+  /// `check --all` it is a series::List.
   series::Request request{};
   /// The list for `check` and `resume`. "-" means standard input.
   std::string file{};

@@ -24,9 +24,9 @@ constexpr SeriesAction kSeriesActions[] = {
     {"get", "NAME [REFERENCE] [--output json]", 1, 2},
     {"void", "NAME REFERENCE --reason TEXT [--output json]", 2, 2},
     {"list", "[NAME [--period LABEL] [--csv [--separator semicolon]]] [--output json]", 0, 1},
-    {"check", "NAME FILE [--period LABEL] [--ignore-last TIME]", 2, 2},
-    {"resume", "NAME FILE [--dry-run] [--yes], or resume --all [--dry-run] [--yes]", 0, 2},
-    {"continue", "NAME LAST [--period LABEL] [--output json]", 2, 2},
+    {"check", "NAME FILE [--period LABEL] [--ignore-last TIME], or check --all FILE", 1, 2},
+    {"resume", "NAME FILE [--dry-run] [--yes], or resume --all [FILE] [--dry-run] [--yes]", 0, 2},
+    {"continue", "NAME LAST [--period LABEL] [--instead-of N] [--output json]", 2, 2},
     {"delete", "NAME", 1, 1},
 };
 
@@ -43,9 +43,9 @@ const SeriesAction* series_action(Values& values) {
   }
   const std::string usage = ": ticketd series " + word + " " + std::string(action->usage);
   const std::size_t count = given.further.size();
-  const bool is_resume = word == "resume";
+  const bool reads_list = word == "check" || word == "resume";
   if (count < action->least || count > action->most ||
-      (is_resume && count != (given.flag("all") ? 0 : 2))) {
+      (reads_list && given.flag("all") == (count == 2))) {
     values.wrong("wrong number of arguments" + usage);
     return nullptr;
   }
@@ -64,15 +64,17 @@ series::Declare declaration(Values& values, std::string name) {
   const Given& given = values.given;
   const series::Definition definition{values.text("format"), values.number("start"),
                                       given.has("max") ? values.number("max") : series::kNumberMax};
-  return {std::move(name), definition,
-          given.has("format") || given.has("start") || given.has("max")};
+  series::Declare declare{std::move(name), definition};
+  declare.omit({!given.has("format"), !given.has("start"), !given.has("max")});
+  return declare;
 }
 
 /// For an action that sends many requests, returns the first one, or a pattern for them.
 series::Request first_request(Values& values, std::string_view action) {
   const std::vector<std::string>& words = values.given.further;
-  if (words.empty())
-    return action == "list" ? series::Request(series::List{}) : series::ResumeAll{};
+  if (words.empty() || values.given.flag("all")) {
+    return action == "resume" ? series::Request(series::ResumeAll{}) : series::List{};
+  }
   const std::string& name = words.front();
   const std::string period = values.text("period");
   if (action == "create") return declaration(values, name);
@@ -86,6 +88,9 @@ series::Request first_request(Values& values, std::string_view action) {
   if (action == "continue") {
     const auto last = parse_number(words[1], 0, series::kNumberMax);
     if (!last) values.wrong("series continue: LAST " + last.error().message);
+    if (values.given.has("instead_of")) {
+      return series::Correct{name, period, last ? *last : 0, values.number("instead_of")};
+    }
     return series::Continue{name, period, last ? *last : 0};
   }
   if (action == "delete") return series::Delete{name};
@@ -116,6 +121,8 @@ SeriesCommand series_command(Values& values, Target target) {
   if (given.flag("csv")) command.csv_separator = separator;
   if (given.has("separator") && !command.csv_separator) values.wrong("--separator needs --csv");
   if (command.csv_separator && command.json) values.wrong("--csv cannot be combined with --output");
+  if (given.flag("all") && given.has("period"))
+    values.wrong("--period cannot be combined with --all");
   if (given.further.empty() && (command.csv_separator || given.has("period"))) {
     values.wrong("--csv and --period need the name of a series: ticketd series list NAME");
   }

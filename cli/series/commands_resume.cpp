@@ -1,281 +1,153 @@
 // series resume: brings back the numbers that a recovery has lost, and ends the pause.
 #include <algorithm>
-#include <map>
-#include <string_view>
-#include <unordered_map>
+#include <deque>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "base/escaped.h"
+#include "base/times.h"
 #include "cli/console.h"
-#include "cli/progress.h"
 #include "cli/series/commands_series.h"
-#include "cli/series/comparison.h"
+#include "cli/series/resume_plan.h"
 #include "http/routes/series_formats.h"
-#include "net/wire/wire.h"
 #include "services/series/words.h"
 
 namespace ticketd::cli {
 namespace {
 
-/// Maximum number of contradictions or series in a message.
-constexpr std::size_t kNamedMax = 20;
-/// Maximum number of references in one request.
-constexpr std::size_t kBatchMax = 400;
-static_assert((kBatchMax + 2) * (series::kTextBytesMax + 16) < net::kClientBytesMax);
-/// Many lost numbers suggest a typing error or a partial list, so the user must confirm them: if
-/// there are more than kLostUnaskedMax, or more than the added ones plus kLostMargin.
-constexpr std::uint64_t kLostUnaskedMax = 1'000;
-constexpr std::uint64_t kLostMargin = 20;
-/// Each lost number takes a line of the register, so more are refused.
-constexpr std::uint64_t kLostMax = 1'000'000;
+/// A list that is this much older than the recovery may still be newer than the loss.
+constexpr std::uint64_t kRecoveryTakesS = 600;
 
-/// What `resume` will do. It is complete before anything is changed.
-class ResumePlan {
+int fail_unchanged(const Error& error) { return fail("nothing was changed: " + error.message); }
+
+/// Resumes one series or all of them with a list. All plans are complete before anything changes.
+class Resumption {
  public:
-  ResumePlan(const series::Outcome& shown, SeriesClient& client)
-      : shown_(shown),
-        summary_(shown.series.front()),
-        format_(series::Format::parse(summary_.definition.format).value()),
-        client_(client) {}
+  Resumption(const SeriesCommand& command, const DocumentList& list, SeriesClient& client)
+      : command_(command),
+        list_(list),
+        client_(client),
+        is_for_all_(std::holds_alternative<series::ResumeAll>(command.request)) {}
 
-  /// Fails if the list contradicts the register or itself. `list` must outlive this object.
-  Status make(const std::vector<Listed>& list) {
-    RegisterComparison comparison(list, summary_.definition.start,
-                                  [this](const Difference& difference) { note(difference); });
-    for (const series::Period& period : shown_.periods) next_[period.label] = period.last + 1;
-    Status read = client_.for_register(shown_, "", [&](const series::Outcome& page) {
-      for (const series::Document& document : page.documents) {
-        if (document.state == series::State::kIssued) unlisted_last_.erase(document.period);
-        comparison.add(document);
-        std::uint64_t& next = next_[document.period];
-        next = std::max(next, *document.number + 1);
-      }
-      return Status();
-    });
-    comparison.finish();
-    for (const Listed* added : additions_) unlisted_last_.erase(added->place.period);
-    is_empty_ = list.empty();
-    if (read) read = check_references();
-    if (!read || contradictions_ == 0) return read;
-    return Error{"the list has contradictions (" + std::to_string(contradictions_) + "):" + named_};
+  /// `summaries` must outlive this object.
+  Status plan(const std::vector<series::Summary>& summaries) {
+    Progress progress;
+    bool is_empty = true;
+    for (const series::Summary& summary : summaries) {
+      const SeriesList& list = list_.series.at(summary.name);
+      is_empty = is_empty && list.documents.empty();
+      ResumePlan& plan = plans_.emplace_back(summary, list, list_.has_states, client_);
+      const Status made = plan.make();
+      if (!made) return Error{prefix(plan) + made.error().message};
+      for (const std::string& doubt : plan.doubts()) doubts_.push_back(prefix(plan) + doubt);
+      const ResumeCounts counts = plan.counts();
+      counts_.added += counts.added;
+      counts_.lost += counts.lost;
+      counts_.voids += counts.voids;
+      counts_.other_differences += counts.other_differences;
+      progress.show("compared", plans_.size(), summaries.size(), "series");
+    }
+    const auto paused = std::ranges::find(summaries, true, &series::Summary::is_paused);
+    if (paused == summaries.end()) return {};
+    if (is_empty) {
+      doubts_.push_front(
+          "The list is empty, so it may be outdated or incomplete. If later numbers were issued, "
+          "they would be issued again.");
+    }
+    return check_age(paused->name);
+  }
+
+  /// Prints what the user should know. Returns true if that needs a confirmation.
+  bool print_doubts() const {
+    if (counts_.other_differences > 0) {
+      const std::string file = " " + shell_quoted(command_.file), options = " --ignore-last 0";
+      print_note("numbers that are issued but unused, or void but used: " +
+                 std::to_string(counts_.other_differences) + ". To see them, run " +
+                 (is_for_all_ ? "`ticketd series check --all" + file + options + "`"
+                              : series::command_for("check", plans_[0].name(), file, options)));
+    }
+    for (std::size_t i = 0; i < std::min(doubts_.size(), kNamedMax); ++i) print_note(doubts_[i]);
+    if (doubts_.size() > kNamedMax) {
+      print_note("... and " + std::to_string(doubts_.size() - kNamedMax) + " more warnings");
+    }
+    return !doubts_.empty();
   }
 
   std::string text() const {
-    std::string text;
-    std::map<std::string, std::uint64_t> next = next_;
-    for (const Listed* added : additions_) {
-      next[added->place.period] = std::max(next[added->place.period], added->place.number + 1);
+    std::string text = "numbers added from the list: " + std::to_string(counts_.added) +
+                       "\nnumbers recorded as lost: " + std::to_string(counts_.lost) + "\n";
+    if (counts_.voids > 0) {
+      text += "voids added from the list: " + std::to_string(counts_.voids) + "\n";
     }
-    for (const auto& [period, number] : next) {
-      if (number == first_free(period) && period != summary_.last_period) continue;
-      text += "last number: " + format_.text(period, number - 1) + "\n";
+    for (const ResumePlan& plan : plans_) {
+      for (const std::string& last : plan.last_numbers(!is_for_all_)) {
+        text += prefix(plan) + "last number: " + last + "\n";
+      }
     }
-    return "numbers added from the list: " + std::to_string(references_.size()) +
-           "\nnumbers recorded as lost: " + std::to_string(lost_) + "\n" + text;
+    return text;
   }
 
-  /// Returns the reason to ask for confirmation, or an empty string.
-  std::string doubt() const {
-    if (lost_ > std::min<std::uint64_t>(kLostUnaskedMax, references_.size() + kLostMargin)) {
-      return std::to_string(lost_) +
-             " numbers would be recorded as lost, which cannot be undone. " +
-             "Check that the list is complete, and that its highest numbers are right.";
-    }
-    if (!summary_.is_paused) {
-      const auto extends = [this](const Listed* added) {
-        return added->place.number >= first_free(added->place.period);
-      };
-      return std::ranges::none_of(additions_, extends)
-                 ? ""
-                 : "The series is not paused, but the list has numbers that it has not issued.";
-    }
-    if (!is_empty_ && unlisted_last_.empty()) return "";
-    return (is_empty_ ? "The list is empty"
-                      : "The list does not even have " + unlisted_last_.rbegin()->second) +
-           ", so it may be outdated or incomplete. If later numbers were issued, they would be "
-           "issued again.";
-  }
-
-  /// Number of differences that do not keep the series from continuing.
-  std::uint64_t other_differences() const { return other_differences_; }
-
-  /// Adds the numbers in batches. Each leaves the register without a hole.
   Status carry_out() {
+    const auto stopped = [](const std::string& what, const Error& error) {
+      return Error{what + ": " + error.message +
+                   ". When that is solved, the same command continues"};
+    };
+    const std::string paused = is_for_all_ ? "no series is resumed" : "the series is not resumed";
     Progress progress;
     std::uint64_t done = 0;
-    series::Add add{summary_.name, "", {}};
-    const auto send = [&]() -> Status {
-      if (add.numbers.empty()) return {};
-      if (const auto added = client_.ask(add); !added) return added.error();
-      done += std::exchange(add.numbers, {}).size();
-      progress.show("added", done, references_.size() + lost_, "numbers");
-      return {};
-    };
-    std::uint64_t next = 0;
-    for (const Listed* listed : additions_) {
-      const auto& [period, number] = listed->place;
-      if (listed == additions_.front() || period != add.period) {
-        if (Status sent = send(); !sent) return sent;
-        add.period = period;
-        next = first_free(period);
-      }
-      // A number below `next` replaces one that an earlier run has recorded as lost.
-      for (std::uint64_t each = std::min(next, number); each <= number; ++each) {
-        add.numbers.push_back({each, each == number ? listed->reference : ""});
-        if (add.numbers.size() < kBatchMax) continue;
-        if (Status sent = send(); !sent) return sent;
-      }
-      next = std::max(next, number + 1);
+    for (ResumePlan& plan : plans_) {
+      const Status added = plan.carry_out(progress);
+      if (!added) return stopped(paused, added.error());
+      progress.show("completed", ++done, plans_.size(), "series");
     }
-    return send();
-  }
-
- private:
-  std::uint64_t first_free(const std::string& period) const {
-    const auto known = next_.find(period);
-    return known == next_.end() ? summary_.definition.start : known->second;
-  }
-
-  std::string on_line(const Listed& listed) const {
-    return format_.text(listed.place.period, listed.place.number) + " (line " +
-           std::to_string(listed.line) + ")";
-  }
-
-  void contradict(const std::string& text) {
-    if (++contradictions_ <= kNamedMax) named_ += "\n  " + text;
-  }
-
-  void note(const Difference& difference) {
-    if (difference.kind == Difference::Kind::kUnknown) return add(*difference.listed);
-    if (difference.kind == Difference::Kind::kOtherReference) {
-      return contradict(difference.text(format_));
+    if (const auto resumed = client_.ask(command_.request); !resumed) {
+      return stopped(paused, resumed.error());
     }
-    ++other_differences_;
-    if (difference.kind != Difference::Kind::kUnused) return;
-    unlisted_last_[difference.document->period] = difference.document->text;
-  }
-
-  void add(const Listed& listed) {
-    const auto& [period, number] = listed.place;
-    if (number < summary_.definition.start) {
-      return contradict(on_line(listed) + " is below the start of the series");
-    }
-    const Listed* previous = additions_.empty() ? nullptr : additions_.back();
-    if (previous != nullptr && previous->place == listed.place) {
-      if (!previous->reference.empty()) {
-        return contradict(on_line(listed) + " has another reference on line " +
-                          std::to_string(previous->line));
-      }
-      // A line without a reference sorts first, and has counted the number as lost.
-      additions_.pop_back();
-      --lost_;
-    } else {
-      const bool follows = previous != nullptr && previous->place.period == period;
-      const std::uint64_t next =
-          std::max(first_free(period), follows ? previous->place.number + 1 : 0);
-      const std::uint64_t skipped = number - std::min(number, next);
-      if (skipped > 0 && lost_ + skipped > kLostMax) {
-        return contradict(on_line(listed) + " would leave more than " + std::to_string(kLostMax) +
-                          " numbers lost. If another system issued them, first run " +
-                          series::command_for("continue", summary_.name, " LAST"));
-      }
-      lost_ += skipped;
-    }
-    additions_.push_back(&listed);
-    if (listed.reference.empty()) {
-      ++lost_;
-    } else if (const auto [other, is_new] = references_.emplace(listed.reference, &listed);
-               !is_new) {
-      contradict(series::in_single_quotes(listed.reference) + " has both " +
-                 on_line(*other->second) + " and " + on_line(listed));
-    }
-  }
-
-  /// Finds new references that already have a different number, or are void.
-  Status check_references() {
-    series::Find find{summary_.name, {}};
-    for (const Listed* listed : additions_) {
-      if (!listed->reference.empty()) find.references.push_back(listed->reference);
-      if (find.references.size() < kBatchMax && listed != additions_.back()) continue;
-      const Result<series::Outcome> found = client_.ask(find);
-      if (!found) return found.error();
-      for (const series::Document& known : found->documents) {
-        contradict(series::in_single_quotes(known.reference) + " has " +
-                   on_line(*references_.at(known.reference)) + ", but in the register it " +
-                   (known.number ? "has " + known.text : "is void"));
-      }
-      find.references.clear();
+    for (ResumePlan& plan : plans_) {
+      const Status voided = plan.void_unnumbered();
+      if (!voided) return stopped("the pause has ended, but voids are missing", voided.error());
     }
     return {};
   }
 
-  const series::Outcome& shown_;
-  const series::Summary& summary_;
-  const series::Format format_;
+ private:
+  std::string prefix(const ResumePlan& plan) const {
+    return is_for_all_ ? escaped(plan.name()) + ": " : "";
+  }
+
+  /// Nobody knows when the numbers were lost, but it was before the recovery.
+  Status check_age(const std::string& paused_series) {
+    if (!list_.written_s) return {};
+    const Result<series::Outcome> shown = client_.ask(series::ShowPause{paused_series});
+    if (!shown) return shown.error();
+    const bool is_known = shown->paused_s != 0;
+    const std::uint64_t recovered_s = is_known ? shown->paused_s : shown->now_s;
+    const std::uint64_t margin_s = is_known && counts_.added == 0 ? 0 : kRecoveryTakesS;
+    if (*list_.written_s + margin_s >= recovered_s) return {};
+    doubts_.push_front("The list was written " + span(recovered_s - *list_.written_s) +
+                       (is_known ? " before the recovery" : " ago") +
+                       ", so it may be outdated: export it again. If later numbers were issued, "
+                       "they would be issued again.");
+    return {};
+  }
+
+  const SeriesCommand& command_;
+  const DocumentList& list_;
   SeriesClient& client_;
-  /// The first number that the register lacks, for each period that it has.
-  std::map<std::string, std::uint64_t> next_;
-  /// In the order of the register.
-  std::vector<const Listed*> additions_;
-  std::unordered_map<std::string_view, const Listed*> references_;
-  std::uint64_t lost_ = 0;
-  std::uint64_t other_differences_ = 0;
-  /// For each period whose list ends before its register: the text of its last issued number.
-  std::map<std::string, std::string> unlisted_last_;
-  bool is_empty_ = false;
-  std::uint64_t contradictions_ = 0;
-  std::string named_;
+  const bool is_for_all_;
+  std::deque<ResumePlan> plans_;
+  std::deque<std::string> doubts_;
+  ResumeCounts counts_;
 };
 
-int fail_unchanged(const Error& error) { return fail("nothing was changed: " + error.message); }
-
-}  // namespace
-
-int resume_series(const SeriesCommand& command, SeriesClient& client) {
-  const std::string& name = std::get<series::Resume>(command.request).series;
-  const Result<series::Outcome> shown = client.show(name);
-  if (!shown) return fail_unchanged(shown.error());
-  const auto list = read_documents(
-      command.file, {.definition = shown->series.front().definition, .must_be_complete = true});
-  if (!list) return fail_unchanged(list.error());
-  ResumePlan plan(*shown, client);
-  if (Status made = plan.make(*list); !made) return fail_unchanged(made.error());
-  if (plan.other_differences() > 0) {
-    print_note(
-        "numbers that are issued but unused, or void but used: " +
-        std::to_string(plan.other_differences()) + ". To see them, run " +
-        series::command_for("check", name, " " + shell_quoted(command.file) + " --ignore-last 0"));
-  }
-  const std::string doubt = plan.doubt();
-  if (!doubt.empty()) print_note(doubt);
-  if (command.dry_run) return print("dry run, nothing was changed\n" + plan.text());
-  if (Status agreed = ask_to_go_ahead(command.yes || doubt.empty()); !agreed) {
-    return fail(agreed.error());
-  }
-  Status done = plan.carry_out();
-  if (done) {
-    const Result<series::Outcome> resumed = client.ask(command.request);
-    if (!resumed) done = resumed.error();
-  }
-  if (!done) {
-    return fail("the series is not resumed: " + done.error().message +
-                ". When that is solved, the same command continues");
-  }
-  return print(plan.text() + escaped(name) + " issues numbers again\n");
-}
-
-int resume_all_series(const SeriesCommand& command, SeriesClient& client) {
+int resume_without_list(const SeriesCommand& command, const std::vector<series::Summary>& summaries,
+                        SeriesClient& client) {
   std::size_t paused = 0;
   std::string lines;
-  const Status listed = client.for_all_series([&](const series::Outcome& page) {
-    for (const series::Summary& each : page.series) {
-      if (each.is_paused && ++paused <= kNamedMax) lines += "  " + http::line_for(each);
-    }
-    return Status();
-  });
-  if (!listed) return fail_unchanged(listed.error());
+  for (const series::Summary& each : summaries) {
+    if (each.is_paused && ++paused <= kNamedMax) lines += "  " + http::line_for(each);
+  }
   if (paused > 0) {
     print_note("These series (" + std::to_string(paused) + ") were not resumed with a list:\n" +
                lines + "If they have issued later numbers, they would issue them again.");
@@ -286,6 +158,30 @@ int resume_all_series(const SeriesCommand& command, SeriesClient& client) {
   }
   const Result<series::Outcome> resumed = client.ask(command.request);
   return resumed ? print("no series is paused\n") : fail(resumed.error());
+}
+
+}  // namespace
+
+int resume_series(const SeriesCommand& command, SeriesClient& client) {
+  const auto* one = std::get_if<series::Resume>(&command.request);
+  const auto summaries = client.summaries(one != nullptr ? one->series : "");
+  if (!summaries) return fail_unchanged(summaries.error());
+  if (command.file.empty()) return resume_without_list(command, *summaries, client);
+  ListRules rules{.is_for_all = one == nullptr, .must_be_complete = true};
+  for (const series::Summary& each : *summaries) rules.definitions[each.name] = each.definition;
+  const Result<DocumentList> list = read_documents(command.file, rules);
+  if (!list) return fail_unchanged(list.error());
+  Resumption resumption(command, *list, client);
+  if (Status made = resumption.plan(*summaries); !made) return fail_unchanged(made.error());
+  const bool is_in_doubt = resumption.print_doubts();
+  if (command.dry_run) return print("dry run, nothing was changed\n" + resumption.text());
+  if (Status agreed = ask_to_go_ahead(command.yes || !is_in_doubt); !agreed) {
+    return fail(agreed.error());
+  }
+  if (Status done = resumption.carry_out(); !done) return fail(done.error());
+  return print(resumption.text() + (one != nullptr
+                                        ? escaped(one->series) + " issues numbers again\n"
+                                        : "no series is paused\n"));
 }
 
 std::string series_preview(const replica::RecoveryPlan& plan) {
@@ -324,11 +220,12 @@ std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedComm
            all + "`, so that new series can issue numbers.\n";
   }
   return "All series are paused, so that none skips or repeats a number. Once the cluster runs,\n"
-         "export the references and numbers of each from your application to a FILE, and run:\n" +
+         "export the documents of each from your applications to a new FILE, and run:\n" +
          lines +
-         "Series, voids and other changes that are newer than this data are lost: repeat them,\n"
+         "Series and definitions that are newer than this data are lost: declare them again,\n"
          "and resume those series too. Then end the pause:\n  " +
-         all + "\n";
+         all +
+         "\nIf one FILE has all series, and a column series, add FILE to that command instead.\n";
 }
 
 }  // namespace ticketd::cli

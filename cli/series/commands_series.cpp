@@ -1,17 +1,16 @@
 #include "cli/series/commands_series.h"
 
-#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <utility>
 #include <variant>
 
 #include "base/escaped.h"
-#include "base/times.h"
+#include "cli/commands/table_line.h"
 #include "cli/console.h"
 #include "cli/rpc/local_node.h"
-#include "cli/series/comparison.h"
 #include "http/routes/series_formats.h"
 #include "server/run.h"
+#include "services/series/checks.h"
 #include "services/series/series.h"
 #include "services/series/words.h"
 
@@ -68,55 +67,33 @@ int list_register(const SeriesCommand& command, SeriesClient& client) {
   return print(command.json ? json.end() : text);
 }
 
-/// Returns true if the application may not have caught up with the register when it wrote the list.
-bool is_too_recent(const Difference& difference, std::uint64_t since_s) {
-  if (difference.kind == Difference::Kind::kUnused) {
-    return difference.document->recorded.time_s >= since_s;
-  }
-  return difference.kind == Difference::Kind::kVoidButUsed &&
-         difference.document->voided.time_s >= since_s;
+/// People know a document by its number. If a reference without a document is the text of a number,
+/// says which reference has it. Says nothing to a user who may not read the register.
+void note_if_number(const std::string& name, const std::string& reference, SeriesClient& client) {
+  if (!has_digit(reference)) return;
+  const auto shown = client.summaries(name);
+  if (!shown) return;
+  const series::Definition& definition = shown->front().definition;
+  const auto place = series::Format::parse(definition.format)->place_of(reference, definition.max);
+  if (!place || (!place->period.empty() && !series::check_period(place->period))) return;
+  const auto found = client.ask(series::Numbers{name, place->period, place->number, 1});
+  if (!found || found->documents.empty()) return;
+  const series::Document& document = found->documents.front();
+  if (document.number != place->number || document.reference.empty()) return;
+  const std::string words = " " + series::shell_word(document.reference);
+  print_note("The number " + document.text + " belongs to the reference " +
+             series::in_single_quotes(document.reference) +
+             (document.state == series::State::kVoid
+                  ? ", which is void."
+                  : ", and is still issued. To void it, run " +
+                        series::command_for("void", name, words, " --reason TEXT")));
 }
 
-int check_series(const SeriesCommand& command, SeriesClient& client) {
-  const auto& numbers = std::get<series::Numbers>(command.request);
-  const Result<series::Outcome> shown = client.show(numbers.series);
-  if (!shown) return fail(shown.error());
-  const series::Definition& definition = shown->series.front().definition;
-  const auto list = read_documents(command.file, {definition, numbers.period});
-  if (!list) return fail(list.error());
-
-  const series::Format format = series::Format::parse(definition.format).value();
-  const auto ignored_s = static_cast<std::uint64_t>(command.ignore_last.count());
-  const std::uint64_t since_s = shown->now_s - std::min(shown->now_s, ignored_s);
-  std::uint64_t compared = 0, found = 0, ignored = 0;
-  std::string text;
-  RegisterComparison comparison(*list, definition.start, [&](const Difference& difference) {
-    const bool is_ignored = ignored_s != 0 && is_too_recent(difference, since_s);
-    ++(is_ignored ? ignored : found);
-    if (!is_ignored) text += difference.text(format) + "\n";
-  });
-  const Status read = client.for_register(*shown, numbers.period, [&](const auto& page) {
-    for (const series::Document& document : page.documents) {
-      comparison.add(document);
-      compared += document.state == series::State::kBefore ? 0 : 1;
-    }
-    return Status();
-  });
-  if (!read) return fail("the check is incomplete: " + read.error().message);
-  comparison.finish();
-
-  text += "numbers in the register: " + std::to_string(compared) +
-          "\nnumbers in the list: " + std::to_string(list->size()) + "\n";
-  if (comparison.from_before() > 0) {
-    text += "not compared, because they are from before ticketd: " +
-            std::to_string(comparison.from_before()) + "\n";
-  }
-  if (ignored > 0) {
-    text += "ignored, because they are from the last " + span(ignored_s) + ": " +
-            std::to_string(ignored) + "\n";
-  }
-  const int printed = print(text + "differences: " + std::to_string(found) + "\n");
-  return found == 0 ? printed : server::kExitError;
+/// Returns true if the request is a void that may have missed a document.
+bool has_voided_no_number(const series::Request& request, const Result<series::Outcome>& outcome) {
+  if (!std::holds_alternative<series::Void>(request)) return false;
+  return outcome ? !outcome->documents.front().number
+                 : outcome.error().message.find(series::kVoidNeedsReference) != std::string::npos;
 }
 
 /// With JSON, prints a void document too, but still fails.
@@ -140,6 +117,10 @@ int ask_series(const SeriesCommand& command, SeriesClient& client) {
   const series::Request& request = command.request;
   const auto* show = std::get_if<series::Show>(&request);
   const Result<series::Outcome> outcome = show ? client.show(show->series) : client.ask(request);
+  if (has_voided_no_number(request, outcome)) {
+    const auto& voided = std::get<series::Void>(request);
+    note_if_number(voided.series, voided.reference, client);
+  }
   if (!outcome) return fail(outcome.error());
   if (show != nullptr) {
     return command.json ? print_json(http::shown_json(*outcome))
@@ -167,12 +148,12 @@ int run_series(const SeriesCommand& command, RpcClient& rpc) {
   if (!contacts) return fail(contacts.error());
   SeriesClient client(rpc, *std::move(contacts), command.target.timeout);
   const series::Request& request = command.request;
+  if (is_one_of<series::Resume, series::ResumeAll>(request)) return resume_series(command, client);
+  if (!command.file.empty()) return check_series(command, client);
   if (std::holds_alternative<series::List>(request)) return list_series(command, client);
   if (std::holds_alternative<series::Find>(request)) return get_document(command, client);
-  if (std::holds_alternative<series::Resume>(request)) return resume_series(command, client);
-  if (std::holds_alternative<series::ResumeAll>(request)) return resume_all_series(command, client);
-  if (!std::holds_alternative<series::Numbers>(request)) return ask_series(command, client);
-  return command.file.empty() ? list_register(command, client) : check_series(command, client);
+  if (std::holds_alternative<series::Numbers>(request)) return list_register(command, client);
+  return ask_series(command, client);
 }
 
 }  // namespace ticketd::cli

@@ -13,9 +13,11 @@ namespace ticketd::cli {
 
 int run_series(const SeriesCommand& command, RpcClient& rpc);
 
+// Defined in commands_check.cpp.
+int check_series(const SeriesCommand& command, SeriesClient& client);
+
 // Defined in commands_resume.cpp.
 int resume_series(const SeriesCommand& command, SeriesClient& client);
-int resume_all_series(const SeriesCommand& command, SeriesClient& client);
 /// Returns the text about series that `recover` and `restore` print before they ask.
 std::string series_preview(const replica::RecoveryPlan& plan);
 /// Returns the commands that end the pause, for the last message of `recover` and `restore`.

@@ -1,5 +1,6 @@
 #include "cli/series/comparison.h"
 
+#include <iterator>
 #include <tuple>
 
 #include "base/escaped.h"
@@ -21,6 +22,12 @@ std::string Difference::text(const series::Format& format) const {
     return "used for another reference: " + used + " went to " +
            in_single_quotes(document->reference);
   }
+  if (kind == Kind::kListedTwice) {
+    return "listed twice: " + used + " is also on line " + std::to_string(std::prev(listed)->line);
+  }
+  if (kind == Kind::kVoidOnlyInList) {
+    return "void only in the list: " + used + " is issued in the register";
+  }
   if (kind == Kind::kVoidButUsed) {
     return "void but used: " + used + " is void: " + escaped(document->reason);
   }
@@ -28,40 +35,52 @@ std::string Difference::text(const series::Format& format) const {
          (document == nullptr ? " is not in the register" : " is recorded as lost");
 }
 
-const Listed& RegisterComparison::take_listed() {
-  const Listed& first = rest_.front();
+bool RegisterComparison::compare_next(const series::Document* document) {
+  using enum Difference::Kind;
+  using series::State;
+  const Listed& listed = rest_.front();
   rest_ = rest_.subspan(1);
-  return first;
+  const Listed* previous = std::exchange(previous_, &listed);
+  const bool is_in_period = document != nullptr && listed.place.period == document->period;
+  if (listed.place.number < start_ || (is_in_period && document->state == State::kBefore)) {
+    ++from_before_;
+    return false;
+  }
+  const bool is_repeated = previous != nullptr && previous->place == listed.place &&
+                           previous->reference == listed.reference;
+  if (is_repeated && listed.reference.empty()) return false;
+  if (is_repeated) report_({kListedTwice, &listed});
+  if (!is_in_period || listed.place.number != document->number) {
+    if (!is_repeated) report_({kUnknown, &listed});
+    return false;
+  }
+  if (listed.reference.empty()) return false;
+  if (is_repeated) return true;
+  if (document->state == State::kLost) {
+    report_({kUnknown, &listed, document});
+  } else if (listed.reference != document->reference) {
+    report_({kOtherReference, &listed, document});
+  } else if (listed.state != document->state) {
+    report_({listed.state == State::kVoid ? kVoidOnlyInList : kVoidButUsed, &listed, document});
+  }
+  return true;
 }
 
 void RegisterComparison::add(const series::Document& document) {
-  using enum Difference::Kind;
-  using series::State;
   bool is_listed = false;
   while (!rest_.empty() && std::tie(rest_.front().place.period, rest_.front().place.number) <=
                                std::tie(document.period, *document.number)) {
-    const Listed& listed = take_listed();
-    const bool is_in_period = listed.place.period == document.period;
-    if (is_in_period && document.state == State::kBefore && listed.place.number >= start_) {
-      ++from_before_;
-    } else if (!is_in_period || listed.place.number != document.number) {
-      report_({kUnknown, &listed});
-    } else if (!listed.reference.empty()) {
-      is_listed = true;
-      if (document.state == State::kLost) {
-        report_({kUnknown, &listed, &document});
-      } else if (listed.reference != document.reference) {
-        report_({kOtherReference, &listed, &document});
-      } else if (document.state == State::kVoid) {
-        report_({kVoidButUsed, &listed, &document});
-      }
-    }
+    is_listed = compare_next(&document) || is_listed;
   }
-  if (!is_listed && document.state == State::kIssued) report_({kUnused, nullptr, &document});
+  if (is_listed) return;
+  if (document.state == series::State::kVoid) ++unlisted_voids_;
+  if (document.state == series::State::kIssued) {
+    report_({Difference::Kind::kUnused, nullptr, &document});
+  }
 }
 
 void RegisterComparison::finish() {
-  while (!rest_.empty()) report_({Difference::Kind::kUnknown, &take_listed()});
+  while (!rest_.empty()) compare_next(nullptr);
 }
 
 }  // namespace ticketd::cli

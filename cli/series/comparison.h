@@ -14,15 +14,22 @@ namespace ticketd::cli {
 
 /// A number on which the register and the list differ.
 struct Difference {
-  enum class Kind : std::uint8_t { kUnused, kUnknown, kOtherReference, kVoidButUsed };
+  enum class Kind : std::uint8_t {
+    kUnused,
+    kUnknown,
+    kOtherReference,
+    kVoidButUsed,
+    kVoidOnlyInList,
+    kListedTwice,
+  };
 
   /// Returns a line for users, without a newline.
   std::string text(const series::Format& format) const;
 
   Kind kind = Kind::kUnused;
-  /// Null for kUnused.
+  /// Null for kUnused. For kListedTwice, the element before it is the other line.
   const Listed* listed = nullptr;
-  /// Null if the register lacks the number. Valid only during the report.
+  /// Null if the register lacks the number, and for kListedTwice. Valid only during the report.
   const series::Document* document = nullptr;
 };
 
@@ -39,14 +46,21 @@ class RegisterComparison {
   void finish();
   /// Number of lines of the list whose numbers are from before ticketd. They cannot be compared.
   std::uint64_t from_before() const { return from_before_; }
+  /// Number of void lines of the register that the list lacks. They are no difference, because an
+  /// application may delete a draft after it has voided it.
+  std::uint64_t unlisted_voids() const { return unlisted_voids_; }
 
  private:
-  const Listed& take_listed();
+  /// Compares the next line of the list with the next line of the register, which may be null.
+  /// Returns true if the list's line has that number, and a reference.
+  bool compare_next(const series::Document* document);
 
   std::span<const Listed> rest_;
   const std::uint64_t start_;
   const Report report_;
+  const Listed* previous_ = nullptr;
   std::uint64_t from_before_ = 0;
+  std::uint64_t unlisted_voids_ = 0;
 };
 
 }  // namespace ticketd::cli

@@ -1,101 +1,251 @@
 #include "cli/series/document_list.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
-#include <optional>
 #include <tuple>
 #include <utility>
 
 #include "base/escaped.h"
 #include "base/text_file.h"
-#include "cli/commands/table_line.h"
 #include "cli/console.h"
 #include "cli/options/values.h"
 #include "cli/progress.h"
+#include "cli/series/list_cells.h"
 #include "net/access/file.h"
-#include "services/series/checks.h"
+#include "services/series/words.h"
 
 namespace ticketd::cli {
 namespace {
 
 /// Maximum size of a list, enough for tens of millions of documents.
 constexpr std::size_t kDocumentListBytesMax = std::size_t{2} << 30;
-
-bool is_blank(const Cell& cell) { return without_padding(cell.text).empty(); }
-
-bool is_bar(std::string_view separator) { return separator == "|" || separator == "\u2502"; }
-
-/// Splits a line, and removes the borders of a table and empty columns around the last two.
-Result<std::vector<Cell>> columns_of(std::string_view line, std::string_view separator) {
-  const std::string_view inner = without_padding(line);
-  if (is_bar(separator) && inner.size() > 2 * separator.size() && inner.starts_with(separator) &&
-      inner.ends_with(separator)) {
-    line = inner.substr(separator.size(), inner.size() - 2 * separator.size());
-  }
-  Result<std::vector<Cell>> cells = cells_of(line, separator);
-  while (cells && cells->size() > 2 && is_blank(cells->back())) cells->pop_back();
-  if (cells && cells->size() > 2) {
-    cells->erase(cells->begin(), std::find_if_not(cells->begin(), cells->end() - 2, is_blank));
-  }
-  return cells;
-}
-
-/// Returns true for text such as 4711.0 and 1.2E+17, which a program has made of a whole number.
-bool is_converted_number(std::string_view text) {
-  const std::size_t exponent = text.find("E+");
-  if (exponent == std::string_view::npos) {
-    return text.ends_with(".0") && is_digits(text.substr(0, text.size() - 2));
-  }
-  return is_digits(text.substr(0, 1)) && is_digits(text.substr(exponent + 2)) &&
-         text.find_first_not_of("0123456789.,") == exponent;
-}
-
-/// Decodes \xHH. A reference that is misread would get a second number, so this refuses whatever
-/// an export may have added or changed.
-Result<std::string> reference_in(const Cell& cell, bool is_padded) {
-  const std::string_view written =
-      is_padded && !cell.is_quoted ? without_padding(cell.text) : std::string_view(cell.text);
-  // Other words for a missing value, such as NA, may be real references.
-  const bool is_null = !cell.is_quoted && (written == "NULL" || written == "\\N");
-  if (written.empty() || is_null) return std::string();
-  Result<std::string> reference = unescaped(written);
-  if (!reference) return Error{reference.error().message + ": write a backslash as \\x5c"};
-  const std::string shown = "the reference '" + escaped_with_blanks(*reference) + "' ";
-  if (has_raw_bytes(written)) {
-    return Error{shown + "has control characters or is not UTF-8: save the list as UTF-8, and " +
-                 "write a control character as \\xHH"};
-  }
-  const bool has_outer_space = written.front() == ' ' || written.back() == ' ';
-  const std::pair<bool, const char*> doubts[] = {
-      {!hidden_blank_in(written).empty(), "has an invisible character"},
-      {has_outer_space && !cell.is_quoted, "begins or ends with a space"},
-      {has_typographic_quote(written) || written.front() == '\'', "begins with a quote"},
-      {written.starts_with("=\""), "is written as a formula"},
-      {is_converted_number(written), "looks like a number that a spreadsheet has changed"}};
-  for (const auto& [applies, doubt] : doubts) {
-    if (applies) return Error{shown + doubt + ". If it is right, write the doubtful byte as \\xHH"};
-  }
-  if (Status valid = series::check_reference(*reference); !valid) return valid.error();
-  return reference;
-}
+/// Number of lines that decide the layout of a list.
+constexpr int kSampleLines = 200;
+/// Maximum number of undeclared series in a message.
+constexpr std::size_t kUndeclaredNamedMax = 20;
 
 class DocumentReader {
  public:
-  DocumentReader(std::string_view text, const ListRules& rules)
-      : text_(text),
-        rules_(rules),
-        format_(series::Format::parse(rules.definition.format).value()),
-        separator_(best_separator()) {}
+  DocumentReader(std::string_view text, const ListRules& rules) : text_(text), rules_(rules) {
+    for (const auto& [name, definition] : rules.definitions) {
+      series_.emplace(name, OneSeries{list_.series[name], NumberReader(definition)});
+    }
+  }
 
   Result<DocumentList> read() {
+    if (Status chosen = choose_layout(); !chosen) return chosen.error();
     Progress progress;
     for (std::string_view rest = text_; !rest.empty();) {
       ++line_number_;
-      std::string_view line = take_line(rest);
       // Files that were joined with `cat` have a byte order mark in the middle.
-      if (line.starts_with("\ufeff")) line.remove_prefix(3);
+      if (rest.starts_with("\ufeff")) rest.remove_prefix(3);
+      const std::string_view line = columns_.take_record(rest);
       if (Status read = read_line(line); !read) return Error{at_line(read.error().message)};
+      line_number_ += static_cast<std::size_t>(std::ranges::count(line, '\n'));
       progress.show("read", text_.size() - rest.size(), text_.size(), "bytes");
     }
+    if (Status complete = finish(); !complete) return complete.error();
+    return std::move(list_);
+  }
+
+ private:
+  struct OneSeries {
+    SeriesList& list;
+    NumberReader numbers;
+  };
+
+  // --- The layout --------------------------------------------------------------------------------
+
+  Status choose_layout() {
+    std::string_view rest = text_;
+    std::optional<ListColumns> named;
+    for (int line = 0; line < kSampleLines && !rest.empty() && !named; ++line) {
+      const auto header = ListColumns::of_header(take_line(rest));
+      if (!header) return Error{"line " + std::to_string(line + 1) + ": " + header.error().message};
+      named = *header;
+    }
+    has_named_columns_ = named.has_value();
+    if (rules_.is_for_all && !(named && named->has_series())) {
+      return Error{"--all needs a header with the names series, reference and number"};
+    }
+    if (rules_.is_for_all) return {};
+    const auto [separator, is_in_doubt] = best_separator();
+    columns_ = ListColumns(separator);
+    if (!is_in_doubt || named) return {};
+    return Error{"the lines can be split at " + in_quotes(separator) +
+                 " or at another separator: add a header with the names reference and number"};
+  }
+
+  /// References may contain separators, so choose the one that leaves the most valid numbers. If
+  /// there are none, a header or a wrong number decides. Also returns true in a tie.
+  std::pair<std::string_view, bool> best_separator() const {
+    std::string_view best = " ";
+    std::pair<int, int> most;
+    bool is_tie = false;
+    for (const std::string_view separator : kListSeparators) {
+      int valid = 0, split = 0, decimals = 0;
+      std::string_view rest = text_;
+      for (int line = 0; line < kSampleLines && !rest.empty(); ++line) {
+        const auto cells = ListColumns(separator).split(take_line(rest));
+        if (!cells || cells->size() < 2) continue;
+        const std::string_view last = content_of(cells->back());
+        valid += is_number(cells->back()) ? 1 : 0;
+        decimals += last == "0" || last == "00" ? 1 : 0;  // as in 7,00
+        ++split;
+      }
+      // Spaces also pad other separators, so they count only if nothing else does.
+      const bool is_space = separator == " ";
+      if (!is_space && valid > decimals && std::pair(valid, split) == most) is_tie = true;
+      if (is_space ? valid == 0 || most.first > 0 : std::pair(valid, split) <= most) continue;
+      best = separator;
+      most = {valid, split};
+      is_tie = false;
+    }
+    return {best, is_tie};
+  }
+
+  /// Each of several joined files may have a header of its own.
+  Status use_header(const ListColumns& named, std::string_view line) {
+    // A script may put this header above lines with any separator.
+    if (!named.is_plain() || !is_at_top()) columns_ = named;
+    header_ = line;
+    may_be_swapped_ = false;
+    return {};
+  }
+
+  Status skip_other_header(const ListRow& titles, std::string_view line) {
+    header_ = line;
+    const auto has = [](const Cell& title, std::string_view word) {
+      return access::to_lower_case(title.text).find(word) != std::string::npos;
+    };
+    may_be_swapped_ = (has(titles.reference, "number") && !has(titles.number, "number")) ||
+                      (has(titles.number, "reference") && !has(titles.reference, "reference"));
+    return skip("header", line);
+  }
+
+  // --- Lines -------------------------------------------------------------------------------------
+
+  Status read_line(std::string_view line) {
+    if (is_decoration(line) || without_padding(line).empty() || line == header_) return {};
+    Result<std::vector<Cell>> cells = columns_.split(line);
+    const std::size_t size = cells ? cells->size() : 0;
+    const auto filled = cells ? std::ranges::count_if(*cells, std::not_fn(&Cell::is_blank)) : 0;
+    const std::optional<ListRow> row = cells ? columns_.pick(std::move(*cells)) : std::nullopt;
+    if (is_comment(line)) {
+      if (!row || (size == 2 && !is_number(row->number))) return {};
+      return Error{"this may be a comment or a document: delete the line, or write # as \\x23"};
+    }
+    if (!row || !has_digit(row->number.text)) {
+      const auto named = ListColumns::of_header(line);
+      if (!named) return named.error();
+      if (*named) return use_header(**named, line);
+    }
+    if (!cells) return cells.error();
+    if (filled == 0) return {};
+    if (is_at_top() && has_named_columns_ && !(row && is_number(row->number))) {
+      if (filled == 1 || !has_digit(line)) return skip("title", line);
+    }
+    if (!row) {
+      return is_at_top() && !has_digit(line) ? skip("title", line) : wrong_columns(line, size);
+    }
+    const std::string_view number = content_of(row->number);
+    const bool has_number = !number.empty() && !is_missing(number);
+    if (is_at_top() && has_number && !has_digit(number)) return skip_other_header(*row, line);
+    return read_row(*row, has_number);
+  }
+
+  Error wrong_columns(std::string_view line, std::size_t size) const {
+    const std::string has =
+        in_quotes(line) + " has " + (size == 1 ? "one column" : std::to_string(size) + " columns");
+    if (columns_.size() > 2) {
+      return Error{"the header has " + std::to_string(columns_.size()) + " columns, but " + has +
+                   ": put cells that contain the separator in double quotes"};
+    }
+    return Error{
+        "expected a reference and a number, but " + has +
+        (size > 2 ? ". Further columns need a header with the names reference and number" : "")};
+  }
+
+  Status read_row(const ListRow& row, bool has_number) {
+    if (is_aligned_ && row.number.is_blank() && row.state.is_blank()) {
+      // A line in which all of these are blank continues a column that does not matter.
+      if (row.reference.is_blank() && row.reason.is_blank() && row.series.is_blank()) return {};
+      return Error{
+          "this line has no number, so it may continue the reference above: export the list as "
+          "CSV, or leave out documents without a number"};
+    }
+    const Result<std::optional<series::State>> state = state_in(row);
+    if (!state && has_number) return state.error();
+    if (!has_number && !(state && *state == series::State::kVoid)) {
+      ++unnumbered_;
+      return {};
+    }
+    const Result<OneSeries*> one = series_of(row);
+    if (!one) return one.error();
+    is_aligned_ = row.is_padded && columns_.is_drawn();
+    list_.has_states = list_.has_states && columns_.has_state();
+    ++rows_;
+    if (*one == nullptr) return {};
+    return *state ? add(row, **state, has_number, **one) : skip_draft(row, **one);
+  }
+
+  /// Returns null if the line is to be left out.
+  Result<OneSeries*> series_of(const ListRow& row) {
+    if (!columns_.has_series() && !rules_.is_for_all) return &series_.begin()->second;
+    const Result<std::string> name =
+        reference_in({row.series, {}, {}, {}, {}, {}, row.is_padded}, columns_.is_register());
+    if (!name) return Error{"in the column series: " + name.error().message};
+    if (name->empty()) return Error{"this line does not name its series"};
+    const auto found = series_.find(*name);
+    if (found != series_.end()) return &found->second;
+    other_series_.insert(*name);
+    return static_cast<OneSeries*>(nullptr);
+  }
+
+  Status skip_draft(const ListRow& row, const OneSeries& one) {
+    ++unnumbered_;
+    if (!one.numbers.is_number(content_of(row.number), period_of(row))) return {};
+    return Error{"this draft has the number " + in_quotes(content_of(row.number)) +
+                 ": if ticketd issued it, write the state issued. Otherwise leave the number out"};
+  }
+
+  Status add(const ListRow& row, series::State state, bool has_number, OneSeries& one) {
+    std::optional<series::Place> place;
+    if (has_number) {
+      const std::string_view number = content_of(row.number, columns_.is_register());
+      Result<series::Place> read = one.numbers.read(number, period_of(row));
+      if ((!read || may_be_swapped_) && columns_.is_plain() && is_number(row.reference)) {
+        return Error{
+            "the number seems to come first: swap the columns, or name them reference and number"};
+      }
+      if (!read) return read.error();
+      if (is_digits(number) && !read->period.empty() && !row.period.is_blank() &&
+          read->period != period_of(row)) {
+        return Error{in_quotes(number) + " is a number of period " + read->period +
+                     ", but the column period has " + in_quotes(period_of(row)) +
+                     ": write the whole text of the number, and leave that column out"};
+      }
+      if (!rules_.period.empty() && read->period != rules_.period) return {};
+      place = *std::move(read);
+    }
+    Result<std::string> reference = reference_in(row, columns_.is_register());
+    if (!reference) return reference.error();
+    if (reference->empty() && state != series::State::kBefore) {
+      unnamed_ += has_number && state != series::State::kLost ? 1U : 0U;
+      state = series::State::kLost;
+    }
+    if (state == series::State::kVoid) {
+      Result<std::string> reason = reason_in(row, columns_.is_register());
+      if (!reason) return reason.error();
+      one.list.reasons.emplace(*reference, *std::move(reason));
+      if (!place) one.list.unnumbered_voids.insert(*reference);
+    }
+    if (place) one.list.documents.push_back({*place, *std::move(reference), line_number_, state});
+    return {};
+  }
+
+  Status finish() {
     if (rows_ == 0 && header_.empty()) {
       return Error{
           "the list has no line with a reference and a number: check the command that wrote it. "
@@ -107,17 +257,48 @@ class DocumentReader {
       if (rules_.must_be_complete) return Error{cut + ". If it is complete, add the newline"};
       list_.warnings.push_back(cut);
     }
+    if (rules_.is_for_all && !other_series_.empty()) {
+      return Error{"the list has series that are not declared: " + other_names() +
+                   ". Correct the names, or declare each with " +
+                   series::command_for("create", "NAME", "", " --format FORMAT")};
+    }
+    if (!other_series_.empty()) list_.warnings.push_back("skipped other series: " + other_names());
     if (unnumbered_ > 0) {
       list_.warnings.push_back("skipped lines without a number: " + std::to_string(unnumbered_));
     }
     if (unnamed_ > 0) {
       list_.warnings.push_back("numbers without a reference: " + std::to_string(unnamed_));
     }
-    sort_documents();
-    return std::move(list_);
+    for (auto& [name, one] : list_.series) {
+      std::ranges::sort(one.documents, {}, [](const Listed& each) {
+        return std::tie(each.place.period, each.place.number, each.reference, each.line);
+      });
+    }
+    return {};
   }
 
- private:
+  // --- Helpers -----------------------------------------------------------------------------------
+
+  bool is_at_top() const { return rows_ == 0 && header_.empty(); }
+  /// Returns true if the cell is a number of the only series.
+  bool is_number(const Cell& cell) const {
+    return !rules_.is_for_all &&
+           series_.begin()->second.numbers.is_number(content_of(cell), rules_.period);
+  }
+  std::string_view period_of(const ListRow& row) const {
+    return row.period.is_blank() ? rules_.period : content_of(row.period);
+  }
+  std::string other_names() const {
+    std::string text;
+    std::size_t count = 0;
+    for (const std::string& name : other_series_) {
+      if (++count > kUndeclaredNamedMax) {
+        return text + " and " + std::to_string(other_series_.size() - count + 1) + " more";
+      }
+      text += (text.empty() ? "" : ", ") + series::in_single_quotes(name);
+    }
+    return text;
+  }
   std::string at_line(const std::string& text) const {
     return "line " + std::to_string(line_number_) + ": " + text;
   }
@@ -127,151 +308,25 @@ class DocumentReader {
     return {};
   }
 
-  std::optional<series::Place> as_text(std::string_view cell) const {
-    auto place = format_.place_of(cell, rules_.definition.max);
-    return place && (!format_.has_period() || series::check_period(place->period)) ? place
-                                                                                   : std::nullopt;
-  }
-  std::optional<series::Place> as_digits(std::string_view cell) const {
-    if (format_.has_period() && rules_.period.empty()) return std::nullopt;
-    const auto number = parse_number(without_zero_places(cell), 0, rules_.definition.max);
-    return number ? std::optional(series::Place{rules_.period, *number}) : std::nullopt;
-  }
-  bool is_number(const Cell& cell) const {
-    const std::string_view text = without_padding(cell.text);
-    return as_text(text) || as_digits(text);
-  }
-
-  /// References may contain separators, so choose the one that leaves the most valid numbers. If
-  /// there are none, a header or a wrong number decides.
-  std::string_view best_separator() const {
-    constexpr int kSampleLines = 200;
-    std::string_view best = " ";
-    std::pair<int, int> most;
-    for (const std::string_view separator : {"\t", "\u2502", "|", ";", ",", " "}) {
-      int valid = 0, split = 0;
-      std::string_view rest = text_;
-      for (int line = 0; line < kSampleLines && !rest.empty(); ++line) {
-        const auto cells = columns_of(take_line(rest), separator);
-        if (!cells || cells->size() < 2) continue;
-        valid += is_number(cells->back()) ? 1 : 0;
-        ++split;
-      }
-      // Spaces also pad other separators, so they count only if nothing else does.
-      const bool is_better =
-          separator == " " ? valid > 0 && most.first == 0 : std::pair(valid, split) > most;
-      if (!is_better) continue;
-      best = separator;
-      most = {valid, split};
-    }
-    return best;
-  }
-
-  Status read_line(std::string_view line) {
-    if (is_decoration(line) || without_padding(line).empty() || line == header_) return {};
-    const Result<std::vector<Cell>> cells = columns_of(line, separator_);
-    if (is_comment(line)) {
-      if (!cells || cells->size() != 2 || !is_number(cells->back())) return {};
-      return Error{"this may be a comment or a document: delete the line, or write # as \\x23"};
-    }
-    if (!cells) return cells.error();
-    if (std::ranges::all_of(*cells, is_blank)) return {};
-    const bool is_at_top = rows_ == 0 && header_.empty();
-    if (cells->size() != 2) {
-      if (is_at_top && !has_digit(line)) return skip("title", line);
-      return Error{
-          "expected a reference and a number, but " + in_quotes(line) + " has " +
-          (cells->size() == 1 ? "one column" : std::to_string(cells->size()) + " columns")};
-    }
-    const std::string_view number = without_padding(cells->back().text);
-    if (number.empty() && is_aligned_) {
-      return Error{
-          "this line has no number, so it may continue the reference above: export the list as "
-          "CSV, or leave out documents without a number"};
-    }
-    if (number.empty() || is_missing(number)) {
-      ++unnumbered_;
-      return {};
-    }
-    if (!is_at_top || has_digit(number)) return add(cells->front(), cells->back());
-    header_ = line;
-    const auto means_number = [](const Cell& title) {
-      return access::to_lower_case(title.text).find("number") != std::string::npos;
-    };
-    may_be_swapped_ = means_number(cells->front()) && !means_number(cells->back());
-    return skip("header", line);
-  }
-
-  Status add(const Cell& first, const Cell& second) {
-    const std::string_view number = without_padding(second.text);
-    const std::optional<series::Place> text = as_text(number);
-    const std::optional<series::Place> digits = as_digits(number);
-    if ((!text && !digits) || may_be_swapped_) {
-      if (is_number(first)) {
-        return Error{
-            "the number seems to come first: swap the columns, or name them reference and number"};
-      }
-      if (!text && !digits) return not_a_number(number);
-    }
-    // With a format such as 1{number:3}, the cell 1005 may be number 5, or number 1005.
-    has_two_meanings_ = has_two_meanings_ || (text && digits && *text != *digits);
-    has_bare_digits_ = has_bare_digits_ || !text;
-    if (has_two_meanings_ && has_bare_digits_) {
-      return Error{"only some numbers have the format " + rules_.definition.format +
-                   ": write all of them in that format"};
-    }
-    // In an aligned table the number is padded too. Elsewhere a space may belong to the reference.
-    const bool is_padded = second.text.starts_with(' ');
-    Result<std::string> reference = reference_in(first, is_padded);
-    if (!reference) return reference.error();
-    is_aligned_ = is_padded && is_bar(separator_);
-    unnamed_ += reference->empty() ? 1U : 0U;
-    ++rows_;
-    const series::Place& place = text ? *text : *digits;
-    if (rules_.period.empty() || place.period == rules_.period) {
-      list_.documents.push_back({place, *std::move(reference), line_number_});
-    }
-    return {};
-  }
-
-  Error not_a_number(std::string_view cell) const {
-    const series::Definition& definition = rules_.definition;
-    if (const auto place = format_.place_of(cell, series::kNumberMax);
-        place && place->number > definition.max) {
-      return Error{in_quotes(cell) + " is above the max of " + std::to_string(definition.max) +
-                   ": if the max was raised, declare the series with the higher one"};
-    }
-    std::string text = in_quotes(cell) + " is not a number in the format " + definition.format;
-    if (is_digits(cell) && format_.has_period()) text += ": write the whole text, with its period";
-    return Error{text};
-  }
-
-  void sort_documents() {
-    const auto content = [](const Listed& each) {
-      return std::tie(each.place.period, each.place.number, each.reference);
-    };
-    std::ranges::stable_sort(list_.documents, {}, content);
-    const auto repeated = std::ranges::unique(list_.documents, {}, content);
-    list_.documents.erase(repeated.begin(), repeated.end());
-  }
-
   const std::string_view text_;
   const ListRules& rules_;
-  const series::Format format_;
-  const std::string_view separator_;
+  DocumentList list_;
+  /// The keys point into rules_.
+  std::map<std::string_view, OneSeries> series_;
+  std::set<std::string> other_series_;
+  ListColumns columns_{","};
+  std::string_view header_;
+  /// True if a header with the names of the columns is among the first lines.
+  bool has_named_columns_ = false;
+  /// True if a header with other names suggests that the first column has the numbers.
+  bool may_be_swapped_ = false;
+  /// True if the last row is part of a drawn table, which may wrap a long cell into the next line.
+  bool is_aligned_ = false;
   std::size_t line_number_ = 0;
-  /// Number of lines with a number, without a number, and without a reference.
+  /// Number of lines with a document, without a number, and without a reference.
   std::size_t rows_ = 0;
   std::size_t unnumbered_ = 0;
   std::size_t unnamed_ = 0;
-  /// True if the last row is part of a drawn table, which may wrap a long cell into the next line.
-  bool is_aligned_ = false;
-  std::string_view header_;
-  /// True if the header suggests that the first column has the numbers.
-  bool may_be_swapped_ = false;
-  bool has_two_meanings_ = false;
-  bool has_bare_digits_ = false;
-  DocumentList list_;
 };
 
 }  // namespace
@@ -282,15 +337,19 @@ Result<DocumentList> parse_documents(std::string_view saved, const ListRules& ru
   return DocumentReader(*text, rules).read();
 }
 
-Result<std::vector<Listed>> read_documents(const std::string& path, const ListRules& rules) {
-  const Result<std::string> saved =
-      read_text_file(path == "-" ? "/dev/stdin" : path, kDocumentListBytesMax);
+Result<DocumentList> read_documents(const std::string& path, const ListRules& rules) {
+  const std::string file = path == "-" ? "/dev/stdin" : path;
+  const Result<std::string> saved = read_text_file(file, kDocumentListBytesMax);
   if (!saved) return saved.error();
   Result<DocumentList> list = parse_documents(*saved, rules);
   const std::string in_file = "'" + path + "': ";
   if (!list) return Error{in_file + list.error().message};
   for (const std::string& warning : list->warnings) print_note(in_file + warning);
-  return std::move(list->documents);
+  struct stat status {};
+  if (::stat(file.c_str(), &status) == 0 && S_ISREG(status.st_mode) && status.st_mtime >= 0) {
+    list->written_s = static_cast<std::uint64_t>(status.st_mtime);
+  }
+  return list;
 }
 
 }  // namespace ticketd::cli

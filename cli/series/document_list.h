@@ -1,8 +1,13 @@
-// An application's own list of its documents, with a reference and a number on each line. It comes
-// from a database client or a spreadsheet, in the forms that `import` reads.
+// An application's own list of its documents. It comes from a database client or a spreadsheet, in
+// the forms that `import` reads. docs/series.md describes its columns.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,17 +23,36 @@ struct Listed {
   /// Empty if the line has only a number.
   std::string reference;
   std::size_t line = 0;
+  series::State state = series::State::kIssued;
+};
+
+/// The lines of one series.
+struct SeriesList {
+  /// In the order of the register. A line that the file repeats is repeated here.
+  std::vector<Listed> documents;
+  /// The references that are void, and have no number in the list.
+  std::set<std::string> unnumbered_voids;
+  /// The reason of each void, by its reference.
+  std::map<std::string, std::string> reasons;
 };
 
 struct DocumentList {
-  /// In the order of the register, without repeated lines.
-  std::vector<Listed> documents;
+  /// Has an element for each of ListRules::definitions.
+  std::map<std::string, SeriesList, std::less<>> series;
+  /// False if a part of the list has no column `state`, and so cannot say what is void.
+  bool has_states = true;
+  /// The time at which the file was written. Unset for a pipe.
+  std::optional<std::uint64_t> written_s;
   /// Messages about lines that the user should check, such as a skipped header.
   std::vector<std::string> warnings;
 };
 
 struct ListRules {
-  series::Definition definition;
+  /// The series to read, by name.
+  std::map<std::string, series::Definition, std::less<>> definitions{};
+  /// If true, each line must name one of these series. Otherwise there is one, and lines that name
+  /// another series are left out.
+  bool is_for_all = false;
   /// If not empty, bare digits are numbers of this period, and other periods are left out.
   std::string period{};
   /// If true, a missing final newline is an error, not a warning.
@@ -40,6 +64,6 @@ struct ListRules {
 Result<DocumentList> parse_documents(std::string_view saved, const ListRules& rules);
 
 /// Reads a file, and prints the warnings. "-" means standard input.
-Result<std::vector<Listed>> read_documents(const std::string& path, const ListRules& rules);
+Result<DocumentList> read_documents(const std::string& path, const ListRules& rules);
 
 }  // namespace ticketd::cli

@@ -20,11 +20,13 @@ class SeriesClient {
   SeriesClient(RpcClient& rpc, std::vector<std::string> contacts, std::chrono::milliseconds timeout)
       : rpc_(rpc), contacts_(std::move(contacts)), timeout_(timeout) {}
 
-  /// Repeats the request until it gets an answer. A refusal is an error.
-  Result<series::Outcome> ask(const series::Request& request);
+  /// Repeats the request until it gets an answer, as long as that is safe. A refusal is an error.
+  Result<series::Outcome> ask(series::Request request);
   /// Returns the series with all its periods.
   Result<series::Outcome> show(const std::string& name);
   Status for_all_series(const OnPage& on_page);
+  /// Returns the named series, or all series if the name is empty.
+  Result<std::vector<series::Summary>> summaries(const std::string& name);
   /// Reads the register of `period`, or of all periods in `shown` if it is empty. Shows progress.
   Status for_register(const series::Outcome& shown, const std::string& period,
                       const OnPage& on_page, bool prints_pages = false);

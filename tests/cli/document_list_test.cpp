@@ -7,24 +7,51 @@
 #include <utility>
 #include <vector>
 
+#include "base/random.h"
 #include "cli/series/comparison.h"
+#include "http/routes/series_formats.h"
 
 namespace ticketd::cli {
 namespace {
 
-const ListRules kInvoices{{"I-{period}-{number:3}"}};
-const ListRules kBareNumbers{{"{number:3}"}};
+ListRules rules_for(const series::Definition& definition, const std::string& period = "") {
+  return {.definitions = {{"invoices", definition}}, .period = period};
+}
 
-/// Returns the documents as in "26/1=a 26/2=b", or the error.
+const series::Definition kYearly{"I-{period}-{number:3}"};
+const ListRules kInvoices = rules_for(kYearly);
+const ListRules kBareNumbers = rules_for({"{number:3}"});
+
+/// Returns the documents as in "26/1=a 26/2=b (void: late)", or the error.
 std::string documents_in(const std::string& saved, const ListRules& rules = kInvoices) {
   const Result<DocumentList> list = parse_documents(saved, rules);
   if (!list) return list.error().message;
   std::string text;
-  for (const Listed& each : list->documents) {
-    text += (text.empty() ? "" : " ") + each.place.period + "/" +
-            std::to_string(each.place.number) + "=" + each.reference;
+  for (const auto& [name, one] : list->series) {
+    if (rules.is_for_all) text += " " + name + ":";
+    for (const Listed& each : one.documents) {
+      text +=
+          " " + each.place.period + "/" + std::to_string(each.place.number) + "=" + each.reference;
+      if (each.state == series::State::kBefore) text += "(before)";
+      if (each.state == series::State::kVoid) {
+        text += " (void: " + one.reasons.at(each.reference) + ")";
+      }
+    }
+    for (const std::string& reference : one.unnumbered_voids) {
+      text += " " + reference + " (void: " + one.reasons.at(reference) + ")";
+    }
   }
-  return text;
+  return text.substr(text.empty() ? 0 : 1);
+}
+
+void check_refused(const std::vector<std::pair<std::string, std::string>>& cases,
+                   const ListRules& rules = kInvoices) {
+  for (const auto& each : cases) {
+    CAPTURE(each.first);
+    const std::string result = documents_in(each.first, rules);
+    CAPTURE(result);
+    CHECK(result.find(each.second) != std::string::npos);
+  }
 }
 
 std::string as_utf16(const std::string& ascii) {
@@ -40,7 +67,8 @@ TEST_CASE("a list of documents means the same however it was saved") {
       "+-----+----------+\n| id  | number   |\n+-----+----------+\n| a   | I-26-001 |\n"
       "| d   | NULL     |\n| b c | I-26-002 |\n+-----+----------+\n3 rows in set\n";
   for (const std::string& saved : std::vector<std::string>{
-           psql, mysql, "a,I-26-001\nb c,I-26-002\n", "b c\tI-26-002\na\tI-26-001\na\tI-26-001",
+           psql, mysql, "a,I-26-001\nb c,I-26-002\n", "b c\tI-26-002\na\tI-26-001",
+           "reference,number\na|I-26-001\nb c|I-26-002\n",
            "\ufeffreference;number\r\na;I-26-001\r\nb c;I-26-002\r\n;\r\n",
            "sep=;\r\"id\";\"invoice\"\r\"a\";\"I-26-001\"\r\"b c\";\"I-26-002\"\r",
            as_utf16("id\tno\r\na\tI-26-001\r\nb c\tI-26-002\r\n"),
@@ -55,8 +83,7 @@ TEST_CASE("a list of documents means the same however it was saved") {
 TEST_CASE("a reference may contain other separators, and a number may lack its zeros or period") {
   CHECK(documents_in("x|1;2,I-26-001\n\"y,\"\"z\",I-27-001\n") == "26/1=x|1;2 27/1=y,\"z");
   CHECK(documents_in("7,1\n8,002\n9,3.0\n,4\n", kBareNumbers) == "/1=7 /2=8 /3=9 /4=");
-  CHECK(documents_in("a,1\nb,I-27-002\nc,I-26-003\n", {kInvoices.definition, "26"}) ==
-        "26/1=a 26/3=c");
+  CHECK(documents_in("a,1\nb,I-27-002\nc,I-26-003\n", rules_for(kYearly, "26")) == "26/1=a 26/3=c");
   CHECK(documents_in("NA,I-26-001\nNULL,I-26-002\ndraft,\n") == "26/1=NA 26/2=");
   for (const char* only_header : {"reference,number\n", " id | no\n----+----\n(0 rows)\n"}) {
     CHECK(documents_in(only_header).empty());
@@ -64,39 +91,122 @@ TEST_CASE("a reference may contain other separators, and a number may lack its z
 }
 
 TEST_CASE("a list that could be misread is refused, with its line and the cause") {
-  const std::vector<std::pair<std::string, std::string>> cases{
-      {"", "no line with a reference"},
-      {"psql: error: connection refused\n", "no line with a reference"},
-      {"PK\x03\x04", "workbook"},
-      {"a,I-26-001\nb,I-26-2\n", "line 2: 'I-26-2' is not a number in the format"},
-      {"a,I-26-001\nb,2\n", "with its period"},
-      {"a,I-26-001\nb;I-26-002\n", "one column"},
-      {"a,I-26-001\nb,error\n", "line 2: 'error' is not a number"},
-      {"a,2026,I-26-001\n", "3 columns"},
-      {"I-26-001,order-1\n", "swap the columns"},
-      {"| long | I-26-001 |\n| er   |          |\n", "may continue the reference above"},
-      {"# 17,I-26-001\n", "a comment or a document"},
-      {"1.23457E+17,I-26-001\n", "a spreadsheet has changed"},
-      {"4711.0,I-26-001\n", "a spreadsheet has changed"},
-      {"'007,I-26-001\n", "begins with a quote"},
-      {"a ,I-26-001\n", "ends with a space"},
-      {"a\u200b,I-26-001\n", "invisible"},
-      {"M\xfcller,I-26-001\n", "not UTF-8"},
-      {"a\\b,I-26-001\n", "\\x5c"},
-      {"\"=\"\"007\"\"\",I-26-001\n", "formula"},
-      {"\"a\nb\",I-26-001\n", "quote is not closed"},
-      {std::string(256, 'x') + ",I-26-001\n", "1 to 255 bytes"}};
-  for (const auto& each : cases) {
-    CAPTURE(each.first);
-    const std::string result = documents_in(each.first);
-    CAPTURE(result);
-    CHECK(result.find(each.second) != std::string::npos);
+  check_refused(
+      {{"", "no line with a reference"},
+       {"psql: error: connection refused\n", "no line with a reference"},
+       {"PK\x03\x04", "workbook"},
+       {"a,I-26-001\nb,I-26-2\n", "line 2: 'I-26-2' is not a number in the format"},
+       {"a,I-26-001\nb,2\n", "with its period"},
+       {"a,I-26-001\nb;I-26-002\nc,I-26-003\n", "one column"},
+       {"a,I-26-001\nb,error\n", "line 2: 'error' is not a number"},
+       {"a,2026,I-26-001\n", "3 columns"},
+       {"I-26-001,order-1\n", "swap the columns"},
+       {"| long | I-26-001 |\n| er   |          |\n", "may continue the reference above"},
+       {"# 17,I-26-001\n", "a comment or a document"},
+       {"1.23457E+17,I-26-001\n", "a spreadsheet has changed"},
+       {"4711.0,I-26-001\n", "a spreadsheet has changed"},
+       {"'007,I-26-001\n", "begins with a quote"},
+       {"a ,I-26-001\n", "ends with a space"},
+       {"a\u200b,I-26-001\n", "invisible"},
+       {"M\xfcller,I-26-001\n", "not UTF-8"},
+       {"a\\b,I-26-001\n", "\\x5c"},
+       {"\"=\"\"007\"\"\",I-26-001\n", "formula"},
+       {"\"a\nb\",I-26-001\n", "quote is not closed"},
+       {std::string(256, 'x') + ",I-26-001\n", "1 to 255 bytes"},
+       {"id,number,date\na,I-26-001,2026-03-01\n", "a header with the names reference and number"},
+       {"reference,number,Number\n", "two columns have the name number"},
+       {"reference,number,name\na,I-26-001,Smith, John\n", "the header has 3 columns"},
+       {"reference,number,state\na,I-26-001\n", "the header has 3 columns"},
+       {"reference,number,state\na,I-26-001,canceled\n", "write issued, void or draft"},
+       {"reference,number,state\na,I-26-001,lost\n", "write issued, void or draft"},
+       {"reference,number,state\na,I-26-001,draft\n", "this draft has the number"},
+       {"reference,number,series\na,I-26-001,\n", "does not name its series"},
+       {"reference,number,note\na,I-26-001,\"x\ny\"\nb,2,\n", "line 4"},
+       {"reference,number,note\na,I-26-001,\"x\nb,I-26-002,\n", "quote is not closed"},
+       {"reference,number,state,reason\na,,void," + std::string(256, 'x') + "\n", "shorten it"}});
+  check_refused({{"a,A3\n", "above the max"}}, rules_for({"A{number}", 1, 2}));
+  ListRules complete = kBareNumbers;
+  complete.must_be_complete = true;
+  check_refused({{"a,1\nb,1", "truncated"}}, complete);
+}
+
+TEST_CASE("a list that can be read in two ways is refused, unless its header decides") {
+  const ListRules any_period = rules_for({"{period}-{number}"});
+  check_refused({{"shop|17,2026-1\nshop|18,2026-2\n", "or at another separator"}}, any_period);
+  CHECK(documents_in("id,no\nshop|17,2026-1\n", any_period) == "2026/1=shop|17");
+  CHECK(documents_in("4711;5,00\n", kBareNumbers) == "/5=4711");
+  check_refused({{"number,order\n1,4711\n", "swap"}, {"invoice,reference\n1,4711\n", "swap"}},
+                kBareNumbers);
+  CHECK(documents_in("number,reference\n1,4711\n", kBareNumbers) == "/1=4711");
+  check_refused({{"a,1005\nb,6\n", "only some"}}, rules_for({"1{number:3}"}));
+  check_refused({{"reference,period,number\na,26,25001\n", "the column period has '26'"}},
+                rules_for({"{period}{number:3}", 1, 999}));
+}
+
+TEST_CASE("a header picks the columns by their names, in any order, and others are ignored") {
+  for (const char* saved :
+       {"reference,number,state,reason\na,I-26-001,issued,\nb,I-26-002,void,late\nc,,void,gone\n"
+        "d,,draft,\ne,tbd,draft,\n",
+        "Invoices of 2026;;;;\r\nReason;Address;NUMBER;State;Reference\r\n"
+        ";\"1 Main St\r\n\"\"Rear\"\"; left\";I-26-001;;a\r\nlate;5\" pipe;I-26-002;Void;b\r\n"
+        "gone;'t Hof;NULL;void;c\r\n",
+        " id | reference | number   | state  | reason\n----+----\n  1 | a         | I-26-001 | "
+        "issued | \n  2 | b         | I-26-002 | void   | late\n  3 | c         |          | void "
+        "  | gone\n(3 rows)\n",
+        "note|number|reference|state|reason\n|I-26-001|a|issued|\n|I-26-002|b|void|late\n"
+        "||c|void|gone\n",
+        "reference,period,number,state,reason\na,26,1,,\nb,26,2,void,late\nc,,,void,gone\n",
+        // Two applications have joined their exports.
+        "number,reference\nI-26-001,a\n\ufeffstate\treference\treason\tnumber\n"
+        "void\tb\tlate\tI-26-002\nvoid\tc\tgone\t\\N\n",
+        "series,reference,number,state,reason\ninvoices,a,I-26-001,,\ncredits,x,C-1,,\n"
+        "invoices,b,I-26-002,void,late\ninvoices,c,,void,gone\n"}) {
+    CAPTURE(std::string(saved));
+    CHECK(documents_in(saved) == "26/1=a 26/2=b (void: late) c (void: gone)");
   }
-  CHECK(documents_in("a,A3\n", {{"A{number}", 1, 2}}).find("above the max") != std::string::npos);
-  CHECK(documents_in("number,order\n1,4711\n", kBareNumbers).find("swap") != std::string::npos);
-  CHECK(documents_in("a,1005\nb,6\n", {{"1{number:3}"}}).find("only some") != std::string::npos);
-  CHECK(documents_in("a,1\nb,1", {kBareNumbers.definition, "", true}).find("truncated") !=
-        std::string::npos);
+}
+
+TEST_CASE("a list for all series names the series of each line") {
+  const ListRules all{{{"credits", {"C-{number}"}}, {"invoices", kYearly}, {"new", {}}}, true};
+  CHECK(documents_in("number;series;reference\nI-26-001;invoices;a\nC-1;credits;a\n", all) ==
+        "credits: /1=a invoices: 26/1=a new:");
+  check_refused({{"reference,number\na,C-1\n", "--all needs a header"},
+                 {"series,reference,number\ncredits,a,C-1\nreference,number\nb,C-2\n", "line 4"},
+                 {"series,reference,number\ninvoices,a,C-1\n", "not a number in the format I-"},
+                 {"series,reference,number\nx,a,1\ny,a,1\n", "not declared: 'x', 'y'"}},
+                all);
+}
+
+TEST_CASE("the register's own CSV is a list, whatever its cells contain") {
+  const std::vector<std::string> pieces{
+      "'", "\"", ",",   ";",    "=",   "-",       " ",      "\\",     "\n",        "\t",    "|",
+      "#", "a",  "007", "NULL", "1.0", "1.2E+17", "\u00a0", "\u201c", "reference", "number"};
+  Random random(1);
+  const auto any_text = [&] {
+    std::string text;
+    for (std::uint64_t left = random.between(1, 3); left > 0; --left) {
+      text += pieces[random.below(pieces.size())];
+    }
+    return text;
+  };
+  for (int round = 0; round < 2'000; ++round) {
+    using series::State;
+    const http::RegisterCsv csv{round % 2 == 0 ? ',' : ';'};
+    const series::Definition definition{round % 3 == 0 ? "{period}-{number:2}"
+                                                       : "'{period};{number}\""};
+    const series::Format format = series::Format::parse(definition.format).value();
+    const auto row = [&](State state, const std::string& reference, std::uint64_t number,
+                         const std::string& reason) {
+      return csv.row({state, reference, "26", number, format.text("26", number), {}, true, reason});
+    };
+    const std::string issued = any_text(), voided = any_text(), reason = any_text();
+    const std::string saved = csv.header() + row(State::kBefore, "", 2, "") +
+                              row(State::kIssued, issued, 3, "") +
+                              row(State::kVoid, voided, 4, reason) + row(State::kLost, "", 5, "");
+    CAPTURE(saved);
+    REQUIRE(documents_in(saved, rules_for(definition)) ==
+            "26/2=(before) 26/3=" + issued + " 26/4=" + voided + " (void: " + reason + ") 26/5=");
+  }
 }
 
 TEST_CASE("the comparison reports each kind of difference, and nothing else") {
@@ -104,15 +214,17 @@ TEST_CASE("the comparison reports each kind of difference, and nothing else") {
   const DocumentList list =
       parse_documents(
           "p,I-25-001\nlow,I-26-000\nold,I-26-002\na,I-26-004\nx,I-26-006\nd,I-26-007\n"
-          "f,I-26-009\n,I-26-010\nh,I-26-011\nq,I-27-001\n",
+          "f,I-26-009\n,I-26-010\nh,I-26-013\nq,I-27-001\na,I-26-004\n"
+          "reference,number,state\ni,I-26-011,void\nj,I-26-012,void\n",
           kInvoices)
           .value();
-  const series::Format format = series::Format::parse(kInvoices.definition.format).value();
+  const series::Format format = series::Format::parse(kYearly.format).value();
   std::string report;
-  RegisterComparison comparison(list.documents, 1, [&](const Difference& difference) {
-    const std::string text = difference.text(format);
-    report += text.substr(0, text.find(": ") + 10) + "\n";
-  });
+  RegisterComparison comparison(list.series.at("invoices").documents, 1,
+                                [&](const Difference& difference) {
+                                  const std::string text = difference.text(format);
+                                  report += text.substr(0, text.find(": ") + 10) + "\n";
+                                });
   std::uint64_t number = 3;
   for (const auto& [state, reference] :
        std::vector<std::pair<State, std::string>>{{State::kBefore, ""},
@@ -122,16 +234,20 @@ TEST_CASE("the comparison reports each kind of difference, and nothing else") {
                                                   {State::kVoid, "d"},
                                                   {State::kVoid, "e"},
                                                   {State::kLost, ""},
-                                                  {State::kLost, ""}}) {
+                                                  {State::kLost, ""},
+                                                  {State::kIssued, "i"},
+                                                  {State::kVoid, "j"}}) {
     comparison.add({state, reference, "26", number, format.text("26", number)});
     ++number;
   }
   comparison.finish();
   CHECK(report ==
-        "used but unknown: I-25-001\nused but unknown: I-26-000\nissued but unused: I-26-005\n"
+        "used but unknown: I-25-001\nlisted twice: I-26-004\nissued but unused: I-26-005\n"
         "used for another reference: I-26-006\nvoid but used: I-26-007\n"
-        "used but unknown: I-26-009\nused but unknown: I-26-011\nused but unknown: I-27-001\n");
-  CHECK(comparison.from_before() == 1);
+        "used but unknown: I-26-009\nvoid only in the list: I-26-011\n"
+        "used but unknown: I-26-013\nused but unknown: I-27-001\n");
+  CHECK(comparison.from_before() == 2);
+  CHECK(comparison.unlisted_voids() == 1);
 }
 
 }  // namespace

@@ -12,6 +12,9 @@ TEST_CASE("each action of series becomes its request") {
   const std::vector<std::pair<std::string, Request>> cases{
       {"create s", Declare{.series = "s", .is_explicit = false}},
       {"create s --format A{number} --start 0 --max 9", Declare{"s", {"A{number}", 0, 9}}},
+      {"create s --max 9",
+       Declare{
+           .series = "s", .definition = {.max = 9}, .omitted = {.format = true, .start = true}}},
       {"take s a --period 26", Take{"s", "a", "26"}},
       {"take -- s -a", Take{"s", "-a"}},
       {"get s a", Find{"s", {"a"}}},
@@ -22,6 +25,9 @@ TEST_CASE("each action of series becomes its request") {
       {"check s -", series::Numbers{"s"}},
       {"resume s file", Resume{"s"}},
       {"resume --all", ResumeAll{}},
+      {"resume --all file", ResumeAll{}},
+      {"check --all file", List{}},
+      {"continue s 47 --instead-of 470", Correct{"s", "", 47, 470}},
       {"continue s 4710 --period 26", Continue{"s", "26", 4710}},
       {"delete s", Delete{"s"}}};
   for (const auto& each : cases) {
@@ -43,6 +49,9 @@ TEST_CASE("a wrong use of series says what is wrong, and no option is ignored") 
       {"check s file -o json", "check does not take --output"},
       {"resume s", "wrong number of arguments"},
       {"resume s file --all", "wrong number of arguments"},
+      {"check --all", "wrong number of arguments"},
+      {"check file", "wrong number of arguments"},
+      {"check --all file --period 26", "cannot be combined"},
       {"void s a", "needs --reason"},
       {"create s --format {period}{number}", "could print alike"},
       {"create s --max 9223372036854775808", "--max"},

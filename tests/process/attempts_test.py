@@ -29,6 +29,8 @@ LONG_MS, SHORT_MS = 20_000, 400
 Change = namedtuple("Change", "words prints prepare probe survives doubt reads",
                     defaults=(PASSING, "outcome unknown", 0))
 SERIES = ["PUT /series/@"]
+# A second copy of some changes could undo what somebody else has done since the first.
+CERTAINLY_NOT_DONE = (Fate.UNREACHABLE, Fate.BUSY, Fate.NO_LEADER)
 CHANGES = (
     Change("next @ --count 3", "^0-2\n$", [], ("/seq/@", "^2$"), (Fate.UNREACHABLE, Fate.BUSY)),
     Change("next @ --count 3 --idempotency-key @", "^0-2\n$", [], ("/seq/@", "^2$"),
@@ -36,14 +38,17 @@ CHANGES = (
     Change("import @", "listed number: 1\n", [], ("/seq/@", "^7$"), doubt="the import stopped"),
     Change("unlock @", "^released|is not held", ["POST /lock/@?owner=ann&ttl_ms=600000"],
            ("/lock/@", "not held|free"), reads=1),
-    Change("series create @ --start 5", "start 5", [], ("/series/@", "start 5")),
+    Change("series create @ --start 5", "start 5", [], ("/series/@", "start 5"),
+           CERTAINLY_NOT_DONE),
     Change("series take @ a", "^1\n$", SERIES, ("/series/@", "last 1, 1 issued")),
     Change("series void @ a --reason no", "is void: no", [*SERIES, "PUT /series/@/refs/a"],
            ("/series/@", "0 issued, 1 void")),
-    Change("series continue @ 7", "last 7", SERIES, ("/series/@", "last 7")),
-    # A second attempt finds no series, and cannot tell who deleted it.
+    Change("series continue @ 7", "last 7", SERIES, ("/series/@", "last 7"), CERTAINLY_NOT_DONE),
+    Change("series continue @ 7 --period 26 --instead-of 70", "last 26/7,",
+           ["PUT /series/@?format=%7Bperiod%7D/%7Bnumber%7D", "PUT /series/@/periods/26?last=70"],
+           ("/series/@", "last 26/7,"), CERTAINLY_NOT_DONE),
     Change("series delete @", "^deleted", SERIES, ("/series/@", "ticketd series create"),
-           set(PASSING) - {Fate.REPLY_LOST, Fate.UNKNOWN}),
+           CERTAINLY_NOT_DONE),
 )
 
 
@@ -80,6 +85,8 @@ class Changes(OneNode):
         answer, after = run.answer(), self.probe(change, name)
         met = set(run.met[change.reads:])
         is_in_doubt = answer.err.removeprefix("ticketd: ").startswith(change.doubt)
+        if change.survives == CERTAINLY_NOT_DONE:
+            self.assertLessEqual(set(run.met[:-1]), HARMLESS, "it was repeated")
         if answer.code == 0 or after != before:
             self.assertRegex(after, change.probe[1])
         if answer.code == 0:

@@ -3,6 +3,7 @@
 
 import itertools
 import json
+import os
 import re
 import time
 
@@ -10,7 +11,7 @@ from support import isolation
 from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.http_client import Connection, request_bytes
 from support.node import LEADING, ticketd
-from support.register import Entry, Register
+from support.register import Entry, Listing, Register
 from support.shim import Clock, Shim
 
 # Use a private network, because a restore fails if anything listens at an old member's address.
@@ -82,7 +83,7 @@ class Reports(ProcessTest):
 
     def random_list(self, register):
         """Returns the list of an application that may be behind, ahead, or wrong."""
-        chance, kept = self.random.random, self.random.choice((0, 0.6, 0.9, 1))
+        chance, kept = self.random.random, self.random.choice((0, 0.6, 0.9, 1, 1))
         listed = {(place, entry.reference or self.random.choice(("", next(self.references))))
                   for place, entry in register.entries.items() if chance() < kept}
         for period in (each for each in [*register.periods, "new"] if chance() < 0.25):
@@ -96,14 +97,24 @@ class Reports(ProcessTest):
             known = [each.reference for each in [*register.entries.values(), Entry("", 0)]]
             listed.add(((period, self.random.randrange(register.next(period) + 2)),
                         self.random.choice(("", next(self.references), self.random.choice(known)))))
-        return sorted(listed)
+        lines = sorted(listed)
+        voids = {(place, reference) for place, reference in lines if reference and chance() < (
+            0.9 if place in register.entries and register.entries[place].state == "void" else 0.1)}
+        return Listing(lines, voids if chance() < 0.5 else None,
+                       self.random.choice(lines) if lines and chance() < 0.2 else None)
 
     def series(self, action, register, listed, *options):
-        lines = [f"{reference},{register.text(place)}" for place, reference in listed]
-        lines += [*lines[:1], "draft,"] if lines else []
-        self.random.shuffle(lines)
-        return self.node.ticketd("series", action, register.name,
-                                 self.write(["reference,number", *lines]), *options)
+        rows = [{"reference": reference, "number": register.text(place), "total": "9.90",
+                 "state": "void" if listed.is_void((place, reference)) else "issued"}
+                for place, reference in [*listed.lines, *filter(None, [listed.repeated])]]
+        rows.append({"reference": "unfinished", "number": "", "total": "", "state": "draft"})
+        columns = ["reference", "number", *self.random.choice(([], ["total"]))]
+        columns += [] if listed.voids is None else ["state"]
+        self.random.shuffle(rows)
+        self.random.shuffle(columns)
+        file = self.write([",".join(columns), *(",".join(map(row.get, columns)) for row in rows)])
+        os.utime(file, (self.now_s + 3_600,) * 2)  # newer than any restore
+        return self.node.ticketd("series", action, register.name, file, *options)
 
     def check(self, register, listed, window):
         period = self.random.choice((None, None, *register.periods))
@@ -115,7 +126,8 @@ class Reports(ProcessTest):
                     if time_s is None or time_s < since_s or not WINDOWS_S[window]]
         self.assert_exit(1 if reported else 0, answer)
         self.assertCountEqual(reported, re.findall(r"^([a-z ]+): (N\S+) ", answer.out, re.M))
-        places = [place for place, _ in listed if period in (None, place[0])]
+        places = [place for place, _ in [*listed.lines, *filter(None, [listed.repeated])]
+                  if period in (None, place[0])]
         totals = {"numbers in the register": sum(period in (None, p) for p, _ in register.entries),
                   "numbers in the list": len(places),
                   "not compared": sum(map(register.is_from_before, places)),
@@ -130,14 +142,18 @@ class Reports(ProcessTest):
         elif not option and register.resume_asks(listed):
             self.assert_exit(1, answer, "--yes")
         else:
-            warning = re.search("cannot be undone|is not paused|may be outdated", answer.err)
+            warning = re.search("cannot be undone|is not paused|may be outdated|listed twice",
+                                answer.err)
             self.assertEqual(register.resume_asks(listed), bool(warning), answer)
             added = register.additions(listed)
             lost = list(added.values()).count("")
             self.assertIn(f"from the list: {len(added) - lost}\nnumbers recorded as lost: {lost}\n",
                           self.assert_exit(0, answer).out)
             if option != ["--dry-run"]:
+                voids = register.new_voids(listed)
                 register.entries |= {at: Entry(each, self.now_s) for at, each in added.items()}
+                for place in voids:
+                    register.entries[place].voided_s = self.now_s
                 register.is_paused = False
         rows = json.loads(self.node.ticketd("series", "list", register.name, "-o", "json").out)
         self.assertEqual(register.rows(), [(row["text"], row["state"], row.get("reference") or "")
@@ -172,21 +188,35 @@ class Reports(ProcessTest):
             issued = sorted((place, entry.reference) for place, entry in register.entries.items()
                             if entry.state == "issued")
             with self.noting(f"all but the last of {register.rows()[-30:]}"):
-                self.resume(register, issued[:-1], ["--dry-run"])
+                self.resume(register, Listing(issued[:-1], set()), ["--dry-run"])
         for window, register in itertools.product(WINDOWS_S, registers):
             listed = self.random_list(register)
-            with self.noting(f"{window} {register.name}: {register.rows()[-30:]}, {listed[-30:]}"):
+            with self.noting(f"{window} {register.rows()[-30:]}, {listed.lines[-30:]}, "
+                             f"{listed.repeated}, {listed.voids}"):
                 self.check(register, listed, window)
                 self.resume(register, listed, self.random.choice(([], ["--yes"], ["--dry-run"])))
 
     def test_resume_asks_exactly_when_too_many_numbers_would_be_lost(self):
         cases = [(self.declare(f"s{lost}"), added, lost)
                  for added, lost in ((2, 22), (2, 23), (990, 1_000), (990, 1_001))]
+        for register, _, _ in cases:
+            self.take(register, "known", 1, self.now_s)
         self.restore([register for register, _, _ in cases])
         for register, added, lost in cases:
             with self.noting(f"{added} added, {lost} lost"):
-                self.resume(register, [(("new", register.start + lost + n), f"r{n}")
-                                       for n in range(added)], [])
+                first = ("known", register.start)
+                lines = [(("known", register.start + 1 + lost + n), f"new{n}") for n in range(added)]
+                self.resume(register, Listing([(first, register.entries[first].reference), *lines]),
+                            [])
+
+    def test_check_reports_a_number_that_a_wrong_clock_has_dated_into_the_future(self):
+        register = self.declare("invoices")
+        for ahead_s in (599, 601, 10**9):
+            self.set_clock(self.now_s + ahead_s)
+            self.take(register, register.periods[0], 1, self.now_s + ahead_s)
+        self.set_clock(self.now_s)
+        self.assertRegex(self.series("check", register, Listing([])).out,
+                         "10 min: 1\ndifferences: 2\n$")
 
     def test_series_and_periods_are_complete_beyond_one_page(self):
         names = [f"{number:04}" for number in range(PAGE + self.random.randint(1, 2))]
@@ -200,6 +230,13 @@ class Reports(ProcessTest):
         self.assertEqual(names, [each["name"] for each in listed])
         self.assert_exit(0, self.node.ticketd("series", "resume", "--all", "--dry-run"))
         self.assert_exit(1, self.node.ticketd("series", "resume", "--all"), rf"\({len(names)}\)")
+        file = self.write(["series,reference,number",
+                           *(f"{names[-1]},r{period},N{period}-1" for period in names),
+                           *(f"{name},new,Nnew-1" for name in names)])
+        self.assertIn(f"differences: {len(names)}\n",
+                      self.node.ticketd("series", "check", "--all", file).out)
+        self.assert_exit(0, self.node.ticketd("series", "resume", "--all", file, "--yes"))
+        self.assert_exit(0, self.node.ticketd("series", "check", "--all", file, "--ignore-last", 0))
 
     # --- Sequences --------------------------------------------------------------------------------
 

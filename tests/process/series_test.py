@@ -4,14 +4,18 @@
 import csv
 import io
 import json
+import os
+import re
 import shlex
+import subprocess
 import threading
+import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import quote, urlencode
 
 from support import isolation, redis_client
-from support.harness import Cluster, ProcessTest, close_cleanly, main
+from support.harness import TICKETD, Cluster, ProcessTest, close_cleanly, main
 from support.http_client import Connection, curl, request_bytes
 from support.node import ticketd
 from support.pace import wait_until
@@ -65,6 +69,14 @@ class SeriesTest(ProcessTest):
         file = node.directory.parent / f"{self.name}.csv"
         file.write_text(text, "utf-8")
         return file
+
+    def follow(self, node, message, **placeholders):
+        """Runs the last command that the message names, in a shell. Returns its output."""
+        command = re.findall(r"`ticketd series ([^`]*)`", message)[-1]
+        for placeholder, value in placeholders.items():
+            command = command.replace(f" {placeholder}", f" {value}")
+        return subprocess.run(["bash", "-c", f'"$0" series --peer {node.peer} {command}', TICKETD],
+                              check=True, text=True, stdout=subprocess.PIPE).stdout
 
     def assert_answer(self, status, pattern, response):
         self.assertEqual(status, response.status, response)
@@ -187,6 +199,69 @@ class SharedCluster(SeriesTest):
         wrong = self.series(node, "check", self.write(node, "x,1\nb,2\nd,4\n"))
         self.assert_exit(1, wrong)
         self.assertRegex(wrong.out, "^used for another reference: 1 .*\nused but unknown: 4 ")
+
+    def test_a_void_by_number_is_refused_and_the_command_line_names_the_reference(self):
+        node = self.cluster.followers()[0]
+        self.ask("PUT", node, format=YEARLY)
+        number = self.take(node, "-it's a\\b", period=2026).text
+        refused = self.ask("PUT", node, f"/refs/{number}/void", reason="twice")
+        self.assert_answer(409, "needs the reference", refused)
+        self.assertIn(f"{number}\tissued", self.follow(node, refused.text))
+        with redis_client.Connection((node.host, node.redis_port)) as redis:
+            self.assertRegex(str(redis.ask("SERIES.VOID", self.name, number, "twice")), "^CONFLICT")
+        advice = self.assert_exit(1, self.series(node, "void", number, "--reason", "twice")).err
+        self.assertRegex(self.follow(node, advice.splitlines()[0], TEXT="twice"),
+                         f"^{number} of .* is void: twice")
+
+    def test_a_reference_of_digits_can_be_voided_although_it_looks_like_a_number(self):
+        node = self.nodes[0]
+        self.ask("PUT", node)
+        self.take(node, "order")
+        answer = self.assert_exit(0, self.series(node, "void", 1, "--reason", "abandoned"))
+        self.assertIn("has no number", answer.out)
+        self.assertIn("1 belongs to the reference 'order', and is still issued", answer.err)
+
+    def test_a_declaration_keeps_what_it_omits_in_every_protocol(self):
+        node = self.cluster.followers()[0]
+        self.assert_exit(0, self.series(node, "create", "--start", 15422))
+        with redis_client.Connection((node.host, node.redis_port)) as redis:
+            self.assertEqual("OK", redis.ask("SERIES.CREATE", self.name, "MAX", 20000))
+        for _ in ("before the first number", "after it"):
+            self.assert_answer(200, "start 15422, max 20000",
+                               self.ask("PUT", node, format="LS-{number}"))
+            self.assertEqual("LS-15422", self.take(node, "a").text)
+        self.assertIn("LS-{number}, start 15422", self.series(node, "create", "--max", 30000).out)
+
+    def test_the_parts_that_a_declaration_keeps_must_fit_the_new_ones(self):
+        node = self.nodes[0]
+        self.ask("PUT", node, format="{period}{number:3}", start=5, max=999)
+        self.assert_answer(409, "print alike", self.ask("PUT", node, max=1000))
+        self.assert_answer(409, "above the max", self.ask("PUT", node, max=4))
+
+    def test_continue_shows_its_own_period_and_a_mistake_can_be_corrected(self):
+        node = self.cluster.followers()[0]
+        self.ask("PUT", node, format=YEARLY)
+        self.take(node, "a", period=2026)
+        self.assertIn("last INV-2025-47100", self.series(node, "continue", 47100, "--period", 2025).out)
+        refused = self.assert_exit(1, self.series(node, "continue", 4710, "--period", 2025))
+        self.assertIn("last INV-2025-04710", self.follow(node, refused.err))
+        self.assertEqual("INV-2025-04711", self.take(node, "b", period=2025).text)
+        self.assert_answer(409, "has issued numbers",
+                           self.ask("PUT", node, "/periods/2025", last=471, instead_of=4710))
+        self.ask("PUT", node, "/periods/2205", last=4710)
+        self.assert_answer(200, "2 issued",
+                           self.ask("PUT", node, "/periods/2205", last=0, instead_of=4710))
+        self.assertNotIn("2205", self.series(node, "get").out + self.series(node, "list").out)
+
+    def test_the_advice_at_the_max_can_be_followed_until_the_format_is_full(self):
+        node = self.nodes[0]
+        self.ask("PUT", node, format="{period}{number:1}", start=7, max=7)
+        self.take(node, "a", period=26)
+        refused = self.take(node, "b", period=26)
+        self.assert_answer(409, "higher max of up to 9", refused)
+        self.follow(node, refused.text, N=9)
+        self.assertEqual(["268", "269"], [self.take(node, each, period=26).text for each in "bc"])
+        self.assert_answer(409, "no room for more digits", self.take(node, "d", period=26))
 
     def test_the_status_page_finds_a_document_by_reference_or_number_and_shows_it_as_text(self):
         node = self.nodes[2]
@@ -315,7 +390,10 @@ class OwnCluster(SeriesTest):
                               (many + "a,26-3\n", "'a' has 26-3 .* has 26-1"),
                               (many + "void,26-3\n", "is void"),
                               ("x,26-3\ny,26-3\n", "another reference on line 1"),
-                              ("x,26-3\nx,27-1\n", "has both"), ("x,26-0\n", "below the start"),
+                              ("x,26-3\nx,27-1\n", "has both"), ("x,26-3\nx,26-3\n", "listed twice"),
+                              ("reference,number,state\nx,26-3,\nx,,void\n", "another line says"),
+                              ("a,26-1\nb,26-2\nx,DRAFT-3\n", "would begin the period DRAFT"),
+                              ("b,26-2\nc,26-3\n", "lacks 1 of the 2 numbers"),
                               ("x,26-30\n", "27 numbers would be recorded as lost"),
                               ("x,26-3000000\n", "more than 1000000"), ("a,26-1\n", "outdated"),
                               (many, "does not even have 26-2"), ("id,no\n", "is empty"),
@@ -328,18 +406,67 @@ class OwnCluster(SeriesTest):
                       resume_with(complete, "--dry-run").out)
         self.assertEqual(before, node.status()["digest"])
 
-        for text in (complete, complete, complete + "d,26-4\n"):
+        self.assert_exit(0, resume_with(complete, "--yes"))
+        for text in (complete, complete + "d,26-4\n"):
             self.assert_exit(0, resume_with(text))
         self.assertEqual(["26-4", "26-5", "26-7", "25-1500", "27-1"],
                          [self.take(node, reference, period=period).text for reference, period
                           in (("d", 26), ("e", 26), ("f", 26), ("g", 25), ("h", 27))])
         self.assert_exit(1, resume_with("x,26-9\n"), "not paused")
+        self.assert_exit(1, resume_with("reference,number,state\na,26-1,void\n"), "not paused")
         self.assertIn("new series would be paused", node.ticketd("status").out)
         self.name = "later"
         self.ask("PUT", node)
         self.assert_answer(503, "paused", self.take(node, "a"))
         self.assert_exit(0, ticketd(*resume_all, "--yes"))
         self.assertEqual("1", self.take(node, "a").text)
+
+    def test_one_export_serves_check_and_resume_of_all_series_but_only_a_new_one_is_believed(self):
+        cluster = self.new_cluster(1)
+        old, backup = cluster[1], cluster.directory / "backup"
+
+        def run(node, words, *more):
+            return node.ticketd("series", *words.split(), *more)
+
+        for words in ("create invoices --format INV-{number} --start 4", "take invoices a",
+                      "take invoices unseen", "create credits --format {period}-{number}",
+                      "create unused"):
+            self.assert_exit(0, run(old, words))
+        last_night = self.write(old, "reference,number\na,INV-4\nunseen,INV-5\n")
+        os.utime(last_night, (time.time() - 60,) * 2)
+        self.assert_exit(0, old.ticketd("backup", backup))
+        for words in ("take invoices b", "void invoices b --reason returned",
+                      "void invoices unseen --reason gone", "void invoices draft --reason gone",
+                      "continue credits 6 --period 007", "take credits --period 007 =c"):
+            self.assert_exit(0, run(old, words))
+        export = cluster.directory / "export.csv"
+        text = ("number,series,state,reference,reason\nINV-3,invoices,issued,older,\n"
+                "INV-4,invoices,issued,a,\n,invoices,void,unseen,gone\n,invoices,void,draft,gone\n"
+                "INV-6,invoices,void,b,returned\n007-7,credits,issued,=c,\n")
+        export.write_text(text, "utf-8")
+        self.assert_exit(0, run(old, "check --all --ignore-last 0", export))
+        register = cluster.directory / "register.csv"
+        register.write_text(run(old, "list credits --csv").out, "utf-8")
+        old.stop()
+
+        node = cluster.add(2, "--request-timeout", "15s")
+        self.assert_exit(0, ticketd(*node.command_line("restore", backup, "--id", 2, "--forward", 9,
+                                                       "--yes")))
+        node.rejoin()
+        wait_until(lambda: node.ticketd("next").code == 0, "the restored node to serve")
+        self.assert_exit(1, run(node, "resume invoices", last_night), "before the recovery")
+        self.assert_exit(0, run(node, "resume credits --yes", register))
+        self.assertRegex(run(node, "list credits").out, "^007-6\tbefore.*\n007-7\tissued.*\t=c\t")
+        export.write_text(text, "utf-8")
+        self.assertEqual("numbers added from the list: 1\nnumbers recorded as lost: 0\n"
+                         "voids added from the list: 3\ninvoices: last number: INV-6\n"
+                         "no series is paused\n",
+                         self.assert_exit(0, run(node, "resume --all", export)).out)
+        self.assert_exit(0, run(node, "check --all --ignore-last 0", export))
+        for reference, reason in (("b", "returned"), ("unseen", "gone"), ("draft", "gone")):
+            self.assert_exit(1, run(node, "take invoices", reference), f"void.*: {reason}")
+        self.assertEqual(["INV-7\n", "1\n"], [run(node, f"take {name} new").out
+                                              for name in ("invoices", "unused")])
 
     def test_a_full_database_is_announced_with_its_date_and_leaves_no_gap(self):
         node = self.new_cluster(1, "--db-size", 10)[1]

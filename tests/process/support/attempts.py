@@ -118,6 +118,8 @@ class Attempts:
             client.sendall(_error_for(request, fate))
         elif fate in (Fate.ANSWERED, Fate.LATE):
             time.sleep(LATE_S if fate is Fate.LATE else 0)
-            client.sendall(reply)
+            # The reply and the end of the connection arrive together, so that the command's next
+            # request is a new attempt.
+            client.sendall(reply, socket.MSG_MORE)
         elif fate is Fate.SILENCE:
             client.recv(1)

@@ -188,8 +188,8 @@ TESTED_BUGS = (
         test="tests/process/attempts_test.py"),
     Bug("void-does-not-restart-ignore-last",
         "`series check` dates a void from the take of its number", (
-            Edit("cli/series/commands_series.cpp", "document->voided.time_s >= since_s",
-                 "document->recorded.time_s >= since_s"),),
+            Edit("cli/series/commands_check.cpp", ": document.voided.time_s;",
+                 ": document.recorded.time_s;"),),
         test="tests/process/reports_test.py"),
     Bug("reset-redirects-pending-counters",
         "RESET ends forwarding, also for earlier commands that still wait", (

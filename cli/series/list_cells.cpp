@@ -1,0 +1,149 @@
+#include "cli/series/list_cells.h"
+
+#include <utility>
+
+#include "base/escaped.h"
+#include "base/text_file.h"
+#include "base/utf8.h"
+#include "cli/options/values.h"
+#include "net/access/file.h"
+#include "services/series/checks.h"
+
+namespace ticketd::cli {
+namespace {
+
+/// Returns true for text such as 4711.0 and 1.2E+17, which a program has made of a whole number.
+bool is_converted_number(std::string_view text) {
+  const std::size_t exponent = text.find("E+");
+  if (exponent == std::string_view::npos) {
+    return text.ends_with(".0") && is_digits(text.substr(0, text.size() - 2));
+  }
+  return is_digits(text.substr(0, 1)) && is_digits(text.substr(exponent + 2)) &&
+         text.find_first_not_of("0123456789.,") == exponent;
+}
+
+/// Other words for a missing value, such as NA, may be real text.
+bool is_null(const Cell& cell, std::string_view written) {
+  return !cell.is_quoted && (written == "NULL" || written == "\\N");
+}
+
+/// Returns why the text may not be the reference that the application has, or null.
+const char* doubt_about(std::string_view written, bool is_quoted) {
+  if (!hidden_blank_in(written).empty()) return "has an invisible character";
+  if ((written.front() == ' ' || written.back() == ' ') && !is_quoted) {
+    return "begins or ends with a space";
+  }
+  if (has_typographic_quote(written) || written.front() == '\'') return "begins with a quote";
+  return written.starts_with("=\"") ? "is written as a formula" : nullptr;
+}
+
+}  // namespace
+
+Result<std::string> reference_in(const ListRow& row, bool is_register) {
+  const Cell& cell = row.reference;
+  std::string_view written = row.is_padded && !cell.is_quoted ? content_of(cell) : cell.text;
+  if (written.empty() || (is_null(cell, written) && !is_register)) return std::string();
+  // The register's CSV is exact, unless a spreadsheet has saved it again.
+  const char* doubt = is_register ? nullptr : doubt_about(written, cell.is_quoted);
+  if (is_converted_number(written)) doubt = "looks like a number that a spreadsheet has changed";
+  if (is_register && written.starts_with('\'')) written.remove_prefix(1);
+  Result<std::string> reference = unescaped(written);
+  if (!reference) return Error{reference.error().message + ": write a backslash as \\x5c"};
+  const auto refusal = [&reference](const std::string& why) {
+    return Error{"the reference '" + escaped_with_blanks(*reference) + "' " + why};
+  };
+  if (has_raw_bytes(written)) {
+    return refusal(
+        "has control characters or is not UTF-8: save the list as UTF-8, and write a control "
+        "character as \\xHH");
+  }
+  if (doubt != nullptr) {
+    return refusal(doubt + std::string(". If it is right, write the doubtful byte as \\xHH"));
+  }
+  if (Status valid = series::check_reference(*reference); !valid) return valid.error();
+  return reference;
+}
+
+Result<std::string> reason_in(const ListRow& row, bool is_register) {
+  std::string reason(content_of(row.reason, is_register));
+  if (is_register) {
+    Result<std::string> exact = unescaped(reason);
+    if (exact) reason = *std::move(exact);
+  }
+  if (reason.empty() || (is_null(row.reason, reason) && !is_register)) {
+    return std::string("void in the application's list");
+  }
+  if (!is_utf8(reason)) return Error{"the reason is not UTF-8: save the list as UTF-8"};
+  if (reason.size() <= series::kTextBytesMax) return reason;
+  return Error{"the reason has " + std::to_string(reason.size()) + " bytes: shorten it to " +
+               std::to_string(series::kTextBytesMax)};
+}
+
+Result<std::optional<series::State>> state_in(const ListRow& row) {
+  using series::State;
+  const std::string_view written = content_of(row.state);
+  const std::string word = access::to_lower_case(written);
+  if (word.empty() || word == "issued" || is_null(row.state, written)) {
+    return std::optional(State::kIssued);
+  }
+  if (word == "void") return std::optional(State::kVoid);
+  if (word == "draft") return std::optional<State>();
+  // Only the register has these, and never with a reference.
+  if (word == "lost" && row.reference.is_blank()) return std::optional(State::kLost);
+  if (word == "before" && row.reference.is_blank()) return std::optional(State::kBefore);
+  return Error{"the state " + in_quotes(written) +
+               " is unknown: write issued, void or draft, or give the column another name"};
+}
+
+std::string_view content_of(const Cell& cell, bool is_register) {
+  if (!is_register) return without_padding(cell.text);
+  return std::string_view(cell.text).substr(cell.text.starts_with('\'') ? 1 : 0);
+}
+
+NumberReader::NumberReader(const series::Definition& definition)
+    : definition_(definition), format_(series::Format::parse(definition.format).value()) {}
+
+bool NumberReader::is_number(std::string_view cell, std::string_view period) const {
+  return as_text(cell) || as_digits(cell, period);
+}
+
+Result<series::Place> NumberReader::read(std::string_view cell, std::string_view period) {
+  const std::optional<series::Place> text = as_text(cell), digits = as_digits(cell, period);
+  if (!text && !digits) return not_a_number(cell);
+  // With a format such as 1{number:3}, the cell 1005 may be number 5, or number 1005.
+  has_two_meanings_ = has_two_meanings_ || (text && digits && *text != *digits);
+  has_bare_digits_ = has_bare_digits_ || !text;
+  if (has_two_meanings_ && has_bare_digits_) {
+    return Error{"only some numbers have the format " + definition_.format +
+                 ": write all of them in that format"};
+  }
+  return text ? *text : *digits;
+}
+
+std::optional<series::Place> NumberReader::as_text(std::string_view cell) const {
+  auto place = format_.place_of(cell, definition_.max);
+  const bool is_valid = place && (!format_.has_period() || series::check_period(place->period));
+  return is_valid ? place : std::nullopt;
+}
+
+std::optional<series::Place> NumberReader::as_digits(std::string_view cell,
+                                                     std::string_view period) const {
+  if (!format_.has_period()) period = {};
+  if (format_.has_period() && (period.empty() || !series::check_period(period)))
+    return std::nullopt;
+  const auto number = parse_number(without_zero_places(cell), 0, definition_.max);
+  return number ? std::optional(series::Place{std::string(period), *number}) : std::nullopt;
+}
+
+Error NumberReader::not_a_number(std::string_view cell) const {
+  if (const auto place = format_.place_of(cell, series::kNumberMax);
+      place && place->number > definition_.max) {
+    return Error{in_quotes(cell) + " is above the max of " + std::to_string(definition_.max) +
+                 ": if the max was raised, declare the series with the higher one"};
+  }
+  std::string text = in_quotes(cell) + " is not a number in the format " + definition_.format;
+  if (is_digits(cell) && format_.has_period()) text += ": write the whole text, with its period";
+  return Error{text};
+}
+
+}  // namespace ticketd::cli

@@ -1,0 +1,97 @@
+// Decides what `series resume` does to one series, and does it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "cli/progress.h"
+#include "cli/series/comparison.h"
+#include "cli/series/series_client.h"
+
+namespace ticketd::cli {
+
+/// Maximum number of contradictions, doubts, periods or series in a message.
+inline constexpr std::size_t kNamedMax = 20;
+
+/// How many changes a plan has. The plans of several series add up.
+struct ResumeCounts {
+  std::uint64_t added = 0;
+  std::uint64_t lost = 0;
+  std::uint64_t voids = 0;
+  /// Differences that do not keep the series from continuing.
+  std::uint64_t other_differences = 0;
+};
+
+/// Call make() first, which changes nothing. If it succeeds and the user accepts the doubts(), call
+/// carry_out(), end the pause, and call void_unnumbered(). After an interruption, a new plan has
+/// what is left.
+class ResumePlan {
+ public:
+  /// The arguments must outlive this object. `has_states` is DocumentList::has_states.
+  ResumePlan(const series::Summary& summary, const SeriesList& list, bool has_states,
+             SeriesClient& client);
+
+  /// Fails if the list contradicts the register or itself.
+  Status make();
+  /// Returns the reasons to ask for confirmation, as sentences.
+  std::vector<std::string> doubts() const;
+  ResumeCounts counts() const;
+  /// Returns the last numbers of the periods that change. With `adds_current`, also that of the
+  /// series' current period.
+  std::vector<std::string> last_numbers(bool adds_current) const;
+  const std::string& name() const { return summary_.name; }
+
+  /// Adds the numbers in batches, each of which leaves the register without a hole. Then voids.
+  Status carry_out(Progress& progress);
+  /// A paused series refuses to void a reference that has no number.
+  Status void_unnumbered();
+
+ private:
+  void find_continuations(const series::Outcome& shown);
+  void note(const Difference& difference);
+  void add(const Listed& listed);
+  Status check_additions();
+  Status find_unnumbered_voids();
+  void contradict(const std::string& text);
+  std::string incomplete_list() const;
+  Status add_numbers(Progress& progress);
+  Status void_all(const std::vector<std::string>& references);
+  std::uint64_t first_free(const std::string& period) const;
+  std::string on_line(const Listed& listed) const;
+
+  const series::Summary& summary_;
+  const SeriesList& list_;
+  const bool has_states_;
+  SeriesClient& client_;
+  const series::Format format_;
+  /// The first number that the register lacks, for each period that it has.
+  std::map<std::string, std::uint64_t> next_;
+
+  /// The last number from before ticketd, for each period whose Continue was lost.
+  std::map<std::string, std::uint64_t> continuations_;
+  /// In the order of the register.
+  std::vector<const Listed*> additions_;
+  std::unordered_map<std::string_view, const Listed*> references_;
+  std::uint64_t lost_ = 0;
+  /// The references to void that have a number after the additions, and those that do not.
+  std::vector<std::string> voids_;
+  std::vector<std::string> unnumbered_voids_;
+
+  /// Numbers that the register has and the list should have, and the text of the first one.
+  std::uint64_t unlisted_ = 0;
+  std::string first_unlisted_;
+  /// For each period whose list ends before its register: the text of its last issued number.
+  std::map<std::string, std::string> unlisted_last_;
+  std::uint64_t listed_twice_ = 0;
+  std::string first_listed_twice_;
+  std::uint64_t other_differences_ = 0;
+  std::uint64_t contradictions_ = 0;
+  std::string named_contradictions_;
+};
+
+}  // namespace ticketd::cli
