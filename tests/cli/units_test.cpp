@@ -96,7 +96,7 @@ TEST_CASE("every numeric option accepts units, unless it is listed here as a pla
                                     "clients", "pipeline",    "requests",
                                     "rate",    "keys",        "locks",
                                     "forward", "number",      "start",
-                                    "max"};
+                                    "max",     "instead_of"};
   struct Same {
     const char* form;
     const char* bare;

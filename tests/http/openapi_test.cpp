@@ -207,8 +207,8 @@ TEST_CASE("the parameters of series in the OpenAPI document have the program's l
   CHECK(length_max("query", "period") == series::kPeriodBytesMax);
   const Json& definition = body_fields("/series/{name}");
   CHECK(definition["format"]["maxLength"] == series::kFormatBytesMax);
-  CHECK(definition["format"]["default"] == series::Definition().format);
-  CHECK(definition["start"]["default"] == series::Definition().start);
+  // A generated client would send a default, and so replace what an administrator has set.
+  for (const Json& part : definition) CHECK_FALSE(part.contains("default"));
   CHECK(definition["max"]["maximum"] == series::kNumberMax);
   CHECK(body_fields("/series/{name}/refs/{reference}/void")["reason"]["maxLength"] ==
         series::kTextBytesMax);
