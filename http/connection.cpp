@@ -45,7 +45,11 @@ bool is_preflight(const Request& request, Framing framing) {
 
 /// Returns the response to a client that lacks the route's permission. Reads only the path.
 std::optional<Response> check_permission(const Exchange& exchange, const Route& route) {
-  if (!route.needs || route.has_names_in_parameters) return std::nullopt;
+  if (!route.needs) return std::nullopt;
+  if (route.has_names_in_parameters) {
+    if (exchange.principal().may_for_some_name(*route.needs)) return std::nullopt;
+    return exchange.refuse(*route.needs, {.name = "", .is_prefix = true});
+  }
   std::string_view name = exchange.key();
   std::string decoded;
   if (name.find('%') != std::string_view::npos) {

@@ -34,7 +34,8 @@ struct Route {
   std::optional<access::Permission> needs{};
   /// A permission that is accepted instead of `needs`.
   std::optional<access::Permission> or_needs{};
-  /// True if the names are in the query or the body, so that `answer` must check the permission.
+  /// True if the names are in the query or the body. Then `needs` refuses only clients that have
+  /// the permission for no name at all, and `answer` must check the names.
   bool has_names_in_parameters = false;
   /// The operation under which the metrics count a request that lacks the permission.
   const metrics::Operation* counted = nullptr;

@@ -38,8 +38,8 @@ Target target(const Values& values) {
 void check_cluster(const std::vector<std::string>& cluster, Values& values) {
   const std::string name = values.given.named("cluster");
   if (cluster.size() > raft::Configuration::kMaxFounders) {
-    values.wrong(name + ": too many nodes: " + std::to_string(cluster.size()) +
-                 " (limit: " + std::to_string(raft::Configuration::kMaxFounders) + ")");
+    return values.wrong(name + ": too many nodes: " + std::to_string(cluster.size()) +
+                        " (limit: " + std::to_string(raft::Configuration::kMaxFounders) + ")");
   }
   for (const std::string& address : cluster) {
     if (std::count(cluster.begin(), cluster.end(), address) > 1) {

@@ -95,6 +95,14 @@ bool Principal::may(Permission permission, const Subject& subject) {
   return user() != nullptr && user()->may.allow(permission, subject);
 }
 
+bool Principal::may_for_some_name(Permission permission) {
+  const Rules& rules = guard_.rules();
+  if (is_wrong()) return false;
+  return rules.everybody.allow_for_some_name(permission) ||
+         (is_on_this_machine_ && rules.this_machine.allow_for_some_name(permission)) ||
+         (user() != nullptr && user()->may.allow_for_some_name(permission));
+}
+
 std::optional<Refusal> Principal::authorize(Permission permission, const Subject& subject) {
   if (may(permission, subject)) return std::nullopt;
   if (auto refusal = refuse_wrong_token()) return refusal;
@@ -131,21 +139,26 @@ std::string Principal::reason(Permission permission, const Subject& subject) {
                           : permission == Permission::kAdmin ? "use the `ticketd` command, or "
                                                              : "";
     return (only_here ? "only clients on this machine may " : "nobody may ") + action + ": " +
-           command + "start the node with --access or --open-access to change that";
+           command + "start the node with --access or --open-access to change that" +
+           (permission == Permission::kAdvance ? ". For a series, use `ticketd series continue`"
+                                               : "");
   }
   const User* known = user();
   const Grants& may = known == nullptr ? guard_.rules().everybody : known->may;
   const auto narrower = subject.is_prefix ? may.narrower(permission, subject.name) : std::nullopt;
-  const std::string prefix = narrower ? "prefix=" + percent_encoded(*narrower) : "";
+  const std::string prefix = narrower ? "prefix=" + query_encoded(*narrower) : "";
+  // A request must not have two prefixes.
+  const bool has_prefix = !subject.name.empty();
+  const std::string advice = has_prefix ? "use " + prefix + " instead" : "add " + prefix;
   if (known != nullptr) {
-    return "user " + known->name + " may not " + action + (narrower ? ": add " + prefix : "");
+    return "user " + known->name + " may not " + action + (narrower ? ": " + advice : "");
   }
   const std::string certificate =
       certificate_names_.empty()
           ? ""
           : "the certificate for " + certificate_names_.front() + " matches no user; ";
   return certificate + "a token is required to " + action +
-         (narrower ? " (or add " + prefix + " to the request)" : "");
+         (narrower ? " (or " + advice + (has_prefix ? ")" : " to the request)") : "");
 }
 
 }  // namespace ticketd::access

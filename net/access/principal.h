@@ -45,6 +45,7 @@ class Principal {
   bool has_too_many_wrong_tokens() const { return wrong_tokens_ >= kWrongTokensMax; }
 
   bool may(Permission permission, const Subject& subject = {});
+  bool may_for_some_name(Permission permission);
   /// Returns nullopt if the client has the permission. Otherwise returns a refusal, and counts it.
   std::optional<Refusal> authorize(Permission permission, const Subject& subject = {});
 

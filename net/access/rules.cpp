@@ -30,6 +30,10 @@ bool Grants::allow(Permission permission, const Subject& subject) const {
   return has(permission) || has(Permission::kAdmin);
 }
 
+bool Grants::allow_for_some_name(Permission permission) const {
+  return !patterns_[static_cast<std::size_t>(permission)].empty() || allow(Permission::kAdmin, {});
+}
+
 bool Grants::allow_anything() const {
   return !std::all_of(patterns_.begin(), patterns_.end(),
                       [](const Patterns& each) { return each.empty(); });

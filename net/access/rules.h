@@ -32,6 +32,8 @@ class Grants {
   /// Returns true if the set contains the permission for `subject`. `subject` is ignored if the
   /// permission cannot be limited to names (see takes_names()).
   bool allow(Permission permission, const Subject& subject) const;
+  /// Returns true if the set contains the permission for at least one name.
+  bool allow_for_some_name(Permission permission) const;
   /// Returns true if the set is not empty.
   bool allow_anything() const;
   /// See Patterns::narrower().

@@ -6,12 +6,12 @@ import re
 import subprocess
 import urllib.parse
 
-from support.harness import TICKETD, Cluster, ProcessTest, close_cleanly, main
+from support.harness import TICKETD, Cluster, ProcessTest, close_cleanly, main, wait_until
 from support.http_client import Connection, curl
 from support.users import Users
 
 # These names need percent-encoding in a URL, or quotes in a shell.
-NAMES = sorted(["\u00e4 &+%2F#", "a'b\"$(c)", "a/b?c=d", "z;*"])
+NAMES = sorted(["\u00e4 &+%2F#", "a'b\"$(c)", "a/b?c=d", "back\\slash", "-x", "tab\t", "z;*"])
 
 
 def encoded(name):
@@ -81,7 +81,7 @@ class Hints(ProcessTest):
         for name in NAMES:
             self.assert_done(f"POST /lock/page{encoded(name)}?owner=a&ttl_ms=600000")
             self.assert_done(f"PUT /series/page{encoded(name)}")
-            period = encoded(name.replace(" ", ""))
+            period = encoded("".join(name.split()))
             self.assert_done(f"PUT /series/periods/refs/{period}?period={period}")
         # One more entry, so that every name is followed by a hint.
         self.assert_done("POST /lock/page%C3%BC?owner=a&ttl_ms=600000")
@@ -133,13 +133,23 @@ class Hints(ProcessTest):
 
     def test_a_401_or_403_says_how_to_get_an_answer(self):
         cluster = self.new_cluster()
-        users = Users(cluster.directory / "access", ann="read:a%20b* lock:a%20b*")
+        users = Users(cluster.directory / "access", ann="read:a%20%C3%A4* lock:a%20%C3%A4*")
         node = cluster.add(1, "--access", users.file).start()
         for line in ("GET /seq", "GET /series", "GET /lock"):
             header = self.hint('send it as "(.*)"', line, node=node)
             headers = [header.replace("TOKEN", users.secrets["ann"])]
             prefix = self.hint(r"add (prefix=\S+)", line, headers=headers, node=node)
             self.assert_done(f"{line}?{prefix}", headers=headers, node=node)
+            self.assertEqual(prefix, self.hint(r"use (\S+) instead", f"{line}?prefix=a",
+                                               headers=headers, node=node))
+
+    def test_a_403_without_an_access_file_names_the_command_for_a_series(self):
+        cluster = self.new_cluster()
+        node = cluster.add(1)
+        node.rejoin("--cluster", node.peer)
+        wait_until(lambda: self.ask("PUT /series/a", node=node).status == 200, "a new series")
+        action = self.hint(r"`ticketd series (\w+)`", "PUT /series/a/periods/1?last=5", node=node)
+        self.assert_exit(0, node.ticketd("series", action, "a", 5))
 
     def test_the_commands_and_examples_of_the_openapi_document_work(self):
         text = self.assert_done("GET /openapi.json")

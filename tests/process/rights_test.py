@@ -131,7 +131,7 @@ class EveryRequest(ProcessTest):
         with Connection(self.node.http_endpoint) as connection:
             for route, needed in ROUTES.items():
                 method, path = re.sub(r"{\w+}", "a", route).split()
-                if needed is None or path in ("/seq", "/seq/", "/lock", "/series"):
+                if needed is None:
                     continue
                 for user, status in ((None, 401), ("tree", 403)):
                     response = connection.request(method, path + "?count=x&limit=x&at_least=x",

@@ -93,7 +93,8 @@ ACCESS = [
 CONFIGURATION = [
     ("comment signs", MIB, "0", lambda n: "path = a" + "#" * n + "\n"),
     ("entries", MIB, "0", lambda n: "redis_counters = " + repeated("{}*,", n) + "a\n"),
-    ("lines", MIB, "0", lambda n: repeated("redis_counters={}\n", n))]
+    ("lines", MIB, "0", lambda n: repeated("redis_counters={}\n", n)),
+    ("members", MIB, "2", lambda n: "cluster = " + repeated("h{}:1,", n) + "a:1\n")]
 # A list may have 1 GiB.
 IMPORT = [
     ("rows", MIB, "0", lambda n: repeated("k{},1\n", n)),
