@@ -6,8 +6,11 @@
   invoices.py issue ORDER                 make the draft final, and give it a number
   invoices.py cancel ORDER                abandon an invoice that is not issued yet
   invoices.py job [DAYS]                  finish interrupted work; abandon drafts after DAYS [30]
-  invoices.py export                      print the list for `ticketd series check`
-  invoices.py restored                    print the list for `ticketd series resume`
+  invoices.py export                      print the list for `ticketd series check` and `resume`
+  invoices.py restored                    after ticketd was restored: the same, but first make
+                                          the workers drop the answers of the old cluster
+  invoices.py enter ORDER DATE CUSTOMER REFERENCE
+                                          after invoices.db was restored: enter a lost invoice
 """
 # One rule makes this safe: commit each decision first, then tell ticketd, then store its answer.
 # Any process may die at any line, and any number of them may work on the same invoice.
@@ -18,15 +21,16 @@
 #       +---------+--> abandoned -> void
 
 import datetime
-import json
 import sqlite3
 import sys
+import uuid
 from typing import Any
 from urllib.error import HTTPError
 
-from take import explain, put
+from take import explain, parse, put
 
 SERIES = "invoices"
+REASON = "abandoned"  # of every void
 
 
 def connect(path: str = "invoices.db") -> sqlite3.Connection:
@@ -37,21 +41,34 @@ def connect(path: str = "invoices.db") -> sqlite3.Connection:
 def init(sql: sqlite3.Connection) -> None:
     sql.execute("PRAGMA journal_mode = WAL")
     sql.execute("""CREATE TABLE IF NOT EXISTS invoices (
-                     id       INTEGER PRIMARY KEY,  -- of the order
-                     date     TEXT NOT NULL,
-                     customer TEXT NOT NULL,
-                     state    TEXT NOT NULL DEFAULT 'draft',
-                     number   TEXT UNIQUE,
-                     created  REAL NOT NULL DEFAULT (julianday()),
-                     restores INTEGER NOT NULL DEFAULT 0)""")
-    put("series", SERIES, format="INV-{period}-{number:5}")
+                     id        INTEGER PRIMARY KEY,  -- of the order
+                     reference TEXT NOT NULL UNIQUE,
+                     date      TEXT NOT NULL,
+                     customer  TEXT NOT NULL,
+                     state     TEXT NOT NULL DEFAULT 'draft',
+                     number    TEXT UNIQUE,
+                     created   REAL NOT NULL DEFAULT (julianday()),
+                     restores  INTEGER NOT NULL DEFAULT 0)""")
+    put(["series", SERIES], {"name": SERIES}, format="INV-{period}-{number:5}")
 
 
 def draft(sql: sqlite3.Connection, order: int, date: datetime.date, customer: str) -> None:
-    """Saves a draft. It has no number, so it may still change."""
-    sql.execute("""INSERT INTO invoices (id, date, customer) VALUES (?, ?, ?) ON CONFLICT (id)
-                   DO UPDATE SET date = excluded.date, customer = excluded.customer
-                   WHERE state = 'draft'""", (order, date.isoformat(), customer))
+    """Saves a draft. It has no number, so all but its reference may still change.
+
+    The reference is random, because ids repeat: in another service, and after a restore of this
+    database. Two invoices with one reference would get the same number."""
+    sql.execute("""INSERT INTO invoices (id, reference, date, customer) VALUES (?, ?, ?, ?)
+                   ON CONFLICT (id) DO UPDATE SET date = excluded.date, customer = excluded.customer
+                   WHERE state = 'draft'""", (order, str(uuid.uuid4()), date.isoformat(), customer))
+
+
+def enter(sql: sqlite3.Connection, order: int, date: datetime.date, customer: str,
+          reference: uuid.UUID) -> None:
+    """Enters an invoice that this database has lost. Its old reference gets its old number."""
+    sql.execute("""INSERT INTO invoices (id, reference, date, customer, state)
+                   VALUES (?, ?, ?, ?, 'final')""",
+                (order, str(reference), date.isoformat(), customer))
+    finish(sql, order)
 
 
 def issue(sql: sqlite3.Connection, order: int) -> None:
@@ -68,10 +85,10 @@ def cancel(sql: sqlite3.Connection, order: int) -> None:
 
 def finish(sql: sqlite3.Connection, order: int) -> None:
     """Takes the number of a final invoice, or voids an abandoned one, and stores the answer."""
-    while row := sql.execute("""SELECT state, date, restores FROM invoices WHERE id = ?
+    while row := sql.execute("""SELECT reference, state, date, restores FROM invoices WHERE id = ?
                                 AND state IN ('final', 'abandoned')""", (order,)).fetchone():
-        state, date, restores = row
-        document = tell_ticketd(f"order-{order}", state, date)
+        reference, state, date, restores = row
+        document = tell_ticketd(reference, state, date)
         # If cancel() or restored() changed the row meanwhile, drop the answer and ask again.
         sql.execute("""UPDATE invoices SET state = ?, number = ?
                        WHERE id = ? AND state = ? AND restores = ?""",
@@ -80,43 +97,49 @@ def finish(sql: sqlite3.Connection, order: int) -> None:
 
 def tell_ticketd(reference: str, state: str, date: str) -> Any:
     """Returns ticketd's record of the reference, which is either issued or void."""
+    path = ["series", SERIES, "refs", reference]
+    void = {"reference": reference, "state": "void"}
     if state == "abandoned":
         # A take may have succeeded or still be on its way, so void even without a stored number.
-        return put("series", SERIES, "refs", reference, "void", reason="abandoned")
+        return put([*path, "void"], void, reason=REASON)
     try:
         # The year comes from the invoice, not from the clock, so a retry in January agrees.
-        return put("series", SERIES, "refs", reference, period=date[:4])
+        return put(path, {"reference": reference, "state": "issued"}, period=date[:4])
     except HTTPError as error:
         if error.code != 410:
             raise
-        return json.load(error)  # a void came first
+        return parse(error.read(), void)  # a void came first
 
 
-def job(sql: sqlite3.Connection, days: float = 30) -> None:
-    """Abandons old drafts, and finishes what other processes left. Run this every minute."""
+def job(sql: sqlite3.Connection, days: float = 30) -> list[str]:
+    """Abandons old drafts, and finishes what other processes left. Run this every minute.
+    Returns a message for each invoice that was refused. The next run tries those again."""
     sql.execute("""UPDATE invoices SET state = 'abandoned'
                    WHERE state = 'draft' AND created <= julianday() - ?""", (days,))
     unfinished = sql.execute("SELECT id FROM invoices WHERE state IN ('final', 'abandoned')")
+    refusals = []
     for (order,) in unfinished.fetchall():
-        finish(sql, order)
+        try:
+            finish(sql, order)
+        except (HTTPError, ValueError) as error:  # a timeout ends the run: the cluster is down
+            refusals.append(f"order {order}: {explain(error)}")
+    return refusals
 
 
-def export(sql: sqlite3.Connection, condition: str = "state = 'issued'") -> str:
-    """Returns references and numbers as CSV."""
-    rows = sql.execute(f"SELECT id, number FROM invoices WHERE {condition} ORDER BY number")
-    return "reference,number\n" + "".join(f"order-{order},{number}\n" for order, number in rows)
+def export(sql: sqlite3.Connection) -> str:
+    """Returns the issued and the void invoices as CSV. No cell needs quotes."""
+    rows = sql.execute("""SELECT reference, ifnull(number, ''), state, iif(state = 'void', ?, '')
+                          FROM invoices WHERE state IN ('issued', 'void')""", (REASON,))
+    return "reference,number,state,reason\n" + "".join(",".join(row) + "\n" for row in rows)
 
 
 def restored(sql: sqlite3.Connection) -> str:
-    """Returns all stored numbers. Call this after ticketd was restored or recovered.
+    """Like export(), for use after ticketd was restored or recovered.
 
-    A worker may still hold a number from the old cluster. The list lacks it, so another invoice may
-    get it: raising `restores` keeps the worker from storing it. ticketd may also have lost voids,
-    so the job must send them again."""
-    sql.execute("""UPDATE invoices SET restores = restores + 1,
-                   state = CASE state WHEN 'void' THEN 'abandoned' ELSE state END
-                   WHERE state != 'issued'""")
-    return export(sql, "number IS NOT NULL")
+    A worker may still hold a number or a void from the old cluster. The list lacks it, so `resume`
+    cannot bring it back: raising `restores` keeps the worker from storing it."""
+    sql.execute("UPDATE invoices SET restores = restores + 1 WHERE state IN ('final', 'abandoned')")
+    return export(sql)
 
 
 def report(sql: sqlite3.Connection, order: int, expected: str) -> None:
@@ -143,11 +166,16 @@ def main(sql: sqlite3.Connection) -> None:
             cancel(sql, int(order))
             report(sql, int(order), "void")
         case ["job", *days] if len(days) <= 1:
-            job(sql, *map(float, days))
+            if refusals := job(sql, *map(float, days)):
+                sys.exit("\n".join(refusals))
         case ["export"]:
             print(export(sql), end="")
         case ["restored"]:
             print(restored(sql), end="")
+        case ["enter", order, date, customer, reference]:
+            enter(sql, int(order), datetime.date.fromisoformat(date), customer,
+                  uuid.UUID(reference))
+            report(sql, int(order), "issued")
         case _:
             sys.exit(__doc__)
 

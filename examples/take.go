@@ -1,7 +1,10 @@
 // Takes a number of a series: go run take.go SERIES REFERENCE [PERIOD]
+// The reference is a random UUID that you have stored with the document.
 package main
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -14,7 +17,14 @@ import (
 	"time"
 )
 
-var client = http.Client{Timeout: 3 * time.Second}
+var token = strings.TrimSpace(os.Getenv("TICKETD_TOKEN"))
+
+// The token goes only to the nodes: this client uses no proxy, and follows no redirect.
+var client = http.Client{
+	Timeout:       3 * time.Second,
+	Transport:     &http.Transport{TLSClientConfig: &tls.Config{RootCAs: authorities()}},
+	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+}
 
 // take asks one node after the other until one decides. After an error, it is safe to call again.
 func take(nodes []string, retry time.Duration, series, reference, period string) (string, error) {
@@ -25,7 +35,7 @@ func take(nodes []string, retry time.Duration, series, reference, period string)
 	deadline := time.Now().Add(retry)
 	for attempt := 0; ; attempt++ {
 		node := nodes[attempt%len(nodes)]
-		text, refused, err := put(node + path)
+		text, refused, err := put(node+path, reference)
 		if err == nil {
 			return text, nil
 		}
@@ -36,12 +46,15 @@ func take(nodes []string, retry time.Duration, series, reference, period string)
 	}
 }
 
-func put(address string) (text string, refused bool, err error) {
+func put(address, reference string) (text string, refused bool, err error) {
 	request, err := http.NewRequest(http.MethodPut, address, nil)
 	if err != nil {
 		return "", true, err
 	}
 	request.Header.Set("Accept", "application/json")
+	if token != "" {
+		request.Header.Set("Authorization", "Bearer "+token)
+	}
 	response, err := client.Do(request)
 	if err != nil {
 		return "", false, err
@@ -51,9 +64,27 @@ func put(address string) (text string, refused bool, err error) {
 		message, _ := io.ReadAll(response.Body)
 		return "", status < 502 || status > 504, fmt.Errorf("%d %s", status, message)
 	}
-	var document struct{ Text string }
+	var document struct{ Reference, Text string }
 	err = json.NewDecoder(response.Body).Decode(&document)
+	if err == nil && (document.Reference != reference || document.Text == "") {
+		return "", false, fmt.Errorf("unexpected response: %+v", document)
+	}
 	return document.Text, false, err
+}
+
+// authorities returns the certificates in TICKETD_TLS_CA, or nil for those that the system trusts.
+func authorities() *x509.CertPool {
+	file := os.Getenv("TICKETD_TLS_CA")
+	if file == "" {
+		return nil
+	}
+	certificates, err := os.ReadFile(file)
+	if err != nil {
+		log.Fatal(err)
+	}
+	pool := x509.NewCertPool()
+	pool.AppendCertsFromPEM(certificates)
+	return pool
 }
 
 func setting(name, fallback string) string {

@@ -1,23 +1,39 @@
 // Takes a number of a series: node take.mjs SERIES REFERENCE [PERIOD]
+// The reference is a random UUID that you have stored with the document.
+import { readFileSync } from "node:fs";
+import http from "node:http";
+import https from "node:https";
+import { text } from "node:stream/consumers";
+
 const nodes = (process.env.NODES ?? "http://127.0.0.1:8000").split(",");
 const retrySeconds = Number(process.env.RETRY_SECONDS ?? 15);
+const token = process.env.TICKETD_TOKEN?.trim();
+const headers = { Accept: "application/json", ...(token && { Authorization: `Bearer ${token}` }) };
+const ca = process.env.TICKETD_TLS_CA ? readFileSync(process.env.TICKETD_TLS_CA) : undefined;
+
+// Unlike fetch(), request() accepts a private certificate authority, and follows no redirect.
+function put(url) {
+  const { request } = url.startsWith("https:") ? https : http;
+  const options = { method: "PUT", headers, ca, signal: AbortSignal.timeout(3000) };
+  return new Promise((resolve, reject) => request(url, options, resolve).on("error", reject).end());
+}
 
 // Asks one node after the other until one decides. After an error, it is safe to call this again.
 async function take(series, reference, period) {
   if (!reference) throw new Error("the reference is missing"); // or "undefined" would get a number
   const path = `/series/${encodeURIComponent(series)}/refs/${encodeURIComponent(reference)}`;
   const query = period ? `?period=${encodeURIComponent(period)}` : "";
-  const request = { method: "PUT", headers: { Accept: "application/json" } };
   const deadline = performance.now() + retrySeconds * 1000;
   for (let attempt = 0; ; attempt++) {
     const node = nodes[attempt % nodes.length];
     let failure, refused;
     try {
-      const signal = AbortSignal.timeout(3000);
-      const response = await fetch(node + path + query, { ...request, signal });
-      if (response.ok) return (await response.json()).text;
-      refused = ![502, 503, 504].includes(response.status);
-      failure = `${response.status} ${await response.text()}`;
+      const response = await put(node + path + query);
+      refused = ![200, 502, 503, 504].includes(response.statusCode);
+      const body = await text(response);
+      const document = response.statusCode === 200 ? JSON.parse(body) : null;
+      if (document?.reference === reference && document.text) return document.text;
+      failure = `${response.statusCode} ${body}`;
     } catch (error) {
       failure = error.cause ?? error;
     }

@@ -1,24 +1,33 @@
 <?php
 // Takes a number of a series: php take.php SERIES REFERENCE [PERIOD]
+// The reference is a random UUID that you have stored with the document.
 define('NODES', explode(',', getenv()['NODES'] ?? 'http://127.0.0.1:8000'));
 define('RETRY_SECONDS', (int) (getenv()['RETRY_SECONDS'] ?? 15));
+define('TOKEN', trim(getenv()['TICKETD_TOKEN'] ?? ''));
+define('TLS_CA', getenv()['TICKETD_TLS_CA'] ?? '');
 
 // Asks one node after the other until one decides. After an error, it is safe to call this again.
 function take(string $series, string $reference, string $period = ''): string
 {
     $path = '/series/' . rawurlencode($series) . '/refs/' . rawurlencode($reference)
         . ($period === '' ? '' : '?period=' . rawurlencode($period));
+    $headers = ['Accept: application/json', ...(TOKEN ? ['Authorization: Bearer ' . TOKEN] : [])];
     $deadline = microtime(true) + RETRY_SECONDS;
     for ($attempt = 0; ; $attempt++) {
         $node = NODES[$attempt % count(NODES)];
         $curl = curl_init($node . $path);
         curl_setopt_array($curl, [
-            CURLOPT_CUSTOMREQUEST => 'PUT', CURLOPT_HTTPHEADER => ['Accept: application/json'],
+            CURLOPT_CUSTOMREQUEST => 'PUT', CURLOPT_HTTPHEADER => $headers,
             CURLOPT_RETURNTRANSFER => true, CURLOPT_TIMEOUT => 3,
+            CURLOPT_FOLLOWLOCATION => false, CURLOPT_PROXY => '', // the token goes only to NODES
         ]);
+        if (TLS_CA) {
+            curl_setopt($curl, CURLOPT_CAINFO, TLS_CA);
+        }
         $body = curl_exec($curl);
         $status = curl_getinfo($curl, CURLINFO_RESPONSE_CODE); // 0 without a response
-        if ($status === 200 && $document = json_decode((string) $body)) {
+        $document = $status === 200 ? json_decode((string) $body) : null;
+        if (isset($document->reference, $document->text) && $document->reference === $reference) {
             return $document->text;
         }
         if (!in_array($status, [0, 200, 502, 503, 504]) || microtime(true) > $deadline) {

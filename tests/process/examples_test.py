@@ -14,13 +14,15 @@ import unittest
 from urllib.parse import quote
 
 from support import isolation
-from support.certificates import Certificate
+from support.certificates import Authority, Certificate
 from support.harness import ProcessTest, absent, main, wait_until
 from support.http_client import curl
 from support.node import ROOT, Answer
 from support.scripted_server import SILENCE, ScriptedServer, response
+from support.users import Users
 
 EXAMPLES = ROOT / "examples"
+REFERENCE = "0b9f3a52-6c1e-4d78-9a40-e5d2c7b8f613"
 
 
 def require(program, packages):
@@ -34,10 +36,11 @@ def build_directory():
     return directory
 
 
-def number(request):
-    """Returns a successful response, in the form that the client has asked for."""
-    wants_json = request.headers["Accept"] == "application/json"
-    return response(200, '{"number":"41","text":"INV-00041"}' if wants_json else "INV-00041")
+def document(text, reference):
+    return response(200, json.dumps({"text": text, "reference": reference}))
+
+
+NUMBER = document("INV-00041", REFERENCE)
 
 
 class Python(ProcessTest):
@@ -45,11 +48,12 @@ class Python(ProcessTest):
     # How the language describes a refused connection and an untrusted certificate.
     refused, untrusted = "refused", "certificate"
 
-    def take(self, servers, *arguments, seconds=60, scheme="http"):
+    def take(self, servers, *arguments, seconds=60, scheme="http", **variables):
         """Runs the client with these addresses as its nodes."""
         settings = {"NODES": ",".join(f"{scheme}://{each}" for each in servers),
-                    "RETRY_SECONDS": str(seconds), "LC_ALL": "C.UTF-8"}
-        done = subprocess.run([*self.command, *(arguments or ("invoices", "order-1"))],
+                    "RETRY_SECONDS": str(seconds), "LC_ALL": "C.UTF-8",
+                    "TICKETD_TOKEN": "", "TICKETD_TLS_CA": "", **variables}
+        done = subprocess.run([*self.command, *(arguments or ("invoices", REFERENCE))],
                               env={**os.environ, **settings}, capture_output=True, text=True,
                               timeout=90, check=False)
         return Answer(done.returncode, done.stdout, done.stderr)
@@ -80,11 +84,12 @@ class Python(ProcessTest):
         answer = self.assert_exit(0, self.take([dead.http, lossy.address, second.http]))
         self.assertEqual("1\n", answer.out)
         self.assertTrue(lost.wait(20))
-        self.assertEqual([("order-1", "1")], self.register(second, "invoices"))
+        self.assertEqual([(REFERENCE, "1")], self.register(second, "invoices"))
 
     def test_any_text_reaches_the_node_unchanged_and_dots_take_no_number(self):
         node = self.new_cluster(1)[1]
-        series, reference, period = "a/b #1", "x/../void?y=%2F#+ Büro 東京", "26&a=+#/"
+        series, period = "a/b #1", '26&a=+#/"\\'
+        reference = 'x/../void?y=%2F#+ Büro 東京\t\x01\\u0041$1 "text":"7"'
         self.assert_exit(0, node.ticketd("series", "create", series, "--format",
                                          "{period}:{number}"))
         self.assert_exit(1, self.take([node.http], series, "..", period), r"\b40\d ")
@@ -92,15 +97,63 @@ class Python(ProcessTest):
         self.assertEqual(f"{period}:1\n", answer.out)
         self.assertEqual([(reference, f"{period}:1")], self.register(node, series, period))
 
-    def test_errors_of_a_proxy_and_broken_responses_are_retried(self):
-        script = [response(502), response(503), response(504), "", "nonsense\r\n\r\n",
-                  lambda request: number(request)[:30], lambda request: number(request)[:-4],
-                  lambda request: re.sub(r"Content-Length.*\n", "", number(request))[:-4],
-                  response(503, "busy")[:-1], SILENCE, number]
-        server = ScriptedServer(self, script)
+    def test_a_node_with_tls_and_permissions_needs_the_token_and_the_authority(self):
+        cluster = self.new_cluster()
+        ours, other = (Authority(cluster.directory, name) for name in ("ours", "other"))
+        both = cluster.directory / "both.pem"
+        both.write_bytes(other.file.read_bytes() + ours.file.read_bytes())
+        certificate, key = ours.issue("node")
+        users = Users(cluster.directory / "access", shop="take:invoices")
+        node = cluster.add(1, "--tls-cert", certificate, "--tls-key", key,
+                           "--access", users.file).start()
+        self.assert_exit(0, node.ticketd("series", "create", "invoices"))
+
+        def take(token, authorities, seconds=60):
+            return self.take([node.http], seconds=seconds, scheme="https", TICKETD_TOKEN=token,
+                             TICKETD_TLS_CA=str(authorities))
+        # A token from a file often ends with a newline.
+        token = users.secrets["shop"] + "\n"
+        self.assert_exit(1, take("", both), "401 a token is required")
+        self.assert_exit(1, take(token, other.file, seconds=0), self.untrusted)
+        self.assertEqual("1\n", self.assert_exit(0, take(token, both)).out)
+
+    def test_a_trusted_certificate_for_another_host_gets_no_token(self):
+        authority = Authority(self.new_cluster().directory, "ours")
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(*authority.issue("other", names="subjectAltName=DNS:other.example"))
+        server = ScriptedServer(self, [NUMBER], tls)
+        self.assert_exit(1, self.take([server.address], seconds=0, scheme="https",
+                                      TICKETD_TOKEN="secret", TICKETD_TLS_CA=str(authority.file)))
+        self.assertEqual((1, []), (server.connections, server.requests))
+
+    def test_the_token_follows_no_redirect_and_passes_no_proxy(self):
+        elsewhere = ScriptedServer(self, [NUMBER])
+        url = f"http://{elsewhere.address}/"
+        for status in (302, 307):  # libraries follow the first with a GET, the second with a PUT
+            server = ScriptedServer(self, [response(status, "moved", location=url)])
+            answer = self.take([server.address], TICKETD_TOKEN="secret", http_proxy=url,
+                               no_proxy="")
+            self.assert_exit(1, answer, f"{status} moved")
+            self.assertEqual(["Bearer secret"],
+                             [request.headers["Authorization"] for request in server.requests])
+        self.assertEqual(0, elsewhere.connections)
+
+    def assert_retried(self, *failures):
+        """Checks that the client repeats its request after each of these responses."""
+        server = ScriptedServer(self, [*failures, NUMBER])
         self.assertEqual("INV-00041\n", self.assert_exit(0, self.take([server.address])).out)
-        self.assertEqual(["/series/invoices/refs/order-1"] * len(script),
+        self.assertEqual([f"/series/invoices/refs/{REFERENCE}"] * (len(failures) + 1),
                          [request.target for request in server.requests])
+
+    def test_errors_of_a_proxy_and_broken_responses_are_retried(self):
+        self.assert_retried(response(502), response(503), response(504), "", "nonsense\r\n\r\n",
+                            NUMBER[:30], NUMBER[:-4], response(503, "busy")[:-1], SILENCE,
+                            re.sub(r"Content-Length.*\n", "", NUMBER)[:-4])
+
+    def test_a_success_that_is_not_about_the_reference_is_retried(self):
+        pages = ("", "<html>Maintenance</html>", "7", "null", '{"text":"INV-00007"}')
+        self.assert_retried(*(response(200, page) for page in pages),
+                            document("INV-00007", REFERENCE + "0"))
 
     def test_a_refusal_is_reported_without_a_retry(self):
         for status in (410, 507):
@@ -109,7 +162,7 @@ class Python(ProcessTest):
             self.assertEqual(1, len(server.requests))
 
     def test_nothing_is_sent_without_a_reference(self):
-        server = ScriptedServer(self, [number])
+        server = ScriptedServer(self, [NUMBER])
         self.assertNotEqual(0, self.take([server.address], "invoices").code)
         self.assertEqual([], server.requests)
 
@@ -120,7 +173,7 @@ class Python(ProcessTest):
         for scheme, address, cause in (
                 ("http", ScriptedServer(self, [response(503, "paused")]).address, "503 paused"),
                 ("http", f"127.0.0.1:{isolation.free_port()}", self.refused),
-                ("https", ScriptedServer(self, [number], tls).address, self.untrusted)):
+                ("https", ScriptedServer(self, [NUMBER], tls).address, self.untrusted)):
             self.assert_exit(1, self.take([address], seconds=0, scheme=scheme),
                              f"{scheme}://{address}: .*{cause}")
 

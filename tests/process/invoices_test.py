@@ -1,24 +1,30 @@
 #!/usr/bin/python3
 """With examples/invoices.py, every invoice has one number and every number is accounted for: in
-each race, and while workers and nodes are killed and the cluster is restored from a backup."""
+each race, and while workers and nodes are killed, and the cluster or a database is restored."""
 
 import collections
 import contextlib
 import csv
 import itertools
+import json
 import os
 import re
 import shutil
 import subprocess
 import sys
 import time
+import uuid
 from pathlib import Path
 from unittest import mock
 
+from support.certificates import Authority
 from support.harness import TICKETD, ProcessTest, main, seeded_random, wait_until
 from support.http_client import curl
-from support.invoicing import DATE, EXAMPLES, Shop, connect, invoices, is_canceled, take
-from support.node import ROOT, ticketd
+from support.invoicing import (DATE, EXAMPLES, Shop, connect, invoices, is_canceled, reference_of,
+                               take)
+from support.node import ROOT, Answer, ticketd
+from support.scripted_server import ScriptedServer, response
+from support.users import Users
 
 
 def text(number):
@@ -50,12 +56,12 @@ class InvoicesTest(ProcessTest):
     def count(self, condition):
         return self.sql.execute(f"SELECT count(*) FROM invoices WHERE {condition}").fetchone()[0]
 
-    def series(self, action, listed, *options):
+    def series(self, action, listed, *options, code=0):
         """Runs `ticketd series` with a list, and returns what it prints."""
         file = self.cluster.directory / "invoices.csv"
         file.write_text(listed, "ascii")
         answer = self.cluster.leader().ticketd("series", action, "invoices", file, *options)
-        return self.assert_exit(0, answer).out
+        return self.assert_exit(code, answer).out
 
     def check(self):
         return self.series("check", invoices.export(self.sql), "--ignore-last", 0)
@@ -107,7 +113,7 @@ class Races(InvoicesTest):
             [(order, state, number and text(number)) for order, state, number in expected],
             self.sql.execute("SELECT id, state, number FROM invoices WHERE state != 'draft' "
                             "ORDER BY id").fetchall())
-        self.assertEqual(sorted((text(number), state, f"order-{order}")
+        self.assertEqual(sorted((text(number), state, reference_of(self.sql, order))
                                 for order, state, number in expected if number), self.register())
         self.check()
 
@@ -173,9 +179,156 @@ class Races(InvoicesTest):
                             (5, "issued", 4))
 
 
+class TwoServices(InvoicesTest):
+    """A shop and a workshop share the series. Each has its own database, and the same order ids."""
+
+    def setUp(self):
+        super().setUp()
+        self.shop, self.workshop = self.sql, self.open("workshop.db")
+        invoices.init(self.workshop)
+        # The number and the reference of each invoice that a customer has received.
+        self.sent = []
+
+    def open(self, name):
+        sql = connect(self.cluster.directory / name)
+        self.addCleanup(sql.close)
+        return sql
+
+    def issue(self, orders, *services):
+        for order, sql in itertools.product(orders, services):
+            invoices.draft(sql, order, DATE, "Ada")
+            invoices.issue(sql, order)
+            self.sent += sql.execute("SELECT number, reference FROM invoices WHERE id = ?",
+                                     (order,))
+
+    def joined_lists(self):
+        return invoices.export(self.shop) + invoices.export(self.workshop)
+
+    def test_a_restored_database_repeats_no_number_and_check_names_what_it_lost(self):
+        self.issue(range(1, 301), self.shop, self.workshop)
+        invoices.draft(self.shop, 301, DATE, "Ada")
+        last_night = self.open("last-night.db")
+        self.shop.backup(last_night)
+        self.issue(range(301, 351), self.shop, self.workshop)
+        lost = self.shop.execute("SELECT number, reference FROM invoices WHERE id > 300").fetchall()
+        last_night.backup(self.shop)
+        # The shop gives the ids of its lost orders to new ones.
+        self.issue(range(302, 452), self.shop)
+        self.issue(range(351, 501), self.workshop)
+        self.assertEqual([text(number) for number in range(1, 1001)],
+                         [number for number, _ in self.sent])
+
+        report = self.series("check", self.joined_lists(), "--ignore-last", 0, code=1)
+        unused = re.findall(r"^issued but unused: (\S+) went to '(.*?)'", report, re.M)
+        self.assertEqual(lost, unused)
+        self.assertIn("differences: 50\n", report)
+
+        # The first lost invoice is a draft again. Half of the others have a copy on paper.
+        invoices.issue(self.shop, 301)
+        for order, (_, reference) in enumerate(unused[1::2], start=1000):
+            invoices.enter(self.shop, order, DATE, "Ada", uuid.UUID(reference))
+        for _, reference in unused[2::2]:
+            self.assert_exit(0, self.cluster[1].ticketd("series", "void", "invoices", reference,
+                                                        "--reason", "lost in a restore"))
+        self.series("check", self.joined_lists(), "--ignore-last", 0)
+        self.assertEqual(self.sent,
+                         [(number, reference) for number, _, reference in self.register()])
+
+    def test_resume_asks_before_it_accepts_the_list_of_one_service_or_of_last_night(self):
+        self.issue(range(1, 11), self.workshop, self.shop)
+        self.assert_exit(0, self.cluster[1].ticketd("backup", self.backup))
+        self.issue([11], self.workshop, self.shop)
+        last_night = self.cluster.directory / "last-night.csv"
+        last_night.write_text(self.joined_lists(), "ascii")
+        os.utime(last_night, (time.time() - 8 * 3600,) * 2)
+        self.issue([12], self.shop, self.workshop)
+        self.restore()
+        only_shop = self.cluster.directory / "shop.csv"
+        only_shop.write_text(invoices.restored(self.shop), "ascii")
+
+        # Both lists go beyond the backup, but lack the last number.
+        known = self.register()
+        for file, doubt in ((only_shop, "lacks 10 "), (last_night, "before the recovery")):
+            answer = self.cluster[1].ticketd("series", "resume", "invoices", file)
+            self.assertNotEqual(0, answer.code, answer)
+            self.assertRegex(answer.err, f"(?s){doubt}.*--yes")
+            self.assertEqual(known, self.register())
+        self.series("resume", invoices.restored(self.shop) + invoices.restored(self.workshop))
+        self.issue([13], self.shop)
+        self.assertEqual([(number, "issued", reference) for number, reference in self.sent],
+                         self.register())
+
+
 class Commands(ProcessTest):
+    def setUp(self):
+        self.cluster = self.new_cluster()
+        self.settings = {"PYTHONDONTWRITEBYTECODE": "1"}
+
+    def run_example(self, *arguments):
+        done = subprocess.run([sys.executable, EXAMPLES / "invoices.py", *map(str, arguments)],
+                              cwd=self.cluster.directory, env={**os.environ, **self.settings},
+                              capture_output=True, text=True, timeout=60, check=False)
+        return Answer(done.returncode, done.stdout, done.stderr)
+
+    def save(self, *states):
+        """Saves invoices with these states, as orders 1, 2 and so on."""
+        sql = connect(self.cluster.directory / "invoices.db")
+        self.addCleanup(sql.close)
+        for order, state in enumerate(states, start=1):
+            invoices.draft(sql, order, DATE, "Ada")
+            sql.execute("UPDATE invoices SET state = ? WHERE id = ?", (state, order))
+        return sql
+
+    def test_the_job_goes_on_after_a_node_with_tls_and_permissions_refused_a_take(self):
+        authority = Authority(self.cluster.directory, "ours")
+        certificate, key = authority.issue("node")
+        users = Users(self.cluster.directory / "access", shop="take:invoices")
+        node = self.cluster.add(1, "--tls-cert", certificate, "--tls-key", key,
+                                "--access", users.file).start()
+        self.settings.update(NODES=f"https://{node.http}", TICKETD_TLS_CA=str(authority.file))
+        self.assert_exit(1, self.run_example("init"), "401 a token is required")
+        self.settings.update(TICKETD_TOKEN=users.secrets["shop"])
+        self.assert_exit(0, self.run_example("init"))
+        sql = self.save("final", "final", "abandoned")
+        self.assert_exit(0, node.ticketd("series", "take", "invoices", reference_of(sql, 1),
+                                         "--period", 2025))
+        self.assert_exit(1, self.run_example("job"), "^order 1: 422 .*\n$")
+        self.assertEqual([("final", None), ("issued", text(1)), ("void", None)],
+                         sql.execute("SELECT state, number FROM invoices").fetchall())
+
+    def test_a_lost_invoice_that_is_entered_again_gets_its_old_number(self):
+        node = self.cluster.begin(1)[1]
+        self.settings.update(NODES=f"http://{node.http}")
+        self.assert_exit(0, self.run_example("init"))
+        lost = str(uuid.uuid4())
+        self.assert_exit(0, node.ticketd("series", "take", "invoices", lost, "--period", 2026))
+        self.save("draft")
+        self.assert_exit(1, self.run_example("enter", 1, DATE, "Ada", lost), "invoices.id")
+        self.assert_exit(1, self.run_example("enter", 2, DATE, "Ada", lost[:-1]), "UUID")
+        self.assertEqual(f"order 2: issued, {text(1)}\n",
+                         self.assert_exit(0, self.run_example("enter", 2, DATE, "Ada", lost)).out)
+
+    def test_the_job_goes_on_after_a_refused_void_and_stores_only_answers_to_its_requests(self):
+        def document(order, state, number, status=200):
+            return response(status, json.dumps(
+                {"reference": reference_of(sql, order), "state": state, "text": text(number)}))
+        server = ScriptedServer(self, [response(200, "{}"), response(200, '{"name":"invoices"}')])
+        self.settings.update(NODES=f"http://{server.address}")
+        self.assert_exit(0, self.run_example("init"))
+        self.assertEqual(2, len(server.requests))
+        sql = self.save("abandoned", "final", "abandoned", "final")
+        server.script = [response(507, "no space"),
+                         document(1, "void", 1, status=410),
+                         document(1, "void", 1), document(3, "issued", 3), document(3, "void", 3),
+                         document(2, "issued", 2), document(4, "issued", 4)]
+        self.assert_exit(1, self.run_example("job"),
+                         "^order 1: 507 no space\norder 2: unexpected response.*\n$")
+        self.assertEqual(
+            [("abandoned", None), ("final", None), ("void", text(3)), ("issued", text(4))],
+            sql.execute("SELECT state, number FROM invoices").fetchall())
+
     def test_the_session_on_the_examples_page_works(self):
-        cluster = self.new_cluster()
+        cluster = self.cluster
         node = cluster.add(1, directory=cluster.directory / "store").start()
         (cluster.directory / "examples").symlink_to(EXAMPLES)
         page = (ROOT / "docs/examples.md").read_text("utf-8")
@@ -278,7 +431,7 @@ class Promise(InvoicesTest):
 
     def assert_accounted_for(self, lost_max):
         """Compares the database with the register, without the help of `series check`."""
-        stored = self.sql.execute("SELECT number, state, 'order-' || id FROM invoices "
+        stored = self.sql.execute("SELECT number, state, reference FROM invoices "
                                  "WHERE number IS NOT NULL").fetchall()
         register = self.register()
         lost = [row for row in register if row[1] == "lost"]

@@ -26,6 +26,10 @@ def connect(path):
     return sql
 
 
+def reference_of(sql, order):
+    return sql.execute("SELECT reference FROM invoices WHERE id = ?", (order,)).fetchone()[0]
+
+
 def is_canceled(order):
     return order % 50 == 0
 
@@ -38,7 +42,7 @@ def work(sql):
         if is_canceled(order):
             # Like issue(), if the customer cancels before the number is stored.
             sql.execute("UPDATE invoices SET state = 'final' WHERE id = ?", (order,))
-            take.take(invoices.SERIES, f"order-{order}", str(DATE.year))
+            take.take(invoices.SERIES, reference_of(sql, order), str(DATE.year))
             os.write(1, b".")
             invoices.cancel(sql, order)
         else:

@@ -9,8 +9,9 @@ Request = collections.namedtuple("Request", "target headers body")
 SILENCE = None
 
 
-def response(status, body=""):
-    return (f"HTTP/1.1 {status} Scripted\r\nConnection: close\r\n"
+def response(status, body="", location=None):
+    redirect = f"Location: {location}\r\n" if location else ""
+    return (f"HTTP/1.1 {status} Scripted\r\nConnection: close\r\n{redirect}"
             f"Content-Length: {len(body)}\r\n\r\n{body}")
 
 
