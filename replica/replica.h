@@ -63,6 +63,11 @@ class Replica final : public services::Host, public net::TransportEvents, privat
           store::Disk& disk, net::Transport& transport, ReplicaCallbacks callbacks);
 
   void start();
+  /// Changes the addresses of this member. The others learn of them from its next report.
+  void advertise(raft::Addresses addresses) {
+    options_.addresses = std::move(addresses);
+    peers_.own_addresses_changed();
+  }
 
   /// Hands over leadership if this member leads, waits until all requests in the log are answered,
   /// then calls `done`. Takes no longer than about two election timeouts.
@@ -181,7 +186,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   void answer(const net::StatusCall& call, const net::Responder& respond);
   void answer(const net::OverviewCall& call, const net::Responder& respond);
 
-  const ReplicaOptions options_;
+  ReplicaOptions options_;
   const ReplicaCallbacks callbacks_;
   Services& services_;
   const services::StateMachines machines_;

@@ -297,7 +297,8 @@ void NodeProcess::make_member() {
     status.access = permissions_.guard()->rules().fingerprint;
     status.certificate_end_s = certificate_expiry_.earliest_s();
     const auto& clients = client_security_.encryption().context();
-    status.certificate_misfits = clients && !covers_all_hosts(*clients, disk_.addresses());
+    status.certificate_misfits =
+        clients && !covers_all_hosts(*clients, member_->replica().options().addresses);
     front_ends_.describe(services_->locks.table(), status);
   };
   callbacks.answers = [this] { return monitor_.answers(); };

@@ -8,7 +8,9 @@
 #include <array>
 #include <cerrno>
 #include <charconv>
+#include <chrono>
 #include <cstring>
+#include <thread>
 #include <utility>
 
 #include "store/files/durable.h"
@@ -20,6 +22,8 @@
 
 namespace ticketd::store {
 namespace {
+
+constexpr std::chrono::milliseconds kBetweenLockAttempts{5};
 
 /// Returns the parameters for locking a whole file with F_OFD_SETLK. A traditional fcntl lock would
 /// be released as soon as the process closed any descriptor of the file. flock() would not let
@@ -162,16 +166,28 @@ DirectoryLock::~DirectoryLock() {
   }
 }
 
-int DirectoryLock::lock_directory() {
+/// Readers take a shared lock on the directory, which tells others that waiting is worthwhile. The
+/// lock file still admits only one reader at a time.
+int DirectoryLock::lock_directory(bool only_reads, std::function<void()> on_wait) {
   directory_ = ::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (directory_ < 0) {
     return errno;
   }
   // Some file systems (NFS) cannot lock directories. There we rely on the lock file alone.
-  return ::flock(directory_, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK ? 0 : EWOULDBLOCK;
+  const auto locks = [this](int kind) {
+    return ::flock(directory_, kind | LOCK_NB) == 0 || errno != EWOULDBLOCK;
+  };
+  while (!locks(only_reads ? LOCK_SH : LOCK_EX)) {
+    if (only_reads || !locks(LOCK_SH)) return EWOULDBLOCK;
+    ::flock(directory_, LOCK_UN);
+    if (on_wait) std::exchange(on_wait, nullptr)();
+    std::this_thread::sleep_for(kBetweenLockAttempts);
+  }
+  return 0;
 }
 
-Result<std::optional<DirectoryLock>> DirectoryLock::acquire(const std::string& path, bool create) {
+Result<std::optional<DirectoryLock>> DirectoryLock::acquire(const std::string& path, bool create,
+                                                            const std::function<void()>& on_wait) {
   if (create) {
     if (Status made = make_directory(path); !made) {
       return made.error();
@@ -180,10 +196,19 @@ Result<std::optional<DirectoryLock>> DirectoryLock::acquire(const std::string& p
   if (create && !holds_data(path)) {
     avoid_copies_on_write(path);
   }
+  return take(path, false, on_wait);
+}
+
+Result<std::optional<DirectoryLock>> DirectoryLock::acquire_to_read(const std::string& path) {
+  return take(path, true, nullptr);
+}
+
+Result<std::optional<DirectoryLock>> DirectoryLock::take(const std::string& path, bool only_reads,
+                                                         const std::function<void()>& on_wait) {
   const std::string lock_path = in_directory(path, kLockFile);
   while (true) {
     DirectoryLock lock(path);
-    if (const int error = lock.lock_directory(); error == EWOULDBLOCK) {
+    if (const int error = lock.lock_directory(only_reads, on_wait); error == EWOULDBLOCK) {
       return std::optional<DirectoryLock>();
     } else if (error != 0) {
       return system_error("open", path, error);

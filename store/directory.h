@@ -3,6 +3,7 @@
 
 #include <sys/types.h>
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -24,8 +25,12 @@ struct Holder {
 class DirectoryLock {
  public:
   /// Creates the directory if `create` is set. Returns nullopt if a different process holds the
-  /// lock (see holder()).
-  static Result<std::optional<DirectoryLock>> acquire(const std::string& path, bool create);
+  /// lock (see holder()). If that process only reads, calls `on_wait` once and waits for it.
+  static Result<std::optional<DirectoryLock>> acquire(
+      const std::string& path, bool create, const std::function<void()>& on_wait = nullptr);
+  /// Locks the directory for a command that only asks, and must not make a starting node fail.
+  /// Returns nullopt if any other process holds the lock.
+  static Result<std::optional<DirectoryLock>> acquire_to_read(const std::string& path);
   /// Returns the current holder, or nullopt if there is none.
   static std::optional<Holder> holder(const std::string& path);
 
@@ -39,8 +44,10 @@ class DirectoryLock {
 
  private:
   explicit DirectoryLock(std::string path) : path_(std::move(path)) {}
+  static Result<std::optional<DirectoryLock>> take(const std::string& path, bool only_reads,
+                                                   const std::function<void()>& on_wait);
   /// Returns 0 or the system's error number.
-  int lock_directory();
+  int lock_directory(bool only_reads, std::function<void()> on_wait);
 
   std::string path_;
   int directory_ = -1;

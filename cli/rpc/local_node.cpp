@@ -16,6 +16,7 @@ namespace ticketd::cli {
 namespace {
 
 constexpr std::chrono::milliseconds kBetweenGlances{20};
+constexpr int kLockAttempts = 10;
 
 void add(Addresses& addresses, const std::string& address) {
   if (!address.empty() &&
@@ -99,7 +100,7 @@ Result<store::Identity> read_identity(const std::string& path) {
 Result<std::optional<StoredNode>> read_stored_node(const Directory& directory) {
   const store::AsOwner as_owner(directory.path);
   Result<std::optional<store::DirectoryLock>> lock =
-      store::DirectoryLock::acquire(directory.path, false);
+      store::DirectoryLock::acquire_to_read(directory.path);
   if (!lock) return lock.error();
   if (!*lock) return std::optional<StoredNode>();
   store::DiskOptions options;
@@ -131,24 +132,28 @@ Result<Addresses> contacts_of(const Target& target) {
   if (!access && !target.directory.commands.is_service()) {
     print_note(access.error().message);
   }
-  if (const auto holder = running_node(path, target.timeout)) {
-    if (holder->peer_address.empty()) {
+  // A starting node or another command may take the lock between the two checks.
+  for (int attempt = 0; attempt < kLockAttempts; ++attempt) {
+    if (const auto holder = running_node(path, target.timeout)) {
+      if (!holder->peer_address.empty()) return Addresses{holder->peer_address};
       return Error{in_use(path) + " by process " + std::to_string(holder->pid) +
                    ", which has not published its address yet: try again, or choose another member "
                    "with --peer"};
     }
-    return Addresses{holder->peer_address};
-  }
-  if (access && store::holds_data(path)) {
+    if (!access || !store::holds_data(path)) break;
     const Result<std::optional<StoredNode>> stored = read_stored_node(target.directory);
     if (!stored) {
       print_note("cannot read the members' addresses from '" + path +
                  "': " + stored.error().message);
-    } else if (*stored) {
+      break;
+    }
+    if (*stored) {
       Addresses contacts = (*stored)->others;
       add(contacts, (*stored)->own);
-      if (!contacts.empty()) return contacts;
+      if (contacts.empty()) break;
+      return contacts;
     }
+    std::this_thread::sleep_for(kBetweenGlances);
   }
   if (!target.cluster.empty()) return target.cluster;
   const Result<std::string> address = address_by_port(target);

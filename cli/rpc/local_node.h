@@ -35,7 +35,7 @@ struct StoredNode {
 };
 
 /// Opens the database as a starting node would, and reads the identity and the addresses. Returns
-/// nullopt if there is no database.
+/// nullopt if the directory is in use. A node that starts meanwhile waits.
 Result<std::optional<StoredNode>> read_stored_node(const Directory& directory);
 
 /// Extracts the identity and the addresses from an open database.

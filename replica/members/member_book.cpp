@@ -18,6 +18,13 @@ bool are_addresses(const raft::Addresses& told) {
 
 }  // namespace
 
+void MemberBook::set_own_addresses(raft::Addresses addresses) {
+  own_addresses_ = std::move(addresses);
+  std::erase_if(advertised_, [this](const auto& each) {
+    return each.second.addresses.peer == own_addresses_.peer;
+  });
+}
+
 bool MemberBook::note_advertised(raft::MemberId member, const raft::Addresses& addresses,
                                  raft::Index known) {
   const auto found = advertised_.find(member);

@@ -21,6 +21,9 @@ class MemberBook {
   explicit MemberBook(raft::MemberId self, raft::Addresses own_addresses)
       : self_(self), own_addresses_(std::move(own_addresses)) {}
 
+  /// Changes this node's addresses. Forgets that any other member has advertised the same peer
+  /// address, because that address leads to this node now.
+  void set_own_addresses(raft::Addresses addresses);
   /// Records the addresses from a handshake. These override the addresses in the configuration
   /// until the leader updates the configuration. They also let a lagging or joining node reach
   /// members that are not in its log yet. `known` is the index of the newest committed

@@ -75,6 +75,12 @@ void Peers::introduce() {
   context_.transport.set_self(std::move(hello));
 }
 
+void Peers::own_addresses_changed() {
+  book_.set_own_addresses(context_.options.addresses);
+  introduce();
+  connect();
+}
+
 std::vector<net::Peer> Peers::all() const {
   return book_.peers(context_.members(), context_.committed_members());
 }

@@ -32,6 +32,8 @@ class Peers {
   // --- Notifications from the replica ------------------------------------------------------------
   /// Updates the handshake that the transport sends on new connections.
   void introduce();
+  /// Call this when ReplicaOptions::addresses has changed.
+  void own_addresses_changed();
   /// Call this when the newest or the committed configuration has changed.
   void configured();
   /// Interval at which members report to each other.

@@ -2,6 +2,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <chrono>
 #include <set>
 #include <sstream>
@@ -48,7 +49,9 @@ Error in_use(const std::string& path) {
 }
 
 Result<store::DirectoryLock> take(const std::string& path) {
-  auto lock = store::DirectoryLock::acquire(path, true);
+  auto lock = store::DirectoryLock::acquire(path, true, [&path] {
+    spdlog::info("waiting for a command that is reading {}, such as `ticketd verify`", path);
+  });
   if (!lock) return lock.error();
   if (!*lock) return in_use(path);
   return std::move(**lock);
@@ -101,9 +104,10 @@ Standing standing_of(const store::Identity& before, const store::Identity& askin
 /// Asks repeatedly until a member admits this node or refuses it permanently.
 std::variant<net::JoinReply, Admission> wait_for_decision(const std::vector<std::string>& contacts,
                                                           const net::JoinCall& call,
-                                                          const PeerSecurity& security) {
+                                                          const PeerSecurity& security,
+                                                          std::chrono::milliseconds time) {
   while (true) {
-    net::Client client{std::chrono::seconds(5), security.now()};
+    net::Client client{time, security.now()};
     auto reply = client.call_leader(contacts, call);
     if (!reply) {
       spdlog::warn("waiting to be admitted: {}", reply.error().message);
@@ -121,6 +125,7 @@ std::variant<net::JoinReply, Admission> wait_for_decision(const std::vector<std:
 /// Asks to join with the identity `asking`. If admitted, calls `store` with the new identity.
 Result<Admission> ask(store::Identity asking, const raft::Addresses& addresses,
                       const RunBlocking& run_blocking, const PeerSecurity& security,
+                      std::chrono::milliseconds time,
                       const std::function<Status(const store::Identity&)>& store) {
   net::JoinCall call;
   call.node = asking.node;
@@ -132,7 +137,7 @@ Result<Admission> ask(store::Identity asking, const raft::Addresses& addresses,
   spdlog::info("asking {} to join", asking.contacts);
   std::variant<net::JoinReply, Admission> decision;
   run_blocking(
-      [&] { decision = wait_for_decision(split_contacts(asking.contacts), call, security); });
+      [&] { decision = wait_for_decision(split_contacts(asking.contacts), call, security, time); });
   if (const auto* refused = std::get_if<Admission>(&decision)) return *refused;
   const auto& joined = std::get<net::JoinReply>(decision);
   asking.incarnation = joined.self.incarnation;
@@ -219,19 +224,24 @@ bool stays_learner(const store::Opened& opened) {
   return newest != nullptr ? newest->stays_learner() : opened.identity->learner;
 }
 
+std::chrono::milliseconds time_to_join(const NodeOptions& options) {
+  return std::chrono::milliseconds(std::max<raft::Micros>(options.request_timeout / 1'000, 5'000));
+}
+
 Result<Admission> ask_for_admission(store::LmdbDisk& disk, const raft::Addresses& addresses,
                                     const Begin& begin, const RunBlocking& run_blocking,
-                                    const PeerSecurity& security) {
+                                    const PeerSecurity& security, std::chrono::milliseconds time) {
   store::Identity identity = *disk.opened().identity;
   identity.replace = identity.replace || begin.replace;
   if (begin.how == Begin::How::kJoin) identity.learner = begin.learner;
-  return ask(identity, addresses, run_blocking, security,
+  return ask(identity, addresses, run_blocking, security, time,
              [&](const store::Identity& admitted) { return disk.set_identity(admitted); });
 }
 
 Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Addresses& addresses,
                                       const RunBlocking& run_blocking,
-                                      const PeerSecurity& security) {
+                                      const PeerSecurity& security,
+                                      std::chrono::milliseconds time) {
   const store::Opened& opened = disk.opened();
   if (!opened.readmission) {
     store::Identity asking;
@@ -244,7 +254,7 @@ Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Address
       return Error{
           "a power cut or a failed flush may have lost numbers that this node issued, and the "
           "cluster has no other member. Run 'ticketd recover' first. It moves every sequence "
-          "forward, so that those numbers are not issued again"};
+          "forward and pauses all series, so that those numbers are not issued again"};
     }
     if (auto stored = disk.set_readmission(asking); !stored) return stored.error();
   }
@@ -257,7 +267,7 @@ Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Address
   run_blocking([&] { standing = standing_of(*opened.identity, asking, security); });
   if (standing.removed) return Admission{"this node was removed from the cluster", true, {}};
   asking.learner = standing.learner;
-  return ask(std::move(asking), addresses, run_blocking, security,
+  return ask(std::move(asking), addresses, run_blocking, security, time,
              [&](const store::Identity& admitted) { return disk.start_over(admitted); });
 }
 

@@ -1,6 +1,7 @@
 // Gives a node its identity: from its data directory, or by founding or joining a cluster.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <string>
@@ -45,12 +46,15 @@ struct Admission {
 /// Runs a blocking job on another thread, and returns when it is done.
 using RunBlocking = std::function<void(const std::function<void()>&)>;
 
+/// Returns the time limit for one attempt to join: --request-timeout, but at least 5 s.
+std::chrono::milliseconds time_to_join(const NodeOptions& options);
+
 /// Asks the members until one admits or refuses this node, and stores the new incarnation. Logs
 /// what the node is waiting for. Options in `begin` override the ones stored in the directory.
 /// Fails only on disk errors.
 Result<Admission> ask_for_admission(store::LmdbDisk& disk, const raft::Addresses& addresses,
                                     const Begin& begin, const RunBlocking& run_blocking,
-                                    const PeerSecurity& security);
+                                    const PeerSecurity& security, std::chrono::milliseconds time);
 
 /// Like ask_for_admission(), but for a node that may have lost acknowledged data. The node rejoins
 /// as a new incarnation, which replaces the old one. This resets the disk, so the caller must open
@@ -58,6 +62,6 @@ Result<Admission> ask_for_admission(store::LmdbDisk& disk, const raft::Addresses
 /// undo the removal, or displace another node that now has the same id.
 Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Addresses& addresses,
                                       const RunBlocking& run_blocking,
-                                      const PeerSecurity& security);
+                                      const PeerSecurity& security, std::chrono::milliseconds time);
 
 }  // namespace ticketd::server

@@ -79,6 +79,11 @@ std::vector<std::string> client_hosts(const NodeOptions& options) {
   return hosts;
 }
 
+bool is_wildcard(const std::string& address) {
+  const Result<Address> parsed = parse_address(address);
+  return parsed && any_address(parsed->host);
+}
+
 Status check_advertised(const NodeOptions& options) {
   Status status = check(options, options.advertise_peer, "peers", "--advertise-peer");
   if (status) {

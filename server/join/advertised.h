@@ -33,6 +33,10 @@ raft::Addresses addresses_for_entry(const NodeOptions& options, raft::Addresses 
 /// host on the list, because the node does not know which entry is its own until it runs.
 std::vector<std::string> client_hosts(const NodeOptions& options);
 
+/// Returns true if the host of HOST:PORT is 0.0.0.0 or ::. A restored node has such an address if
+/// `restore` knew only where the node will listen.
+bool is_wildcard(const std::string& address);
+
 /// Fails if the node would advertise 0.0.0.0 or ::, which nobody can reach.
 Status check_advertised(const NodeOptions& options);
 

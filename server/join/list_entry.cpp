@@ -11,6 +11,7 @@
 #include "net/client.h"
 #include "net/sockets.h"
 #include "replica/members/random_id.h"
+#include "server/join/advertised.h"
 #include "server/join/prober.h"
 
 namespace ticketd::server {
@@ -24,7 +25,6 @@ constexpr std::chrono::seconds kSayAgain{10};
 /// How long an invalid --cluster list is tolerated before the node fails. DNS may be wrong for a
 /// while when machines and containers start.
 constexpr std::chrono::seconds kWrongAtMost{15};
-constexpr std::chrono::seconds kAskFor{3};
 
 /// Returns true if this node listens directly on the address `entry`, so that no load balancer can
 /// be in between.
@@ -205,7 +205,7 @@ std::optional<net::JoinReply> ListEntry::ask(const replica::Verdict& verdict,
   if (!reason_.starts_with(admission)) wait_for(admission);
   Result<net::Reply> reply = Error{""};
   run_blocking_([&] {
-    net::Client client{kAskFor, security_.now()};
+    net::Client client{time_to_join(options_), security_.now()};
     client.do_not_wait_for_a_leader();
     reply = client.call_leader(verdict.contacts, net::MembersCall{});
     const auto* members = reply ? std::get_if<net::MembersReply>(&*reply) : nullptr;
@@ -235,7 +235,8 @@ std::optional<net::JoinReply> ListEntry::ask(const replica::Verdict& verdict,
   return std::nullopt;
 }
 
-std::string ListEntry::find_again(const store::Opened& opened) {
+std::string ListEntry::find_again(const store::Opened& opened,
+                                  const std::function<void()>& must_wait) {
   const raft::MemberId self{opened.identity->node, opened.identity->incarnation};
   std::string before;
   const auto see = [&](const raft::Configuration& configuration) {
@@ -252,9 +253,13 @@ std::string ListEntry::find_again(const store::Opened& opened) {
   }
   while (true) {
     const std::vector<replica::ProbeResult> results = probe(list);
-    if (const auto place = replica::place_on_list(node_, results)) return list[*place];
-    if (!before.empty()) return before;
+    if (const auto place = replica::place_on_list(node_, results)) {
+      wait_for("");
+      return list[*place];
+    }
+    if (!before.empty() && !is_wildcard(before)) return before;
     wait_for(replica::decide_by_list(node_, results).reason);
+    must_wait();
   }
 }
 

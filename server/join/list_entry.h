@@ -48,8 +48,9 @@ class ListEntry {
   Result<Entered> enter(store::LmdbDisk& disk,
                         const std::function<raft::Addresses(const std::string& entry)>& addresses);
   /// Call this if the node is already a member. Returns the address on the list that leads to this
-  /// node or, if there is none, the node's previous address.
-  std::string find_again(const store::Opened& opened);
+  /// node or, if there is none, the node's previous address. A node without a usable previous
+  /// address calls `must_wait`, and waits until it finds itself.
+  std::string find_again(const store::Opened& opened, const std::function<void()>& must_wait);
 
  private:
   using Clock = std::chrono::steady_clock;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/join/advertised.h"
 #include "server/join/list_entry.h"
 
 namespace ticketd::server {
@@ -17,6 +18,8 @@ using State = net::Probed::State;
 /// The limit is at least kElectionsMax election timeouts.
 constexpr raft::Micros kLeaderlessMax = 5'000'000;
 constexpr raft::Micros kElectionsMax = 4;
+/// Interval at which a node with a leader checks that its address still leads to it.
+constexpr raft::Micros kBetweenSearches = 2'000'000;
 
 }  // namespace
 
@@ -41,12 +44,11 @@ ListWatch::ListWatch(asio::io_context& loop, const NodeOptions& options,
       replica_(replica),
       callbacks_(std::move(callbacks)),
       awaits_opening_(callbacks_.self().state != State::kOpen),
-      prober_(loop, security) {
+      prober_(loop, security, callbacks_.self().process) {
   prober_.start([this] { return list_to_probe(); },
                 [this](const std::vector<replica::ProbeResult>& results) { consider(results); });
 }
 
-/// Returns the addresses to probe. The list is empty if the cluster is open and has a leader.
 std::vector<std::string> ListWatch::list_to_probe() {
   const bool led = replica_.peers().leader().has_value();
   if (led) leader_seen_at_ = replica_.now();
@@ -57,8 +59,35 @@ std::vector<std::string> ListWatch::list_to_probe() {
                                   "nodes would start a new cluster if they all lost their volumes"
                                 : "");
   }
+  probed_.clear();
   if (self.state == State::kClosed) return self.founders;
-  return led ? std::vector<std::string>() : options_.cluster;
+  probed_ = led ? list_to_find_self() : options_.cluster;
+  return probed_;
+}
+
+/// The checks never end, because a name server may give outdated answers for any length of time.
+std::vector<std::string> ListWatch::list_to_find_self() {
+  if (own_list_index(options_) || replica_.now() < next_search_) return {};
+  next_search_ = replica_.now() + kBetweenSearches;
+  return is_found_ ? std::vector{replica_.options().addresses.peer} : options_.cluster;
+}
+
+/// If this node's address does not lead to it, but another address on the list does, advertises
+/// that one.
+void ListWatch::find_self(const std::vector<replica::ProbeResult>& results) {
+  if (own_list_index(options_) || results.size() != probed_.size()) return;
+  const std::uint64_t process = callbacks_.self().process;
+  std::vector<std::string> own;
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    if (results[i].answer && results[i].answer->process == process) own.push_back(probed_[i]);
+  }
+  if (is_found_ && own.empty()) next_search_ = replica_.now();
+  is_found_ = !own.empty();
+  const raft::Addresses& addresses = replica_.options().addresses;
+  if (own.empty() || std::ranges::find(own, addresses.peer) != own.end()) return;
+  spdlog::warn("this node's address on the --cluster list is now {}, instead of {}", own.front(),
+               addresses.peer);
+  replica_.advertise(addresses_for_entry(options_, addresses, own.front()));
 }
 
 bool ListWatch::has_leader_contact() const {
@@ -69,6 +98,7 @@ bool ListWatch::has_leader_contact() const {
 void ListWatch::consider(const std::vector<replica::ProbeResult>& results) {
   replica::ListedNode node{callbacks_.self()};
   const bool closed = node.self.state == State::kClosed;
+  if (!closed) find_self(results);
   const std::vector<std::string>& list = closed ? node.self.founders : options_.cluster;
   if (results.size() != list.size()) return;  // the state has changed meanwhile
   if (closed) {

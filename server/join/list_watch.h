@@ -1,5 +1,6 @@
 // Watches the --cluster list while a member runs. Searches for the other nodes while there is no
-// leader, and abandons a cluster that will never open.
+// leader, corrects this node's address when names change, and abandons a cluster that will never
+// open.
 #pragma once
 
 #include <asio/io_context.hpp>
@@ -41,6 +42,8 @@ class ListWatch {
 
  private:
   bool has_leader_contact() const;
+  std::vector<std::string> list_to_find_self();
+  void find_self(const std::vector<replica::ProbeResult>& results);
 
   const NodeOptions& options_;
   replica::Replica& replica_;
@@ -48,6 +51,11 @@ class ListWatch {
   /// True if the cluster was not open at the last check.
   bool awaits_opening_;
   raft::Time leader_seen_at_ = replica_.now();
+  /// The addresses of the current round of probes. Empty while the cluster is closed.
+  std::vector<std::string> probed_;
+  /// True if this node's address is on the list, and led to this node when it was last probed.
+  bool is_found_ = false;
+  raft::Time next_search_;
   Prober prober_;
 };
 

@@ -66,7 +66,7 @@ Result<bool> MemberDisk::enter_by_list() {
     return addresses_for_entry(options_, addresses_, own);
   };
   if (!ListEntry::is_needed(disk_->opened())) {
-    addresses_ = addresses_at(entry.find_again(disk_->opened()));
+    addresses_ = addresses_at(entry.find_again(disk_->opened(), callbacks_.needs_others));
     return false;
   }
   if (auto protection = entry.check_protection(); !protection) return protection.error();
@@ -87,7 +87,8 @@ Status MemberDisk::request_admission() {
   const bool needed = needs_admission(disk_->opened());
   is_joining_ = begin_.how == Begin::How::kJoin || needed;
   if (!needed) return {};
-  auto admission = ask_for_admission(*disk_, addresses_, begin_, run_blocking_, security_);
+  auto admission = ask_for_admission(*disk_, addresses_, begin_, run_blocking_, security_,
+                                     time_to_join(options_));
   if (!admission) return admission.error();
   contacts_ = admission->members;
   if (admission->refusal.empty()) return {};
@@ -98,7 +99,8 @@ Status MemberDisk::request_admission() {
 /// Rejoins as a new incarnation, because the old incarnation may have lost votes and acknowledged
 /// entries. Then opens the disk again.
 Status MemberDisk::request_readmission() {
-  auto admission = ask_for_readmission(*disk_, addresses_, run_blocking_, security_);
+  auto admission =
+      ask_for_readmission(*disk_, addresses_, run_blocking_, security_, time_to_join(options_));
   if (!admission) return admission.error();
   if (!admission->refusal.empty()) {
     was_removed_ = admission->removed;

@@ -90,7 +90,7 @@ void Prober::probe(const std::vector<std::string>& list) {
   if (thread_.joinable()) thread_.join();  // its results were posted already
   try {
     thread_ = std::thread([this, list] {
-      asio::post(loop_, [this, results = probe_all(list, security_.now())] {
+      asio::post(loop_, [this, results = probe_all(list, security_.now(), self_)] {
         if (stopped_) return;
         seen_(results);
         if (!stopped_) wait();

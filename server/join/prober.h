@@ -15,7 +15,7 @@
 
 namespace ticketd::server {
 
-/// Probes all addresses in parallel. Blocks until all have answered, but for at most two seconds.
+/// Probes all addresses in parallel. Blocks until each has answered, or was silent for two seconds.
 /// `self` is this process's id (see net::Probed::process).
 std::vector<replica::ProbeResult> probe_all(const std::vector<std::string>& list,
                                             const net::Security& security, std::uint64_t self = 0);
@@ -23,8 +23,8 @@ std::vector<replica::ProbeResult> probe_all(const std::vector<std::string>& list
 /// Calls probe_all() periodically on its own thread.
 class Prober {
  public:
-  Prober(asio::io_context& loop, const PeerSecurity& security)
-      : loop_(loop), security_(security), timer_(loop) {}
+  Prober(asio::io_context& loop, const PeerSecurity& security, std::uint64_t self = 0)
+      : loop_(loop), security_(security), self_(self), timer_(loop) {}
   /// Waits until the current probes have ended.
   ~Prober();
 
@@ -41,6 +41,7 @@ class Prober {
 
   asio::io_context& loop_;
   const PeerSecurity& security_;
+  const std::uint64_t self_;
   asio::steady_timer timer_;
   std::function<std::vector<std::string>()> wanted_;
   std::function<void(const std::vector<replica::ProbeResult>&)> seen_;

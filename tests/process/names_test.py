@@ -4,16 +4,20 @@
 import contextlib
 import socket
 import unittest
+from pathlib import Path
 
 from support import isolation
-from support.harness import ProcessTest, main
-from support.http_client import ticket
+from support.harness import ProcessTest, main, wait_until
+from support.http_client import curl, ticket
+from support.node import ticketd
 
 # Private namespaces, in which the test can define host names, if this machine allows them.
 NO_NAMES = isolation.enter_namespaces(network=True, mounts=True)
 
 # All nodes listen on the same ports, as they would on separate hosts.
 PEER_PORT, HTTP_PORT = 9000, 8000
+
+OLD_BACKUP = Path(__file__).parent / "backups" / "format-1"
 
 
 @unittest.skipIf(NO_NAMES, NO_NAMES)
@@ -91,6 +95,88 @@ class Names(ProcessTest):
         # Clients can follow a redirect to the leader's host name.
         self.assertEqual(f"{self.last_ticket + 1}\n", self.cluster[2].ticketd("next").out)
         self.assertEqual(1, ticket(outsider))
+
+
+@unittest.skipIf(NO_NAMES, NO_NAMES)
+class LateNames(ProcessTest):
+    """Nodes with a --cluster list start before the name server knows their addresses."""
+
+    def setUp(self):
+        self.cluster = self.new_cluster()
+        self.hosts = self.cluster.directory / "hosts"
+        self.hosts.touch()
+        # Without a name server, a name that is not in the hosts file fails at once.
+        sources = self.cluster.directory / "nsswitch.conf"
+        sources.write_text("hosts: files\n", "ascii")
+        for file in (self.hosts, sources):
+            isolation.mount_file(file, f"/etc/{file.name}")
+            self.addCleanup(isolation.unmount, f"/etc/{file.name}")
+
+    def add(self, node_id, host):
+        node = self.cluster.add(node_id, "--open-access", host=host)
+        node.raft_port, node.http_port = PEER_PORT, HTTP_PORT
+        return node
+
+    def name_hosts(self):
+        self.hosts.write_text("".join(f"{node.listens_at.split(':')[0]} n{node.id}\n"
+                                      for node in self.cluster.nodes.values()), "ascii")
+
+    def run_nodes(self):
+        peers = ",".join(f"n{node_id}:{PEER_PORT}" for node_id in self.cluster.nodes)
+        for node in self.cluster.nodes.values():
+            node.rejoin("--cluster", peers, wait=False)
+
+    def wait_for_right_addresses(self):
+        right = [(f"n{node_id}:{PEER_PORT}", f"n{node_id}:{HTTP_PORT}")
+                 for node_id in self.cluster.nodes]
+
+        def views():
+            return [[(member["peer"], member["http"]) for member in status["members"]]
+                    for status in self.cluster.statuses().values()]
+        wait_until(lambda: views() == [right] * len(right), lambda: f"{right}, not {views()}")
+
+    def test_nodes_that_took_the_names_of_each_other_correct_themselves(self):
+        first, second = self.add(1, "127.0.0.1"), self.add(2, "127.0.0.2")
+        self.name_hosts()
+        self.run_nodes()
+        wait_until(lambda: first.logged("the cluster is open"), "an open cluster")
+        for node in (first, second):
+            node.stop()
+        first.host, second.host = second.host, first.host
+        self.run_nodes()
+        first.wait_line("serving: .* peer n2:")
+        second.wait_line("serving: .* peer n1:")
+        self.cluster.leader()
+        self.name_hosts()
+        self.wait_for_right_addresses()
+        second.stop()
+        second.rejoin("--cluster", f"n1:{PEER_PORT},n2:{PEER_PORT}")
+        self.cluster.lead(second)
+        wait_until(lambda: curl("-d", "", first.url).headers.get("location") ==
+                   f"http://n2:{HTTP_PORT}/", "a redirect to node 2")
+
+    def restore(self, host):
+        """Returns a stopped node that was restored with this --host, and what `restore` said."""
+        node = self.add(1, host)
+        answer = ticketd(*node.command_line("restore", OLD_BACKUP, "--id", 1, "--forward", 1000,
+                                            "--yes"))
+        return node, self.assert_exit(0, answer).err
+
+    def test_a_restored_node_never_advertises_a_wildcard_address(self):
+        node, advice = self.restore("0.0.0.0")
+        self.assertIn("needs --advertise HOST or a --cluster list", advice)
+        self.assertNotIn("join 0.0.0.0", advice)
+        self.run_nodes()
+        node.wait_line("waiting for this node to find itself")
+        self.name_hosts()
+        node.wait_line(f"serving: http n1:{HTTP_PORT} peer n1:{PEER_PORT}")
+
+    def test_a_node_gives_up_its_earlier_address_once_its_name_resolves(self):
+        node, _ = self.restore("127.0.0.1")
+        self.run_nodes()
+        node.wait_line("serving: .* peer 127.0.0.1:")
+        self.name_hosts()
+        self.wait_for_right_addresses()
 
 
 if __name__ == "__main__":
