@@ -15,7 +15,7 @@ namespace {
 
 /// Pause before asking all members again while there is no leader.
 constexpr std::chrono::milliseconds kPause{50};
-/// Each member gets 1/kHandshakePart of the timeout to answer the handshake.
+/// Each member gets 1/kHandshakePart of the timeout to answer each step of the handshake.
 constexpr int kHandshakePart = 4;
 /// An idempotent call waits only 1/kAnswerPart of the remaining time for a reply. This leaves time
 /// to try other members if the first one is cut off from the cluster.
@@ -48,7 +48,8 @@ class Search {
       const Clock::time_point answer_by =
           is_idempotent(call) ? std::max(now + (deadline_ - now) / kAnswerPart, handshake_by)
                                 : deadline_;
-      Outcome outcome = ask(address, call, cluster_id_, handshake_by, answer_by, security_);
+      Outcome outcome =
+          ask(address, call, cluster_id_, handshake_by, answer_by, security_, deadline_);
       if (!cluster_id_) cluster_id_ = outcome.cluster_id;
       if (std::optional<Result<Reply>> answer = final_answer(call, std::move(outcome))) {
         return std::move(*answer);
@@ -161,12 +162,13 @@ class Search {
 Client::Client(std::chrono::milliseconds timeout, Security security)
     : timeout_(timeout), security_(std::move(security)) {}
 
-Result<Reply> Client::call(const std::string& address, const Call& call) {
+Result<Reply> Client::call(const std::string& address, const Call& call, std::size_t parts) {
   if (Status status = check(call); !status) {
     return status.error();
   }
-  const Clock::time_point deadline = Clock::now() + timeout_;
-  Outcome outcome = ask(address, call, cluster_id_, deadline, deadline, security_);
+  const Clock::time_point now = Clock::now();
+  const Clock::time_point by = now + Clock::duration(timeout_) / static_cast<Clock::rep>(parts);
+  Outcome outcome = ask(address, call, cluster_id_, by, by, security_, now + timeout_);
   barred_ = outcome.barred;
   return std::move(outcome.reply);
 }

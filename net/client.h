@@ -28,8 +28,9 @@ class Client {
   void do_not_wait_for_a_leader() { waits_for_leader_ = false; }
 
   /// Sends one call to HOST:PORT. HOST may be a name or an IP address, with IPv6 in brackets. The
-  /// error says what failed, and whether the request may have been carried out.
-  Result<Reply> call(const std::string& address, const Call& call);
+  /// error says what failed, and whether the request may have been carried out. Gives up if the
+  /// node is silent for 1/`parts` of the timeout.
+  Result<Reply> call(const std::string& address, const Call& call, std::size_t parts = 1);
 
   /// Asks the given members in turn, follows kNotLeader to the leader, and retries after kNoLeader
   /// and kBusy until the timeout. A change with an unknown outcome is repeated only if it has an

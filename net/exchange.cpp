@@ -4,7 +4,6 @@
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 #include <asio/write.hpp>
-#include <future>
 #include <memory>
 #include <optional>
 #include <system_error>
@@ -22,21 +21,6 @@ constexpr std::size_t kReadBytes = 16 << 10;
 constexpr std::uint64_t kRequestId = 1;
 /// Maximum number of addresses to probe for one name.
 constexpr std::size_t kProbesMax = 16;
-
-Result<Endpoints> resolve_by(const Address& address, Clock::time_point deadline) {
-  if (const auto literal = literal_endpoint(address)) {
-    return Endpoints{*literal};
-  }
-  // The promise is shared with the resolver thread, which may still run after the timeout.
-  const auto promise = std::make_shared<std::promise<Result<Endpoints>>>();
-  std::future<Result<Endpoints>> found = promise->get_future();
-  resolve_on_thread(address,
-                    [promise](Result<Endpoints> each) { promise->set_value(std::move(each)); });
-  if (found.wait_until(deadline) != std::future_status::ready) {
-    return Error{"the host name '" + address.host + "' could not be resolved in time"};
-  }
-  return found.get();
-}
 
 class Exchange {
  public:
@@ -63,7 +47,7 @@ class Exchange {
                    "): check that it is running"};
     }
     send_at_once(socket_.native_handle());
-    connected_ = true;
+    connected_at_ = Clock::now();
     return {};
   }
 
@@ -77,6 +61,7 @@ class Exchange {
     while (status && !channel_->is_open()) {
       status = read(deadline);
     }
+    if (timed_out()) return status;
     barred_ = barred_ || hung_up_;  // a node too old for TLS just closes the connection
     declined_ = declined_ || hung_up_;
     return status;
@@ -132,13 +117,18 @@ class Exchange {
 
   /// Returns true if the peer closed the connection instead of answering.
   bool hung_up() const { return hung_up_; }
+  /// Returns true if the handshake took too long for this side, or for the node.
+  bool timed_out() const {
+    return timed_out_ ||
+           (hung_up_ && connected_at_ && Clock::now() >= *connected_at_ + kHandshakeTime);
+  }
   /// Returns true if the peer does not support TLS, or refused the handshake.
   bool declined() const { return declined_; }
   /// Returns true if the peer refused our certificate.
   bool is_refused() const { return channel_ != nullptr && channel_->is_refused(); }
   /// Returns true if the peer is on this machine.
   bool stays_here() const { return stays_here_; }
-  bool connected() const { return connected_; }
+  bool connected() const { return connected_at_.has_value(); }
   /// Returns true if a node answered, but does not use the caller's cluster key.
   bool barred() const { return barred_; }
   /// Unset if no node has answered the handshake.
@@ -182,6 +172,7 @@ class Exchange {
     socket_.close(ignored);
     loop_.restart();
     loop_.run();  // wait for the aborted operation, which refers to `result`
+    timed_out_ = true;
     return asio::error::timed_out;
   }
 
@@ -269,7 +260,8 @@ class Exchange {
   bool hung_up_ = false;
   bool declined_ = false;
   bool stays_here_ = false;
-  bool connected_ = false;
+  bool timed_out_ = false;
+  std::optional<Clock::time_point> connected_at_;
   bool barred_ = false;
   std::optional<Welcome> welcome_;
 };
@@ -284,24 +276,32 @@ const char* advice(const Security& security) {
                "this command";
 }
 
+Error handshake_timed_out(const std::string& name) {
+  return Error{"no handshake from the node at " + name +
+               ": no answer in time. The handshake timed out: raise --request-timeout if the "
+               "network is slow, or check that a working node listens there"};
+}
+
 /// Connects and completes the handshake, in the newest protocol version that both sides support. A
 /// node closes the connection if it does not support a version, so this function tries the versions
 /// in descending order.
 Status open(std::optional<Exchange>& exchange, const std::string& name,
             const asio::ip::tcp::endpoint& endpoint, std::optional<std::uint64_t> cluster_id,
-            Clock::time_point deadline, const Security& security, bool speaks_tls) {
+            Patience patience, const Security& security, bool speaks_tls) {
   std::uint8_t oldest = speaks_tls ? kOldestVersionOverTls : kOldestProtocolVersion;
   std::uint8_t version = kProtocolVersion;
   while (true) {
     exchange.emplace(name, version, security, speaks_tls);
-    if (Status connected = exchange->connect(endpoint, deadline); !connected) {
+    if (Status connected = exchange->connect(endpoint, patience.next()); !connected) {
       return connected;
     }
-    if (const Status secured = exchange->secure(deadline); !secured) {
+    if (const Status secured = exchange->secure(patience.next()); !secured) {
+      if (exchange->timed_out()) return handshake_timed_out(name);
       return Error{"no TLS with the node at " + name + ": " + secured.error().message +
                    (exchange->is_refused() ? "" : advice(security))};
     }
-    const Status status = exchange->handshake(cluster_id, deadline);
+    const Status status = exchange->handshake(cluster_id, patience.next());
+    if (exchange->timed_out()) return handshake_timed_out(name);
     if (status && version < newest_version_of(*exchange->welcome())) {
       // Something other than the node has closed the earlier connections.
       version = oldest = newest_version_of(*exchange->welcome());
@@ -316,15 +316,15 @@ Status open(std::optional<Exchange>& exchange, const std::string& name,
 /// fallback.
 Status open(std::optional<Exchange>& exchange, const std::string& name,
             const asio::ip::tcp::endpoint& endpoint, std::optional<std::uint64_t> cluster_id,
-            Clock::time_point deadline, const Security& security) {
+            Patience patience, const Security& security) {
   const Status status =
-      open(exchange, name, endpoint, cluster_id, deadline, security, security.dials_tls());
+      open(exchange, name, endpoint, cluster_id, patience, security, security.dials_tls());
   const bool may_be_plain = !security.token.empty() &&
                             security.context->authorities().file.empty() &&
                             exchange->declined() && exchange->stays_here();
   return status || !may_be_plain
              ? status
-             : open(exchange, name, endpoint, cluster_id, deadline, security, false);
+             : open(exchange, name, endpoint, cluster_id, patience, security, false);
 }
 
 Outcome request(Exchange& exchange, const std::string& name, const Call& call,
@@ -339,17 +339,17 @@ Outcome request(Exchange& exchange, const std::string& name, const Call& call,
 }
 
 Result<Probed> probe_at(const std::string& name, const asio::ip::tcp::endpoint& endpoint,
-                        Clock::time_point deadline, const Security& security) {
+                        Patience patience, const Security& security) {
   std::optional<Exchange> exchange;
   const auto probe_in = [&](std::uint8_t version) -> Result<Probed> {
     exchange.emplace(name, version, security, security.dials_tls());
-    if (const asio::error_code error = exchange->reach(endpoint, deadline)) {
+    if (const asio::error_code error = exchange->reach(endpoint, patience.next())) {
       return Error{error.message()};
     }
-    if (Status secured = exchange->secure(deadline); !secured) {
+    if (Status secured = exchange->secure(patience.next()); !secured) {
       return secured.error();
     }
-    return exchange->probe(deadline);
+    return exchange->probe(patience.next());
   };
   for (std::uint8_t version = kProtocolVersion; version >= kOldestVersionOfProbes; --version) {
     Result<Probed> probed = probe_in(version);
@@ -358,7 +358,7 @@ Result<Probed> probe_at(const std::string& name, const asio::ip::tcp::endpoint& 
     }
   }
   // The node may be too old for probes. Then it is a member of an open cluster, if it answers.
-  if (Status opened = open(exchange, name, endpoint, std::nullopt, deadline, security); !opened) {
+  if (Status opened = open(exchange, name, endpoint, std::nullopt, patience, security); !opened) {
     return opened.error();
   }
   const Welcome welcome = *exchange->welcome();
@@ -375,13 +375,10 @@ Result<Probed> probe_at(const std::string& name, const asio::ip::tcp::endpoint& 
 
 }  // namespace
 
-Result<std::vector<ProbedAt>> probe(const std::string& address, Clock::time_point deadline,
+Result<std::vector<ProbedAt>> probe(const std::string& address, Clock::time_point handshake_by,
                                     const Security& security) {
-  const Result<Address> parsed = parse_address(address);
-  if (!parsed) {
-    return parsed.error();
-  }
-  const Result<Endpoints> endpoints = resolve_by(*parsed, deadline);
+  const Patience patience{handshake_by - Clock::now(), handshake_by + kHandshakeTime};
+  const Result<Endpoints> endpoints = resolve_by(address, handshake_by);
   if (!endpoints) {
     return endpoints.error();
   }
@@ -394,9 +391,9 @@ Result<std::vector<ProbedAt>> probe(const std::string& address, Clock::time_poin
     answers.push_back({endpoint.address(), Error{"too many addresses to try them all"}});
   }
   for (std::size_t i = 0; i < std::min(answers.size(), kProbesMax); ++i) {
-    const auto ask_there = [&address, &deadline, &security, &endpoint = (*endpoints)[i],
+    const auto ask_there = [&address, &patience, &security, &endpoint = (*endpoints)[i],
                             &node = answers[i].node] {
-      node = probe_at(address, endpoint, deadline, security);
+      node = probe_at(address, endpoint, patience, security);
     };
     try {
       threads.emplace_back(ask_there);
@@ -411,9 +408,7 @@ Result<std::vector<ProbedAt>> probe(const std::string& address, Clock::time_poin
 }
 
 Status check_live(const std::string& address, Clock::time_point deadline) {
-  const Result<Address> parsed = parse_address(address);
-  if (!parsed) return parsed.error();
-  const Result<Endpoints> endpoints = resolve_by(*parsed, deadline);
+  const Result<Endpoints> endpoints = resolve_by(address, deadline);
   if (!endpoints) return endpoints.error();
   if (endpoints->empty())
     return Error{"the host name in " + address + " does not resolve to an address"};
@@ -426,37 +421,35 @@ Status check_live(const std::string& address, Clock::time_point deadline) {
 }
 
 Outcome ask(const std::string& address, const Call& call, std::optional<std::uint64_t> cluster_id,
-            Clock::time_point handshake_by, Clock::time_point deadline, const Security& security) {
-  const Result<Address> parsed = parse_address(address);
-  if (!parsed) {
-    return {parsed.error()};
-  }
-  const Result<Endpoints> endpoints = resolve_by(*parsed, handshake_by);
+            Clock::time_point handshake_by, Clock::time_point deadline, const Security& security,
+            Clock::time_point latest) {
+  const Result<Endpoints> endpoints = resolve_by(address, handshake_by);
   if (!endpoints) {
     return {endpoints.error()};
   }
-  return ask(address, *endpoints, call, cluster_id, handshake_by, deadline, security);
+  return ask(address, *endpoints, call, cluster_id, handshake_by, deadline, security, latest);
 }
 
 Outcome ask(const std::string& name, const Endpoints& endpoints, const Call& call,
             std::optional<std::uint64_t> cluster_id, Clock::time_point handshake_by,
-            Clock::time_point deadline, const Security& security) {
+            Clock::time_point deadline, const Security& security, Clock::time_point latest) {
+  latest = std::max(latest, deadline);
   Error failure{"the host name in " + name + " does not resolve to an address"};
   bool connected = false, barred = false;
   std::optional<std::uint64_t> other_cluster;
   for (std::size_t i = 0; i < endpoints.size(); ++i) {
     const Clock::time_point now = Clock::now();
     const auto left = static_cast<Clock::rep>(endpoints.size() - i);
-    const Clock::time_point by = now + std::max(handshake_by - now, Clock::duration(0)) / left;
+    const Patience share{std::max(handshake_by - now, Clock::duration(0)) / left, latest};
     std::optional<Exchange> exchange;
-    if (Status status = open(exchange, name, endpoints[i], cluster_id, by, security); !status) {
+    if (Status status = open(exchange, name, endpoints[i], cluster_id, share, security); !status) {
       failure = status.error();
       connected = connected || exchange->connected();
       barred = barred || exchange->barred();
       if (exchange->welcome()) other_cluster = exchange->welcome()->cluster_id;
       continue;
     }
-    return request(*exchange, name, call, deadline);
+    return request(*exchange, name, call, std::min(deadline + (Clock::now() - now), latest));
   }
   return {failure, false, connected, other_cluster, barred};
 }

@@ -29,14 +29,19 @@ struct Outcome {
 
 /// Connects to HOST:PORT, sends the call and waits for the reply. If `cluster_id` is set, does not
 /// send the call to a node of a different cluster. Requires a call that check() accepts.
+///
+/// A handshake has up to three steps: TCP, TLS and ClientHello. Each step gets the time from now
+/// until `handshake_by`, so that a silent node fails early, while a distant one does not. If
+/// `latest` is after `deadline`, the time of the handshake is added to `deadline`, up to `latest`.
 Outcome ask(const std::string& address, const Call& call, std::optional<std::uint64_t> cluster_id,
-            Clock::time_point handshake_by, Clock::time_point deadline, const Security& security);
+            Clock::time_point handshake_by, Clock::time_point deadline, const Security& security,
+            Clock::time_point latest = {});
 
 /// Sends the call to the first of `endpoints` that answers the handshake. The time until
 /// `handshake_by` is split among the endpoints, so that an unresponsive one cannot use it all up.
 Outcome ask(const std::string& name, const Endpoints& endpoints, const Call& call,
             std::optional<std::uint64_t> cluster_id, Clock::time_point handshake_by,
-            Clock::time_point deadline, const Security& security);
+            Clock::time_point deadline, const Security& security, Clock::time_point latest = {});
 
 /// The result of probing one address of a host name: the node's answer, or the reason why there was
 /// none.
@@ -47,8 +52,8 @@ struct ProbedAt {
 
 /// Asks the node at each address of HOST:PORT to identify itself. Nodes answer even if they belong
 /// to no cluster. Fails if HOST does not resolve. Members that are too old to support Probe are
-/// reported with the state kOpen.
-Result<std::vector<ProbedAt>> probe(const std::string& address, Clock::time_point deadline,
+/// reported with the state kOpen. As in ask(), each step gets the time until `handshake_by`.
+Result<std::vector<ProbedAt>> probe(const std::string& address, Clock::time_point handshake_by,
                                     const Security& security);
 
 /// Checks that the process at HOST:PORT is alive, like GET /livez. Connects, sends nothing, and

@@ -184,6 +184,7 @@ void PeerLink::connected() {
   deadline_ = Clock::now() + core_->election_timeout();
   connection_->speak(version_);
   if (core_->security().dials_tls()) {
+    deadline_ += core_->election_timeout();  // TLS takes a round trip of its own
     connection_->dial_tls(core_->security().dial(peer_.address), core_->handshakes());
   }
   connection_->start(shared_from_this());

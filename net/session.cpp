@@ -89,7 +89,8 @@ void Session::sweep(Clock::time_point now) {
     connection_->close();
     return core_->ended(shared_from_this());
   }
-  if (stage_ == Stage::kSilent && now - accepted_at_ >= core_->election_timeout()) {
+  if (stage_ == Stage::kSilent &&
+      now - accepted_at_ >= std::max(core_->options().handshake_time, core_->election_timeout())) {
     return end("the peer sent no handshake in time");
   }
   // The idle timeout never affects live members, because they send a heartbeat or their status

@@ -9,6 +9,8 @@
 #include <algorithm>
 #include <asio/io_context.hpp>
 #include <cstring>
+#include <future>
+#include <memory>
 #include <system_error>
 #include <thread>
 
@@ -112,6 +114,26 @@ void resolve_on_thread(const Address& address, std::function<void(Result<Endpoin
   } catch (const std::system_error& error) {
     done(Error{std::string("cannot start a thread to resolve a host name: ") + error.what()});
   }
+}
+
+Result<Endpoints> resolve_by(const std::string& text, Clock::time_point deadline) {
+  const Result<Address> parsed = parse_address(text);
+  if (!parsed) {
+    return parsed.error();
+  }
+  const Address& address = *parsed;
+  if (const auto literal = literal_endpoint(address)) {
+    return Endpoints{*literal};
+  }
+  // The promise is shared with the resolver thread, which may still run after the timeout.
+  const auto promise = std::make_shared<std::promise<Result<Endpoints>>>();
+  std::future<Result<Endpoints>> found = promise->get_future();
+  resolve_on_thread(address,
+                    [promise](Result<Endpoints> each) { promise->set_value(std::move(each)); });
+  if (found.wait_until(deadline) != std::future_status::ready) {
+    return Error{"the host name '" + address.host + "' could not be resolved in time"};
+  }
+  return found.get();
 }
 
 }  // namespace ticketd::net

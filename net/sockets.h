@@ -48,4 +48,7 @@ bool is_local(const asio::ip::address& address);
 /// delays neither other lookups nor the exit of the process.
 void resolve_on_thread(const Address& address, std::function<void(Result<Endpoints>)> done);
 
+/// Resolves HOST:PORT. Blocks, but not beyond the deadline.
+Result<Endpoints> resolve_by(const std::string& text, Clock::time_point deadline);
+
 }  // namespace ticketd::net

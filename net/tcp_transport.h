@@ -7,6 +7,7 @@
 
 #include "base/result.h"
 #include "net/caller_rights.h"
+#include "net/clock.h"
 #include "net/security.h"
 #include "net/sockets.h"
 #include "net/transport.h"
@@ -21,6 +22,9 @@ struct TcpOptions {
   /// data may stay unacknowledged (TCP_USER_TIMEOUT). The backoff between attempts is at most half
   /// this timeout.
   raft::Micros election_timeout = 500'000;
+  /// Time for a caller to complete its handshake, unless the election timeout is longer. Commands
+  /// may be much further away than members.
+  Clock::duration handshake_time = kHandshakeTime;
   /// Maximum size of the queue for each peer and lane. Further messages are dropped.
   std::size_t max_queue_bytes = 16 << 20;
   /// Maximum number of accepted connections from members and clients.

@@ -26,13 +26,14 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Time limit for each request to a member of the old cluster.
+/// How long a member of the old cluster may be silent.
 constexpr std::chrono::seconds kOldMemberTime{2};
 
 net::Outcome ask_old_member(const std::string& address, const net::Call& call,
                             const net::Security& security) {
   const net::Clock::time_point deadline = net::Clock::now() + kOldMemberTime;
-  return net::ask(address, call, std::nullopt, deadline, deadline, security);
+  return net::ask(address, call, std::nullopt, deadline, deadline, security,
+                  deadline + net::kHandshakeTime);
 }
 
 /// Returns the absolute path without a trailing slash. Does not resolve symbolic links.

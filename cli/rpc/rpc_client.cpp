@@ -25,9 +25,8 @@ Error PeerRpcClient::over() const {
 Result<net::Reply> PeerRpcClient::call(const std::string& address, const net::Call& call,
                                        std::size_t parts) {
   if (is_over()) return over();
-  const auto divisor = static_cast<std::chrono::milliseconds::rep>(parts);
-  net::Client asking = client(std::max(left() / divisor, std::chrono::milliseconds(1)));
-  Result<net::Reply> reply = asking.call(address, call);
+  net::Client asking = client(left());
+  Result<net::Reply> reply = asking.call(address, call, parts);
   barred_ = barred_ || asking.was_barred();
   return reply;
 }

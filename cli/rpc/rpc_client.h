@@ -21,7 +21,7 @@ class RpcClient {
   virtual ~RpcClient() = default;
   // See net::Client.
   virtual void expect_cluster(std::uint64_t cluster_id) = 0;
-  /// Sends a request to one member. The call may use up to 1/`parts` of the remaining time.
+  /// Sends a request to one member. The member may be silent for 1/`parts` of the remaining time.
   virtual Result<net::Reply> call(const std::string& address, const net::Call& call,
                                   std::size_t parts) = 0;
   virtual Result<net::Reply> call_leader(const std::vector<std::string>& addresses,

@@ -102,15 +102,17 @@ TEST_CASE("a dialer disconnects if a different cluster or member answers") {
   }
 }
 
-TEST_CASE("a dialer that sends no handshake is disconnected after an election timeout") {
+TEST_CASE("a dialer that sends no handshake is disconnected when its time is over") {
   asio::io_context loop;
-  TestNode node(loop, 1);
+  TcpOptions options = TestNode::defaults();
+  options.handshake_time = 2 * to_duration(kElectionTimeout);
+  TestNode node(loop, 1, options);
   const Clock::time_point began = Clock::now();
   BareSocket silent = BareSocket::dial(loop, node.port());
   BareSocket slow = BareSocket::dial(loop, node.port());
   slow.write("tktd");
   REQUIRE(run_until(loop, [&] { return silent.is_closed() && slow.is_closed(); }));
-  CHECK(Clock::now() - began >= to_duration(kElectionTimeout));
+  CHECK(Clock::now() - began >= options.handshake_time);
   CHECK(Clock::now() - began < 10 * to_duration(kElectionTimeout));
   CHECK(node.transport().counters().accepted_connections == 0);
 }

@@ -1,15 +1,15 @@
 #!/usr/bin/python3
 """Nodes with mapped ports, like those of containers. Members and clients reach them through proxies
-at a different address."""
+at a different address, which may be far away."""
 
 from types import SimpleNamespace
 
 from support import isolation
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import curl, ticket
-from support.node import ticketd
+from support.node import spawn, ticketd
 from support.redis_client import redis_cli
-from support.slow_link import SlowLink
+from support.slow_link import DistantLink, SlowLink
 
 # Address of the proxies. The nodes listen on 127.0.0.1.
 OUTSIDE = "127.0.0.2"
@@ -95,6 +95,55 @@ class MappedPorts(ProcessTest):
         self.assert_exit(0, ticketd("status", "--path", node.directory))
         self.assert_exit(0, ticketd("leave", "--path", node.directory))
         self.assertEqual(0, node.wait_exit())
+
+
+class LongRoundTrips(ProcessTest):
+    def setUp(self):
+        self.cluster = self.new_cluster(0, "--election-timeout", 500)
+        key = self.cluster.directory / "key"
+        key.touch(0o600)
+        key.write_text(ticketd("key").out, "ascii")
+        self.key = ["--cluster-key", key]
+
+    def add_distant(self, node_id, round_trip_s, security):
+        """Adds a node that advertises the address of a link with this round trip."""
+        node = self.cluster.add(node_id, advertise=OUTSIDE)
+        node.security = security
+        self.enterContext(DistantLink((OUTSIDE, node.raft_port), (node.host, node.raft_port),
+                                      round_trip_s))
+        return node
+
+    def test_commands_work_if_a_round_trip_is_longer_than_the_election_timeout(self):
+        commands = []
+        for node_id, security in enumerate(([], self.key), 1):
+            node = self.add_distant(node_id, 0.8, security).start()
+            # With three addresses, each has only a third of the time.
+            for words in (["next"], ["get"], ["status", "--peer", f"{node.peer},{node.peer}"]):
+                commands.append(spawn([*words, "--peer", node.peer, *security]))
+        for command in commands:
+            errors = command.communicate(timeout=30)[1]
+            self.assertEqual(0, command.returncode, (command.args, errors))
+
+    def test_a_handshake_that_takes_too_long_is_reported_as_a_timeout(self):
+        for node_id, security in enumerate(([], self.key), 1):
+            node = self.add_distant(node_id, 0.8, security).start()
+            answer = ticketd("status", "--peer", node.peer, "--request-timeout", 300, *security)
+            self.assert_exit(1, answer, "handshake timed out: raise --request-timeout")
+            self.assertNotRegex(answer.err, "--raft-port|TLS|cluster key")
+
+    def test_a_learner_joins_over_tls_if_one_round_trip_fits_into_the_election_timeout(self):
+        first = self.add_distant(1, 0.3, self.key).start()
+        self.add_distant(2, 0.3, self.key).join(first, "--learner")
+
+    def test_recover_notices_a_distant_leader(self):
+        near = self.cluster.add(2)
+        first = self.cluster.add(1, advertise=OUTSIDE)
+        link = self.enterContext(DistantLink((OUTSIDE, first.raft_port),
+                                             (first.host, first.raft_port), 0))
+        near.join(first.start(), "--learner").stop()
+        link.round_trip_s = 0.6
+        self.assert_exit(1, ticketd("recover", "--yes", "--path", near.directory),
+                         "the other members still have a leader")
 
 
 if __name__ == "__main__":

@@ -1,7 +1,10 @@
-"""A TCP proxy with limited bandwidth."""
+"""TCP proxies with limited bandwidth, or with a long round trip."""
 
+import contextlib
+import queue
 import select
 import socket
+import socketserver
 import threading
 import time
 
@@ -111,3 +114,48 @@ class SlowLink:
             self._senders.discard(half)
             del self._other[half], self._callers[half]
             half.close()
+
+
+class _DistantConnection(socketserver.BaseRequestHandler):
+    def handle(self):
+        with contextlib.suppress(OSError), socket.create_connection(self.server.target) as node:
+            replies = threading.Thread(target=self.carry, args=(node, self.request), daemon=True)
+            replies.start()
+            self.carry(self.request, node)
+            replies.join()
+
+    def carry(self, source, target):
+        """Delivers each piece of data, and the end of the stream, half a round trip later."""
+        under_way = queue.SimpleQueue()
+
+        def receive():
+            with contextlib.suppress(OSError):
+                while data := source.recv(65536):
+                    under_way.put((time.monotonic(), data))
+            under_way.put((time.monotonic(), b""))
+
+        threading.Thread(target=receive, daemon=True).start()
+        with contextlib.suppress(OSError):
+            while True:
+                sent, data = under_way.get()
+                time.sleep(max(0, sent + self.server.round_trip_s / 2 - time.monotonic()))
+                if not data:
+                    break
+                target.sendall(data)
+            target.shutdown(socket.SHUT_WR)
+
+
+class DistantLink(socketserver.ThreadingTCPServer):
+    """Forwards connections from `listen` to `target`, and delays the data in both directions."""
+
+    allow_reuse_address = daemon_threads = True
+    request_queue_size = 64
+
+    def __init__(self, listen, target, round_trip_s):
+        super().__init__(listen, _DistantConnection)
+        self.target, self.round_trip_s = target, round_trip_s
+        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
+
+    def __exit__(self, *_):
+        self.shutdown()
+        self.server_close()
