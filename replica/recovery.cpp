@@ -31,23 +31,6 @@ std::optional<std::uint64_t> last_of_unknown(const RecoveryPlan& plan) {
   return plan.beginning - plan.forward - 1;
 }
 
-/// Applies the rest of the log, because even an entry that looks uncommitted here may have been
-/// acknowledged to a client.
-Status apply_rest(const store::Opened& opened, services::StateStore& state_store,
-                  const services::StateMachines& state_machines) {
-  for (const raft::Entry& entry : opened.restored.entries) {
-    if (entry.index <= state_store.position().index) continue;
-    std::unique_ptr<services::Command> command;
-    if (entry.type == raft::EntryType::kCommand) {
-      auto decoded = state_machines.decode(entry.payload.view());
-      if (!decoded) return decoded.error();
-      command = *std::move(decoded);
-    }
-    state_store.apply(entry.index, entry.term, command.get());
-  }
-  return {};
-}
-
 std::vector<services::Record> records_with(std::string_view prefix,
                                            const services::StateStore& state_store) {
   std::vector<services::Record> all;
@@ -150,6 +133,21 @@ raft::Entries entries_of(const RecoveryPlan& plan, const raft::Configuration& al
 }
 
 }  // namespace
+
+Status apply_rest(const store::Opened& opened, services::StateStore& state_store,
+                  const services::StateMachines& state_machines) {
+  for (const raft::Entry& entry : opened.restored.entries) {
+    if (entry.index <= state_store.position().index) continue;
+    std::unique_ptr<services::Command> command;
+    if (entry.type == raft::EntryType::kCommand) {
+      auto decoded = state_machines.decode(entry.payload.view());
+      if (!decoded) return decoded.error();
+      command = *std::move(decoded);
+    }
+    state_store.apply(entry.index, entry.term, command.get());
+  }
+  return {};
+}
 
 std::uint64_t RecoveryPlan::moved(std::uint64_t last) const {
   return last > kLastNumber - forward ? kLastNumber : last + forward;

@@ -16,6 +16,7 @@
 #include "raft/types.h"
 #include "replica/services.h"
 #include "services/records.h"
+#include "services/state_store.h"
 #include "services/ticket/query.h"
 #include "store/lmdb_disk.h"
 #include "store/restoration.h"
@@ -83,6 +84,11 @@ struct RecoveryPlan {
 /// Returns the first entries of the new cluster's log, which carry out the plan. They follow
 /// plan.last_index and have term `term`. `self` becomes the only member and gets a new incarnation.
 store::Founding new_cluster(const RecoveryPlan& plan, raft::Member self, raft::Term term);
+
+/// Applies the rest of the log, because even an entry that looks uncommitted here may have been
+/// acknowledged to a client.
+Status apply_rest(const store::Opened& opened, services::StateStore& state_store,
+                  const services::StateMachines& state_machines);
 
 /// Returns the plan for recovering a node that has this data. Applies all entries of the log to
 /// `records`, even those that may be uncommitted. Fails if the directory belongs to no node, or if

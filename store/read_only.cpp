@@ -37,11 +37,17 @@ Status add_journal(Batch journal, raft::Restored& log) {
 }  // namespace
 
 Status read_directory(const std::string& directory, const services::StateMachines& machines,
-                      const std::function<void(const Opened&, services::Records&)>& use) try {
-  const std::string path = in_directory(directory, kDatabaseFile);
-  if (!verify_database(path, machines)) {
+                      const std::function<void(const Opened&, services::Records&)>& use) {
+  if (!verify_database(in_directory(directory, kDatabaseFile), machines)) {
     return Error{"its database is damaged, or needs a newer ticketd"};
   }
+  return read_verified_directory(directory, use);
+}
+
+Status read_verified_directory(
+    const std::string& directory,
+    const std::function<void(const Opened&, services::Records&)>& use) try {
+  const std::string path = in_directory(directory, kDatabaseFile);
   const Result<Environment::Options> options = options_to_read(path);
   if (!options) return options.error();
   const Environment environment(*options);

@@ -92,11 +92,6 @@ Error BackupReader::unusable(const Error& reason) const {
                ". If your ticketd is older, try again with the version that wrote the backup"};
 }
 
-std::string summary(const store::SnapshotHeader& header) {
-  return replica::machines().summary(header.state.position) + ", log index " +
-         std::to_string(header.state.position.index.value);
-}
-
 std::string origin(const store::BackupPreface& preface) {
   const std::uint64_t now = now_s();
   return "cluster " + hex(preface.cluster_id) + " and was made at " + utc(preface.time_s) + " (" +

@@ -64,8 +64,6 @@ class BackupReader {
   std::optional<store::BackupFile> backup_;
 };
 
-/// Describes the contents, as in "4 sequences, 2 idempotency keys, log index 17".
-std::string summary(const store::SnapshotHeader& header);
 /// Returns the backup's cluster, creation time and ticketd version. The text completes a sentence
 /// that begins with "The backup is from".
 std::string origin(const store::BackupPreface& preface);

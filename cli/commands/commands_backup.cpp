@@ -5,13 +5,13 @@
 #include "base/version.h"
 #include "cli/commands/backup_file.h"
 #include "cli/commands/commands.h"
+#include "cli/commands/contents.h"
 #include "cli/console.h"
 #include "cli/progress.h"
 #include "cli/rpc/local_node.h"
 #include "cli/rpc/member_snapshot.h"
 #include "replica/services.h"
 #include "server/run.h"
-#include "services/series/records.h"
 #include "store/snapshot/backup_format.h"
 #include "store/snapshot/snapshot_format.h"
 
@@ -20,19 +20,15 @@ namespace {
 
 /// Verifies the snapshot by reading it to the end. Returns a summary of its contents.
 Result<std::string> read_rest(store::SnapshotReader& snapshot) {
-  std::uint64_t declared = 0, numbers = 0;
+  Contents contents;
   while (true) {
     const Result<store::Records> block = snapshot.next();
     if (!block) return block.error();
     if (block->empty()) break;
-    for (const services::Record& record : *block) {
-      declared += record.key.front() == series::kSeriesTag ? 1U : 0U;
-      numbers += record.key.front() == series::kLineTag ? 1U : 0U;
-    }
+    for (const services::Record& record : *block) contents.add(record);
   }
-  if (declared == 0) return summary(snapshot.header());
-  return std::to_string(declared) + " series with " + std::to_string(numbers) +
-         (numbers == 1 ? " number, " : " numbers, ") + summary(snapshot.header());
+  const services::Position& position = snapshot.header().state.position;
+  return contents.text(position) + ", log index " + std::to_string(position.index.value);
 }
 
 /// Writes all data from the member to the file. Parses the snapshot at the same time, to verify it.

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "cli/commands/commands.h"
+#include "cli/commands/contents.h"
 #include "cli/console.h"
 #include "cli/progress.h"
 #include "replica/services.h"
@@ -79,12 +80,14 @@ int verify(const VerifyCommand& command) {
                 "' was interrupted, so there is no node to verify: run `ticketd restore` again");
   }
   const store::AsOwner as_owner(path);
-  auto lock = store::DirectoryLock::acquire(path, false);
+  auto lock = store::DirectoryLock::acquire_to_read(path);
   if (!lock) return fail(lock.error());
   if (!*lock) return fail(runs("'" + path + "'", path, "stop it first"));
   const Result<std::string> found = check(path);
   if (!found) return fail(found.error());
-  return print("the data in '" + path + "' is intact: " + *found + "\n");
+  // If a newer ticketd wrote the last entries, only the database can be described.
+  const Result<std::string> contents = contents_of_directory(path);
+  return print("the data in '" + path + "' is intact: " + (contents ? *contents : *found) + "\n");
 }
 
 }  // namespace ticketd::cli

@@ -13,6 +13,7 @@
 #include "cli/rpc/member_snapshot.h"
 #include "replica/services.h"
 #include "server/run.h"
+#include "services/series/records.h"
 #include "services/ticket/command.h"
 #include "services/ticket/import.h"
 #include "services/ticket/records.h"
@@ -48,13 +49,19 @@ Status print_sequences(const MemberSnapshot& member) {
   Result<store::SnapshotReader> snapshot = store::SnapshotReader::open(member, replica::machines());
   if (!snapshot) return snapshot.error();
   Lines lines;
+  bool has_series = false;
   while (true) {
     const Result<store::Records> block = snapshot->next();
     if (!block) return block.error();
-    if (block->empty()) return print_result(lines.end());
-    for (const services::Record& record : *block) lines.add(record);
+    if (block->empty()) break;
+    for (const services::Record& record : *block) {
+      lines.add(record);
+      has_series = has_series || record.key.front() == series::kSeriesTag;
+    }
     if (Status printed = print_result(lines.take()); !printed) return printed;
   }
+  if (has_series) print_note("an export has no series: to save them, use `ticketd backup FILE`");
+  return print_result(lines.end());
 }
 
 /// Imports one batch of sequences. Retries until the deadline, because imports are idempotent.

@@ -29,6 +29,8 @@ namespace {
 
 /// Time limit for checking whether the other members are still running as a cluster.
 constexpr std::chrono::seconds kSearchTime{2};
+/// Time limit for a second check, if a member claims to lead. It may be behind a slow link.
+constexpr std::chrono::seconds kLongSearchTime{10};
 
 std::string others(const replica::RecoveryPlan& plan) {
   std::string text;
@@ -42,13 +44,14 @@ std::string others(const replica::RecoveryPlan& plan) {
 
 /// Fails if the other members may still have a majority, because then the old and the new cluster
 /// would issue the same numbers.
-Status check_others(const replica::RecoveryPlan& plan, const net::Security& security) {
+Status check_others(const replica::RecoveryPlan& plan, const net::Security& security,
+                    std::chrono::seconds time) {
   std::vector<std::string> addresses;
   for (const raft::Member& member : plan.members.members()) {
     if (member.id.node != plan.before.node) addresses.push_back(member.addresses.peer);
   }
   if (addresses.empty()) return {};
-  net::Client client(kSearchTime, security);
+  net::Client client(time, security);
   client.expect_cluster(plan.before.cluster_id);
   const Result<net::Reply> reply = client.call_leader(addresses, net::MembersCall{});
   if (reply && std::holds_alternative<net::MembersReply>(*reply)) {
@@ -80,6 +83,10 @@ Status ask_members(replica::RecoveryPlan& plan, NewerData& newer,
                    "earlier `recover` or `restore`, run `ticketd drop` on this directory, and let "
                    "this node join it. If it is an older cluster, stop it first"};
     }
+    if (status != nullptr && status->role == raft::Role::kLeader &&
+        status->cluster_id == plan.before.cluster_id) {
+      if (Status alone = check_others(plan, security, kLongSearchTime); !alone) return alone;
+    }
     newer.read_member(place, security);
   }
   return newer.add_to(plan);
@@ -107,7 +114,7 @@ std::string described(const replica::RecoveryPlan& plan, const NewerData& newer,
       ".\nThe node's whole log is treated as committed.\n"
       "Every known sequence moves forward (" +
       std::to_string(plan.sequences.size()) + " in total):\n";
-  return text + recovery_preview(plan) + series_preview(plan);
+  return text + recovery_preview(plan) + kLocksAndTree + series_preview(plan);
 }
 
 int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, const Numbers& floors, NewerData& newer,
@@ -116,7 +123,7 @@ int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, const Num
   if (!plan) return fail(plan.error());
   Status possible = set_floors(*plan, floors);
   if (possible) possible = newer.add_to(*plan);
-  if (possible) possible = check_others(*plan, security);
+  if (possible) possible = check_others(*plan, security, kSearchTime);
   if (possible) possible = ask_members(*plan, newer, security);
   if (!possible) return fail("nothing was changed: " + possible.error().message);
   print_note(described(*plan, newer, command.directory));
@@ -125,7 +132,7 @@ int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, const Num
     return fail("nothing was changed: " + recovered.error().message);
   }
   const raft::Member* self = plan->members.find_node(plan->before.node);
-  print_note(command.directory.commands.new_cluster(self->addresses.peer,
+  print_note(command.directory.commands.new_cluster(address_to_join(self->addresses.peer),
                                                     ids_besides(plan->members, plan->before.node)) +
              "Make a new backup as soon as the node runs. Earlier backups do not know of this\n"
              "jump, so restoring one of them could repeat numbers.\n" +

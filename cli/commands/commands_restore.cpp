@@ -31,6 +31,10 @@ constexpr std::uint64_t kClockSkewS = 60;
 /// --forward auto needs traffic statistics for at least a full day, so that they include the
 /// busiest hours.
 constexpr std::uint64_t kDayS = 86'400;
+/// --forward auto for a backup without sequences. A sequence may have been started after the
+/// backup, at a rate that no statistics show. A million numbers per second take 11 days to get this
+/// far, and the numbers stay exact in JavaScript.
+constexpr std::uint64_t kForwardWithoutSequences = 1'000'000'000'000;
 
 Status check_directory(const Directory& directory) {
   const std::string& path = directory.path;
@@ -50,8 +54,23 @@ struct Forward {
   std::string reason;
 };
 
-Result<Forward> forward_of(const RestoreCommand& command, const store::BackupPreface& preface) {
+/// Returns true if the only sequence is the unnamed one, and only recoveries have moved it.
+bool has_no_used_sequence(const replica::RecoveryPlan& unmoved) {
+  return unmoved.sequences.size() == 1 && unmoved.sequences.front().last == unmoved.beginning;
+}
+
+/// `unmoved` is the plan for --forward 0.
+Result<Forward> forward_of(const RestoreCommand& command, const store::BackupPreface& preface,
+                           const replica::RecoveryPlan& unmoved) {
   if (command.forward) return Forward{*command.forward, ""};
+  if (has_no_used_sequence(unmoved)) {
+    const std::uint64_t estimate =
+        replica::forward_after(now_s() - std::min(now_s(), preface.time_s), preface.busiest_minute);
+    return Forward{std::max(kForwardWithoutSequences, estimate),
+                   "No sequence is in use in this backup, and series and locks do not move. The\n"
+                   "distance is so large in case a sequence was first used after the backup.\n"
+                   "To start a new sequence lower later, use `ticketd import --never-used`.\n"};
+  }
   if (preface.counted_s < kDayS) {
     return Error{"--forward auto needs a full day of statistics, and this backup has only " +
                  span(preface.counted_s) +
@@ -132,12 +151,11 @@ std::string described(const replica::RecoveryPlan& plan, const store::BackupPref
          "If a sequence has advanced further than that since the backup, it will repeat numbers.\n"
          "To prevent this, give the last numbers of such sequences with --floor LIST.\n" +
          newer.report() +
-         "Sequential names of ZooKeeper nodes always continue from the backup,\n"
-         "and may repeat. Make a new backup right after the restore.\n\n"
+         "Make a new backup right after the restore.\n\n"
          "Named sequences that are not in the backup will start at " +
          std::to_string(plan.beginning) + ". The others move forward (" +
          std::to_string(plan.sequences.size()) + " in total):\n" + recovery_preview(plan) +
-         series_preview(plan);
+         kLocksAndTree + series_preview(plan);
 }
 
 raft::Member self_of(const RestoreCommand& command) {
@@ -167,20 +185,25 @@ Status write_node(const RestoreCommand& command, const BackupReader& backup,
   return replica::restore(std::move(**lock), options, *snapshot, plan, self_of(command));
 }
 
-Result<replica::RecoveryPlan> plan_of(const RestoreCommand& command, const BackupReader& backup,
-                                      std::uint64_t forward) {
+/// Returns the plan, and the distance that it uses.
+Result<std::pair<replica::RecoveryPlan, Forward>> plan_of(const RestoreCommand& command,
+                                                          const BackupReader& backup) {
   const Result<Numbers> floors = read_floor_file(command.floor);
   if (!floors) return floors.error();
   Result<store::SnapshotReader> snapshot = backup.snapshot();
   if (!snapshot) return snapshot.error();
-  if (Status possible = replica::check_forward(snapshot->header(), forward); !possible) {
+  auto plan = replica::plan_restoration(*snapshot, 0);
+  if (!plan) return backup.unusable(plan.error());
+  Result<Forward> forward = forward_of(command, backup.preface(), *plan);
+  if (!forward) return forward.error();
+  if (Status possible = replica::check_forward(snapshot->header(), forward->numbers); !possible) {
     return possible.error();
   }
-  auto plan = replica::plan_restoration(*snapshot, forward);
-  if (!plan) return backup.unusable(plan.error());
+  plan->forward = forward->numbers;
+  plan->beginning += forward->numbers;
   if (Status set = set_floors(*plan, *floors); !set) return set.error();
   plan->before.cluster_id = backup.preface().cluster_id;
-  return plan;
+  return std::pair(*std::move(plan), *std::move(forward));
 }
 
 }  // namespace
@@ -194,23 +217,26 @@ int restore(const RestoreCommand& command, const net::Security& security) {
   }
   const auto backup = BackupReader::open(command.file);
   if (!backup) return fail(backup.error());
-  const Result<Forward> forward = forward_of(command, (*backup)->preface());
-  if (!forward) return fail(forward.error());
-  auto plan = plan_of(command, **backup, forward->numbers);
-  if (!plan) return fail(plan.error());
-  NewerData newer(plan->before.cluster_id, path, command.file);
-  if (Status added = newer.add_to(*plan); !added) return fail(added.error());
-  if (Status gone = check_old_cluster_is_gone(*plan, newer, security); !gone)
+  auto planned = plan_of(command, **backup);
+  if (!planned) return fail(planned.error());
+  auto& [plan, forward] = *planned;
+  NewerData newer(plan.before.cluster_id, path, command.file);
+  if (Status added = newer.add_to(plan); !added) return fail(added.error());
+  if (Status gone = check_old_cluster_is_gone(plan, newer, security); !gone)
     return fail(gone.error());
-  print_note(described(*plan, (*backup)->preface(), *forward, newer, command.directory));
+  print_note(described(plan, (*backup)->preface(), forward, newer, command.directory));
   if (Status agreed = ask_to_go_ahead(command.yes); !agreed) return fail(agreed.error());
-  if (Status written = write_node(command, **backup, *plan); !written) {
+  if (Status written = write_node(command, **backup, plan); !written) {
     return fail(Error{"nothing was restored: " + written.error().message});
   }
   const SuggestedCommands& commands = command.directory.commands;
-  print_note(commands.new_cluster(self_of(command).addresses.peer,
-                                  ids_besides(plan->members, command.id)) +
-             how_to_resume(*plan, commands));
+  const std::string own = self_of(command).addresses.peer;
+  if (server::is_wildcard(own)) {
+    print_note("Other nodes cannot reach " + own +
+               ", so this node needs --advertise HOST or a --cluster list.");
+  }
+  print_note(commands.new_cluster(address_to_join(own), ids_besides(plan.members, command.id)) +
+             how_to_resume(plan, commands));
   return print("restored: start the node with `" + commands.start() +
                "`, then let the other nodes join this new cluster\n");
 }

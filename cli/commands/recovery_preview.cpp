@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/escaped.h"
+#include "server/join/advertised.h"
 
 namespace ticketd::cli {
 namespace {
@@ -37,6 +38,10 @@ class MovementList {
 };
 
 }  // namespace
+
+std::string address_to_join(const std::string& own) {
+  return server::is_wildcard(own) ? "HOST" + own.substr(own.rfind(':')) : own;
+}
 
 std::string recovery_preview(const replica::RecoveryPlan& plan) {
   MovementList usual("");

@@ -9,6 +9,15 @@
 
 namespace ticketd::cli {
 
+/// What happens to locks and to the ZooKeeper tree, even if the data has none.
+inline constexpr const char* kLocksAndTree =
+    "Locks, even those first used after this data, continue with higher fencing numbers if this\n"
+    "machine's clock is right. A holder that this data does not know may still be running.\n"
+    "ZooKeeper sessions end. Sequential names continue from this data, and may repeat.\n";
+
+/// Returns `own` for use in a suggested `ticketd join`, with HOST in place of a wildcard address.
+std::string address_to_join(const std::string& own);
+
 /// Returns one line for each sequence, up to a limit. Sequences that need the operator's attention
 /// are listed last.
 std::string recovery_preview(const replica::RecoveryPlan& plan);

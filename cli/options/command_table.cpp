@@ -71,10 +71,10 @@ may have changed its data. This command also finds silent data corruption.
   ticketd verify --path store2
 )"},
     {CommandName::kBackup, "backup", "FILE", "write the state of a running cluster to a file",
-     R"(Writes all series, sequences, idempotency keys and the ZooKeeper tree, as of the start of
-the command, while the cluster keeps running. FILE is replaced only once the new backup is complete
-and on disk. Use - for standard output. With --verify, the command compares an existing backup
-with its hashes instead, and prints when it was made.
+     R"(Writes all series, sequences, idempotency keys, locks and the ZooKeeper tree, as of the
+start of the command, while the cluster keeps running. FILE is replaced only once the new backup is
+complete and on disk. Use - for standard output. With --verify, the command compares an existing
+backup with its hashes instead, and prints when it was made.
 
   ticketd backup /var/backups/tickets
   ticketd backup --verify /var/backups/tickets
@@ -91,6 +91,9 @@ others join it. Nothing is restored while anything listens at the address of a m
 cluster, except an empty node that waits for data. If a data directory or a backup next to --path
 or FILE has higher numbers, --forward counts from those.
 
+If you use no sequences, but only series, locks or the ZooKeeper tree, auto always works. It then
+moves by 10^12, in case a sequence was first used after the backup.
+
   ticketd restore tickets --path store1 --id 1 --forward auto
   ticketd restore tickets --path store1 --id 1 --forward 5000000 --floor invoices.tsv
 
@@ -101,7 +104,7 @@ until `ticketd series resume`.
     {CommandName::kExport, "export", "", "print all sequences with their last numbers",
      R"(Prints a line for every sequence, as of one moment: its key, a tab, and the last number
 issued. The unnamed sequence comes first, with an empty key. Control characters, backslashes and
-bytes that are not UTF-8 are printed as \xHH.
+bytes that are not UTF-8 are printed as \xHH. Series are not exported: use `ticketd backup`.
 
   ticketd export > numbers.tsv
 )"},

@@ -135,7 +135,8 @@ RestoreCommand restore_command(Values& values) {
   if (!given.has("forward")) {
     values.wrong(
         "restore needs --forward N, with N high enough to skip all numbers issued since the "
-        "backup. To estimate N from the backup's age, use --forward auto");
+        "backup. To estimate N from the backup's age, use --forward auto. If you use only series, "
+        "give auto too");
   } else if (values.text("forward") != "auto") {
     command.forward = values.number("forward");
   }

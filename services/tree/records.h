@@ -141,6 +141,8 @@ std::string child_name(const services::Record& record, std::string_view prefix);
 inline constexpr std::string_view kSessionsPrefix = "ts";
 std::uint64_t session_in(std::string_view session_key);
 inline constexpr std::string_view kUnusedPrefix = "tu";
+/// The prefix of every node_key().
+inline constexpr std::string_view kNodesPrefix = "tn";
 
 std::string encode(const Node& node);
 std::string encode(const Session& session);

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Backups of a running cluster, and clusters that are restored from them."""
 
+import shutil
 import unittest
 from pathlib import Path
 
@@ -59,7 +60,8 @@ class Backups(ProcessTest):
                 load.wait_done(scaled(300, at_least=30))
                 checked = self.assert_exit(0, ticketd("backup", "--verify", backup))
                 self.assertRegex(checked.out,
-                                 "is intact: 1 sequence, .*\nit is from cluster .* ago")
+                                 "is intact: 1 sequence, .* 2 ZooKeeper nodes, .*\n"
+                                 "it is from cluster .* ago")
         self.assertEqual([], load.violations())
         given = {operation.value for operation in load.history() if operation.outcome == DONE}
         self.assertGreater(cluster.leader().status()["last_backup"], 0)
@@ -136,6 +138,25 @@ class Backups(ProcessTest):
                                            "--forward", "auto"))
         self.assert_exit(0, again, "twice as busy as\nthe busiest recorded minute .42 numbers")
         node.rejoin()
+
+    def test_a_cluster_without_sequences_is_restored_with_auto_on_its_first_day(self):
+        cluster = self.new_cluster(1)
+        node, backup = cluster[1], cluster.directory / "backup"
+        for words in (["series", "create", "invoices"], ["series", "take", "invoices", "a"],
+                      ["backup", backup]):
+            self.assert_exit(0, node.ticketd(*words))
+        lost = int(node.ticketd("next", "--count", 1000000).out.split("-")[1])
+        node.stop()
+        shutil.rmtree(node.directory)
+
+        node, restored = self.restore(cluster, backup, "--forward", "auto")
+        self.assert_exit(0, restored, "(?s)by 1000000000000.*first used after the backup.*Locks")
+        # The jump itself does not count as use, so a second rehearsal works too.
+        self.assert_exit(0, node.rejoin().ticketd("backup", backup, "--request-timeout", "15s"))
+        self.assertGreater(ticket(node), lost)
+        node.stop()
+        self.assert_exit(0, self.restore(cluster, backup, "--forward", "auto")[1],
+                         "moves forward by 1000000000000")
 
     def test_exported_sequences_can_be_imported(self):
         cluster = self.new_cluster(1)

@@ -4,6 +4,7 @@ disks."""
 
 import os
 import pty
+import signal
 import tempfile
 import unittest
 from pathlib import Path
@@ -11,7 +12,7 @@ from pathlib import Path
 from support import isolation
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import curl, ticket
-from support.node import spawn, ticketd
+from support.node import LEADING, spawn, ticketd
 
 # A node reserves a tenth of --db-size on disk, and that must fit on the small test disk.
 SMALL = ("--db_size", 64)
@@ -152,6 +153,45 @@ class Verify(ProcessTest):
             file.truncate(3 * 4096)
         self.assert_exit(1, self.verify(), "data.mdb is damaged.*join --replace")
         self.assert_exit(1, ticketd("--path", self.node.directory), "data.mdb is damaged")
+
+    def test_summaries_name_series_and_locks_even_if_only_the_journal_has_them(self):
+        for words in (["series", "create", "invoices"], ["series", "take", "invoices", "a"]):
+            self.assert_exit(0, self.node.ticketd(*words))
+        taken = curl("-X", "POST", f"{self.node.url}lock/job?owner=me&ttl=1h")
+        self.assertEqual(200, taken.status, taken.text)
+        contents = "1 series with 1 number, 1 sequence, 0 idempotency keys, 1 held lock, "
+        self.node.kill()
+        self.assertIn(contents, self.assert_exit(0, self.verify()).out)
+        self.node.rejoin()
+        self.assertIn(contents, self.node.ticketd("backup", self.cluster.directory / "backup").out)
+        self.assert_exit(0, self.node.ticketd("export"), "has no series.*ticketd backup")
+
+    def test_a_starting_node_waits_for_a_command_that_reads_its_directory(self):
+        for command in ("verify", "status"):
+            self.node.stop()
+            reader = self.stopped_with_the_lock(command)
+            self.node.rejoin(wait=False).wait_line("waiting for a command that is reading")
+            reader.send_signal(signal.SIGCONT)
+            reader.communicate(timeout=30)
+            self.node.wait_line(LEADING)
+
+    def stopped_with_the_lock(self, command):
+        """Runs the command until it can be paused while it has locked the directory."""
+        lock = self.node.directory / "lock"
+
+        def attempt():
+            process = spawn([command, "--path", self.node.directory])
+            while process.poll() is None:
+                if lock.read_text("ascii").startswith(f"{process.pid}\n"):
+                    os.kill(process.pid, signal.SIGSTOP)
+                    os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+                    if f":{lock.stat().st_ino} " in Path("/proc/locks").read_text("ascii"):
+                        return process
+                    os.kill(process.pid, signal.SIGCONT)
+                    break
+            process.communicate()
+            return None
+        return wait_until(attempt, f"`{command}` to be paused with the lock")
 
     def test_the_verify_command_fails_while_the_node_runs(self):
         self.assert_exit(1, self.verify(), rf"\b{self.node.process.pid}\b.*stop it first")

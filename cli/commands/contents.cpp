@@ -1,0 +1,74 @@
+#include "cli/commands/contents.h"
+
+#include <cstddef>
+
+#include "replica/recovery.h"
+#include "replica/services.h"
+#include "services/lock/encoding.h"
+#include "services/lock/records.h"
+#include "services/series/records.h"
+#include "services/tree/records.h"
+#include "store/read_only.h"
+
+namespace ticketd::cli {
+namespace {
+
+constexpr std::size_t kRecordsCountedAtOnce = 1'000;
+/// The root and the nodes of /zookeeper are not counted, because every recovery creates them.
+constexpr std::uint64_t kBuiltInTreeNodes = 4;
+
+std::string count_of(std::uint64_t count, const std::string& noun) {
+  return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
+}
+
+Result<std::string> contents_after_log(const store::Opened& opened, services::Records& records) {
+  // The database of a node that was killed may be far behind its log.
+  services::StateStore state(records, opened.applied.position);
+  const Status applied = replica::apply_rest(opened, state, replica::machines());
+  if (!applied) return applied.error();
+  Contents contents;
+  services::Range range{"", "", kRecordsCountedAtOnce};
+  for (auto page = state.list(range); !page.empty(); page = state.list(range)) {
+    for (const services::Record& record : page) contents.add(record);
+    range.after = page.back().key;
+  }
+  return contents.text(state.position()) + ", and the log up to entry " +
+         std::to_string(opened.restored.last_index.value);
+}
+
+}  // namespace
+
+void Contents::add(const services::Record& record) {
+  const std::string& key = record.key;
+  if (key.front() == series::kSeriesTag) ++series_;
+  if (key.front() == series::kLineTag) ++numbers_;
+  if (key.starts_with(tree::kNodesPrefix)) ++tree_nodes_;
+  if (key.starts_with(lock::kLockPrefix)) {
+    const auto stored = lock::decode_lock(record.value);
+    if (stored && stored->holder) ++held_locks_;
+  }
+}
+
+std::string Contents::text(const services::Position& position) const {
+  std::string text;
+  if (series_ > 0) {
+    text = std::to_string(series_) + " series with " + count_of(numbers_, "number") + ", ";
+  }
+  text += replica::machines().summary(position);
+  if (held_locks_ > 0) text += ", " + count_of(held_locks_, "held lock");
+  if (tree_nodes_ > kBuiltInTreeNodes) {
+    text += ", " + count_of(tree_nodes_ - kBuiltInTreeNodes, "ZooKeeper node");
+  }
+  return text;
+}
+
+Result<std::string> contents_of_directory(const std::string& path) {
+  Result<std::string> text = Error{};
+  const Status read = store::read_verified_directory(
+      path, [&text](const store::Opened& opened, services::Records& records) {
+        text = contents_after_log(opened, records);
+      });
+  return read ? text : read.error();
+}
+
+}  // namespace ticketd::cli

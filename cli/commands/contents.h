@@ -1,0 +1,31 @@
+// Describes what a backup or a data directory contains.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/result.h"
+#include "services/records.h"
+#include "services/state_store.h"
+
+namespace ticketd::cli {
+
+/// Counts the records of a state. Call add() for each record, and then text().
+class Contents {
+ public:
+  void add(const services::Record& record);
+  /// Returns a text such as "1 series with 5 numbers, 4 sequences, 2 idempotency keys, 1 held
+  /// lock". Series, locks and ZooKeeper nodes are named only if there are any.
+  std::string text(const services::Position& position) const;
+
+ private:
+  std::uint64_t series_ = 0;
+  std::uint64_t numbers_ = 0;
+  std::uint64_t held_locks_ = 0;
+  std::uint64_t tree_nodes_ = 0;
+};
+
+/// Describes the state after the last entry of a stopped node's log. Requires a verified directory.
+Result<std::string> contents_of_directory(const std::string& path);
+
+}  // namespace ticketd::cli
