@@ -54,6 +54,7 @@ Result<std::unique_ptr<MemberSnapshot>> MemberSnapshot::take(RpcClient& rpc,
 }
 
 Status MemberSnapshot::begin(raft::Index at_least) {
+  rpc_.renew();
   const auto status = expect<net::StatusReply>(rpc_.call(address_, net::StatusCall{}, 1));
   if (!status) return status.error();
   counted_s_ = longest_uptime_s(*status);

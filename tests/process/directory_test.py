@@ -176,7 +176,7 @@ class Verify(ProcessTest):
             self.node.wait_line(LEADING)
 
     def stopped_with_the_lock(self, command):
-        """Runs the command until it can be paused while it has locked the directory."""
+        """Returns a paused run of the command that holds the lock. May take several runs."""
         lock = self.node.directory / "lock"
 
         def attempt():
