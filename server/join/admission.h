@@ -61,7 +61,7 @@ Result<Admission> ask_for_admission(store::LmdbDisk& disk, const raft::Addresses
 /// the disk again. A node that was removed in the meantime does not ask to rejoin. Rejoining would
 /// undo the removal, or displace another node that now has the same id.
 Result<Admission> ask_for_readmission(store::LmdbDisk& disk, const raft::Addresses& addresses,
-                                      const RunBlocking& run_blocking,
-                                      const PeerSecurity& security, std::chrono::milliseconds time);
+                                      const RunBlocking& run_blocking, const PeerSecurity& security,
+                                      std::chrono::milliseconds time);
 
 }  // namespace ticketd::server
