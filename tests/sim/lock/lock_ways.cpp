@@ -96,10 +96,16 @@ Ways lock_ways(Simulation& simulation, LockCalls& calls, const LockModel& model)
   add("a wait for a held lock", kSpace, [unused] {
     return LockCall{lock::Take{"way", unused(), 1, 1}};
   });
+  const auto taken_last = std::make_shared<std::string>();
   add("a take of a free lock", kSpace,
-      [unused, random = stream(simulation.plan.seed, "ways of locks")]() mutable {
-        return LockCall{lock::Take{unused(), "a", random.between(1, kWayTtlMsMax)}};
+      [unused, taken_last, random = stream(simulation.plan.seed, "ways of locks")]() mutable {
+        *taken_last = unused();
+        return LockCall{lock::Take{*taken_last, "a", random.between(1, kWayTtlMsMax)}};
       });
+  add("a release by the holder", kChange, [&simulation, &model, taken_last] {
+    const auto view = model.view(*taken_last, simulation.oracle.reference.last().value);
+    return LockCall{lock::Release{*taken_last, "a", std::max<std::uint64_t>(view.number, 1)}};
+  });
   add("a renewal", kChange, [number] { return LockCall{lock::Renew{"way", "a", number(), 1}}; });
   ways.push_back(await_sweeps(simulation, ways.back()));
   add("a release", kChange, [] { return LockCall{lock::Release{"way", "b", 1}}; });

@@ -93,6 +93,8 @@ Ways TreeWays::all() {
                {tree::Create{"/way/", "", {}, kEphemeral, true, 0}}),
       changing("a write of data", Need::kSpace, {write}),
       changing("a write of an ACL", Need::kSpace, {tree::SetAcl{"/way", {}, tree::kAnyVersion}}),
+      changing("a create of the znode that is deleted", Need::kSpace,
+               {tree::Create{"/gone", "", {}, kPersistent, false, 0}}),
       changing("a deletion of a znode", Need::kChange, {deletion}),
       changing("a check of a version", Need::kChange, {check}),
       changing("a write between a check and a deletion", Need::kSpace, {check, write, deletion}),
