@@ -38,7 +38,8 @@ class Reader {
       }
       if (argument.size() < 2 || argument.front() != '-') {
         if (is_lock() && words_.size() == 2) {
-          return Error{"put -- before the command: ticketd lock NAME -- " + escaped(argument)};
+          return Error{"put -- before the command '" + escaped(argument) +
+                       "': ticketd lock NAME -- COMMAND ..."};
         }
         add_word(at_);
         continue;

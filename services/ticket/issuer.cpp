@@ -23,7 +23,7 @@ void explain_beginning(const Request& request, std::uint64_t beginning, Waiter& 
     if (refusal != nullptr && refusal->why == Reason::kBehind) {
       refusal->message += ". Since a recovery or a restore, new sequences start at " +
                           std::to_string(beginning) +
-                          ". If this name was never used, run `ticketd import --never-used`";
+                          ". If this name was never used, run `ticketd import --never-used FILE`";
     }
     done(std::move(answer));
   };
