@@ -2,18 +2,23 @@
 """When an operator has to act, messages give the reason and a command that works."""
 
 import os
+import re
 import shutil
 import tempfile
 import unittest
 from pathlib import Path
 
-from support import isolation
+from support import advice, isolation
+from support.advice import follow, follow_to_start, follows
+from support.attempts import Attempts, Fate
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import curl, ticket
-from support.node import ticketd
+from support.node import VOTER, ticketd
+from support.redis_client import redis_cli
 
 IS_ROOT = os.getuid() == 0
-NO_PRIVATE_MOUNTS = isolation.enter_namespaces(mounts=True)
+# In a private network, a command that falls back to the default port cannot reach a real node.
+NO_NAMESPACES = isolation.enter_namespaces(network=True, mounts=True)
 
 # AS_NOBODY runs a command as another user. The command is killed when this process dies.
 NOBODY = 65534
@@ -21,6 +26,26 @@ AS_NOBODY = ("setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-group
              "setpriv", "--pdeathsig", "KILL", "--")
 # A loopback address on which no node of these tests listens.
 ELSEWHERE = "127.0.0.99"
+OLD_BACKUP = Path(__file__).parent / "backups" / "format-1"
+
+# Commands in messages that no test of this file runs: the reason, and the commands by source.
+NOT_FOLLOWED = {
+    "the message only mentions the command": {
+        "commands_lock": "lock", "commands_restore": "restore", "number_list": "list",
+        "principal": "import", "recovery_preview": "import"},
+    "backup_test.py repeats the restore": {
+        "commands_drop_verify": "restore", "lmdb_disk": "restore"},
+    "durability_test.py runs it after a power cut": {"admission": "recover"},
+    "upgrade_test.py runs it": {"membership": "upgrade"},
+    "the tests of series run it": {
+        "commands_series": "series void", "series": "series list",
+        "refusals": "series create, series continue, series list"},
+    "the data is damaged or lost": {
+        "founding": "drop", "lmdb_disk": "drop", "peers": "drop, join", "schema": "drop",
+        "suggested_commands": "drop", "verify": "drop, join"},
+    "a node must be killed in the middle of its admission": {"commands_leave": "remove"},
+    "the advice comes after a minute": {"warnings": "remove"},
+}
 
 
 @unittest.skipUnless(IS_ROOT, "only root can run commands as another user")
@@ -74,7 +99,7 @@ class ClosedDirectory(ProcessTest):
         self.assertEqual(2, ticket(self.node))
 
 
-@unittest.skipIf(NO_PRIVATE_MOUNTS, NO_PRIVATE_MOUNTS)
+@unittest.skipIf(NO_NAMESPACES, NO_NAMESPACES)
 class SmallVolume(ProcessTest):
     def node_on_disk_of(self, megabytes):
         disk = Path(tempfile.mkdtemp(prefix="ticketd-test-"))
@@ -142,6 +167,7 @@ class CopiedDirectory(ProcessTest):
         self.copy = self.cluster.directory / "copy"
         shutil.copytree(self.node.directory, self.copy)
 
+    @follows(replica_host="drop, join")
     def test_a_member_with_outdated_data_logs_instructions_for_rejoining(self):
         self.node.rejoin()
         for _ in range(20):
@@ -153,11 +179,9 @@ class CopiedDirectory(ProcessTest):
         for _ in range(2):
             self.node.rejoin(wait=False)
             self.assertEqual(1, self.node.wait_exit())
-            contact = self.node.wait_line(r"old copy.*`ticketd drop`.*`ticketd join (\S+) "
-                                          rf"--replace --id {self.node.id}`")[1]
-        self.assert_exit(0, ticketd("drop", "--yes", "--path", self.node.directory))
-        member = next(node for node in self.cluster.running if node.peer == contact)
-        self.node.join(member, "--replace")
+            message = self.node.wait_line("old copy.*")[0]
+        self.assert_exit(0, follow(message, "drop", node=self.node))
+        follow_to_start(message, "join", self.node)
         self.cluster.wait_voters(1, 2, 3)
 
     def test_one_node_exits_if_two_nodes_run_with_copies_of_the_same_data(self):
@@ -175,17 +199,192 @@ class CopiedDirectory(ProcessTest):
 
 
 class LostMajority(ProcessTest):
+    @follows(membership="recover")
     def test_removing_a_member_without_a_majority_suggests_the_recover_command(self):
         cluster = self.new_cluster(2)
         cluster[2].kill()
-        self.assert_exit(1, cluster[1].ticketd("remove", 2, "--request-timeout", 500),
-                         "majority.*`ticketd recover --help`")
+        refused = cluster[1].ticketd("remove", 2, "--request-timeout", 500)
+        self.assert_exit(1, refused, "majority")
+        self.assertIn("--forward", self.assert_exit(0, follow(refused.err, "recover")).out)
 
 
 class HostNames(ProcessTest):
     def test_a_node_warns_about_a_host_name_that_clients_may_reject(self):
         node = self.new_cluster().add(1, advertise="tickets_1.example").start()
         node.wait_line("tickets_1.example contains '_'.*--advertise HOST")
+
+
+@unittest.skipIf(NO_NAMESPACES, NO_NAMESPACES)
+class NamedCommands(ProcessTest):
+    """Each test provokes messages, runs their commands, and checks that the problem is gone."""
+
+    def setUp(self):
+        # The path needs quotes. A recovered node delays its first requests by 4 s.
+        self.cluster = self.new_cluster(0, "--request-timeout", "15s", "--db-size", 20)
+        self.node = self.cluster.add(1, directory=self.cluster.directory / "it's here", redis=True)
+        self.file = self.cluster.directory / "file"
+
+    def refusal(self, node, *words):
+        """Returns the error message of a command for the node's directory."""
+        answer = ticketd(*words, "--path", node.directory)
+        self.assertNotEqual(0, answer.code, answer)
+        return answer.err
+
+    def status_page(self):
+        page = curl("-H", "Accept: text/html", self.node.url + "status")
+        return re.sub("</?code>", "`", page.text)
+
+    def obey(self, message, beginning, **keywords):
+        return self.assert_exit(0, follow(message, beginning, **keywords))
+
+    def restore(self, node, backup):
+        return ticketd(*node.command_line("restore", backup, "--id", 1, "--forward", 9, "--yes"))
+
+    def test_every_command_in_a_message_is_followed_or_has_a_reason(self):
+        excused = set().union(*(advice.pairs(each) for each in NOT_FOLLOWED.values()))
+        self.assertEqual(advice.in_sources(), advice.claimed | excused)
+
+    @follows(suggested_commands="start", warnings="backup", replies_unsupported="list",
+             commands_leave="drop", leader_calls="drop")
+    def test_a_cluster_from_its_start_to_its_end(self):
+        for deletion in (["leave"], ["remove", 1]):
+            follow_to_start(ticketd(cwd=self.cluster.directory).err, "start", self.node)
+            self.assertEqual("0\n", self.node.ticketd("next", "orders").out)
+            message = self.refusal(self.node, *deletion)
+            self.node.stop()
+            self.obey(message, "drop", node=self.node)
+        self.node.start().ticketd("next", "orders")
+        listed = self.obey(redis_cli(self.node, "KEYS", "*"), "list", node=self.node)
+        self.assertIn("orders", listed.out)
+        self.obey(self.status_page(), "backup", node=self.node, FILE=self.file)
+        wait_until(lambda: "ticketd backup" not in self.status_page(), "the end of the warning")
+
+    @follows(options="join", admission="leave", commands_drop_verify="leave",
+             commands_client="drop", suggested_commands="join", membership="join")
+    def test_members_come_and_go(self):
+        second, contact = self.cluster.add(2), self.node.start().peer
+        follow_to_start(ticketd("join").err, "join", second, HOST_PORT=contact, ID=2)
+        self.cluster.wait_voters(1, 2)
+        removed = self.assert_exit(0, self.node.ticketd("remove", 2))
+        second.wait_exit()
+        dropped = self.obey(removed.out, "drop", node=second)
+        follow_to_start(dropped.err, "join", second, HOST_PORT=contact, ID=2)
+        self.cluster.wait_voters(1, 2)
+        self.obey(self.refusal(second, "drop"), "leave")
+        second.wait_exit()
+        second.join(self.node)
+        third = self.cluster.add(3)
+        follow_to_start(redis_cli(self.node, "RAFT.ADDVOTER", 3, third.peer), "join", third)
+        third.wait_line(VOTER)
+        second.stop()
+        message = self.refusal(second, "join", contact, "--id", 2, "--learner")
+        self.obey(message, "leave", node=second)
+        second.join(self.node, "--learner")
+
+    @follows(commands_restore="drop, join, recover", commands_recover="drop", old_members="drop")
+    def test_a_restore_that_is_not_needed(self):
+        others = [self.cluster.add(2).join(self.node.start()), self.cluster.add(3).join(self.node)]
+        self.assert_exit(0, self.node.ticketd("backup", self.file))
+        self.node.stop()
+        self.cluster.leader()
+        self.obey(self.restore(self.node, self.file).err, "drop")
+        follow_to_start(self.restore(self.node, self.file).err, "join", self.node, ID=1)
+        self.cluster.wait_voters(1, 2, 3)
+        for node in others:
+            node.kill()
+        wait_until(lambda: self.node.status()["leader"] is None, "the loss of the leader")
+        message = self.restore(self.cluster.add(4), self.file).err
+        self.node.stop()
+        recovered = self.obey(message, "recover", node=self.node)
+        self.node.rejoin().wait_line("leader in term")
+        self.obey(self.refusal(others[0], "recover", "--yes"), "drop", node=others[0])
+        follow_to_start(recovered.out + recovered.err, "join", others[0])
+        others[1].rejoin()
+        message = self.node.wait_line("stop node 3 .*")[0]
+        others[1].kill()
+        self.obey(message, "drop", node=others[1])
+        self.cluster.wait_voters(1, 2)
+
+    @follows(commands_resume="upgrade, series resume", state_machine="upgrade", view="upgrade",
+             issuer="import")
+    def test_old_data_gets_new_features(self):
+        restored = self.assert_exit(0, self.restore(self.node, OLD_BACKUP))
+        self.node.rejoin("--hold-format")
+        for message in (self.refusal(self.node, "series", "create", "s"),
+                        self.node.ticketd("status").out, restored.err):
+            self.obey(message, "upgrade", node=self.node)
+        self.obey(restored.err, "series resume --all")
+        self.assert_exit(0, self.node.ticketd("series", "create", "s"))
+        self.assertEqual("1\n", self.node.ticketd("series", "take", "s", "a").out)
+        self.file.write_text("new\t3\n", encoding="utf-8")
+        refused = curl("-X", "PUT", "-d", "3", self.node.url + "seq/new")
+        self.obey(refused.text, "import", node=self.node, FILE=self.file)
+        self.assertEqual("4\n", self.node.ticketd("next", "new").out)
+
+    @follows(reads="series create", words="series resume", series="series resume",
+             commands_resume="series check", options_series="series list")
+    def test_series_with_names_that_need_care(self):
+        names = ("two words", "it's $HOME; *", "-dash", "back\\slash", "new\nline")
+
+        def take(name, reference):
+            return ticketd("series", "--peer", self.node.peer, "take", "--", name, reference)
+        self.node.start()
+        for name in names:
+            self.obey(take(name, "a").err, "series create", node=self.node)
+            self.assertEqual("1\n", take(name, "a").out)
+        self.node.stop()
+        self.assert_exit(0, ticketd(*self.node.command_line("recover", "--yes")))
+        self.node.rejoin()
+        self.file.write_text("reference,number\nb,2\n", encoding="utf-8")
+        for name in names:
+            message = take(name, "c").err
+            resumed = self.obey(message, "series resume", node=self.node, FILE=self.file)
+            self.assertEqual("3\n", take(name, "c").out)
+            self.assertIn("issued but unused: 1 ",
+                          follow(resumed.err, "series check", node=self.node).out)
+        self.obey(self.status_page(), "series resume", node=self.node)
+        self.assertNotIn("ticketd series resume", self.status_page())
+        self.obey(self.refusal(self.node, "series", "list", "--csv"), "series list", node=self.node,
+                NAME="'two words'")
+
+    @follows(document_list="series create", resume_plan="series continue",
+             series_client="series get")
+    def test_a_list_that_does_not_fit_and_an_unknown_outcome(self):
+        self.node.start()
+        self.file.write_text("series,reference,number\nlost,a,2000000\n", encoding="utf-8")
+        resume = ("series", "resume", "--all", self.file, "--yes")
+        self.obey(self.refusal(self.node, *resume), "series create", node=self.node, NAME="lost",
+                  FORMAT="{number}")
+        self.obey(self.refusal(self.node, *resume), "series continue", node=self.node, LAST=1999999)
+        self.assert_exit(0, self.node.ticketd(*resume))
+        words = ["series", "create", "lost", "--max", 3000000]
+        unknown = Attempts(self.node, words, [Fate.REQUEST_LOST], 10_000).answer()
+        self.assertIn("no max", self.obey(unknown.err, "series get", node=self.node).out)
+
+    @follows(options="token", credentials="token", file="token", cluster_key="key", run="key",
+             list_entry="key")
+    def test_tokens_and_keys_are_created(self):
+        self.file.write_text("nonsense\n", encoding="utf-8")
+        for words in (["token"], ["next", "--token-file", self.file],
+                      ["start", "--id", 1, "--access", self.file]):
+            self.assertIn("ann", self.obey(ticketd(*words, cwd=self.cluster.directory).err, "token",
+                                         NAME="ann").out)
+        self.assertRegex(self.obey(self.refusal(self.node, "next", "--cluster-key", self.file),
+                                 "key").out, "^ck_")
+        exposed = self.cluster.add(2, host="0.0.0.0", advertise="127.0.0.1")
+        self.obey(ticketd(*exposed.command_line("--cluster", exposed.peer)).err, "key",
+                cwd=self.cluster.directory)
+        self.obey(exposed.start().wait_line("anyone who can reach the peer port.*")[0], "key")
+        exposed.stop()
+        exposed.security = ["--cluster-key", self.cluster.directory / "cluster.key"]
+        self.assertEqual("1\n", exposed.rejoin().ticketd("next").out)
+
+    @follows(given="lock", options_lock="lock, unlock")
+    def test_commands_for_locks_are_corrected(self):
+        self.node.start()
+        for words in (["lock"], ["lock", "job", "my program"]):
+            self.obey(ticketd(*words).err, "lock", node=self.node, NAME="job", COMMAND="true")
+        self.obey(ticketd("unlock").err, "unlock", node=self.node, NAME="job")
 
 
 if __name__ == "__main__":
