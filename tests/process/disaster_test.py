@@ -5,6 +5,7 @@ import itertools
 import shutil
 
 from support import isolation
+from support.bookkeeping import Application, Operator
 from support.harness import ProcessTest, main, scaled, seeded_random, wait_until
 from support.http_client import curl
 from support.node import ticketd
@@ -255,8 +256,9 @@ class Floors(DisasterTest):
 
 
 class RandomHistory(DisasterTest):
-    """An operator follows docs/recovery.md through disasters in random order. To extend the test,
-    add a `step_` method. It returns False if it is not possible at the moment."""
+    """An operator follows docs/recovery.md through disasters in random order, but is careless with
+    the series. To extend the test, add a `step_` method. It returns False if it is not possible at
+    the moment."""
 
     def setUp(self):
         super().setUp()
@@ -264,9 +266,12 @@ class RandomHistory(DisasterTest):
         self.current = [self.first]  # the first one has founded the cluster
         self.old = []
         self.highest = {}
+        self.application = Application(self.random)
+        self.operator = Operator(self.application, self.cluster.directory / "documents.csv")
 
-    def test_numbers_only_grow_and_no_two_clusters_serve(self):
+    def test_no_number_is_repeated_and_no_two_clusters_serve(self):
         steps = [getattr(self, name) for name in dir(self) if name.startswith("step_")]
+        self.application.work(self.first)
         self.backup(self.first)
         rounds = (self.random.sample(steps, len(steps)) for _ in itertools.count())
         done = 0
@@ -276,9 +281,37 @@ class RandomHistory(DisasterTest):
                     continue
                 print(step.__name__, flush=True)
                 self.take_all(f"new-{done}")
+                self.use_series(f"new-{done}")
             done += 1
             if done == scaled(16, at_least=8):
-                return
+                break
+        self.finish()
+
+    def test_a_backup_of_half_resumed_series_is_paused_again_by_a_restore(self):
+        self.application.work(self.first)
+        old_backup = self.backup(self.first)
+        self.application.work(self.first, new_series="lost")
+        self.step_restore(old_backup)
+        self.operator.resume_one_series(self.current[0], "first")
+        half_resumed = self.backup(self.current[0])
+        self.application.work(self.current[0])
+        self.step_restore(half_resumed)
+        self.application.work(self.current[0])
+        self.finish()
+
+    def finish(self):
+        self.operator.resume_carefully(self.current[0])
+        self.assertEqual(0, self.application.work(self.current[0]), "references without a number")
+
+    def use_series(self, new_name):
+        """The application keeps working, whatever the operator has done or left undone."""
+        actions = [*self.operator.actions(), self.backup]
+        self.application.work(self.random.choice(self.current),
+                              new_name if self.random.random() < 0.3 else None)
+        for action in self.random.sample(actions, self.random.randrange(4)):
+            print(" ", action.__name__, flush=True)
+            action(self.random.choice(self.current))
+            self.application.work(self.random.choice(self.current))
 
     def take_all(self, new_name):
         """Takes numbers from a new sequence, and from most of those that were used before."""
@@ -313,10 +346,10 @@ class RandomHistory(DisasterTest):
         self.assert_exit(0, self.recover(node, forward=forward))
         self.current = [node.rejoin()]
 
-    def step_restore(self):
+    def step_restore(self, backup=None):
         forward = self.end_cluster()
         node = self.new_node(self.random.choice([None, *self.old]))
-        backup = self.random.choice(sorted(self.backups.iterdir()))
+        backup = backup or self.random.choice(sorted(self.backups.iterdir()))
         self.assert_exit(0, self.restore(node, backup, forward=forward))
         self.current = [node.rejoin()]
 
