@@ -125,4 +125,19 @@ BUGS = (
         Edit("net/access/guard.cpp", "  if (now < wrong.next_line) return;",
              "  if (now < std::exchange(wrong.next_line, now + kBetweenLines)) return;"),),
         test="test_access"),
+
+    # First changes, careless operators, and advice.
+    Bug("first-void-taken-for-a-repetition",
+        "while space is low, the void of an issued number succeeds, but changes nothing", (
+            Edit("services/series/reads.cpp", "if (!known || known->state != State::kVoid)",
+                 "if (!known)"),), test="tests/process/states_test.py"),
+    Bug("second-pause-spares-resumed-series",
+        "a recovery during a pause does not pause the series that were resumed", (
+            Edit("services/series/changes.cpp", "++totals_.pauses;",
+                 "if (!totals_.is_paused) ++totals_.pauses;"),),
+        test="tests/process/disaster_test.py"),
+    Bug("advice-forgets-the-path", "`drop` suggests a `leave` for another directory", (
+        Edit("cli/commands/commands_drop_verify.cpp",
+             'directory.commands.with_options("ticketd leave")', '"ticketd leave"'),),
+        test="tests/process/advice_test.py"),
 )
