@@ -31,8 +31,8 @@ OLD_BACKUP = Path(__file__).parent / "backups" / "format-1"
 # Commands in messages that no test of this file runs: the reason, and the commands by source.
 NOT_FOLLOWED = {
     "the message only mentions the command": {
-        "commands_lock": "lock", "commands_restore": "restore", "number_list": "list",
-        "principal": "import", "recovery_preview": "import"},
+        "admission": "verify", "commands_lock": "lock", "commands_restore": "import, restore",
+        "number_list": "list", "principal": "import, series continue", "recovery_preview": "import"},
     "backup_test.py repeats the restore": {
         "commands_drop_verify": "restore", "lmdb_disk": "restore"},
     "durability_test.py runs it after a power cut": {"admission": "recover"},
@@ -348,8 +348,8 @@ class NamedCommands(ProcessTest):
                 NAME="'two words'")
 
     @follows(document_list="series create", resume_plan="series continue",
-             series_client="series get")
-    def test_a_list_that_does_not_fit_and_an_unknown_outcome(self):
+             series_client="series get", commands_export_import="backup")
+    def test_a_list_that_does_not_fit_an_unknown_outcome_and_an_export(self):
         self.node.start()
         self.file.write_text("series,reference,number\nlost,a,2000000\n", encoding="utf-8")
         resume = ("series", "resume", "--all", self.file, "--yes")
@@ -360,6 +360,9 @@ class NamedCommands(ProcessTest):
         words = ["series", "create", "lost", "--max", 3000000]
         unknown = Attempts(self.node, words, [Fate.REQUEST_LOST], 10_000).answer()
         self.assertIn("no max", self.obey(unknown.err, "series get", node=self.node).out)
+        saved = self.obey(self.node.ticketd("export").err, "backup", node=self.node,
+                          FILE=self.cluster.directory / "backup")
+        self.assertIn("1 series", saved.out)
 
     @follows(options="token", credentials="token", file="token", cluster_key="key", run="key",
              list_entry="key")
