@@ -32,7 +32,8 @@ OLD_BACKUP = Path(__file__).parent / "backups" / "format-1"
 NOT_FOLLOWED = {
     "the message only mentions the command": {
         "admission": "verify", "commands_lock": "lock", "commands_restore": "import, restore",
-        "number_list": "list", "principal": "import, series continue", "recovery_preview": "import"},
+        "number_list": "list", "principal": "import, series continue",
+        "recovery_preview": "import"},
     "backup_test.py repeats the restore": {
         "commands_drop_verify": "restore", "lmdb_disk": "restore"},
     "durability_test.py runs it after a power cut": {"admission": "recover"},
