@@ -38,7 +38,19 @@ class Search {
         security_(security),
         deadline_(Clock::now() + timeout) {}
 
-  Result<Reply> run(const Call& call) {
+  Result<Reply> run(const Call& call, Conversation& conversation) {
+    if (!cluster_id_) cluster_id_ = conversation.cluster_id;
+    const auto answer_in = [&](Outcome outcome) {
+      if (!cluster_id_) cluster_id_ = outcome.cluster_id;
+      AskAgain ask_again = std::move(outcome.ask_again);
+      std::optional<Result<Reply>> answer = final_answer(call, std::move(outcome));
+      if (answer) conversation = {cluster_id_, std::move(ask_again)};
+      return answer;
+    };
+    const AskAgain ask_again = std::exchange(conversation.ask_again, {});
+    if (auto outcome = ask_again ? ask_again(call, deadline_) : std::nullopt) {
+      if (auto answer = answer_in(*std::move(outcome))) return *std::move(answer);
+    }
     while (Clock::now() < deadline_ && !gives_up_) {
       const std::string address = hint_.value_or(addresses_[next_]);
       const bool hinted = hint_.has_value();
@@ -50,10 +62,7 @@ class Search {
                                 : deadline_;
       Outcome outcome =
           ask(address, call, cluster_id_, handshake_by, answer_by, security_, deadline_);
-      if (!cluster_id_) cluster_id_ = outcome.cluster_id;
-      if (std::optional<Result<Reply>> answer = final_answer(call, std::move(outcome))) {
-        return std::move(*answer);
-      }
+      if (auto answer = answer_in(std::move(outcome))) return *std::move(answer);
       if (!hint_ || hinted) {
         advance(hinted);
       }
@@ -173,7 +182,8 @@ Result<Reply> Client::call(const std::string& address, const Call& call, std::si
   return std::move(outcome.reply);
 }
 
-Result<Reply> Client::call_leader(const std::vector<std::string>& addresses, const Call& call) {
+Result<Reply> Client::call_leader(const std::vector<std::string>& addresses, const Call& call,
+                                  Conversation* conversation) {
   if (Status status = check(call); !status) {
     return status.error();
   }
@@ -181,7 +191,8 @@ Result<Reply> Client::call_leader(const std::vector<std::string>& addresses, con
     return Error{"no address of a member was given"};
   }
   Search search(addresses, cluster_id_, waits_for_leader_, timeout_, security_);
-  Result<Reply> reply = search.run(call);
+  Conversation only_this_call;
+  Result<Reply> reply = search.run(call, conversation != nullptr ? *conversation : only_this_call);
   barred_ = search.barred();
   return reply;
 }

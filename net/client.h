@@ -3,15 +3,30 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
+#include "net/clock.h"
 #include "net/security.h"
 #include "net/wire/call.h"
 
 namespace ticketd::net {
+
+struct Outcome;
+/// Sends another call on the connection of an earlier one. Returns nullopt, and sends nothing, if
+/// the connection was closed or has been idle for long.
+using AskAgain =
+    std::function<std::optional<Outcome>(const Call& call, Clock::time_point deadline)>;
+
+/// Calls to the leader that belong together. They all go to one cluster, and share a connection for
+/// as long as its node answers them.
+struct Conversation {
+  std::optional<std::uint64_t> cluster_id;
+  AskAgain ask_again;
+};
 
 /// Makes blocking calls to the peer port, with one connection at a time. Not thread-safe.
 class Client {
@@ -35,7 +50,8 @@ class Client {
   /// Asks the given members in turn, follows kNotLeader to the leader, and retries after kNoLeader
   /// and kBusy until the timeout. A change with an unknown outcome is repeated only if it has an
   /// idempotency key. If no attempt gets a definite answer, the reply is kUnknown.
-  Result<Reply> call_leader(const std::vector<std::string>& addresses, const Call& call);
+  Result<Reply> call_leader(const std::vector<std::string>& addresses, const Call& call,
+                            Conversation* conversation = nullptr);
   /// Returns true if the last call reached a node that does not use this client's cluster key (see
   /// Outcome::barred).
   bool was_barred() const { return barred_; }

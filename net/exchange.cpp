@@ -1,9 +1,12 @@
 #include "net/exchange.h"
 
+#include <sys/socket.h>
+
 #include <algorithm>
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 #include <asio/write.hpp>
+#include <cerrno>
 #include <memory>
 #include <optional>
 #include <system_error>
@@ -21,6 +24,8 @@ constexpr std::size_t kReadBytes = 16 << 10;
 constexpr std::uint64_t kRequestId = 1;
 /// Maximum number of addresses to probe for one name.
 constexpr std::size_t kProbesMax = 16;
+/// A connection that is idle for longer is not used again, because its node may be gone.
+constexpr std::chrono::seconds kIdleMax{1};
 
 class Exchange {
  public:
@@ -113,6 +118,13 @@ class Exchange {
     Status heard;
     while (heard) heard = read(deadline);
     return hung_up_ ? Status() : heard;
+  }
+
+  /// Returns true if the peer has neither closed the connection nor sent anything unasked.
+  bool is_quiet() {
+    char byte = 0;
+    const auto received = ::recv(socket_.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
+    return received < 0 && errno == EAGAIN;
   }
 
   /// Returns true if the peer closed the connection instead of answering.
@@ -250,7 +262,7 @@ class Exchange {
 
   const std::string name_;
   const std::uint8_t version_;
-  const Security& security_;
+  const Security security_;
   const bool speaks_tls_;
   asio::io_context loop_;
   asio::ip::tcp::socket socket_;
@@ -327,15 +339,21 @@ Status open(std::optional<Exchange>& exchange, const std::string& name,
              : open(exchange, name, endpoint, cluster_id, patience, security, false);
 }
 
-Outcome request(Exchange& exchange, const std::string& name, const Call& call,
-                Clock::time_point deadline) {
+Outcome request(const std::shared_ptr<std::optional<Exchange>>& kept, const std::string& name,
+                const Call& call, Clock::time_point deadline) {
+  Exchange& exchange = **kept;
   Result<Reply> reply = exchange.request(call, deadline);
   if (!reply) {
     return {Error{"no reply from the node at " + name + " (" + reply.error().message +
                   "); the request may still take effect"},
             true, true, exchange.welcome()->cluster_id};
   }
-  return {std::move(reply), false, true, exchange.welcome()->cluster_id};
+  AskAgain again = [kept, name, until = Clock::now() + kIdleMax](
+                       const Call& next, Clock::time_point by) -> std::optional<Outcome> {
+    if (Clock::now() > until || !(*kept)->is_quiet()) return std::nullopt;
+    return request(kept, name, next, by);
+  };
+  return {std::move(reply), false, true, exchange.welcome()->cluster_id, false, std::move(again)};
 }
 
 Result<Probed> probe_at(const std::string& name, const asio::ip::tcp::endpoint& endpoint,
@@ -441,7 +459,8 @@ Outcome ask(const std::string& name, const Endpoints& endpoints, const Call& cal
     const Clock::time_point now = Clock::now();
     const auto left = static_cast<Clock::rep>(endpoints.size() - i);
     const Patience share{std::max(handshake_by - now, Clock::duration(0)) / left, latest};
-    std::optional<Exchange> exchange;
+    const auto kept = std::make_shared<std::optional<Exchange>>();
+    std::optional<Exchange>& exchange = *kept;
     if (Status status = open(exchange, name, endpoints[i], cluster_id, share, security); !status) {
       failure = status.error();
       connected = connected || exchange->connected();
@@ -449,7 +468,7 @@ Outcome ask(const std::string& name, const Endpoints& endpoints, const Call& cal
       if (exchange->welcome()) other_cluster = exchange->welcome()->cluster_id;
       continue;
     }
-    return request(*exchange, name, call, std::min(deadline + (Clock::now() - now), latest));
+    return request(kept, name, call, std::min(deadline + (Clock::now() - now), latest));
   }
   return {failure, false, connected, other_cluster, barred};
 }

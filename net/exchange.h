@@ -1,4 +1,4 @@
-// Blocking requests, each on a new connection.
+// Blocking requests on the peer port.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "net/client.h"
 #include "net/clock.h"
 #include "net/security.h"
 #include "net/sockets.h"
@@ -25,6 +26,8 @@ struct Outcome {
   std::optional<std::uint64_t> cluster_id = {};
   /// True if a node answered, but does not use the caller's cluster key.
   bool barred = false;
+  /// Set if a reply arrived. It keeps the connection open.
+  AskAgain ask_again = {};
 };
 
 /// Connects to HOST:PORT, sends the call and waits for the reply. If `cluster_id` is set, does not

@@ -36,7 +36,8 @@ Result<net::Reply> PeerRpcClient::call_leader(const std::vector<std::string>& ad
   if (is_over()) return over();
   net::Client asking = client(left());
   asking.do_not_wait_for_a_leader();
-  Result<net::Reply> reply = asking.call_leader(addresses, call);
+  Result<net::Reply> reply =
+      asking.call_leader(addresses, call, conversation_ ? &*conversation_ : nullptr);
   barred_ = barred_ || asking.was_barred();
   return reply;
 }

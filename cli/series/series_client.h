@@ -12,13 +12,16 @@
 
 namespace ticketd::cli {
 
-/// The timeout applies to each request, so a long register can take longer.
+/// All requests go to one cluster. The timeout applies to each request, so a long register can take
+/// longer.
 class SeriesClient {
  public:
   using OnPage = std::function<Status(const series::Outcome& page)>;
 
   SeriesClient(RpcClient& rpc, std::vector<std::string> contacts, std::chrono::milliseconds timeout)
-      : rpc_(rpc), contacts_(std::move(contacts)), timeout_(timeout) {}
+      : rpc_(rpc), contacts_(std::move(contacts)), timeout_(timeout) {
+    rpc_.begin_conversation();
+  }
 
   /// Repeats the request until it gets an answer, as long as that is safe. A refusal is an error.
   Result<series::Outcome> ask(series::Request request);

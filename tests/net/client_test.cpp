@@ -209,6 +209,31 @@ TEST_CASE("the client does not follow a redirect to a different cluster") {
   CHECK(foreign.asked == 0);
 }
 
+TEST_CASE("a conversation stays with the leader while it leads, and never leaves its cluster") {
+  asio::io_context loop;
+  std::atomic<bool> first_leads = true;
+  Server foreign(loop, 3, take_17), second(loop, 2, take_17);
+  Hello another = foreign.node.hello();
+  another.cluster_id = kCluster + 1;
+  foreign.node.transport().set_self(another);
+  Server first(loop, 1, [&](const Call& call) {
+    return first_leads ? take_17(call) : error(services::Reason::kNotLeader, second.address());
+  });
+  const LoopThread thread(loop);
+  Conversation conversation;
+  const auto ask = [&](const std::string& address) {
+    return Client(kTimeout).call_leader({address}, take(17), &conversation);
+  };
+  CHECK(ask(first.address()).ok());
+  CHECK(ask(dead_address()).ok());
+  first_leads = false;
+  CHECK(ask(dead_address()).ok());
+  CHECK(second.asked == 1);
+  conversation.ask_again = nullptr;
+  CHECK_FALSE(Client(kShort).call_leader({foreign.address()}, take(17), &conversation).ok());
+  CHECK(foreign.asked == 0);
+}
+
 TEST_CASE("the client retries during an election") {
   asio::io_context loop;
   std::atomic<int> before = 3;
