@@ -67,9 +67,12 @@ class Resumption {
                  (is_for_all_ ? "`ticketd series check --all" + file + options + "`"
                               : series::command_for("check", plans_[0].name(), file, options)));
     }
-    for (std::size_t i = 0; i < std::min(doubts_.size(), kNamedMax); ++i) print_note(doubts_[i]);
-    if (doubts_.size() > kNamedMax) {
-      print_note("... and " + std::to_string(doubts_.size() - kNamedMax) + " more warnings");
+    const std::size_t shown =
+        command_.dry_run ? doubts_.size() : std::min(doubts_.size(), kNamedMax);
+    for (std::size_t i = 0; i < shown; ++i) print_note(doubts_[i]);
+    if (doubts_.size() > shown) {
+      print_note("... and " + std::to_string(doubts_.size() - shown) +
+                 " more warnings. To see all of them, add --dry-run.");
     }
     return !doubts_.empty();
   }

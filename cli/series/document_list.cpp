@@ -175,6 +175,9 @@ class DocumentReader {
           "this line has no number, so it may continue the reference above: export the list as "
           "CSV, or leave out documents without a number"};
     }
+    if (columns_.is_register() && !has_number) {
+      return Error{"the column text is empty: give the register's CSV as ticketd wrote it"};
+    }
     const Result<std::optional<series::State>> state = state_in(row);
     if (!state && has_number) return state.error();
     if (!has_number && !(state && *state == series::State::kVoid)) {

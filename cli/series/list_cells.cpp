@@ -97,7 +97,10 @@ Result<std::optional<series::State>> state_in(const ListRow& row) {
 
 std::string_view content_of(const Cell& cell, bool is_register) {
   if (!is_register) return without_padding(cell.text);
-  return std::string_view(cell.text).substr(cell.text.starts_with('\'') ? 1 : 0);
+  // The register quotes each cell that has a space, so any other space is padding.
+  std::string_view text = cell.text;
+  while (!cell.is_quoted && text.starts_with(' ')) text.remove_prefix(1);
+  return text.substr(text.starts_with('\'') ? 1 : 0);
 }
 
 NumberReader::NumberReader(const series::Definition& definition)

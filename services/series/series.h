@@ -27,7 +27,7 @@ struct Options {
 /// Issues consecutive numbers, each to one reference, and stores them permanently. Clients may ask
 /// any member. A request must have passed check(). ask_together() accepts only takes.
 ///
-///   series.ask(Take{"invoices", "order-4711", "2026"}, [](Answer answer) { ... });
+///   series.ask(Take{"invoices", uuid, "2026"}, [](Answer answer) { ... });
 ///
 /// Only the totals are in memory, so the number of documents matters neither for the memory nor for
 /// the time to start. Owned by replica::Services. Use only on the event loop's thread.

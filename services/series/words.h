@@ -30,7 +30,7 @@ std::string text_of(const Definition& definition);
 std::string text_of(const Counts& counts);
 /// Says that the series is paused, and how to resume it.
 std::string pause_text(const Summary& series);
-/// Returns text such as "INV-00042 of 'order-17' is void: payment failed".
+/// Returns text such as "INV-00042 of '6f1c...' is void: payment failed".
 std::string void_text(const Document& document);
 
 }  // namespace ticketd::series

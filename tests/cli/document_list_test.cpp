@@ -120,6 +120,7 @@ TEST_CASE("a list that could be misread is refused, with its line and the cause"
        {"reference,number,state\na,I-26-001,canceled\n", "write issued, void or draft"},
        {"reference,number,state\na,I-26-001,lost\n", "write issued, void or draft"},
        {"reference,number,state\na,I-26-001,draft\n", "this draft has the number"},
+       {"number,text,reference,void_time\n1,,a,\n", "the column text is empty"},
        {"reference,number,series\na,I-26-001,\n", "does not name its series"},
        {"reference,number,note\na,I-26-001,\"x\ny\"\nb,2,\n", "line 4"},
        {"reference,number,note\na,I-26-001,\"x\nb,I-26-002,\n", "quote is not closed"},

@@ -52,6 +52,13 @@ def lookup(names):
     return peer_client.frame(0x30, b"\1\2\0" + varint(10**7) + b"\1" + listed)
 
 
+def find_in_series(references):
+    """Returns a call for the peer port that looks these references up in the series "a"."""
+    find = b"\x09\1a" + varint(len(references)) + b"".join(
+        varint(len(each)) + each.encode() for each in references)
+    return peer_client.frame(0x30, b"\1\x0as" + varint(len(find)) + find + varint(10**7))
+
+
 # Each row has a shape, the limit in bytes, the beginning of the result, and a function that returns
 # an input of about the given size.
 HTTP = [
@@ -85,7 +92,9 @@ ZOOKEEPER = [
         repeated("/{} ", n * 7 // 10).split()) + vec([])))]
 PEER = [
     ("names", 96 * KIB, "2", lambda n: lookup([f"{number:04x}" for number in range(n // 6)])),
-    ("equal names", 96 * KIB, "2", lambda n: lookup(["same"] * (n // 6)))]
+    ("equal names", 96 * KIB, "2", lambda n: lookup(["same"] * (n // 6))),
+    ("references", 96 * KIB, "8", lambda n: find_in_series(
+        [f"{next(numbers):0100}" for _ in range(n // 101)]))]
 ACCESS = [
     ("users", MIB, "0", lambda n: repeated("u{} cert:h{} take\n", n)),
     ("patterns", MIB, "0", lambda n: "* - take:" + repeated("{}*,", n) + "*\n"),
@@ -102,6 +111,14 @@ IMPORT = [
     ("quotes", MIB, "1", lambda n: repeated("'a, ", n) + "1\n"),
     ("comments", MIB, "0", lambda n: repeated("# \r", n) + "a,1\n")]
 
+# A list of documents may have 2 GiB.
+DOCUMENTS = [
+    ("documents", MIB, "1", lambda n: "reference,number\n" + repeated("r{},1\n", n)),
+    ("drafts", MIB, "0", lambda n: "reference,number,state\n" + repeated("{},,draft\n", n)),
+    ("wide header", MIB, "0", lambda n: "reference,number" + repeated(",'", n) + "\n"),
+    ("line breaks in a cell", MIB, "1",
+     lambda n: 'reference,number,note\na,1,"' + repeated('""\n', n) + '"\n')]
+
 
 class WorstInputs(ProcessTest):
     @classmethod
@@ -110,6 +127,7 @@ class WorstInputs(ProcessTest):
         cls.addClassCleanup(close_cleanly, cls.cluster)
         cls.node = cls.cluster.begin(1, redis=True, zookeeper=True)[1]
         cls.file = cls.cluster.directory / "input"
+        cls.node.ticketd("series", "create", "a")
 
     def processor_ms(self):
         """Returns the time that the node and all finished commands have used."""
@@ -190,6 +208,10 @@ class WorstInputs(ProcessTest):
 
     def test_lists_to_import(self):
         self.check(IMPORT, self.command_with_file("import", "--peer", self.node.peer))
+
+    def test_lists_of_documents(self):
+        self.check(DOCUMENTS,
+                   self.command_with_file("series", "check", "a", "--peer", self.node.peer))
 
 
 if __name__ == "__main__":
