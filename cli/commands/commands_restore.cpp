@@ -66,10 +66,11 @@ Result<Forward> forward_of(const RestoreCommand& command, const store::BackupPre
   if (has_no_used_sequence(unmoved)) {
     const std::uint64_t estimate =
         replica::forward_after(now_s() - std::min(now_s(), preface.time_s), preface.busiest_minute);
-    return Forward{std::max(kForwardWithoutSequences, estimate),
-                   "No sequence is in use in this backup, and series and locks do not move. The\n"
-                   "distance is so large in case a sequence was first used after the backup.\n"
-                   "To start a new sequence lower later, use `ticketd import --never-used`.\n"};
+    return Forward{
+        std::max(kForwardWithoutSequences, estimate),
+        "No sequence is in use in this backup, and series and locks do not move. The\n"
+        "distance is so large in case a sequence was first used after the backup.\n"
+        "To start a new sequence lower later, use `ticketd import --never-used FILE`.\n"};
   }
   if (preface.counted_s < kDayS) {
     return Error{"--forward auto needs a full day of statistics, and this backup has only " +

@@ -50,7 +50,8 @@ std::string recovery_preview(const replica::RecoveryPlan& plan) {
   MovementList back("Warning: --floor sets these sequences back, so they may repeat numbers:\n");
   MovementList unused(
       "--floor cannot start these unknown sequences so low, because of an earlier recovery or\n"
-      "restore. Before clients use them, run `ticketd import --never-used` with their numbers:\n");
+      "restore. Before clients use them, run `ticketd import --never-used FILE` with their "
+      "numbers:\n");
   for (const ticket::Found& found : plan.sequences) {
     const std::uint64_t moved = plan.moved(found);
     const std::string change = "  " + (found.last ? std::to_string(*found.last) : "(unknown)") +

@@ -208,8 +208,13 @@ std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedComm
   std::size_t known = 0;
   for (const services::Record& record : plan.records) {
     if (record.key.front() != series::kSeriesTag || ++known > kNamedMax) continue;
-    const std::string name = shell_quoted(escaped(record.key.substr(1)));
-    lines += "  " + commands.with_options("ticketd series resume " + name + " FILE") + "\n";
+    const std::string name = record.key.substr(1);
+    const std::string words = series::shell_word(name) + " FILE";
+    lines +=
+        "  " +
+        (name.starts_with('-') ? commands.with_options("ticketd series resume") + " -- " + words
+                               : commands.with_options("ticketd series resume " + words)) +
+        "\n";
   }
   if (known > kNamedMax) lines += "  ... and " + std::to_string(known - kNamedMax) + " more\n";
   const std::string all = commands.with_options("ticketd series resume --all");

@@ -183,7 +183,9 @@ TEST_CASE("a member's certificate must match its host and be allowed by --peer-n
 TEST_CASE("a connection with an unfinished TLS handshake is closed") {
   asio::io_context loop;
   const Security security = with_keys(Mode::kRequire, tls::new_cluster_key());
-  TestNode node(loop, 1, options_with(security));
+  TcpOptions options = options_with(security);
+  options.handshake_time = to_duration(kElectionTimeout);
+  TestNode node(loop, 1, options);
   BareSocket silent = BareSocket::dial(loop, node.port());
   silent.write("\x16\x03\x01");
   BareSocket wrong = BareSocket::dial(loop, node.port());

@@ -32,8 +32,7 @@ OLD_BACKUP = Path(__file__).parent / "backups" / "format-1"
 NOT_FOLLOWED = {
     "the message only mentions the command": {
         "admission": "verify", "commands_lock": "lock", "commands_restore": "import, restore",
-        "number_list": "list", "principal": "import, series continue",
-        "recovery_preview": "import"},
+        "number_list": "list", "principal": "import, series continue"},
     "backup_test.py repeats the restore": {
         "commands_drop_verify": "restore", "lmdb_disk": "restore"},
     "durability_test.py runs it after a power cut": {"admission": "recover"},
@@ -307,7 +306,7 @@ class NamedCommands(ProcessTest):
         self.cluster.wait_voters(1, 2)
 
     @follows(commands_resume="upgrade, series resume", state_machine="upgrade", view="upgrade",
-             issuer="import")
+             issuer="import", recovery_preview="import")
     def test_old_data_gets_new_features(self):
         restored = self.assert_exit(0, self.restore(self.node, OLD_BACKUP))
         self.node.rejoin("--hold-format")
@@ -321,6 +320,11 @@ class NamedCommands(ProcessTest):
         refused = curl("-X", "PUT", "-d", "3", self.node.url + "seq/new")
         self.obey(refused.text, "import", node=self.node, FILE=self.file)
         self.assertEqual("4\n", self.node.ticketd("next", "new").out)
+        self.node.stop()
+        self.file.write_text("low\t3\n", encoding="utf-8")
+        recovered = ticketd(*self.node.command_line("recover", "--yes", "--floor", self.file))
+        self.obey(recovered.err, "import", node=self.node.rejoin(), FILE=self.file)
+        self.assertEqual("4\n", self.node.ticketd("next", "low").out)
 
     @follows(reads="series create", words="series resume", series="series resume",
              commands_resume="series check", options_series="series list")
@@ -334,7 +338,7 @@ class NamedCommands(ProcessTest):
             self.obey(take(name, "a").err, "series create", node=self.node)
             self.assertEqual("1\n", take(name, "a").out)
         self.node.stop()
-        self.assert_exit(0, ticketd(*self.node.command_line("recover", "--yes")))
+        recovered = self.assert_exit(0, ticketd(*self.node.command_line("recover", "--yes")))
         self.node.rejoin()
         self.file.write_text("reference,number\nb,2\n", encoding="utf-8")
         for name in names:
@@ -343,6 +347,9 @@ class NamedCommands(ProcessTest):
             self.assertEqual("3\n", take(name, "c").out)
             self.assertIn("issued but unused: 1 ",
                           follow(resumed.err, "series check", node=self.node).out)
+        for line in recovered.err.splitlines():
+            if line.startswith("  ticketd series resume") and "--all" not in line:
+                self.obey(line, "series resume", FILE=self.file)
         self.obey(self.status_page(), "series resume", node=self.node)
         self.assertNotIn("ticketd series resume", self.status_page())
         self.obey(self.refusal(self.node, "series", "list", "--csv"), "series list", node=self.node,

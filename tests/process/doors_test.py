@@ -85,6 +85,8 @@ class EveryDoor(ProcessTest):  # pylint: disable=too-many-instance-attributes
                 [value for value in good if is_optional or value is not None])
             if door == COMMAND and model is self.sequences:  # commands accept any bytes as a key
                 bad = [value for value in bad if NOT_UTF8 not in str(value)]
+            if door == COMMAND and model is self.locks:  # for `unlock`, 0 is just a wrong number
+                bad = [value for value in bad if value != 0]
             if bad:
                 invalid[field] = self.random.choice(bad)
         is_invalid = bool(invalid) and user is ROOT and self.random.random() < 0.15

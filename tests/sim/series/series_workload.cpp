@@ -202,7 +202,8 @@ class SeriesWorkload final : public Workload {
     using Requests = std::vector<Request>;
     Ways ways;
     // `make` gets a text that no other request has.
-    const auto add = [&](std::string name, Need need, Requests (*make)(const std::string& unused)) {
+    const auto add = [&](std::string name, Need need,
+                         const std::function<Requests(const std::string& unused)>& make) {
       const auto ask = [this, make](Process& process, const Way::Done& done) {
         send(process, make("way-" + std::to_string(simulation_.statistics.requests)), done);
       };
@@ -222,7 +223,15 @@ class SeriesWorkload final : public Workload {
       return Requests{Take{"way", "a", "", id}, Take{"way", id}};
     });
     add("a declaration", kSpace, [](Text name) { return Requests{Declare{name}}; });
-    add("a take in a series", kSpace, [](Text id) { return Requests{Take{"way", id}}; });
+    const auto taken = std::make_shared<std::string>();
+    add("a take in a series", kSpace, [taken](Text id) {
+      *taken = id;
+      return Requests{Take{"way", id}};
+    });
+    // Each reference is voided only once, because a repetition needs no space.
+    add("a void of an issued number", kSpace, [taken](Text id) {
+      return Requests{Void{"way", std::exchange(*taken, id), "why"}};
+    });
     add("a void", kSpace, [](Text id) { return Requests{Void{"way", id, "why"}}; });
     add("a continuation", kSpace, [](Text user) { return Requests{Continue{"way", "", 0, user}}; });
     add("a deletion of a series", kChange, [](Text) { return Requests{Delete{"way"}}; });
