@@ -218,9 +218,9 @@ prints the reason and exits with 1.
   ticketd copy-tree --from zk1:2181,zk2:2181 --to ticketd1:2181,ticketd2:2181 --follow
 )"},
     {CommandName::kSeries, "series", "ACTION ...", "number documents, and account for every number",
-     R"(A series issues consecutive numbers, each to one reference, and remembers that for ever. Taking
-again prints the same number, so it is safe to repeat. Use a random UUID that you store with the
-document as its reference: the ids of rows repeat in another service, and after a restore.
+     R"(A series issues consecutive numbers, each to one reference, and remembers that for ever.
+Taking again prints the same number, so it is safe to repeat. Use a random UUID that you store with
+the document as its reference: the ids of rows repeat in another service, and after a restore.
 
   create NAME            declare a series, or raise its --max
   take NAME REFERENCE    print the number of the reference, and issue one if it has none

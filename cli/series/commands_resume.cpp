@@ -1,4 +1,6 @@
 // series resume: brings back the numbers that a recovery has lost, and ends the pause.
+#include <unistd.h>
+
 #include <algorithm>
 #include <deque>
 #include <utility>
@@ -16,10 +18,25 @@
 namespace ticketd::cli {
 namespace {
 
-/// A list that is this much older than the recovery may still be newer than the loss.
-constexpr std::uint64_t kRecoveryTakesS = 600;
+/// A script may export a complete list this long before it recovers the cluster.
+constexpr std::uint64_t kRecoveryTakesS = 60;
+/// Maximum age of a list if the time of the recovery is unknown.
+constexpr std::uint64_t kFreshListS = 600;
 
 int fail_unchanged(const Error& error) { return fail("nothing was changed: " + error.message); }
+
+/// Nothing shows whether a whole series was lost, so --all also asks a person who is at a terminal.
+/// A script goes on, unless there is a reason for doubt.
+Status confirm(const SeriesCommand& command, bool is_in_doubt) {
+  const bool is_for_all = std::holds_alternative<series::ResumeAll>(command.request);
+  if (is_for_all && !command.yes && ::isatty(STDIN_FILENO) != 0) {
+    print_note(
+        "A series that was declared in the lost time, and is not declared again by now, will issue "
+        "its numbers a second time.");
+    is_in_doubt = true;
+  }
+  return ask_to_go_ahead(command.yes || !is_in_doubt);
+}
 
 /// Resumes one series or all of them with a list. All plans are complete before anything changes.
 class Resumption {
@@ -126,7 +143,9 @@ class Resumption {
     if (!shown) return shown.error();
     const bool is_known = shown->paused_s != 0;
     const std::uint64_t recovered_s = is_known ? shown->paused_s : shown->now_s;
-    const std::uint64_t margin_s = is_known && counts_.added == 0 ? 0 : kRecoveryTakesS;
+    const std::uint64_t margin_s = !is_known           ? kFreshListS
+                                   : counts_.added > 0 ? kRecoveryTakesS
+                                                       : 0;
     if (*list_.written_s + margin_s >= recovered_s) return {};
     doubts_.push_front("The list was written " + span(recovered_s - *list_.written_s) +
                        (is_known ? " before the recovery" : " ago") +
@@ -156,9 +175,7 @@ int resume_without_list(const SeriesCommand& command, const std::vector<series::
                lines + "If they have issued later numbers, they would issue them again.");
   }
   if (command.dry_run) return print("dry run, nothing was changed\n");
-  if (Status agreed = ask_to_go_ahead(command.yes || paused == 0); !agreed) {
-    return fail(agreed.error());
-  }
+  if (Status agreed = confirm(command, paused > 0); !agreed) return fail(agreed.error());
   const Result<series::Outcome> resumed = client.ask(command.request);
   return resumed ? print("no series is paused\n") : fail(resumed.error());
 }
@@ -178,9 +195,7 @@ int resume_series(const SeriesCommand& command, SeriesClient& client) {
   if (Status made = resumption.plan(*summaries); !made) return fail_unchanged(made.error());
   const bool is_in_doubt = resumption.print_doubts();
   if (command.dry_run) return print("dry run, nothing was changed\n" + resumption.text());
-  if (Status agreed = ask_to_go_ahead(command.yes || !is_in_doubt); !agreed) {
-    return fail(agreed.error());
-  }
+  if (Status agreed = confirm(command, is_in_doubt); !agreed) return fail(agreed.error());
   if (Status done = resumption.carry_out(); !done) return fail(done.error());
   return print(resumption.text() + (one != nullptr
                                         ? escaped(one->series) + " issues numbers again\n"

@@ -205,7 +205,8 @@ class Reports(ProcessTest):
         for register, added, lost in cases:
             with self.noting(f"{added} added, {lost} lost"):
                 first = ("known", register.start)
-                lines = [(("known", register.start + 1 + lost + n), f"new{n}") for n in range(added)]
+                lines = [(("known", register.start + 1 + lost + n), f"new{n}")
+                         for n in range(added)]
                 self.resume(register, Listing([(first, register.entries[first].reference), *lines]),
                             [])
 

@@ -1,86 +1,25 @@
 #!/usr/bin/python3
-"""Series over HTTP, the Redis protocol and the command line, and after a recovery."""
+"""Series over HTTP, the Redis protocol and the command line."""
 
 import csv
 import io
 import json
-import os
-import re
-import shlex
-import subprocess
 import threading
-import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import quote, urlencode
 
-from support import isolation, redis_client
-from support.harness import TICKETD, Cluster, ProcessTest, close_cleanly, main
+from support import redis_client
+from support.advice import follow
+from support.harness import Cluster, close_cleanly, main
 from support.http_client import Connection, curl, request_bytes
-from support.node import ticketd
 from support.pace import wait_until
+from support.series_case import SeriesTest
 from support.users import Users
-
-# Use a private network, because a restore fails if anything listens at an old member's address.
-isolation.enter_namespaces(network=True)
 
 JSON = ("-H", "Accept: application/json")
 HTML = ("-H", "Accept: text/html")
 YEARLY = "INV-{period}-{number:5}"
-
-
-class SeriesTest(ProcessTest):
-    """Each test uses a series that is named after it."""
-
-    def setUp(self):
-        self.name = self.id().rpartition(".")[2]
-
-    def ask(self, method, node, *words, **parameters):
-        """Repeats the request as a client should, unless the series is paused. `words` are the
-        rest of the path, and then options of curl."""
-        path, *options = words or ("",)
-
-        def attempt():
-            response = curl("-X", method, *options,
-                            f"{node.url}series/{self.name}{path}?{urlencode(parameters)}")
-            return (response.status not in (503, 504) or "paused" in response.text) and response
-        return wait_until(attempt, f"an answer to {method} {path}")
-
-    def take(self, node, reference, *options, **parameters):
-        return self.ask("PUT", node, f"/refs/{quote(reference, '')}", *options, **parameters)
-
-    def take_all(self, node, references):
-        """Takes numbers in pipelines, in the order of the references."""
-        with Connection(node.http_endpoint) as connection:
-            for first in range(0, len(references), 100):
-                some = references[first:first + 100]
-                connection.send(b"".join(
-                    request_bytes("PUT", f"/series/{self.name}/refs/{each}") for each in some))
-                self.assertEqual({200}, {connection.response().status for _ in some})
-
-    def redis_takes(self, count):
-        return b"".join(
-            redis_client.request("SERIES.TAKE", self.name, uuid.uuid4()) for _ in range(count))
-
-    def series(self, node, action, *arguments):
-        return node.ticketd("series", action, self.name, *arguments)
-
-    def write(self, node, text):
-        file = node.directory.parent / f"{self.name}.csv"
-        file.write_text(text, "utf-8")
-        return file
-
-    def follow(self, node, message, **placeholders):
-        """Runs the last command that the message names, in a shell. Returns its output."""
-        command = re.findall(r"`ticketd series ([^`]*)`", message)[-1]
-        for placeholder, value in placeholders.items():
-            command = command.replace(f" {placeholder}", f" {value}")
-        return subprocess.run(["bash", "-c", f'"$0" series --peer {node.peer} {command}', TICKETD],
-                              check=True, text=True, stdout=subprocess.PIPE).stdout
-
-    def assert_answer(self, status, pattern, response):
-        self.assertEqual(status, response.status, response)
-        self.assertRegex(response.text, pattern)
 
 
 class SharedCluster(SeriesTest):
@@ -206,11 +145,11 @@ class SharedCluster(SeriesTest):
         number = self.take(node, "-it's a\\b", period=2026).text
         refused = self.ask("PUT", node, f"/refs/{number}/void", reason="twice")
         self.assert_answer(409, "needs the reference", refused)
-        self.assertIn(f"{number}\tissued", self.follow(node, refused.text))
+        self.assertIn(f"{number}\tissued", follow(refused.text, "series list", node).out)
         with redis_client.Connection((node.host, node.redis_port)) as redis:
             self.assertRegex(str(redis.ask("SERIES.VOID", self.name, number, "twice")), "^CONFLICT")
         advice = self.assert_exit(1, self.series(node, "void", number, "--reason", "twice")).err
-        self.assertRegex(self.follow(node, advice.splitlines()[0], TEXT="twice"),
+        self.assertRegex(follow(advice, "series void", node, TEXT="twice").out,
                          f"^{number} of .* is void: twice")
 
     def test_a_reference_of_digits_can_be_voided_although_it_looks_like_a_number(self):
@@ -242,9 +181,10 @@ class SharedCluster(SeriesTest):
         node = self.cluster.followers()[0]
         self.ask("PUT", node, format=YEARLY)
         self.take(node, "a", period=2026)
-        self.assertIn("last INV-2025-47100", self.series(node, "continue", 47100, "--period", 2025).out)
+        mistyped = self.series(node, "continue", 47100, "--period", 2025)
+        self.assertIn("last INV-2025-47100", mistyped.out)
         refused = self.assert_exit(1, self.series(node, "continue", 4710, "--period", 2025))
-        self.assertIn("last INV-2025-04710", self.follow(node, refused.err))
+        self.assertIn("last INV-2025-04710", follow(refused.err, "series continue", node).out)
         self.assertEqual("INV-2025-04711", self.take(node, "b", period=2025).text)
         self.assert_answer(409, "has issued numbers",
                            self.ask("PUT", node, "/periods/2025", last=471, instead_of=4710))
@@ -259,7 +199,7 @@ class SharedCluster(SeriesTest):
         self.take(node, "a", period=26)
         refused = self.take(node, "b", period=26)
         self.assert_answer(409, "higher max of up to 9", refused)
-        self.follow(node, refused.text, N=9)
+        self.assert_exit(0, follow(refused.text, "series create", node, N=9))
         self.assertEqual(["268", "269"], [self.take(node, each, period=26).text for each in "bc"])
         self.assert_answer(409, "no room for more digits", self.take(node, "d", period=26))
 
@@ -352,121 +292,6 @@ class OwnCluster(SeriesTest):
         self.assertEqual(sorted(set(numbers)), numbers)
         unknown = sum(str(error).startswith("UNKNOWN") for error in errors)
         self.assertIn(last - 1 - len(numbers), range(unknown + 1))
-
-    def test_after_a_restore_a_series_is_paused_until_it_is_resumed_without_a_contradiction(self):
-        cluster = self.new_cluster(1)
-        old = cluster[1]
-        self.ask("PUT", old, format="{period}-{number}")
-        self.take(old, "a", period=26)
-        self.take(old, "b", period=26)
-        self.ask("PUT", old, "/refs/void/void", reason="no")
-        backup = cluster.directory / "backup"
-        self.assertIn("backup of 1 series with 2 numbers, ", old.ticketd("backup", backup).out)
-        self.take(old, "c", period=26)
-        old.stop()
-        # A restored node delays its first requests by 4 s, which must not use up their time.
-        node = cluster.add(2, "--request-timeout", "15s")
-        restored = ticketd(*node.command_line("restore", backup, "--id", 2, "--forward", 9,
-                                              "--yes"))
-        self.assert_exit(0, restored)
-        self.assertRegex(restored.err, f"higher numbers that were found in:\n.*{old.directory}")
-        resume, resume_all = (shlex.split(line)[1:] for line in restored.err.splitlines()
-                              if line.startswith("  ticketd series resume"))
-        node.rejoin()
-        self.assertEqual("26-2", self.take(node, "b", period=26).text)
-        self.assert_answer(503, f"ticketd series resume {self.name} FILE",
-                           self.take(node, "new", period=26))
-        self.assert_answer(503, "paused", self.ask("GET", node, "/refs/new"))
-        self.assertRegex(node.ticketd("status", "--check").out, "^1 series is paused")
-        self.assertIn("ticketd_series_paused 1\n", curl(node.url + "metrics").text)
-
-        def resume_with(text, *options):
-            return ticketd(*(self.write(node, text) if word == "FILE" else word for word in resume),
-                           *options)
-
-        before = node.status()["digest"]
-        many = "".join(f"{number:0255},25-{number}\n" for number in range(1, 1_500))
-        for text, pattern in ((many + "x,26-2\n", "another reference"),
-                              (many + "a,26-3\n", "'a' has 26-3 .* has 26-1"),
-                              (many + "void,26-3\n", "is void"),
-                              ("x,26-3\ny,26-3\n", "another reference on line 1"),
-                              ("x,26-3\nx,27-1\n", "has both"), ("x,26-3\nx,26-3\n", "listed twice"),
-                              ("reference,number,state\nx,26-3,\nx,,void\n", "another line says"),
-                              ("a,26-1\nb,26-2\nx,DRAFT-3\n", "would begin the period DRAFT"),
-                              ("b,26-2\nc,26-3\n", "lacks 1 of the 2 numbers"),
-                              ("x,26-30\n", "27 numbers would be recorded as lost"),
-                              ("x,26-3000000\n", "more than 1000000"), ("a,26-1\n", "outdated"),
-                              (many, "does not even have 26-2"), ("id,no\n", "is empty"),
-                              ("x,26-3", "truncated"), ("", "no line")):
-            with self.noting(pattern):
-                self.assert_exit(1, resume_with(text), pattern)
-        self.assert_exit(1, ticketd(*resume_all), "not resumed with a list")
-        complete = many + "a,26-1\nb,26-2\ne,26-5\n,26-6\n"
-        self.assertIn("from the list: 1500\nnumbers recorded as lost: 3\n",
-                      resume_with(complete, "--dry-run").out)
-        self.assertEqual(before, node.status()["digest"])
-
-        self.assert_exit(0, resume_with(complete, "--yes"))
-        for text in (complete, complete + "d,26-4\n"):
-            self.assert_exit(0, resume_with(text))
-        self.assertEqual(["26-4", "26-5", "26-7", "25-1500", "27-1"],
-                         [self.take(node, reference, period=period).text for reference, period
-                          in (("d", 26), ("e", 26), ("f", 26), ("g", 25), ("h", 27))])
-        self.assert_exit(1, resume_with("x,26-9\n"), "not paused")
-        self.assert_exit(1, resume_with("reference,number,state\na,26-1,void\n"), "not paused")
-        self.assertIn("new series would be paused", node.ticketd("status").out)
-        self.name = "later"
-        self.ask("PUT", node)
-        self.assert_answer(503, "paused", self.take(node, "a"))
-        self.assert_exit(0, ticketd(*resume_all, "--yes"))
-        self.assertEqual("1", self.take(node, "a").text)
-
-    def test_one_export_serves_check_and_resume_of_all_series_but_only_a_new_one_is_believed(self):
-        cluster = self.new_cluster(1)
-        old, backup = cluster[1], cluster.directory / "backup"
-
-        def run(node, words, *more):
-            return node.ticketd("series", *words.split(), *more)
-
-        for words in ("create invoices --format INV-{number} --start 4", "take invoices a",
-                      "take invoices unseen", "create credits --format {period}-{number}",
-                      "create unused"):
-            self.assert_exit(0, run(old, words))
-        last_night = self.write(old, "reference,number\na,INV-4\nunseen,INV-5\n")
-        os.utime(last_night, (time.time() - 60,) * 2)
-        self.assert_exit(0, old.ticketd("backup", backup))
-        for words in ("take invoices b", "void invoices b --reason returned",
-                      "void invoices unseen --reason gone", "void invoices draft --reason gone",
-                      "continue credits 6 --period 007", "take credits --period 007 =c"):
-            self.assert_exit(0, run(old, words))
-        export = cluster.directory / "export.csv"
-        text = ("number,series,state,reference,reason\nINV-3,invoices,issued,older,\n"
-                "INV-4,invoices,issued,a,\n,invoices,void,unseen,gone\n,invoices,void,draft,gone\n"
-                "INV-6,invoices,void,b,returned\n007-7,credits,issued,=c,\n")
-        export.write_text(text, "utf-8")
-        self.assert_exit(0, run(old, "check --all --ignore-last 0", export))
-        register = cluster.directory / "register.csv"
-        register.write_text(run(old, "list credits --csv").out, "utf-8")
-        old.stop()
-
-        node = cluster.add(2, "--request-timeout", "15s")
-        self.assert_exit(0, ticketd(*node.command_line("restore", backup, "--id", 2, "--forward", 9,
-                                                       "--yes")))
-        node.rejoin()
-        wait_until(lambda: node.ticketd("next").code == 0, "the restored node to serve")
-        self.assert_exit(1, run(node, "resume invoices", last_night), "before the recovery")
-        self.assert_exit(0, run(node, "resume credits --yes", register))
-        self.assertRegex(run(node, "list credits").out, "^007-6\tbefore.*\n007-7\tissued.*\t=c\t")
-        export.write_text(text, "utf-8")
-        self.assertEqual("numbers added from the list: 1\nnumbers recorded as lost: 0\n"
-                         "voids added from the list: 3\ninvoices: last number: INV-6\n"
-                         "no series is paused\n",
-                         self.assert_exit(0, run(node, "resume --all", export)).out)
-        self.assert_exit(0, run(node, "check --all --ignore-last 0", export))
-        for reference, reason in (("b", "returned"), ("unseen", "gone"), ("draft", "gone")):
-            self.assert_exit(1, run(node, "take invoices", reference), f"void.*: {reason}")
-        self.assertEqual(["INV-7\n", "1\n"], [run(node, f"take {name} new").out
-                                              for name in ("invoices", "unused")])
 
     def test_a_full_database_is_announced_with_its_date_and_leaves_no_gap(self):
         node = self.new_cluster(1, "--db-size", 10)[1]

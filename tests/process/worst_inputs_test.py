@@ -56,7 +56,7 @@ def find_in_series(references):
     """Returns a call for the peer port that looks these references up in the series "a"."""
     find = b"\x09\1a" + varint(len(references)) + b"".join(
         varint(len(each)) + each.encode() for each in references)
-    return peer_client.frame(0x30, b"\1\x0as" + varint(len(find)) + find + varint(10**7))
+    return peer_client.frame(0x30, b"\1\x0as" + varint(len(find)) + find + varint(10**7), 3)
 
 
 # Each row has a shape, the limit in bytes, the beginning of the result, and a function that returns
@@ -92,7 +92,8 @@ ZOOKEEPER = [
         repeated("/{} ", n * 7 // 10).split()) + vec([])))]
 PEER = [
     ("names", 96 * KIB, "2", lambda n: lookup([f"{number:04x}" for number in range(n // 6)])),
-    ("equal names", 96 * KIB, "2", lambda n: lookup(["same"] * (n // 6))),
+    ("equal names", 96 * KIB, "2", lambda n: lookup(["same"] * (n // 6)))]
+SERVICE = [
     ("references", 96 * KIB, "8", lambda n: find_in_series(
         [f"{next(numbers):0100}" for _ in range(n // 101)]))]
 ACCESS = [
@@ -180,7 +181,7 @@ class WorstInputs(ProcessTest):
             return zookeeper_wire.ERRORS[client.reply()[2]]
         self.check(ZOOKEEPER, send)
 
-    def test_calls_on_the_peer_port(self):
+    def peer_connection(self, hello):
         connection = self.enterContext(
             socket.create_connection((self.node.host, self.node.raft_port), 15 * SLOWDOWN))
         stream = self.enterContext(connection.makefile("rb"))
@@ -190,8 +191,13 @@ class WorstInputs(ProcessTest):
             header = stream.read(20)
             kind_of_reply = stream.read(int.from_bytes(header[8:12], "little"))[1]
             return kind_of_reply
-        send(peer_client.CLIENT_HELLO)
-        self.check(PEER, send)
+        send(hello)
+        return send
+
+    def test_calls_on_the_peer_port(self):
+        self.check(PEER, self.peer_connection(peer_client.CLIENT_HELLO))
+        # Services need version 3 of the protocol, whose hello has a token.
+        self.check(SERVICE, self.peer_connection(peer_client.frame(0x02, b"\0", 3)))
 
     def command_with_file(self, *words):
         def send(text):

@@ -65,10 +65,10 @@ def xxh64(data, seed=0):
     return value
 
 
-def frame(kind, payload):
-    check = xxh64(struct.pack("<BBI", _VERSION, kind, len(payload))) & 0xFFFF
-    seed, = struct.unpack("<Q", struct.pack("<BBHI", _VERSION, kind, check, len(payload)))
-    return _HEADER.pack(_MAGIC, _VERSION, kind, check, len(payload), xxh64(payload, seed)) + payload
+def frame(kind, payload, version=_VERSION):
+    check = xxh64(struct.pack("<BBI", version, kind, len(payload))) & 0xFFFF
+    seed, = struct.unpack("<Q", struct.pack("<BBHI", version, kind, check, len(payload)))
+    return _HEADER.pack(_MAGIC, version, kind, check, len(payload), xxh64(payload, seed)) + payload
 
 
 CLIENT_HELLO = frame(_CLIENT_HELLO, b"")

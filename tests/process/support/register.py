@@ -108,9 +108,9 @@ class Register:
                 or any(kind == "listed twice" for kind, _, _ in self.differences(listing))):
             return True
         if not self.is_paused:
-            return any(place not in self.entries for place in added) or bool(self.new_voids(listing))
+            return bool(added.keys() - self.entries.keys() or self.new_voids(listing))
         unused = self.unlisted(listing, "issued")
-        lacking = len(unused) + (len(self.unlisted(listing, "void")) if listing.voids is None else 0)
+        lacking = len(unused + (self.unlisted(listing, "void") if listing.voids is None else []))
         known = sum(entry.state != "lost" for entry in self.entries.values())
         last = dict(sorted(place for place, each in self.entries.items() if each.state == "issued"))
         return (not listing.lines or lacking > 2 or lacking > known / 3

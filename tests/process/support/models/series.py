@@ -212,7 +212,8 @@ class Series:
         series = self.all[name]
         _, start, most = series.definition
         register = series.registers.get(period, [])
-        before = int(register[0]["number"]) if register and register[0]["state"] == "before" else None
+        is_continued = register and register[0]["state"] == "before"
+        before = int(register[0]["number"]) if is_continued else None
         verdict = REPLAYED if last == (start - 1 if before is None else before) else DONE
         if verdict == DONE:
             least = series.next_number(period) if wrong is None else start - 1

@@ -1,0 +1,140 @@
+#!/usr/bin/python3
+"""Series after a restore: the pause, and the lists that end it."""
+
+import os
+import shlex
+import time
+
+from support import isolation
+from support.advice import follow
+from support.harness import main
+from support.http_client import curl
+from support.node import ticketd
+from support.pace import wait_until
+from support.series_case import SeriesTest
+
+# Use a private network, because a restore fails if anything listens at an old member's address.
+isolation.enter_namespaces(network=True)
+
+
+class Restored(SeriesTest):
+    def test_after_a_restore_a_series_is_paused_until_it_is_resumed_without_a_contradiction(self):
+        cluster = self.new_cluster(1)
+        old = cluster[1]
+        self.ask("PUT", old, format="{period}-{number}")
+        self.take(old, "a", period=26)
+        self.take(old, "b", period=26)
+        self.ask("PUT", old, "/refs/void/void", reason="no")
+        backup = cluster.directory / "backup"
+        self.assertIn("backup of 1 series with 2 numbers, ", old.ticketd("backup", backup).out)
+        self.take(old, "c", period=26)
+        old.stop()
+        # A restored node delays its first requests by 4 s, which must not use up their time.
+        node = cluster.add(2, "--request-timeout", "15s")
+        restored = ticketd(*node.command_line("restore", backup, "--id", 2, "--forward", 9,
+                                              "--yes"))
+        self.assert_exit(0, restored)
+        self.assertRegex(restored.err, f"higher numbers that were found in:\n.*{old.directory}")
+        resume, resume_all = (shlex.split(line)[1:] for line in restored.err.splitlines()
+                              if line.startswith("  ticketd series resume"))
+        node.rejoin()
+        self.assertEqual("26-2", self.take(node, "b", period=26).text)
+        self.assert_answer(503, f"ticketd series resume {self.name} FILE",
+                           self.take(node, "new", period=26))
+        self.assert_answer(503, "paused", self.ask("GET", node, "/refs/new"))
+        self.assertRegex(node.ticketd("status", "--check").out, "^1 series is paused")
+        self.assertIn("ticketd_series_paused 1\n", curl(node.url + "metrics").text)
+
+        def resume_with(text, *options):
+            return ticketd(*(self.write(node, text) if word == "FILE" else word for word in resume),
+                           *options)
+
+        before = node.status()["digest"]
+        many = "".join(f"{number:0255},25-{number}\n" for number in range(1, 1_500))
+        for text, pattern in ((many + "x,26-2\n", "another reference"),
+                              (many + "a,26-3\n", "'a' has 26-3 .* has 26-1"),
+                              (many + "void,26-3\n", "is void"),
+                              ("x,26-3\ny,26-3\n", "another reference on line 1"),
+                              ("x,26-3\nx,27-1\n", "has both"), ("x,26-3\nx,26-3\n", "listed twice"),
+                              ("reference,number,state\nx,26-3,\nx,,void\n", "another line says"),
+                              ("a,26-1\nb,26-2\nx,DRAFT-3\n", "would begin the period DRAFT"),
+                              ("b,26-2\nc,26-3\n", "lacks 1 of the 2 numbers"),
+                              ("x,26-30\n", "27 numbers would be recorded as lost"),
+                              ("x,26-3000000\n", "more than 1000000"), ("a,26-1\n", "outdated"),
+                              (many, "does not even have 26-2"), ("id,no\n", "is empty"),
+                              ("x,26-3", "truncated"), ("", "no line")):
+            with self.noting(pattern):
+                self.assert_exit(1, resume_with(text), pattern)
+        self.assert_exit(1, ticketd(*resume_all), "not resumed with a list")
+        complete = many + "a,26-1\nb,26-2\ne,26-5\n,26-6\n"
+        self.assertIn("from the list: 1500\nnumbers recorded as lost: 3\n",
+                      resume_with(complete, "--dry-run").out)
+        self.assertEqual(before, node.status()["digest"])
+
+        self.assert_exit(0, resume_with(complete, "--yes"))
+        for text in (complete, complete + "d,26-4\n"):
+            self.assert_exit(0, resume_with(text))
+        self.assertEqual(["26-4", "26-5", "26-7", "25-1500", "27-1"],
+                         [self.take(node, reference, period=period).text for reference, period
+                          in (("d", 26), ("e", 26), ("f", 26), ("g", 25), ("h", 27))])
+        self.assert_exit(1, resume_with("x,26-9\n"), "not paused")
+        self.assert_exit(1, resume_with("reference,number,state\na,26-1,void\n"), "not paused")
+        self.assertIn("new series would be paused", node.ticketd("status").out)
+        self.name = "later"
+        self.ask("PUT", node)
+        self.assert_answer(503, "paused", self.take(node, "a"))
+        self.assert_exit(0, ticketd(*resume_all, "--yes"))
+        self.assertEqual("1", self.take(node, "a").text)
+
+    def test_one_export_serves_check_and_resume_of_all_series_but_only_a_new_one_is_believed(self):
+        cluster = self.new_cluster(1)
+        old, backup = cluster[1], cluster.directory / "backup"
+
+        def run(node, words, *more):
+            return node.ticketd("series", *words.split(), *more)
+
+        for words in ("create invoices --format INV-{number} --start 4", "take invoices a",
+                      "take invoices unseen", "create credits --format {period}-{number}",
+                      "create unused"):
+            self.assert_exit(0, run(old, words))
+        last_night = self.write(old, "reference,number\na,INV-4\nunseen,INV-5\n")
+        os.utime(last_night, (time.time() - 60,) * 2)
+        self.assert_exit(0, old.ticketd("backup", backup))
+        for words in ("take invoices b", "void invoices b --reason returned",
+                      "void invoices unseen --reason gone", "void invoices draft --reason gone",
+                      "continue credits 6 --period 007", "take credits --period 007 =c"):
+            self.assert_exit(0, run(old, words))
+        export = cluster.directory / "export.csv"
+        text = ("number,series,state,reference,reason\nINV-3,invoices,issued,older,\n"
+                "INV-4,invoices,issued,a,\n,invoices,void,unseen,gone\n"
+                ",invoices,void,draft,gone\nINV-6,invoices,void,b,returned\n007-7,credits,issued,=c,\n")
+        export.write_text(text, "utf-8")
+        self.assert_exit(0, run(old, "check --all --ignore-last 0", export))
+        register = cluster.directory / "register.csv"
+        register.write_text(run(old, "list credits --csv").out, "utf-8")
+        old.stop()
+
+        node = cluster.add(2, "--request-timeout", "15s")
+        self.assert_exit(0, ticketd(*node.command_line("restore", backup, "--id", 2, "--forward", 9,
+                                                       "--yes")))
+        node.rejoin()
+        wait_until(lambda: node.ticketd("next").code == 0, "the restored node to serve")
+        self.assert_exit(1, run(node, "resume invoices", last_night), "before the recovery")
+        self.assert_exit(0, run(node, "resume credits --yes", register))
+        self.assertRegex(run(node, "list credits").out, "^007-6\tbefore.*\n007-7\tissued.*\t=c\t")
+        export.write_text(text, "utf-8")
+        self.assertEqual("numbers added from the list: 1\nnumbers recorded as lost: 0\n"
+                         "voids added from the list: 3\ninvoices: last number: INV-6\n"
+                         "no series is paused\n",
+                         self.assert_exit(0, run(node, "resume --all", export)).out)
+        self.assert_exit(0, run(node, "check --all --ignore-last 0", export))
+        for reference, reason in (("b", "returned"), ("unseen", "gone"), ("draft", "gone")):
+            self.assert_exit(1, run(node, "take invoices", reference), f"void.*: {reason}")
+        self.assertEqual(["INV-7\n", "1\n"], [run(node, f"take {name} new").out
+                                              for name in ("invoices", "unused")])
+        at_a_terminal = follow("`ticketd series resume --all`", "series resume", node)
+        self.assert_exit(0, at_a_terminal, "declared in the lost time(?s:.*)Continue")
+
+
+if __name__ == "__main__":
+    main()
