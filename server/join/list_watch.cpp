@@ -77,13 +77,15 @@ std::vector<std::string> ListWatch::list_to_find_self() {
 void ListWatch::find_self(const std::vector<replica::ProbeResult>& results) {
   if (own_list_index(options_) || results.size() != probed_.size()) return;
   const std::uint64_t process = callbacks_.self().process;
+  const raft::Addresses& addresses = replica_.options().addresses;
   std::vector<std::string> own;
   for (std::size_t i = 0; i < results.size(); ++i) {
-    if (results[i].answer && results[i].answer->process == process) own.push_back(probed_[i]);
+    if (!results[i].answer || results[i].answer->process != process) continue;
+    // A name that also leads to another node may be that node's.
+    if (results[i].shared.empty() || probed_[i] == addresses.peer) own.push_back(probed_[i]);
   }
   if (is_found_ && own.empty()) next_search_ = replica_.now();
   is_found_ = !own.empty();
-  const raft::Addresses& addresses = replica_.options().addresses;
   if (own.empty() || std::ranges::find(own, addresses.peer) != own.end()) return;
   spdlog::warn("this node's address on the --cluster list is now {}, instead of {}", own.front(),
                addresses.peer);

@@ -178,6 +178,17 @@ class LateNames(ProcessTest):
         self.name_hosts()
         self.wait_for_right_addresses()
 
+    def test_a_node_does_not_take_a_name_that_also_leads_to_another_node(self):
+        node, _ = self.restore("127.0.0.1")
+        other = self.new_cluster().add(7, host="127.0.0.2")
+        other.raft_port = PEER_PORT
+        other.start()
+        node.rejoin("--cluster", f"shared:{PEER_PORT},n1:{PEER_PORT}", wait=False)
+        node.wait_line("serving: .* peer 127.0.0.1:")
+        self.hosts.write_text("127.0.0.1 shared n1\n127.0.0.2 shared\n", "ascii")
+        self.wait_for_right_addresses()
+        self.assertFalse(node.logged("is now shared:"))
+
 
 if __name__ == "__main__":
     main()
