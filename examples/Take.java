@@ -60,9 +60,10 @@ public class Take {
     }
   }
 
-  /** Returns a client that follows no redirect, so that the token goes only to NODES. */
+  /** Returns a client that uses no redirect or proxy, so that the token goes only to NODES. */
   static HttpClient newClient() {
-    var builder = HttpClient.newBuilder().followRedirects(HttpClient.Redirect.NEVER);
+    var builder = HttpClient.newBuilder().followRedirects(HttpClient.Redirect.NEVER)
+        .proxy(HttpClient.Builder.NO_PROXY);
     if (TLS_CA.isEmpty()) return builder.build();
     try (var file = new FileInputStream(TLS_CA)) {
       var authorities = KeyStore.getInstance(KeyStore.getDefaultType());

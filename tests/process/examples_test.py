@@ -131,8 +131,10 @@ class Python(ProcessTest):
         url = f"http://{elsewhere.address}/"
         for status in (302, 307):  # libraries follow the first with a GET, the second with a PUT
             server = ScriptedServer(self, [response(status, "moved", location=url)])
+            host, port = url.removeprefix("http://").rstrip("/").split(":")
+            java = f"-Dhttp.proxyHost={host} -Dhttp.proxyPort={port} -Dhttp.nonProxyHosts="
             answer = self.take([server.address], TICKETD_TOKEN="secret", http_proxy=url,
-                               no_proxy="")
+                               no_proxy="", JDK_JAVA_OPTIONS=java)
             self.assert_exit(1, answer, f"{status} moved")
             self.assertEqual(["Bearer secret"],
                              [request.headers["Authorization"] for request in server.requests])
