@@ -117,8 +117,8 @@ std::string described(const replica::RecoveryPlan& plan, const NewerData& newer,
   return text + recovery_preview(plan) + kLocksAndTree + series_preview(plan);
 }
 
-int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, const Numbers& floors, NewerData& newer,
-                 const net::Security& security) {
+int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, const Numbers& floors,
+                 NewerData& newer, const net::Security& security) {
   Result<replica::RecoveryPlan> plan = replica::plan_recovery(disk, command.forward);
   if (!plan) return fail(plan.error());
   Status possible = set_floors(*plan, floors);
@@ -155,7 +155,9 @@ int recover(const RecoverCommand& command, const net::Security& security) {
   const auto identity = store::identity_in(store::in_directory(path, store::kDatabaseFile));
   NewerData newer(identity.value_or(store::Identity{}).cluster_id, path, "");
   const store::AsOwner as_owner(path);
-  Result<std::optional<store::DirectoryLock>> lock = store::DirectoryLock::acquire(path, false);
+  auto lock = store::DirectoryLock::acquire(path, false, [&path] {
+    print_note("waiting for a command that is reading '" + path + "', such as `ticketd verify`");
+  });
   if (!lock) return fail(lock.error());
   if (!*lock) {
     return fail("the node in '" + path +

@@ -31,8 +31,9 @@ OLD_BACKUP = Path(__file__).parent / "backups" / "format-1"
 # Commands in messages that no test of this file runs: the reason, and the commands by source.
 NOT_FOLLOWED = {
     "the message only mentions the command": {
-        "admission": "verify", "commands_lock": "lock", "commands_restore": "import, restore",
-        "number_list": "list", "principal": "import, series continue"},
+        "admission": "verify", "commands_lock": "lock", "commands_recover": "verify",
+        "commands_restore": "import, restore", "number_list": "list",
+        "principal": "import, series continue"},
     "backup_test.py repeats the restore": {
         "commands_drop_verify": "restore", "lmdb_disk": "restore"},
     "durability_test.py runs it after a power cut": {"admission": "recover"},
