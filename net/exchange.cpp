@@ -25,7 +25,7 @@ constexpr std::uint64_t kRequestId = 1;
 /// Maximum number of addresses to probe for one name.
 constexpr std::size_t kProbesMax = 16;
 /// A connection that is idle for longer is not used again, because its node may be gone.
-constexpr std::chrono::seconds kIdleMax{1};
+constexpr std::chrono::seconds kIdleMax{10};
 
 class Exchange {
  public:

@@ -33,7 +33,7 @@ class SeriesCheck {
       ++(is_ignored ? ignored_ : found_);
       if (!is_ignored) lines_ += prefix + found.text(format) + "\n";
     });
-    const Status read = client_.for_register(*shown, rules_.period, [&](const auto& page) {
+    Status read = client_.for_register(*shown, rules_.period, [&](const auto& page) {
       now_s_ = page.now_s;
       for (const series::Document& document : page.documents) {
         comparison.add(document);

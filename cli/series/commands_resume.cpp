@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <set>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -50,10 +51,10 @@ class Resumption {
   /// `summaries` must outlive this object.
   Status plan(const std::vector<series::Summary>& summaries) {
     Progress progress;
-    bool is_empty = true;
+    std::set<std::string> unlisted;
     for (const series::Summary& summary : summaries) {
       const SeriesList& list = list_.series.at(summary.name);
-      is_empty = is_empty && list.documents.empty();
+      if (summary.is_paused && list.documents.empty()) unlisted.insert(summary.name);
       ResumePlan& plan = plans_.emplace_back(summary, list, list_.has_states, client_);
       const Status made = plan.make();
       if (!made) return Error{prefix(plan) + made.error().message};
@@ -67,11 +68,13 @@ class Resumption {
     }
     const auto paused = std::ranges::find(summaries, true, &series::Summary::is_paused);
     if (paused == summaries.end()) return {};
-    if (is_empty) {
-      doubts_.push_front(
-          "The list is empty, so it may be outdated or incomplete. If later numbers were issued, "
-          "they would be issued again.");
+    if (!unlisted.empty()) {
+      distrust(is_for_all_ ? "The list has no number of " + series::some_names(unlisted)
+                           : "The list is empty");
+    } else if (list_.is_register && counts_.added == 0) {
+      distrust("The list comes from a register instead of your applications, and adds nothing");
     }
+    if (Status checked = check_other_series(); !checked) return checked;
     return check_age(paused->name);
   }
 
@@ -136,6 +139,24 @@ class Resumption {
     return is_for_all_ ? escaped(plan.name()) + ": " : "";
   }
 
+  void distrust(const std::string& reason) {
+    doubts_.push_front(reason +
+                       ", so it may be outdated or incomplete. If later numbers were issued, they "
+                       "would be issued again.");
+  }
+
+  /// Lines of a series that does not exist may be this one's, with a mistyped name.
+  Status check_other_series() {
+    if (list_.other_series.empty()) return {};
+    const auto declared = client_.summaries("");
+    if (!declared) return declared.error();
+    std::set<std::string> unknown = list_.other_series;
+    for (const series::Summary& each : *declared) unknown.erase(each.name);
+    if (unknown.empty()) return {};
+    distrust("The list has series that are not declared (" + series::some_names(unknown) + ")");
+    return {};
+  }
+
   /// Nobody knows when the numbers were lost, but it was before the recovery.
   Status check_age(const std::string& paused_series) {
     if (!list_.written_s) return {};
@@ -147,10 +168,8 @@ class Resumption {
                                    : counts_.added > 0 ? kRecoveryTakesS
                                                        : 0;
     if (*list_.written_s + margin_s >= recovered_s) return {};
-    doubts_.push_front("The list was written " + span(recovered_s - *list_.written_s) +
-                       (is_known ? " before the recovery" : " ago") +
-                       ", so it may be outdated: export it again. If later numbers were issued, "
-                       "they would be issued again.");
+    distrust("The list was written " + span(recovered_s - *list_.written_s) +
+             (is_known ? " before the recovery" : " ago"));
     return {};
   }
 

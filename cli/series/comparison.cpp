@@ -9,6 +9,14 @@
 
 namespace ticketd::cli {
 
+namespace {
+
+bool is_document(const Listed& listed) {
+  return listed.state == series::State::kIssued || listed.state == series::State::kVoid;
+}
+
+}  // namespace
+
 std::string Difference::text(const series::Format& format) const {
   using series::in_single_quotes;
   if (kind == Kind::kUnused) {
@@ -46,10 +54,13 @@ bool RegisterComparison::compare_next(const series::Document* document) {
     ++from_before_;
     return false;
   }
-  const bool is_repeated = previous != nullptr && previous->place == listed.place &&
-                           previous->reference == listed.reference;
-  if (is_repeated && listed.reference.empty()) return false;
-  if (is_repeated) report_({kListedTwice, &listed});
+  const bool has_same_number = previous != nullptr && previous->place == listed.place;
+  const bool is_repeated = has_same_number && previous->reference == listed.reference;
+  // A line without a reference sorts first. It may be the same document, or a second one.
+  if (has_same_number && (is_repeated || previous->reference.empty()) && is_document(*previous) &&
+      is_document(listed)) {
+    report_({kListedTwice, &listed});
+  }
   if (!is_in_period || listed.place.number != document->number) {
     if (!is_repeated) report_({kUnknown, &listed});
     return false;

@@ -46,7 +46,7 @@ class RegisterComparison {
   void finish();
   /// Number of lines of the list whose numbers are from before ticketd. They cannot be compared.
   std::uint64_t from_before() const { return from_before_; }
-  /// Number of void lines of the register that the list lacks. They are no difference, because an
+  /// Number of void lines of the register that the list lacks. These are not reported, because an
   /// application may delete a draft after it has voided it.
   std::uint64_t unlisted_voids() const { return unlisted_voids_; }
 

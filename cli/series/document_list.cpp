@@ -22,8 +22,6 @@ namespace {
 constexpr std::size_t kDocumentListBytesMax = std::size_t{2} << 30;
 /// Number of lines that decide the layout of a list.
 constexpr int kSampleLines = 200;
-/// Maximum number of undeclared series in a message.
-constexpr std::size_t kUndeclaredNamedMax = 20;
 
 class DocumentReader {
  public:
@@ -107,6 +105,9 @@ class DocumentReader {
 
   /// Each of several joined files may have a header of its own.
   Status use_header(const ListColumns& named, std::string_view line) {
+    if (!is_at_top() && columns_.begins_with_row(line)) {
+      return Error{"this line has a document and a header: end each joined file with a newline"};
+    }
     // A script may put this header above lines with any separator.
     if (!named.is_plain() || !is_at_top()) columns_ = named;
     header_ = line;
@@ -149,10 +150,30 @@ class DocumentReader {
     if (!row) {
       return is_at_top() && !has_digit(line) ? skip("title", line) : wrong_columns(line, size);
     }
+    if (has_rows_in_a_cell(line)) {
+      return Error{
+          "a quoted cell continues on lines that look like documents: export the list as CSV, "
+          "which escapes quotes"};
+    }
     const std::string_view number = content_of(row->number);
     const bool has_number = !number.empty() && !is_missing(number);
     if (is_at_top() && has_number && !has_digit(number)) return skip_other_header(*row, line);
     return read_row(*row, has_number);
+  }
+
+  /// In an export that does not escape quotes, a quote in a text can swallow the following lines.
+  bool has_rows_in_a_cell(std::string_view record) const {
+    const std::string_view first = take_line(record);
+    if (record.empty() || !columns_.has_all_cells(first)) return false;
+    while (!record.empty()) {
+      Result<std::vector<Cell>> cells = columns_.split(take_line(record));
+      const std::optional<ListRow> row = cells ? columns_.pick(std::move(*cells)) : std::nullopt;
+      if (!row) continue;
+      const auto one = rules_.is_for_all ? series_.find(content_of(row->series)) : series_.begin();
+      if (one == series_.end()) continue;
+      if (one->second.numbers.is_number(content_of(row->number), period_of(*row))) return true;
+    }
+    return false;
   }
 
   Error wrong_columns(std::string_view line, std::size_t size) const {
@@ -188,12 +209,13 @@ class DocumentReader {
     if (!one) return one.error();
     is_aligned_ = row.is_padded && columns_.is_drawn();
     list_.has_states = list_.has_states && columns_.has_state();
+    list_.is_register = list_.is_register && columns_.is_register();
     ++rows_;
     if (*one == nullptr) return {};
     return *state ? add(row, **state, has_number, **one) : skip_draft(row, **one);
   }
 
-  /// Returns null if the line is to be left out.
+  /// Returns null if the line belongs to another series.
   Result<OneSeries*> series_of(const ListRow& row) {
     if (!columns_.has_series() && !rules_.is_for_all) return &series_.begin()->second;
     const Result<std::string> name =
@@ -202,7 +224,7 @@ class DocumentReader {
     if (name->empty()) return Error{"this line does not name its series"};
     const auto found = series_.find(*name);
     if (found != series_.end()) return &found->second;
-    other_series_.insert(*name);
+    list_.other_series.insert(*name);
     return static_cast<OneSeries*>(nullptr);
   }
 
@@ -216,7 +238,7 @@ class DocumentReader {
   Status add(const ListRow& row, series::State state, bool has_number, OneSeries& one) {
     std::optional<series::Place> place;
     if (has_number) {
-      const std::string_view number = content_of(row.number, columns_.is_register());
+      const std::string number = text_in(row.number, columns_.is_register());
       Result<series::Place> read = one.numbers.read(number, period_of(row));
       if ((!read || may_be_swapped_) && columns_.is_plain() && is_number(row.reference)) {
         return Error{
@@ -234,10 +256,9 @@ class DocumentReader {
     }
     Result<std::string> reference = reference_in(row, columns_.is_register());
     if (!reference) return reference.error();
-    if (reference->empty() && state != series::State::kBefore) {
-      unnamed_ += has_number && state != series::State::kLost ? 1U : 0U;
-      state = series::State::kLost;
-    }
+    // Without its reference, a number cannot be voided.
+    if (reference->empty() && state == series::State::kVoid) state = series::State::kIssued;
+    if (reference->empty() && state == series::State::kIssued && place) ++unnamed_;
     if (state == series::State::kVoid) {
       Result<std::string> reason = reason_in(row, columns_.is_register());
       if (!reason) return reason.error();
@@ -260,12 +281,14 @@ class DocumentReader {
       if (rules_.must_be_complete) return Error{cut + ". If it is complete, add the newline"};
       list_.warnings.push_back(cut);
     }
-    if (rules_.is_for_all && !other_series_.empty()) {
-      return Error{"the list has series that are not declared: " + other_names() +
-                   ". Correct the names, or declare each with " +
-                   series::command_for("create", "NAME", "", " --format FORMAT")};
+    if (rules_.is_for_all && !list_.other_series.empty()) {
+      return Error{
+          "the list has series that are not declared: " + series::some_names(list_.other_series) +
+          ". Correct the names, or declare each with " +
+          series::command_for("create", "NAME", "", " --format FORMAT")};
     }
-    if (!other_series_.empty()) list_.warnings.push_back("skipped other series: " + other_names());
+    if (!list_.other_series.empty())
+      list_.warnings.push_back("skipped other series: " + series::some_names(list_.other_series));
     if (unnumbered_ > 0) {
       list_.warnings.push_back("skipped lines without a number: " + std::to_string(unnumbered_));
     }
@@ -291,17 +314,6 @@ class DocumentReader {
   std::string_view period_of(const ListRow& row) const {
     return row.period.is_blank() ? rules_.period : content_of(row.period);
   }
-  std::string other_names() const {
-    std::string text;
-    std::size_t count = 0;
-    for (const std::string& name : other_series_) {
-      if (++count > kUndeclaredNamedMax) {
-        return text + " and " + std::to_string(other_series_.size() - count + 1) + " more";
-      }
-      text += (text.empty() ? "" : ", ") + series::in_single_quotes(name);
-    }
-    return text;
-  }
   std::string at_line(const std::string& text) const {
     return "line " + std::to_string(line_number_) + ": " + text;
   }
@@ -316,7 +328,6 @@ class DocumentReader {
   DocumentList list_;
   /// The keys point into rules_.
   std::map<std::string_view, OneSeries> series_;
-  std::set<std::string> other_series_;
   ListColumns columns_{","};
   std::string_view header_;
   /// True if a header with the names of the columns is among the first lines.

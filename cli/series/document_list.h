@@ -41,6 +41,10 @@ struct DocumentList {
   std::map<std::string, SeriesList, std::less<>> series;
   /// False if a part of the list has no column `state`, and so cannot say what is void.
   bool has_states = true;
+  /// True if all documents come from the CSV of a register.
+  bool is_register = true;
+  /// The names in the column `series` that ListRules::definitions lacks.
+  std::set<std::string> other_series;
   /// The time at which the file was written. Unset for a pipe.
   std::optional<std::uint64_t> written_s;
   /// Messages about lines that the user should check, such as a skipped header.

@@ -65,11 +65,7 @@ Result<std::string> reference_in(const ListRow& row, bool is_register) {
 }
 
 Result<std::string> reason_in(const ListRow& row, bool is_register) {
-  std::string reason(content_of(row.reason, is_register));
-  if (is_register) {
-    Result<std::string> exact = unescaped(reason);
-    if (exact) reason = *std::move(exact);
-  }
+  std::string reason = text_in(row.reason, is_register);
   if (reason.empty() || (is_null(row.reason, reason) && !is_register)) {
     return std::string("void in the application's list");
   }
@@ -95,12 +91,16 @@ Result<std::optional<series::State>> state_in(const ListRow& row) {
                " is unknown: write issued, void or draft, or give the column another name"};
 }
 
-std::string_view content_of(const Cell& cell, bool is_register) {
-  if (!is_register) return without_padding(cell.text);
+std::string_view content_of(const Cell& cell) { return without_padding(cell.text); }
+
+std::string text_in(const Cell& cell, bool is_register) {
+  if (!is_register) return std::string(content_of(cell));
   // The register quotes each cell that has a space, so any other space is padding.
   std::string_view text = cell.text;
   while (!cell.is_quoted && text.starts_with(' ')) text.remove_prefix(1);
-  return text.substr(text.starts_with('\'') ? 1 : 0);
+  if (text.starts_with('\'')) text.remove_prefix(1);
+  Result<std::string> exact = unescaped(text);
+  return exact ? *std::move(exact) : std::string(text);
 }
 
 NumberReader::NumberReader(const series::Definition& definition)

@@ -19,8 +19,10 @@ Result<std::string> reference_in(const ListRow& row, bool is_register);
 Result<std::string> reason_in(const ListRow& row, bool is_register);
 /// Returns nullopt for a draft.
 Result<std::optional<series::State>> state_in(const ListRow& row);
-/// Returns the cell without padding, and without the apostrophe that the register's CSV may add.
-std::string_view content_of(const Cell& cell, bool is_register = false);
+/// Returns the cell without padding.
+std::string_view content_of(const Cell& cell);
+/// Like content_of(), but also undoes the marks and escapes of the register's CSV.
+std::string text_in(const Cell& cell, bool is_register);
 
 /// Reads the numbers of one series.
 class NumberReader {
@@ -30,7 +32,7 @@ class NumberReader {
 
   /// `period` is the period of bare digits. It may be empty.
   bool is_number(std::string_view cell, std::string_view period) const;
-  /// Fails if the cell is no number, or if the cells so far leave a doubt about what it means.
+  /// Fails if the cell is not a number, or if the cells so far make it ambiguous.
   Result<series::Place> read(std::string_view cell, std::string_view period);
 
  private:

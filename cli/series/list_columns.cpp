@@ -95,6 +95,19 @@ Result<std::vector<Cell>> ListColumns::split(std::string_view line) const {
   return cells;
 }
 
+bool ListColumns::has_all_cells(std::string_view line) const {
+  std::size_t cells = 1;
+  for (auto at = line.find(separator_); at != std::string_view::npos;
+       at = line.find(separator_, at + 1))
+    ++cells;
+  return cells >= size_;
+}
+
+bool ListColumns::begins_with_row(std::string_view line) const {
+  const Result<std::vector<Cell>> cells = split(line);
+  return cells && cells->size() >= size_ && has_digit((*cells)[number_].text);
+}
+
 std::optional<ListRow> ListColumns::pick(std::vector<Cell> cells) const {
   if (cells.size() != size_) return std::nullopt;
   // In an aligned table the last cell is padded too. Elsewhere a space may belong to a reference.

@@ -41,6 +41,11 @@ class ListColumns {
   /// Returns nullopt if the number of cells is not size().
   std::optional<ListRow> pick(std::vector<Cell> cells) const;
 
+  /// Returns true if the line has enough separators for a row, whatever its quotes mean.
+  bool has_all_cells(std::string_view line) const;
+  /// Returns true if the line begins with a row that has a number, whatever follows that.
+  bool begins_with_row(std::string_view line) const;
+
   std::size_t size() const { return size_; }
   /// Returns true if the list has only a reference and a number, in this order.
   bool is_plain() const { return size_ == 2 && reference_ == 0; }

@@ -100,7 +100,8 @@ void ResumePlan::note(const Difference& difference) {
     case kVoidOnlyInList:
       return voids_.push_back(listed->reference);
     case kListedTwice:
-      if (listed->state != std::prev(listed)->state) {
+      if (const Listed* other = std::prev(listed);
+          listed->reference == other->reference && listed->state != other->state) {
         return contradict(difference.text(format_) + ", and only one of them is void");
       }
       if (++listed_twice_ == 1) first_listed_twice_ = on_line(*listed);
@@ -197,7 +198,7 @@ std::vector<std::string> ResumePlan::doubts() const {
                   "is complete, and that its highest numbers are right.");
   }
   std::map<std::string, const Listed*> new_periods;
-  bool extends = !continuations_.empty();
+  bool extends = false;
   for (const Listed* added : additions_) {
     const auto& [period, number] = added->place;
     extends = extends || number >= first_free(period);
@@ -206,6 +207,10 @@ std::vector<std::string> ResumePlan::doubts() const {
   for (const auto& [period, first] : new_periods) {
     all.push_back(on_line(*first) + " would begin the period " + period +
                   ", which cannot be undone. Leave out drafts, and the numbers of other series.");
+  }
+  for (const auto& [period, last] : continuations_) {
+    all.push_back("The series would continue after " + format_.text(period, last) +
+                  ", because the list says that the numbers up to it are from before ticketd.");
   }
   if (listed_twice_ > 0) {
     all.push_back("Numbers are listed twice (" + std::to_string(listed_twice_) + "), such as " +

@@ -41,8 +41,8 @@ class ResumePlan {
   /// Returns the reasons to ask for confirmation, as sentences.
   std::vector<std::string> doubts() const;
   ResumeCounts counts() const;
-  /// Returns the last numbers of the periods that change. With `adds_current`, also that of the
-  /// series' current period.
+  /// Returns the last numbers of the periods that change. `adds_current` adds the series'
+  /// current period.
   std::vector<std::string> last_numbers(bool adds_current) const;
   const std::string& name() const { return summary_.name; }
 
@@ -78,7 +78,7 @@ class ResumePlan {
   std::vector<const Listed*> additions_;
   std::unordered_map<std::string_view, const Listed*> references_;
   std::uint64_t lost_ = 0;
-  /// The references to void that have a number after the additions, and those that do not.
+  /// The references to void. `voids_` have a number once the additions are made.
   std::vector<std::string> voids_;
   std::vector<std::string> unnumbered_voids_;
 

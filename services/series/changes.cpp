@@ -218,9 +218,9 @@ class Execution {
       });
     } else {
       const std::optional<Place> place = series.number_like(request.reference);
-      if (batch_.version > 1 && place &&
-          state_.find(line_key(series.stored.id, place->period, place->number))) {
-        return number_is_no_reference(series, *place);
+      if (batch_.version > 1 && place) {
+        const std::optional<StoredPeriod>& period = period_of(series, place->period);
+        if (period && place->number <= period->last) return number_is_no_reference(series, *place);
       }
       // The reference may have a number that Add has yet to bring back.
       if (series.stored.is_paused(totals_))

@@ -35,7 +35,7 @@ class MissingRecords {
     if constexpr (std::is_same_v<Typed, Void>) {
       const OpenSeries series(name_, cached<StoredSeries>(series_key(name_)).value());
       const std::optional<Place> place = series.number_like(request.reference);
-      if (place) is_cached(line_key(*id_, place->period, place->number));
+      if (place) is_cached(period_key(*id_, place->period));
     }
     if constexpr (requires { request.references; }) {
       for (const std::string& reference : request.references) add_reference(reference);

@@ -55,7 +55,7 @@ std::optional<Outcome> refuse_declaration(const std::optional<OpenSeries>& serie
   const bool has_issued = !series->stored.counts.is_empty();
   if (raises_max && (has_issued || !declare.may_take)) return needs(declare.may_advance, "advance");
   if (has_issued) return differs("It has issued numbers, so only its max can be raised");
-  if (!declare.is_explicit) return differs("To replace the definition, name the format");
+  if (!declare.is_explicit) return differs("To change it, name the new format, start or max");
   if (series->stored.highest &&
       (wanted.start != has.start || wanted.max < series->stored.highest ||
        Format::parse(wanted.format)->has_period() != series->format.has_period())) {
@@ -103,7 +103,7 @@ Outcome reached_max(const OpenSeries& series, std::string_view period) {
                     (period.empty() ? "" : "another period, or ") +
                     "a new series with another format");
   }
-  // The command has all parts, because an older log format replaces those that are omitted.
+  // The command has all parts, because an older log format resets omitted parts.
   const std::string options = " --format=" + shell_quoted(definition.format) + " --start " +
                               std::to_string(definition.start) + " --max N";
   return conflict(reached + ": declare the series again with a higher max" +

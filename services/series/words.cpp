@@ -6,6 +6,17 @@ namespace ticketd::series {
 
 std::string in_single_quotes(std::string_view text) { return "'" + escaped(text) + "'"; }
 
+std::string some_names(const std::set<std::string>& names) {
+  constexpr std::size_t kNamedMax = 20;
+  std::string text;
+  std::size_t count = 0;
+  for (const std::string& name : names) {
+    if (count == kNamedMax) return text + " and " + std::to_string(names.size() - count) + " more";
+    text += (count++ == 0 ? "" : ", ") + in_single_quotes(name);
+  }
+  return text;
+}
+
 std::string shell_word(std::string_view text) {
   if (!has_raw_bytes(text)) return shell_quoted(std::string(text));
   std::string word = "$'";

@@ -2,6 +2,7 @@
 // escaped.
 #pragma once
 
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -15,6 +16,8 @@ inline constexpr std::string_view kVoidNeedsReference =
 
 /// Returns the text in single quotes.
 std::string in_single_quotes(std::string_view text);
+/// Returns the first twenty names in single quotes, and the number of the others.
+std::string some_names(const std::set<std::string>& names);
 /// Returns the text as one word for a shell. A control character needs the $'...' of Bash or Zsh.
 std::string shell_word(std::string_view text);
 /// Returns " --period 2026", or an empty string for no period.

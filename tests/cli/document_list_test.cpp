@@ -121,6 +121,8 @@ TEST_CASE("a list that could be misread is refused, with its line and the cause"
        {"reference,number,state\na,I-26-001,lost\n", "write issued, void or draft"},
        {"reference,number,state\na,I-26-001,draft\n", "this draft has the number"},
        {"number,text,reference,void_time\n1,,a,\n", "the column text is empty"},
+       {"reference,number,state\na,I-26-001,reference,number\n", "a document and a header"},
+       {"reference|number|note\na|I-26-001|\"Pro\nb|I-26-002|27\"\n", "look like documents"},
        {"reference,number,series\na,I-26-001,\n", "does not name its series"},
        {"reference,number,note\na,I-26-001,\"x\ny\"\nb,2,\n", "line 4"},
        {"reference,number,note\na,I-26-001,\"x\nb,I-26-002,\n", "quote is not closed"},
@@ -156,6 +158,8 @@ TEST_CASE("a header picks the columns by their names, in any order, and others a
         "  | gone\n(3 rows)\n",
         "note|number|reference|state|reason\n|I-26-001|a|issued|\n|I-26-002|b|void|late\n"
         "||c|void|gone\n",
+        "note,reference,number,state,reason\n\"two\nlines\",a,I-26-001,,\n,b,I-26-002,void,late\n"
+        ",c,,void,gone\n",
         "reference,period,number,state,reason\na,26,1,,\nb,26,2,void,late\nc,,,void,gone\n",
         // Two applications have joined their exports.
         "number,reference\nI-26-001,a\n\ufeffstate\treference\treason\tnumber\n"
@@ -194,7 +198,7 @@ TEST_CASE("the register's own CSV is a list, whatever its cells contain") {
     using series::State;
     const http::RegisterCsv csv{round % 2 == 0 ? ',' : ';'};
     const series::Definition definition{round % 3 == 0 ? "{period}-{number:2}"
-                                                       : "'{period};{number}\""};
+                                                       : "'{period};=\\{number}\""};
     const series::Format format = series::Format::parse(definition.format).value();
     const auto row = [&](State state, const std::string& reference, std::uint64_t number,
                          const std::string& reason) {
@@ -205,8 +209,9 @@ TEST_CASE("the register's own CSV is a list, whatever its cells contain") {
                               row(State::kIssued, issued, 3, "") +
                               row(State::kVoid, voided, 4, reason) + row(State::kLost, "", 5, "");
     CAPTURE(saved);
-    REQUIRE(documents_in(saved, rules_for(definition)) ==
-            "26/2=(before) 26/3=" + issued + " 26/4=" + voided + " (void: " + reason + ") 26/5=");
+    std::string expected = "26/2=(before) 26/3=" + issued;
+    expected.append(" 26/4=").append(voided).append(" (void: ").append(reason).append(") 26/5=");
+    REQUIRE(documents_in(saved, rules_for(definition)) == expected);
   }
 }
 

@@ -55,9 +55,16 @@ class Restored(SeriesTest):
                               (many + "a,26-3\n", "'a' has 26-3 .* has 26-1"),
                               (many + "void,26-3\n", "is void"),
                               ("x,26-3\ny,26-3\n", "another reference on line 1"),
-                              ("x,26-3\nx,27-1\n", "has both"), ("x,26-3\nx,26-3\n", "listed twice"),
+                              ("x,26-3\nx,27-1\n", "has both"),
+                              ("x,26-3\nx,26-3\n", "listed twice"),
                               ("reference,number,state\nx,26-3,\nx,,void\n", "another line says"),
                               ("a,26-1\nb,26-2\nx,DRAFT-3\n", "would begin the period DRAFT"),
+                              ("a,26-1\nb,26-2\n,26-3\n,26-3\n", "listed twice"),
+                              ("reference,number,state\na,26-1,\nb,26-2,\n,25-9,before\n",
+                               "would continue after 25-9"),
+                              (f"series,reference,number\n{self.name},a,26-1\n{self.name},b,26-2\n"
+                               "mistyped,c,26-3\n", "not declared .'mistyped'"),
+                              (self.series(node, "list", "--csv").out, "comes from a register"),
                               ("b,26-2\nc,26-3\n", "lacks 1 of the 2 numbers"),
                               ("x,26-30\n", "27 numbers would be recorded as lost"),
                               ("x,26-3000000\n", "more than 1000000"), ("a,26-1\n", "outdated"),
@@ -107,7 +114,8 @@ class Restored(SeriesTest):
         export = cluster.directory / "export.csv"
         text = ("number,series,state,reference,reason\nINV-3,invoices,issued,older,\n"
                 "INV-4,invoices,issued,a,\n,invoices,void,unseen,gone\n"
-                ",invoices,void,draft,gone\nINV-6,invoices,void,b,returned\n007-7,credits,issued,=c,\n")
+                ",invoices,void,draft,gone\nINV-6,invoices,void,b,returned\n"
+                "007-7,credits,issued,=c,\n")
         export.write_text(text, "utf-8")
         self.assert_exit(0, run(old, "check --all --ignore-last 0", export))
         register = cluster.directory / "register.csv"
@@ -123,6 +131,8 @@ class Restored(SeriesTest):
         self.assert_exit(0, run(node, "resume credits --yes", register))
         self.assertRegex(run(node, "list credits").out, "^007-6\tbefore.*\n007-7\tissued.*\t=c\t")
         export.write_text(text, "utf-8")
+        self.assert_exit(1, run(node, "resume --all", export), "has no number of 'unused'")
+        self.assert_exit(0, run(node, "resume unused --yes", export))
         self.assertEqual("numbers added from the list: 1\nnumbers recorded as lost: 0\n"
                          "voids added from the list: 3\ninvoices: last number: INV-6\n"
                          "no series is paused\n",

@@ -148,6 +148,9 @@ class SharedCluster(SeriesTest):
         self.assertIn(f"{number}\tissued", follow(refused.text, "series list", node).out)
         with redis_client.Connection((node.host, node.redis_port)) as redis:
             self.assertRegex(str(redis.ask("SERIES.VOID", self.name, number, "twice")), "^CONFLICT")
+        self.ask("PUT", node, "/periods/2025", last=4710)
+        self.assert_answer(409, "needs the reference",
+                           self.ask("PUT", node, "/refs/INV-2025-04700/void", reason="old"))
         advice = self.assert_exit(1, self.series(node, "void", number, "--reason", "twice")).err
         self.assertRegex(follow(advice, "series void", node, TEXT="twice").out,
                          f"^{number} of .* is void: twice")

@@ -56,10 +56,14 @@ class Register:
         """Yields the kind, the place, and the time that --ignore-last applies to, if any."""
         for place, reference in listing.lines:
             entry = self.entries.get(place)
-            if self.is_from_before(place) or (entry and not reference):
+            if self.is_from_before(place):
                 continue
-            if reference and (place, reference) == listing.repeated:
+            if (place, reference) == listing.repeated:
                 yield "listed twice", place, None
+            if not reference and any(at == place and other for at, other in listing.lines):
+                yield "listed twice", place, None
+            if entry and not reference:
+                continue
             if not entry or entry.state == "lost":
                 yield "used but unknown", place, None
             elif entry.reference != reference:

@@ -186,9 +186,10 @@ class Model {
     const Stamp stamp{now_s, request.user};
     if (!one.find(request.reference)) {
       for (const auto& [period, lines] : one.registers) {
-        const auto line = std::ranges::find(lines, request.reference, &Document::text);
-        const bool is_number = line != lines.end() && line->state != State::kBefore;
-        if (is_number && one.definition().format != "{number}") return kConflict;
+        for (std::uint64_t number = 0; number <= lines.back().number; ++number) {
+          const bool is_number = one.text(period, number) == request.reference;
+          if (is_number && one.definition().format != "{number}") return kConflict;
+        }
       }
       if (one.summary.is_paused) return kPaused;
       one.early_voids.push_back({.reference = request.reference, .recorded = stamp});

@@ -210,7 +210,7 @@ class Series:
         if refusal := self.refusal(name, period):
             return refusal
         series = self.all[name]
-        _, start, most = series.definition
+        start = series.definition[1]
         register = series.registers.get(period, [])
         is_continued = register and register[0]["state"] == "before"
         before = int(register[0]["number"]) if is_continued else None
@@ -218,7 +218,7 @@ class Series:
         if verdict == DONE:
             least = series.next_number(period) if wrong is None else start - 1
             if any(counts(register).values()) or wrong not in (None, before) or not (
-                    least <= last <= most):
+                    least <= last <= series.definition[2]):
                 return CONFLICT, {}
             series.continue_after(user, period, last)
         last_text = series.registers[period][-1]["text"] if period in series.registers else None
