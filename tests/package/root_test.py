@@ -134,17 +134,18 @@ class Package(unittest.TestCase):
         self.addCleanup(isolation.kill_daemons)
         # Stops before the README kills a node.
         text = (ROOT / "README.md").read_text("utf-8").split("\nKill the first node.")[0]
-        shown_lines = []
+        shown_lines, assignments = [], ""
         for commands in readme.blocks(text):
             for command, expected in commands:
                 if command.startswith("curl"):
-                    shown = subprocess.run(["bash", "-c", f"{command} -sS"], check=True,
-                                           capture_output=True, text=True).stdout
+                    shown = subprocess.run(["bash", "-ec", f"{assignments}{command} -sS"],
+                                           check=True, capture_output=True, text=True).stdout
                 elif command.startswith("ticketd"):
                     shown = self.debian.run("sh", "-c", f"cd {directory} && {command}",
                                             user="ticketd")
                 else:
-                    self.assertTrue(command.startswith("PATH="), command)
+                    self.assertRegex(command, r"^\w+=")
+                    assignments += f"{command}\n"
                     continue
                 self.assertEqual(readme.shapes(command, expected),
                                  readme.shapes(command, shown.splitlines()), command)
