@@ -5,11 +5,11 @@
 #include "base/version.h"
 #include "cli/commands/backup_file.h"
 #include "cli/commands/commands.h"
-#include "cli/commands/contents.h"
 #include "cli/console.h"
 #include "cli/progress.h"
 #include "cli/rpc/local_node.h"
 #include "cli/rpc/member_snapshot.h"
+#include "replica/contents.h"
 #include "replica/services.h"
 #include "server/run.h"
 #include "store/snapshot/backup_format.h"
@@ -20,7 +20,7 @@ namespace {
 
 /// Verifies the snapshot by reading it to the end. Returns a summary of its contents.
 Result<std::string> read_rest(store::SnapshotReader& snapshot) {
-  Contents contents;
+  replica::Contents contents;
   while (true) {
     const Result<store::Records> block = snapshot.next();
     if (!block) return block.error();

@@ -4,9 +4,9 @@
 #include <string>
 
 #include "cli/commands/commands.h"
-#include "cli/commands/contents.h"
 #include "cli/console.h"
 #include "cli/progress.h"
+#include "replica/contents.h"
 #include "replica/services.h"
 #include "server/run.h"
 #include "store/as_owner.h"
@@ -86,7 +86,7 @@ int verify(const VerifyCommand& command) {
   const Result<std::string> found = check(path);
   if (!found) return fail(found.error());
   // If a newer ticketd wrote the last entries, only the database can be described.
-  const Result<std::string> contents = contents_of_directory(path);
+  const Result<std::string> contents = replica::contents_of_directory(path);
   return print("the data in '" + path + "' is intact: " + (contents ? *contents : *found) + "\n");
 }
 

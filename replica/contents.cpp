@@ -1,4 +1,4 @@
-#include "cli/commands/contents.h"
+#include "replica/contents.h"
 
 #include <cstddef>
 
@@ -10,7 +10,7 @@
 #include "services/tree/records.h"
 #include "store/read_only.h"
 
-namespace ticketd::cli {
+namespace ticketd::replica {
 namespace {
 
 constexpr std::size_t kRecordsCountedAtOnce = 1'000;
@@ -24,7 +24,7 @@ std::string count_of(std::uint64_t count, const std::string& noun) {
 Result<std::string> contents_after_log(const store::Opened& opened, services::Records& records) {
   // The database of a node that was killed may be far behind its log.
   services::StateStore state(records, opened.applied.position);
-  const Status applied = replica::apply_rest(opened, state, replica::machines());
+  const Status applied = apply_rest(opened, state, machines());
   if (!applied) return applied.error();
   Contents contents;
   services::Range range{"", "", kRecordsCountedAtOnce};
@@ -54,7 +54,7 @@ std::string Contents::text(const services::Position& position) const {
   if (series_ > 0) {
     text = std::to_string(series_) + " series with " + count_of(numbers_, "number") + ", ";
   }
-  text += replica::machines().summary(position);
+  text += machines().summary(position);
   if (held_locks_ > 0) text += ", " + count_of(held_locks_, "held lock");
   if (tree_nodes_ > kBuiltInTreeNodes) {
     text += ", " + count_of(tree_nodes_ - kBuiltInTreeNodes, "ZooKeeper node");
@@ -71,4 +71,4 @@ Result<std::string> contents_of_directory(const std::string& path) {
   return read ? text : read.error();
 }
 
-}  // namespace ticketd::cli
+}  // namespace ticketd::replica

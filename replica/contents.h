@@ -8,7 +8,7 @@
 #include "services/records.h"
 #include "services/state_store.h"
 
-namespace ticketd::cli {
+namespace ticketd::replica {
 
 /// Counts the records of a state. Call add() for each record, and then text().
 class Contents {
@@ -28,4 +28,4 @@ class Contents {
 /// Describes the state after the last entry of a stopped node's log. Requires a verified directory.
 Result<std::string> contents_of_directory(const std::string& path);
 
-}  // namespace ticketd::cli
+}  // namespace ticketd::replica
