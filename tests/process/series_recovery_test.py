@@ -6,12 +6,12 @@ import shlex
 import time
 
 from support import isolation
-from support.advice import follow
 from support.harness import main
 from support.http_client import curl
 from support.node import ticketd
 from support.pace import wait_until
 from support.series_case import SeriesTest
+from support.suggested_commands import follow
 
 # Use a private network, because a restore fails if anything listens at an old member's address.
 isolation.enter_namespaces(network=True)

@@ -10,11 +10,11 @@ from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import quote, urlencode
 
 from support import redis_client
-from support.advice import follow
 from support.harness import Cluster, close_cleanly, main
 from support.http_client import Connection, curl, request_bytes
 from support.pace import wait_until
 from support.series_case import SeriesTest
+from support.suggested_commands import follow
 from support.users import Users
 
 JSON = ("-H", "Accept: application/json")

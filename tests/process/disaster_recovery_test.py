@@ -5,10 +5,10 @@ import itertools
 import shutil
 
 from support import isolation
-from support.bookkeeping import Application, Operator
 from support.harness import ProcessTest, main, scaled, seeded_random, wait_until
 from support.http_client import curl
 from support.node import ticketd
+from support.series_application import Application, Operator
 from support.users import Users
 
 # Use a private network, because a restore fails if anything listens at an old member's address.

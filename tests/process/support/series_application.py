@@ -2,7 +2,7 @@
 
 import os
 
-from support.attempts import Attempts, Fate
+from support.faulty_proxy import Attempts, Fate
 from support.http_client import Connection
 from support.pace import wait_until
 

@@ -5,7 +5,7 @@ import itertools
 import json
 from collections import namedtuple
 
-from support.attempts import LATE_S, REFUSALS, Attempts, Fate
+from support.faulty_proxy import LATE_S, REFUSALS, Attempts, Fate
 from support.harness import ProcessTest, main, seeded_random
 from support.http_client import Connection, request_bytes
 from support.node import ticketd

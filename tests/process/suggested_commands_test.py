@@ -8,13 +8,13 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from support import advice, isolation
-from support.advice import follow, follow_to_start, follows
-from support.attempts import Attempts, Fate
+from support import isolation, suggested_commands
+from support.faulty_proxy import Attempts, Fate
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import curl, ticket
 from support.node import VOTER, ticketd
 from support.redis_client import redis_cli
+from support.suggested_commands import follow, follow_to_start, follows
 
 IS_ROOT = os.getuid() == 0
 # In a private network, a command that falls back to the default port cannot reach a real node.
@@ -242,8 +242,8 @@ class NamedCommands(ProcessTest):
         return ticketd(*node.command_line("restore", backup, "--id", 1, "--forward", 9, "--yes"))
 
     def test_every_command_in_a_message_is_followed_or_has_a_reason(self):
-        excused = set().union(*(advice.pairs(each) for each in NOT_FOLLOWED.values()))
-        self.assertEqual(advice.in_sources(), advice.claimed | excused)
+        excused = set().union(*map(suggested_commands.pairs, NOT_FOLLOWED.values()))
+        self.assertEqual(suggested_commands.in_sources(), suggested_commands.claimed | excused)
 
     @follows(suggested_commands="start", warnings="backup", replies_unsupported="list",
              commands_leave="drop", leader_calls="drop")

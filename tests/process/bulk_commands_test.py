@@ -11,7 +11,7 @@ from support import isolation
 from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.http_client import Connection, request_bytes
 from support.node import LEADING, ticketd
-from support.register import Entry, Listing, Register
+from support.register_model import Entry, Listing, Register
 from support.shim import Clock, Shim
 
 # Use a private network, because a restore fails if anything listens at an old member's address.
