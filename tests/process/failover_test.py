@@ -10,7 +10,7 @@ from contextlib import ExitStack
 from functools import partial
 
 from support.checker import DONE, REFUSED, UNKNOWN, violations
-from support.conversation import Http, Redis, ZooKeeper
+from support.protocol_clients import Http, Redis, ZooKeeper
 from support.harness import SLOWDOWN, TIMING, ProcessTest, main, scaled, wait_until
 from support.http_client import curl, ticket
 from support.load import Load, Repeat, take

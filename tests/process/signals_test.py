@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Signals to a node that starts or shuts down. phases_test.py has the general check."""
+"""Signals to a node that starts or shuts down. signal_phases_test.py has the general check."""
 
 import os
 import signal

@@ -8,7 +8,7 @@ import ssl
 
 from support import isolation
 from support.certificates import Certificate
-from support.conversation import Download, Http, Redis, Upload, ZooKeeper
+from support.protocol_clients import Download, Http, Redis, Upload, ZooKeeper
 from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.http_client import Connection, NotConnected, request_bytes
 from support.peer_client import CLIENT_HELLO, announce_leaving

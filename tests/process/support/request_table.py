@@ -7,7 +7,7 @@ from collections import namedtuple
 from urllib.parse import urlsplit
 
 from support import http_client, redis_client
-from support.bystanders import CREATE, DELETE, GET_DATA, SET_DATA, SYNC
+from support.waiting_clients import CREATE, DELETE, GET_DATA, SET_DATA, SYNC
 from support.node import ticketd
 from support.pace import wait_until
 from support.redis_client import ReplyError

@@ -7,7 +7,7 @@ import json
 import re
 from collections import namedtuple
 
-from support.doors import COMMAND, HTTP, REDIS, Doors, Step, door_of
+from support.model_client import COMMAND, HTTP, REDIS, Doors, Step, door_of
 from support.harness import SLOWDOWN, ProcessTest, main, scaled, seeded_random, wait_until
 from support.models import FORBIDDEN, INVALID, NOT_UTF8, QUEUED
 from support.models.locks import Locks

@@ -8,8 +8,8 @@ import struct
 
 from support import http_client
 from support import redis_client
-from support.bystanders import (ADD_WATCH, CHILD, CLOSE, CREATE, EPHEMERAL, EXISTS, GET_CHILDREN,
-                                LOCK, LONG_MS, PARENT, Bystander, Session, Stage)
+from support.waiting_clients import (ADD_WATCH, CHILD, CLOSE, CREATE, EPHEMERAL, EXISTS,
+                                     GET_CHILDREN, LOCK, LONG_MS, PARENT, Bystander, Session, Stage)
 from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.http_client import request_bytes
 from support.zookeeper_wire import buf, create, flag, i32, serves

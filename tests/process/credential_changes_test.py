@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from support import isolation
 from support.certificates import NAMES, Authority, Certificate
-from support.conversation import Http, Redis, ZooKeeper
+from support.protocol_clients import Http, Redis, ZooKeeper
 from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.http_client import request_bytes
 from support.node import ticketd

@@ -16,8 +16,9 @@ from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.http_client import Connection, curl
 from support.node import ticketd
 from support.redis_client import ReplyError
-from support.ways import (HTTP_WAYS, KEY, KEYS_FULL, LEADER, NO_SPACE, PAUSED, REDIS_WAYS, SERIES,
-                          SERVED, SPACE, UNAVAILABLE, WAYS, first_changes, with_new_words)
+from support.request_table import (HTTP_WAYS, KEY, KEYS_FULL, LEADER, NO_SPACE, PAUSED, REDIS_WAYS,
+                                   SERIES, SERVED, SPACE, UNAVAILABLE, WAYS, first_changes,
+                                   with_new_words)
 
 NO_NAMESPACES = isolation.enter_namespaces(network=True, mounts=True)
 
