@@ -27,7 +27,7 @@ ticketd_library(cli
           series/commands_check.cpp series/commands_resume.cpp series/commands_series.cpp
           series/comparison.cpp series/document_list.cpp series/list_cells.cpp
           series/list_columns.cpp series/resume_plan.cpp series/series_client.cpp
-  LINKS cli_options copy load server status http net tls store raft services ticket lock base spdlog::spdlog nlohmann_json::nlohmann_json)
+  LINKS cli_options copy load server status net tls store raft services ticket lock series base spdlog::spdlog nlohmann_json::nlohmann_json)
 
 # Each build asks git for the version. The program's own version() goes before that of base, so that a new
 # commit compiles one file and links one program; tests see the project's version.

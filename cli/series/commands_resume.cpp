@@ -13,7 +13,7 @@
 #include "cli/console.h"
 #include "cli/series/commands_series.h"
 #include "cli/series/resume_plan.h"
-#include "http/routes/series_formats.h"
+#include "services/series/series_formats.h"
 #include "services/series/words.h"
 
 namespace ticketd::cli {
@@ -187,7 +187,7 @@ int resume_without_list(const SeriesCommand& command, const std::vector<series::
   std::size_t paused = 0;
   std::string lines;
   for (const series::Summary& each : summaries) {
-    if (each.is_paused && ++paused <= kNamedMax) lines += "  " + http::line_for(each);
+    if (each.is_paused && ++paused <= kNamedMax) lines += "  " + series::line_for(each);
   }
   if (paused > 0) {
     print_note("These series (" + std::to_string(paused) + ") were not resumed with a list:\n" +

@@ -8,16 +8,16 @@
 #include "cli/commands/table_line.h"
 #include "cli/console.h"
 #include "cli/rpc/local_node.h"
-#include "http/routes/series_formats.h"
 #include "server/run.h"
 #include "services/series/checks.h"
 #include "services/series/series.h"
+#include "services/series/series_formats.h"
 #include "services/series/words.h"
 
 namespace ticketd::cli {
 namespace {
 
-int print_json(const nlohmann::ordered_json& json) { return print(http::dumped(json) + "\n"); }
+int print_json(const nlohmann::ordered_json& json) { return print(series::dumped(json) + "\n"); }
 
 /// Prints a JSON object with one array, without holding the array in memory.
 class JsonList {
@@ -26,7 +26,7 @@ class JsonList {
 
   template <class Element>
   std::string element(const Element& value) {
-    return std::exchange(opening_, ",") + "\n" + http::dumped(http::json_for(value));
+    return std::exchange(opening_, ",") + "\n" + series::dumped(series::json_for(value));
   }
   std::string end() const { return (opening_ == "," ? "" : opening_) + "\n]}\n"; }
 
@@ -40,7 +40,7 @@ int list_series(const SeriesCommand& command, SeriesClient& client) {
   const Status listed = client.for_all_series([&](const series::Outcome& page) {
     std::string text;
     for (const series::Summary& each : page.series) {
-      text += command.json ? json.element(each) : http::line_for(each);
+      text += command.json ? json.element(each) : series::line_for(each);
     }
     return print_result(text);
   });
@@ -52,13 +52,13 @@ int list_register(const SeriesCommand& command, SeriesClient& client) {
   const Result<series::Outcome> shown = client.show(numbers.series);
   if (!shown) return fail(shown.error());
   JsonList json("numbers");
-  const http::RegisterCsv csv{command.csv_separator.value_or(',')};
+  const series::RegisterCsv csv{command.csv_separator.value_or(',')};
   std::string text = command.csv_separator ? csv.header() : "";
   const auto print_page = [&](const series::Outcome& page) {
     for (const series::Document& each : page.documents) {
       text += command.json            ? json.element(each)
               : command.csv_separator ? csv.row(each)
-                                      : http::line_for(each);
+                                      : series::line_for(each);
     }
     return print_result(std::exchange(text, ""));
   };
@@ -104,12 +104,12 @@ int get_document(const SeriesCommand& command, SeriesClient& client) {
   int printed = server::kExitOk;
   if (!found.documents.empty() && (command.json || !found.is_refused())) {
     const series::Document& document = found.documents.front();
-    printed = command.json ? print_json(http::json_for(document)) : print(document.text + "\n");
+    printed = command.json ? print_json(series::json_for(document)) : print(document.text + "\n");
   }
   if (found.is_refused()) return fail(found.message);
   if (!found.documents.empty()) return printed;
   const std::string& reference = std::get<series::Find>(command.request).references.front();
-  return fail(http::without_number(reference, found.series.front()));
+  return fail(series::without_number(reference, found.series.front()));
 }
 
 /// Handles the other actions that are a single request.
@@ -123,22 +123,22 @@ int ask_series(const SeriesCommand& command, SeriesClient& client) {
   }
   if (!outcome) return fail(outcome.error());
   if (show != nullptr) {
-    return command.json ? print_json(http::shown_json(*outcome))
-                        : print(http::shown_text(*outcome));
+    return command.json ? print_json(series::shown_json(*outcome))
+                        : print(series::shown_text(*outcome));
   }
   if (const auto* removal = std::get_if<series::Delete>(&request)) {
     return print("deleted " + escaped(removal->series) + "\n");
   }
   if (!outcome->documents.empty()) {
     const series::Document& document = outcome->documents.front();
-    if (command.json) return print_json(http::json_for(document));
+    if (command.json) return print_json(series::json_for(document));
     const bool is_void = document.state == series::State::kVoid;
     return print((is_void ? void_text(document) : document.text) + "\n");
   }
   const series::Summary& summary = outcome->series.front();
-  if (command.json) return print_json(http::json_for(summary));
+  if (command.json) return print_json(series::json_for(summary));
   const bool declares = std::holds_alternative<series::Declare>(request);
-  return print(declares ? http::definition_line(summary) : http::line_for(summary));
+  return print(declares ? series::definition_line(summary) : series::line_for(summary));
 }
 
 }  // namespace

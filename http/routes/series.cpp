@@ -13,9 +13,9 @@
 #include "base/percent.h"
 #include "http/answers.h"
 #include "http/exchange.h"
-#include "http/routes/series_formats.h"
 #include "http/routes/strict_parameters.h"
 #include "services/series/checks.h"
+#include "services/series/series_formats.h"
 #include "services/series/words.h"
 
 namespace ticketd::http {
@@ -40,7 +40,7 @@ Response as_text(std::string text, Status status = Status::kOk) {
 }
 
 Response as_json(const ordered_json& json, Status status = Status::kOk) {
-  return {.status = status, .body = dumped(json), .type = ContentType::kJson};
+  return {.status = status, .body = series::dumped(json), .type = ContentType::kJson};
 }
 
 Status status_for(Verdict verdict) {
@@ -173,7 +173,7 @@ struct CsvDownload {
   Reply reply;
   series::Numbers numbers;
   bool has_limit;
-  RegisterCsv csv;
+  series::RegisterCsv csv;
   /// Shared, because the service copies this object.
   std::shared_ptr<std::string> body = std::make_shared<std::string>(csv.header());
 };
@@ -308,7 +308,7 @@ void read_register(const Exchange& exchange, series::Series& service) {
   const bool has_limit = call.text("limit").has_value();
   if (!has_limit) request.limit = series::kPageMax;
   CsvDownload{&service, exchange.later(&series::kReadOperation, kRegisterBytesMax), request,
-              has_limit, RegisterCsv{separator == "comma" ? ',' : ';'}}
+              has_limit, series::RegisterCsv{separator == "comma" ? ',' : ';'}}
       .ask();
 }
 

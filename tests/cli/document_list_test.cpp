@@ -9,7 +9,7 @@
 
 #include "base/random.h"
 #include "cli/series/comparison.h"
-#include "http/routes/series_formats.h"
+#include "services/series/series_formats.h"
 
 namespace ticketd::cli {
 namespace {
@@ -196,7 +196,7 @@ TEST_CASE("the register's own CSV is a list, whatever its cells contain") {
   };
   for (int round = 0; round < 2'000; ++round) {
     using series::State;
-    const http::RegisterCsv csv{round % 2 == 0 ? ',' : ';'};
+    const series::RegisterCsv csv{round % 2 == 0 ? ',' : ';'};
     const series::Definition definition{round % 3 == 0 ? "{period}-{number:2}"
                                                        : "'{period};=\\{number}\""};
     const series::Format format = series::Format::parse(definition.format).value();

@@ -41,7 +41,7 @@ ALLOWED = {
     "cli/load": {"base", "client", "net/tls", "zookeeper/jute"},
     "cli/copy": {"base", "client", "net/tls", "store", "zookeeper/jute"},
     "cli": {"net/access", "base", "raft", "services", *BESIDES_TREE, "store", "net", "net/tls",
-            "net/serve", "http", "replica", "server", "cli/load", "cli/copy"},
+            "net/serve", "replica", "server", "cli/load", "cli/copy"},
     "tests/sim": {"base", "base/metrics", "raft", "services", *SERVICES, "store", "net", "replica"},
     "jepsen": {"base", "client", "net/tls", "zookeeper/jute"},
 }

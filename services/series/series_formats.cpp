@@ -1,4 +1,4 @@
-#include "http/routes/series_formats.h"
+#include "services/series/series_formats.h"
 
 #include <algorithm>
 #include <array>
@@ -10,16 +10,13 @@
 #include "base/check.h"
 #include "base/escaped.h"
 #include "base/times.h"
-#include "net/access/file.h"
 #include "services/series/words.h"
 
-namespace ticketd::http {
+namespace ticketd::series {
 
 namespace {
 
 using nlohmann::ordered_json;
-using series::Document;
-using series::State;
 
 /// A cell that begins with one of these is a formula.
 constexpr std::string_view kFormulaSigns = "=+-@";
@@ -65,7 +62,7 @@ std::string number_of(const Document& document) {
   return document.number ? std::to_string(*document.number) : "";
 }
 
-ordered_json with_counts(ordered_json json, const series::Counts& counts) {
+ordered_json with_counts(ordered_json json, const Counts& counts) {
   json["issued"] = counts.issued;
   json["void"] = counts.voids;
   json["lost"] = counts.lost;
@@ -86,7 +83,10 @@ bool is_listed(std::string_view word, std::string_view list) {
 std::string simplified(std::string_view text) {
   constexpr std::array<std::pair<std::string_view, std::string_view>, 6> kReplacements{
       {{"ä", "a"}, {"Ä", "a"}, {"€", "$"}, {"£", "$"}, {"\u00a0", " "}, {"\u202f", " "}}};
-  std::string simple = access::to_lower_case(text);
+  std::string simple(text);
+  for (char& letter : simple) {
+    if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
+  }
   for (const auto& [from, to] : kReplacements) {
     for (std::size_t at = simple.find(from); at != std::string::npos; at = simple.find(from, at)) {
       simple.replace(at, from.size(), to);
@@ -183,28 +183,28 @@ ordered_json json_for(const Document& document) {
   return json;
 }
 
-ordered_json json_for(const series::Period& period) {
+ordered_json json_for(const Period& period) {
   return with_counts({{"period", or_null(period.label)},
                       {"last", std::to_string(period.last)},
                       {"last_text", period.last_text}},
                      period.counts);
 }
 
-ordered_json json_for(const series::Summary& summary) {
+ordered_json json_for(const Summary& summary) {
   const auto& [format, start, max] = summary.definition;
   return with_counts({{"name", summary.name},
                       {"format", format},
                       {"start", std::to_string(start)},
-                      {"max", or_null(max == series::kNumberMax ? "" : std::to_string(max))},
+                      {"max", or_null(max == kNumberMax ? "" : std::to_string(max))},
                       {"paused", summary.is_paused},
                       {"last_text", or_null(summary.last_text)}},
                      summary.counts);
 }
 
-ordered_json shown_json(const series::Outcome& shown) {
+ordered_json shown_json(const Outcome& shown) {
   ordered_json json = json_for(shown.series.front());
   json["periods"] = ordered_json::array();
-  for (const series::Period& period : shown.periods) json["periods"].push_back(json_for(period));
+  for (const Period& period : shown.periods) json["periods"].push_back(json_for(period));
   json["next"] = or_null(shown.more ? shown.periods.back().label : "");
   return json;
 }
@@ -219,7 +219,7 @@ std::string line_for(const Document& document) {
          "\t" + escaped(document.reference) + (why.empty() ? "" : "\t" + escaped(why)) + "\n";
 }
 
-std::string line_for(const series::Summary& summary) {
+std::string line_for(const Summary& summary) {
   const std::string last = summary.last_text.empty() ? "" : "last " + summary.last_text + ", ";
   return escaped(summary.name) + ": " +
          (last.empty() && summary.counts.is_empty() ? "no number yet"
@@ -227,23 +227,22 @@ std::string line_for(const series::Summary& summary) {
          (summary.is_paused ? ", paused\n" : "\n");
 }
 
-std::string definition_line(const series::Summary& summary) {
+std::string definition_line(const Summary& summary) {
   return escaped(summary.name) + ": " + text_of(summary.definition) +
          (summary.is_paused ? ", paused\n" : "\n");
 }
 
-std::string shown_text(const series::Outcome& shown) {
+std::string shown_text(const Outcome& shown) {
   std::string text = definition_line(shown.series.front());
-  for (const series::Period& period : shown.periods) {
+  for (const Period& period : shown.periods) {
     text += (period.label.empty() ? "" : "period " + period.label + ": ") + "last " +
             period.last_text + ", " + text_of(period.counts) + "\n";
   }
   return text;
 }
 
-std::string without_number(const std::string& reference, const series::Summary& summary) {
-  return series::in_single_quotes(reference) + " has no number in series " +
-         series::in_single_quotes(summary.name);
+std::string without_number(const std::string& reference, const Summary& summary) {
+  return in_single_quotes(reference) + " has no number in series " + in_single_quotes(summary.name);
 }
 
 std::string RegisterCsv::header() const {
@@ -261,4 +260,4 @@ std::string RegisterCsv::row(const Document& document) const {
       separator);
 }
 
-}  // namespace ticketd::http
+}  // namespace ticketd::series
