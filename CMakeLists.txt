@@ -11,7 +11,6 @@ include(CompilerCache)
 
 include(Sanitizers)
 include(Dependencies)
-include(PlantedBug)
 include(Targets)
 enable_testing()
 

@@ -53,7 +53,7 @@ else()
   target_compile_options(ticketd_options INTERFACE -Wno-unknown-warning-option -Wno-c2y-extensions
                                                    -Wno-deprecated-declarations -Wno-shadow)
 endif()
-target_include_directories(ticketd_options INTERFACE ${TICKETD_PLANTED_DIR} ${PROJECT_SOURCE_DIR})
+target_include_directories(ticketd_options INTERFACE ${PROJECT_SOURCE_DIR})
 target_link_libraries(ticketd_options INTERFACE Threads::Threads)
 
 # The target <label>_tests builds the tests with that label, and the programs that they start.
@@ -91,8 +91,7 @@ set(CMAKE_JOB_POOL_COMPILE compilers)
 
 function(ticketd_library name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;LINKS")
-  ticketd_planted_sources(sources ${arg_SOURCES})
-  add_library(${name} STATIC ${sources})
+  add_library(${name} STATIC ${arg_SOURCES})
   set_target_properties(${name} PROPERTIES ${ticketd_properties})
   target_link_libraries(${name} PRIVATE ticketd_options PUBLIC ${arg_LINKS})
 endfunction()

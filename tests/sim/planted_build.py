@@ -10,12 +10,10 @@ import shutil
 import subprocess
 import sys
 from collections import defaultdict
-from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from pathlib import Path
 
-from bugs.bug import Bug
-
-ROOT = Path(__file__).resolve().parent.parent.parent
+from planted_bugs import ROOT, changed_files
 
 
 def run(command, **options):
@@ -27,82 +25,87 @@ def run(command, **options):
 
 
 class Builder:
-    """Builds a program without bugs in a directory, and then variants of it."""
+    """Builds programs without bugs in a directory, and then variants of them."""
 
-    def __init__(self, build: Path, target: str, *helpers: str, unity: bool):
-        """`helpers` are further targets that the program's tests need. A unity build is faster at
-        first, but each bug then recompiles a whole library."""
+    def __init__(self, build: Path, targets: list[str], unity: bool):
+        """A unity build is faster at first, but each bug then recompiles a whole library."""
         self.build = build
-        self.changed = build / "planted"
         os.environ.update(CCACHE_BASEDIR=str(ROOT), CCACHE_NOHASHDIR="1")
-        run(["cmake", "--preset", "release", "-B", build, "-DTICKETD_PLANTED_BUG=",
+        run(["cmake", "--preset", "release", "-B", build,
              f"-DTICKETD_UNITY_BUILD={'ON' if unity else 'OFF'}"], cwd=ROOT)
-        run(["cmake", "--build", build, "--target", target, *helpers])
-        links = run(["ninja", "-C", build, "-t", "commands", target]).splitlines()[-1]
-        self.link = shlex.split(links.split("&&")[1])
-        self.original = build / self.link[self.link.index("-o") + 1]
-        libraries = {Path(word).stem[3:] for word in self.link if word.endswith(".a")}
+        run(["cmake", "--build", build, "--parallel", str(os.cpu_count()), "--target", *targets])
+        self.link_commands = {target: self.link_command(target) for target in targets}
         entries = json.loads((build / "compile_commands.json").read_text(encoding="utf-8"))
-        # Compiler command by source file, for all sources of the program's libraries.
-        self.compile = {}
-        for entry in entries:
-            words = shlex.split(entry["command"])
-            folders = Path(words[words.index("-o") + 1]).parts
-            if any(f"{library}.dir" in folders for library in libraries):
-                self.compile[os.path.relpath(entry["file"], ROOT)] = words
-        self.readers = self.sources_by_header()
+        commands = [shlex.split(entry["command"]) for entry in entries]
+        self.compile_commands = {words[words.index("-o") + 1]: words for words in commands}
+        self.objects_by_file = self.read_dependencies()
 
-    def sources_by_header(self):
-        """Maps each header, and each part of a unity file, to the sources that include it."""
-        readers = defaultdict(set)
-        for block in run(["ninja", "-C", self.build, "-t", "deps"]).split("\n\n"):
-            files = [os.path.relpath(self.build / line.strip(), ROOT)
-                     for line in block.splitlines()[1:]]
-            for header in files[1:]:
-                if files[0] in self.compile:
-                    readers[header].add(files[0])
-        return readers
+    def link_command(self, target):
+        last = run(["ninja", "-C", self.build, "-t", "commands", target]).splitlines()[-1]
+        return shlex.split(last.split("&&")[1])
 
-    def compile_changed(self, source):
-        """Compiles the source with the bug, and returns the object file."""
-        changed = self.changed / source
-        if source.endswith(".cxx"):  # a unity file: relative includes find the changed copies first
-            changed = self.changed / f"{Path(source).parts[-3]}.cxx"
-            includes = (ROOT / source).read_text(encoding="utf-8")
-            changed.write_text(includes.replace(f"{ROOT}/", ""), encoding="utf-8")
-        compiled = changed.with_suffix(".o")
-        compiled.parent.mkdir(parents=True, exist_ok=True)
-        words = list(self.compile[source])
+    def read_dependencies(self):
+        """Maps each source and header to the objects that are compiled from it."""
+        objects = defaultdict(set)
+        for block in run(["ninja", "-C", self.build, "-t", "deps"]).strip().split("\n\n"):
+            heading, *files = block.splitlines()
+            for file in map(str.strip, files):
+                if not file.startswith("/usr/include/"):
+                    objects[os.path.normpath(self.build / file)].add(heading.split(":")[0])
+        return objects
+
+    def original(self, target: str) -> Path:
+        """Returns the path of the program without a bug."""
+        words = self.link_commands[target]
+        return self.build / words[words.index("-o") + 1]
+
+    def objects_of(self, path, target):
+        """Returns the objects in the target's libraries that are compiled from the file."""
+        folders = {f"{Path(word).stem.removeprefix('lib')}.dir"
+                   for word in self.link_commands[target] if word.endswith(".a")}
+        return {name for name in self.objects_by_file[str(ROOT / path)]
+                if name in self.compile_commands and folders & set(Path(name).parts)}
+
+    def recompile(self, name, copies):
+        """Compiles an object from the changed files in `copies`, and returns its path."""
+        words = list(self.compile_commands[name])
+        source = Path(words[words.index("-c") + 1])
+        compiled = copies / name.replace("/", "-")
+        if source.suffix == ".cxx":  # a unity file: relative includes find the changed copies first
+            includes = source.read_text(encoding="utf-8").replace(f"{ROOT}/", "")
+            source = compiled.with_suffix("")
+            source.write_text(includes, encoding="utf-8")
+        elif (copy := copies / source.relative_to(ROOT)).exists():
+            source = copy
         words[words.index("-o") + 1] = str(compiled)
-        words[words.index("-c") + 1] = str(changed if changed.exists() else ROOT / source)
+        words[words.index("-c") + 1] = str(source)
         # Turn off warnings, because a planted bug may leave code unused.
-        words[1:1] = [f"-I{self.changed}"]
-        words += ["-w", f"-fmacro-prefix-map={self.changed}/="]
+        words[1:1] = [f"-I{copies}"]
+        words += ["-w", f"-fmacro-prefix-map={copies}/="]
         # ccache's direct mode would not notice that a changed copy now hides an included file.
         run(["ccache", *words] if shutil.which("ccache") else words, cwd=self.build,
             env={**os.environ, "CCACHE_NODIRECT": "1"})
         return str(compiled)
 
-    def plant(self, bug: Bug) -> Path:
-        """Builds the program with the bug, and returns its path."""
-        shutil.rmtree(self.changed, ignore_errors=True)
-        texts = {edit.path: (ROOT / edit.path).read_text(encoding="utf-8") for edit in bug.edits}
-        for edit in bug.edits:
-            texts[edit.path] = texts[edit.path].replace(edit.old, edit.new)
-        sources = set()
-        for path, text in texts.items():
-            (self.changed / path).parent.mkdir(parents=True, exist_ok=True)
-            (self.changed / path).write_text(text, encoding="utf-8")
-            if path not in self.compile and path not in self.readers:
-                sys.exit(f"{bug.name}: {path} is not part of {self.original.name}")
-            sources |= {path} if path in self.compile else self.readers[path]
-        with ThreadPoolExecutor(os.cpu_count()) as pool:
-            objects = list(pool.map(self.compile_changed, sorted(sources)))
-        program = self.original.with_name(f"planted-{self.original.name}")
-        words = list(self.link)
+    @contextmanager
+    def planted(self, bug, target: str):
+        """Yields the path of the program with the bug, and deletes it afterwards."""
+        copies = self.build / "planted" / bug.name / target
+        shutil.rmtree(copies, ignore_errors=True)
+        names = set()
+        for path, text in changed_files(bug).items():
+            (copies / path).parent.mkdir(parents=True, exist_ok=True)
+            (copies / path).write_text(text, encoding="utf-8")
+            names |= self.objects_of(path, target) or sys.exit(
+                f"{bug.name}: {path} is not part of {target}")
+        objects = [self.recompile(name, copies) for name in sorted(names)]
+        words = list(self.link_commands[target])
         place = words.index("-o")
-        words[place:place + 2] = ["-o", str(program), *objects, "-Wl,-z,muldefs"]
+        words[place:place + 2] = ["-o", str(copies / target), *objects, "-Wl,-z,muldefs"]
         if shutil.which("ld.lld"):  # three times as fast
             words += ["-fuse-ld=lld", "-Wl,--strip-debug"]
         run(words, cwd=self.build)
-        return program
+        for library in self.build.glob("*.so"):  # tests preload these from the program's directory
+            (copies / library.name).symlink_to(library)
+        yield copies / target
+        shutil.rmtree(copies)

@@ -14,5 +14,8 @@ class Bug(NamedTuple):
     what: str
     edits: tuple
     options: tuple = ()  # ticketd-sim options that find the bug
-    # Set if the simulator cannot find the bug: a process test's file, or a unit test's target.
+    # Set if seeds cannot find the bug: a process test's file, a scenario's file, or a unit test's
+    # target.
     test: str = ""
+    harness: tuple = ()  # ticketd-jepsen options that find the bug
+    simulated: bool = True  # False if only ticketd-jepsen can find the bug

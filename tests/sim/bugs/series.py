@@ -1,21 +1,21 @@
-"""Bugs in the series service."""
+"""Bugs in series and their commands."""
 
 from .bug import Bug, Edit
+from .options import LOW_SPACE, SERIES_CLIENTS, SHORT
 
-# Only a quarter of the seeds have clients of series.
-CLIENTS = ("--series-clients", "4")
 CHANGES = "services/series/changes.cpp"
 
 BUGS = (
     Bug("series-link-forgotten", "a repeated take gets a second number", (
-        Edit(CHANGES, "if (!is_lost) insert_link(", "if (false) insert_link("),), CLIENTS),
+        Edit(CHANGES, "if (!is_lost) insert_link(", "if (false) insert_link("),), SERIES_CLIENTS),
     Bug("series-early-void-forgotten", "a void of a reference without a number is not recorded", (
         Edit(CHANGES, "      insert_link(link_key(series.stored.id, request.reference),\n"
              "                  {.reason = request.reason, .voided = stamp(request.user)});\n",
              "      return with_document(Verdict::kDone,\n"
              "          {.state = State::kVoid, .reference = request.reference,\n"
              "           .recorded = stamp(request.user), .reason = request.reason,\n"
-             "           .voided = stamp(request.user)});\n"),), CLIENTS),
+             "           .voided = stamp(request.user)});\n"),), SERIES_CLIENTS,
+        harness=("--nemesis", "cut-clients", "--workload", "series")),
     Bug("series-refusal-uses-a-number",
         "a take that is refused for its other period leaves a hole in that period", (
         Edit(CHANGES, "    if (state_.find(link))",
@@ -23,17 +23,52 @@ BUGS = (
              "        known && known->state == State::kIssued && known->period != take.period) {\n"
              "      set_last(series, take.period, next_number(series, take.period), false);\n"
              "    }\n"
-             "    if (state_.find(link))"),), CLIENTS),
+             "    if (state_.find(link))"),), SERIES_CLIENTS,
+        harness=("--nemesis", "cut-clients", "--workload", "series")),
     Bug("series-escapes-the-pause", "a series that is declared after a recovery is not paused", (
         Edit(CHANGES, "{.id = totals_.next_id++}",
-             "{.id = totals_.next_id++, .resumed = totals_.pauses}"),), CLIENTS),
+             "{.id = totals_.next_id++, .resumed = totals_.pauses}"),), SERIES_CLIENTS),
     Bug("series-read-unconfirmed", "a deposed leader answers reads of series", (
         Edit("services/leader_service.h", "host().confirm_read([",
              "[this](auto read) {\n"
              "      this->machine().number() == 's' ? read(true) : host().confirm_read(read);\n"
-             "    }(["),), CLIENTS),
+             "    }(["),), SERIES_CLIENTS),
     Bug("series-retry-reported-as-refused",
         "a repeated take is refused, although its first attempt may still get a number", (
         Edit("services/series/series.cpp", "  return outcome.documents.empty();\n",
-             "  return false;\n"),), CLIENTS),
+             "  return false;\n"),), SERIES_CLIENTS),
+    Bug("repeated-void-needs-space", "a repeated void is refused while space is low", (
+        Edit("services/series/series.cpp", "is_one_of<Declare, Take, Void>(change)",
+             "is_one_of<Declare, Take>(change)"),), LOW_SPACE),
+    Bug("series-totals-stale-after-snapshot",
+        "a snapshot leaves the totals of series in memory unchanged", (
+            Edit("services/series/series.cpp",
+                 "  LeaderService::replaced(index);\n  load_totals();\n",
+                 "  LeaderService::replaced(index);\n"),),
+        (*SHORT, "--series-clients", "2")),
+    Bug("deleting-resumed-series-lowers-paused-count",
+        "deleting a resumed series lowers the count of paused ones", (
+            Edit("services/series/changes.cpp",
+                 "if (series.stored.is_paused(totals_)) --totals_",
+                 "if (totals_.is_paused) --totals_"),),
+        test="test_series"),
+    Bug("second-pause-spares-resumed-series",
+        "a recovery during a pause does not pause the series that were resumed", (
+            Edit("services/series/changes.cpp", "++totals_.pauses;",
+                 "if (!totals_.is_paused) ++totals_.pauses;"),),
+        test="tests/process/disaster_recovery_test.py"),
+    Bug("series-command-forgets-unknown-attempt",
+        "`ticketd series` judges a change by its last attempt only", (
+            Edit("cli/series/series_client.cpp", "may_be_done = may_be_done || (",
+                 "may_be_done = ("),),
+        test="tests/process/command_retries_test.py"),
+    Bug("void-does-not-restart-ignore-last",
+        "`series check` dates a void from the take of its number", (
+            Edit("cli/series/commands_check.cpp", ": document.voided.time_s;",
+                 ": document.recorded.time_s;"),),
+        test="tests/process/bulk_commands_test.py"),
+    Bug("first-void-taken-for-a-repetition",
+        "while space is low, the void of an issued number succeeds, but changes nothing", (
+            Edit("services/series/reads.cpp", "if (!known || known->state != State::kVoid)",
+                 "if (!known)"),), test="tests/process/degraded_cluster_test.py"),
 )

@@ -1,0 +1,156 @@
+"""Bugs in founding a cluster, changing its members, and upgrading them."""
+
+from .bug import Bug, Edit
+from .options import MEMBERSHIP_CHANGES, SHORT
+
+FOUNDING = ("--founding",)
+WITH_LEARNER = ("--faults", "upgrades,stops,crashes", "--nodes", "2", "--learners", "1",
+                "--operations", "300")
+TIMEOUTS_TEST = "tests/process/timeouts_test.py"
+
+BUGS = (
+    Bug("learner-counted", "learners count toward every majority", (
+        Edit("raft/state.h", "    if (follower.voter) {\n      reached[count++]",
+             "    if (true) {\n      reached[count++]"),)),
+    Bug("only-committed-configuration-used",
+        "a node uses a configuration only once it is committed", (
+        Edit("raft/state.h",
+             "const Configuration& configuration() const { return log.configuration()"
+             ".configuration; }",
+             "const Configuration& configuration() const {\n"
+             "    const Configuration& committed = committed_configuration().configuration;\n"
+             "    return committed.empty() ? log.configuration().configuration : committed;\n  "
+             "}"),)),
+    Bug("change-before-own-commit",
+        "the configuration changes before an entry of the leader's term is committed", (
+        Edit("raft/membership.cpp",
+             "  if (commit_index() < leading->first_index) {\n    return Refusal::kNotReady;\n  "
+             "}\n",
+             ""),)),
+    Bug("two-changes-at-once",
+        "a second configuration change begins before the first is committed", (
+        Edit("raft/membership.cpp",
+             "  if (log.configuration().index > commit_index()) {\n"
+             "    return Refusal::kChangePending;\n  }\n", ""),)),
+    Bug("old-configuration-commits-the-new",
+        "the majority of the old configuration commits the new one", (
+        Edit("raft/membership.cpp",
+             "      followers.back().voter = configuration().is_voter(member.id);\n",
+             "      const Configuration& old = committed_configuration().configuration;\n"
+             "      followers.back().voter =\n"
+             "          (old.empty() ? configuration() : old).is_voter(member.id);\n"),
+        Edit("raft/invariants.cpp", "  ENSURE_EQ(voters, configuration().voter_count());\n",
+             "  ENSURE_LE(voters, Configuration::kMaxMembers);\n"),)),
+    Bug("promotion-forgotten", "a learner is never promoted", (
+        Edit("raft/membership.cpp", "return (!m.voter && m.promote) || has_to_replace(",
+             "return has_to_replace("),)),
+    Bug("learner-promoted", "a permanent learner is promoted", (
+        Edit("raft/membership.cpp", "return (!m.voter && m.promote) || has_to_replace(",
+             "return !m.voter || has_to_replace("),
+        Edit("raft/membership.cpp",
+             "    if (!member.voter && member.promote && caught_up(member.id)) {\n",
+             "    if (!member.voter && caught_up(member.id)) {\n"),)),
+    Bug("replaced-member-stays", "a replaced member is not removed", (
+        Edit("raft/membership.cpp",
+             "    } else if (has_to_replace(configuration(), member)) {\n",
+             "    } else if (has_to_replace(configuration(), member) && member.promote) {\n"),)),
+    Bug("opened-by-a-majority",
+        "a cluster opens before every initial member has saved that it may", (
+        Edit("raft/membership.cpp",
+             "                     [full](const Progress& follower) { return "
+             "follower.match_index >= full; });\n",
+             "                     [full](const Progress& follower) {\n"
+             "                       return follower.match_index >= full ||\n"
+             "                              follower.id.node.value > 2;\n"
+             "                     });\n"),), FOUNDING),
+    Bug("learner-replaces-a-joiner", "a permanent learner replaces a node that is about to vote", (
+        Edit("raft/membership.cpp", "!existing->stays_learner() && !member.promote",
+             "existing->voter && !member.promote"),), MEMBERSHIP_CHANGES),
+    Bug("second-replacement-forgets", "a second replacement overlooks the first one", (
+        Edit("raft/membership.cpp", "      member.replaces = existing->replaces;\n", ""),),
+        MEMBERSHIP_CHANGES),
+    Bug("newest-configuration-forgotten", "a restart only uses committed configurations", (
+        Edit("raft/state.cpp", "std::move(restored.configurations),\n",
+             "[&restored] {\n"
+             "            auto known = std::move(restored.configurations);\n"
+             "            const Index committed =\n"
+             "                std::max(restored.hard_state.commit_index, restored.applied_index);\n"
+             "            while (known.size() > 1 && known.back().index > committed) "
+             "known.pop_back();\n"
+             "            return known;\n"
+             "          }(),\n"),)),
+    Bug("cut-configuration-stays", "a truncated configuration is still used", (
+        Edit("raft/log.cpp",
+             "  while (configurations_.back().index > last_) {\n    configurations_.pop_back();\n"
+             "    ENSURE(!configurations_.empty());\n  }\n", ""),)),
+    Bug("removed-not-told", "a removed member can connect, and does not learn of its removal", (
+        Edit("replica/members/member_book.cpp",
+             "    return refuse(Why::kRemoved, \"the cluster has removed that member\");\n",
+             "    return std::nullopt;\n"),
+        Edit("raft/membership.cpp",
+             "      send_append(follower, {});\n    } else if (last_word) {\n"
+             "      send_heartbeat(follower);\n", "      continue;\n"),)),
+    Bug("low-space-remembered-forever", "a dead voter's report of low space never expires", (
+        Edit("replica/members/member_book.cpp", "if (fresh && report.status.space_low",
+             "if (report.status.space_low"),),
+        ("--faults", "full-disk,crashes", "--operations", "100")),
+    Bug("format-raised-over-an-old-member",
+        "a new log format is activated although a member cannot read it", (
+        Edit("replica/members/membership.cpp", "    if (status->newest_format < format) {\n",
+             "    if (status->newest_format < format && member.id.node.value % 2 == 0) {\n"),)),
+    Bug("format-raised-over-a-silent-member",
+        "a member that has not reported its release counts as upgraded", (
+        Edit("replica/members/membership.cpp",
+             "    if (status == nullptr || !peers_.is_present(member.id)) {\n",
+             "    if (status == nullptr) continue;\n    if (!peers_.is_present(member.id)) {\n"),)),
+    Bug("old-joiner-admitted", "a new member need not be able to read the log format", (
+        Edit("replica/members/membership.cpp",
+             "  if (call.newest_format < configuration.log_format()) {\n", "  if (false) {\n"),)),
+    Bug("upgrade-wait-survives-a-downgrade", "the wait for a new format does not start again", (
+        Edit("replica/members/membership.cpp",
+             "if (std::exchange(common_format_, common) != common)",
+             "if (std::exchange(common_format_, std::max(common_format_, common)) < common)"),),
+        ("--faults", "upgrades,stops", "--nodes", "3", "--operations", "1000", "--clients", "1")),
+    Bug("address-shared-with-a-learner", "a learner may join at the address of a member", (
+        Edit("replica/members/membership.cpp",
+             "call.addresses.peer && member.id.node != call.node) {",
+             "call.addresses.peer && member.id.node != call.node &&\n"
+             "        !call.learner) {"),), MEMBERSHIP_CHANGES),
+    Bug("upgrade-ignores-learners",
+        "a log format is activated that a learner cannot read", (
+            Edit("replica/members/membership.cpp",
+                 "continue;\n    const std::string node = ",
+                 "continue;\n    if (!member.voter) continue;\n    const std::string node = "),),
+        WITH_LEARNER),
+    Bug("format-forgotten-by-a-change", "a membership change resets the log format", (
+        Edit("raft/configuration.cpp",
+             "  std::erase_if(changed, [id](const Member& member) { return member.id == id; });\n"
+             "  return with_members(std::move(changed));\n",
+             "  std::erase_if(changed, [id](const Member& member) { return member.id == id; });\n"
+             "  return Configuration(std::move(changed));\n"),)),
+    Bug("full-cluster-forgotten", "a node forgets a cluster that may be open already", (
+        Edit("replica/members/founding.cpp", "  if (newest.is_full()) return State::kFull;\n",
+             "  if (newest.is_full()) return State::kClosed;\n"),), FOUNDING),
+    Bug("founded-over-a-silent-one",
+        "a cluster is founded although a node on the list does not answer", (
+        Edit("replica/members/founding.cpp",
+             "  if (const auto silent = view.silent_one()) {\n",
+             "  if (const auto silent = view.silent_one(); silent && place > 0) {\n"),), FOUNDING),
+    Bug("old-member-counts-from-the-first-time", "hearing an old member again has no effect", (
+        Edit("replica/members/old_members.cpp", "heard_[address] = {node, now, may_be_ahead};",
+             "heard_.insert({address, {node, now, may_be_ahead}});"),), SHORT),
+    Bug("expired-report-hides-low-voter",
+        "an expired report of low space hides that of another voter", (
+            Edit("replica/members/member_book.cpp", "    if (fresh && report.status.space_low &&",
+                 "    if (!fresh && report.status.space_low) break;\n"
+                 "    if (report.status.space_low &&"),),
+        test="test_replica_models"),
+    Bug("wrong-list-never-forgiven", "the time for a wrong list runs on while it is right", (
+        Edit("server/join/list_entry.cpp",
+             "    if (verdict.act != replica::Verdict::Act::kRefuse) wrong_since_.reset();\n",
+             ""),),
+        test=TIMEOUTS_TEST),
+    Bug("leader-of-closed-cluster-not-noted", "the time without a leader counts from the start", (
+        Edit("server/join/list_watch.cpp", "  if (led) leader_seen_at_ = replica_.now();\n", ""),),
+        test="test_server"),
+)

@@ -1,0 +1,59 @@
+"""Bugs that all services share: forwarding, applying, and the replicated time."""
+
+from .bug import Bug, Edit
+
+BUGS = (
+    Bug("lost-leadership-taken-for-not-done",
+        "a request that was appended is reported as failed", (
+        Edit("services/in_flight.h",
+             "return Unknown{\"the request was written to the log, but not confirmed in time\"};",
+             "return Refusal{Reason::kBusy, \"not confirmed in time\"};"),),
+        harness=("--nemesis", "partition-leader,kill-leader")),
+    Bug("another-term-answered", "a request is answered with whatever entry is at its index", (
+        Edit("services/in_flight.h", "node.key() != log_position", "false"),)),
+    Bug("no-answer-taken-for-not-done",
+        "a forwarded request without an answer is reported as failed", (
+        Edit("replica/leader_calls.cpp",
+             "return attempted(pending, unknown(kAnswerLost), true);",
+             "return finish(*pending, no_leader(\"no answer\"));"),)),
+    Bug("forwarded-twice", "a forwarded request without an answer is sent again as a new one", (
+        Edit("replica/leader_calls.cpp", "if (!pending->may_be_done) forward->id = ",
+             "forward->id = "),)),
+    Bug("requests-do-not-expire", "a request that waits to be appended never times out", (
+        Edit("services/request_queue.h",
+             "    if (!next_expiry_ || now < *next_expiry_) return expired;\n",
+             "    if (!next_expiry_ || now.value > 0) return expired;\n"),)),
+    Bug("time-since-election-counted-twice",
+        "the time since the election is added to every new timestamp again", (
+        Edit("replica/replica_host.cpp",
+             "  return lead_time_us_ + (now - lead_began_);\n",
+             "  return position().time_us + (now - lead_began_);\n"),)),
+    Bug("clock-taken-for-replicated-time", "timestamps show the leader's own clock", (
+        Edit("replica/replica_host.cpp",
+             "  return lead_time_us_ + (now - lead_began_);\n",
+             "  return now.value;\n"),)),
+    Bug("replicated-time-stands-still", "timestamps stay at the time of the election", (
+        Edit("replica/replica_host.cpp",
+             "  return lead_time_us_ + (now - lead_began_);\n",
+             "  return lead_time_us_;\n"),)),
+    Bug("client-reads-not-timed", "a leader whose clients only read ignores its hung disk", (
+        Edit("replica/replica_host.cpp",
+             "  if (context.members().voter_count() == 1) return done;\n",
+             "  return done;\n"),)),
+    Bug("second-reign-keeps-old-clock",
+        "the time without a leader counts if the next leader has led before", (
+            Edit("replica/replica_host.cpp",
+                 "if (lead_term_ != node_.current_term() ||",
+                 "if (lead_term_ == raft::Term() ||"),)),
+    Bug("digest-misses-removals", "the digest ignores deleted records", (
+        Edit("services/state_store.cpp", "  if (before) {\n    position_.digest -=",
+             "  if (before && after) {\n    position_.digest -="),)),
+    Bug("counter-addition-repeated", "an addition is sent again if its reply is lost", (
+        Edit("tests/counter/counter.cpp", "Effect::kNotIdempotent", "Effect::kIdempotent"),),
+        ("--counter-clients", "4")),
+    Bug("read-rounds-add-up-to-a-hang",
+        "several slow disk reads for one entry count as one that hangs", (
+            Edit("replica/applier.cpp", "  caching_since_ = loop_.now();",
+                 "  if (rounds_ == 1) caching_since_ = loop_.now();"),),
+        test="test_replica"),
+)
