@@ -1,55 +1,83 @@
 #!/usr/bin/python3
-"""What a command reports agrees with what the cluster did, whatever happens to its attempts."""
+"""The command line repeats a request only if that is safe, and tells the truth about the outcome.
+
+Commands such as `ticketd next` run through a proxy that refuses, loses or delays their requests.
+A change must take effect at most once, and the exit code and the message must agree with what the
+cluster did. A command with many requests must do all of its work, or fail and be safe to run again.
+
+To cover another command, add it to CHANGES, or to ManyRequests if it works in batches or pages. For
+another fault, extend support/faulty_proxy.py and the groups of faults below."""
 
 import itertools
 import json
-from collections import namedtuple
+from dataclasses import dataclass
 
-from support.faulty_proxy import LATE_S, REFUSALS, Attempts, Fate
+from support.faulty_proxy import LATE_REPLY_S, REFUSALS, Fault, ProxiedCommand
 from support.harness import ProcessTest, main, seeded_random
-from support.http_client import Connection, request_bytes
+from support.http_client import Connection
 from support.node import ticketd
 
-PASSING = (Fate.UNREACHABLE, Fate.BUSY, Fate.NO_LEADER, Fate.REQUEST_LOST, Fate.REPLY_LOST,
-           Fate.UNKNOWN)
-# A command does not wait for its timeout after these, so it gets a long one.
-DECISIVE = (Fate.ANSWERED, Fate.FORBIDDEN)
-LASTING = (Fate.UNREACHABLE, Fate.NO_LEADER, Fate.NO_SPACE, Fate.SILENCE)
-HARMLESS = {Fate.UNREACHABLE, *REFUSALS}
-LONG_MS, SHORT_MS = 20_000, 400
+# A list of faults begins with some transient ones, and ends with one that repeats forever. That is
+# either a final answer, which ends the command at once, or an outage, which may last until the
+# command's timeout. So only outages get a short timeout.
+TRANSIENT = (Fault.UNREACHABLE, Fault.BUSY, Fault.NO_LEADER, Fault.REQUEST_LOST, Fault.REPLY_LOST,
+             Fault.UNKNOWN)
+FINAL_ANSWERS = (Fault.NONE, Fault.FORBIDDEN)
+OUTAGES = (Fault.UNREACHABLE, Fault.NO_LEADER, Fault.NO_SPACE, Fault.SILENCE)
+LONG_TIMEOUT_MS, SHORT_TIMEOUT_MS = 20_000, 400
+# After these faults, the command knows that its request had no effect.
+CERTAINLY_NOT_DONE = frozenset({Fault.UNREACHABLE, *REFUSALS})
 
-# In each text, @ stands for a name that only one case uses.
-#   prints    a pattern for the output after success
-#   prepare   HTTP requests that come first
-#   probe     a path to read afterward, and a pattern for the response if the command took effect
-#             exactly once. If it had no effect, the response is the same as before
-#   survives  the fates after which it tries again
-#   doubt     the beginning of its message if it may have taken effect
-#   reads     the number of requests before the change
-Change = namedtuple("Change", "words prints prepare probe survives doubt reads",
-                    defaults=(PASSING, "outcome unknown", 0))
-SERIES = ["PUT /series/@"]
-# A second copy of some changes could undo what somebody else has done since the first.
-CERTAINLY_NOT_DONE = (Fate.UNREACHABLE, Fate.BUSY, Fate.NO_LEADER)
+
+@dataclass
+class Change:  # pylint: disable=too-many-instance-attributes
+    """A command that changes something. Each run replaces NAME with a new name."""
+    command: str
+    prints: str  # a pattern for the output after success
+    read_back: str  # the HTTP path that shows the effect
+    effect: str  # a pattern for that response if the command took effect exactly once
+    setup: tuple = ()  # HTTP requests that run before the command
+    retries_after: frozenset = frozenset(TRANSIENT)  # it must not give up after these faults
+    # False if a second copy of the request could undo what somebody else did after the first.
+    is_safe_to_repeat: bool = True
+    doubt_message: str = "outcome unknown"  # how its error begins if it may have taken effect
+    doubts_every_failure: bool = False  # it may print that message even after a plain refusal
+    reads_first: int = 0  # the number of requests before the change, which get no fault
+
+
+DECLARE = "PUT /series/NAME"
 CHANGES = (
-    Change("next @ --count 3", "^0-2\n$", [], ("/seq/@", "^2$"), (Fate.UNREACHABLE, Fate.BUSY)),
-    Change("next @ --count 3 --idempotency-key @", "^0-2\n$", [], ("/seq/@", "^2$"),
-           set(PASSING) - {Fate.NO_LEADER}),
-    Change("import @", "listed number: 1\n", [], ("/seq/@", "^7$"), doubt="the import stopped"),
-    Change("unlock @", "^released|is not held", ["POST /lock/@?owner=ann&ttl_ms=600000"],
-           ("/lock/@", "not held|free"), reads=1),
-    Change("series create @ --start 5", "start 5", [], ("/series/@", "start 5"),
-           CERTAINLY_NOT_DONE),
-    Change("series take @ a", "^1\n$", SERIES, ("/series/@", "last 1, 1 issued")),
-    Change("series void @ a --reason no", "is void: no", [*SERIES, "PUT /series/@/refs/a"],
-           ("/series/@", "0 issued, 1 void")),
-    Change("series continue @ 7", "last 7", SERIES, ("/series/@", "last 7"), CERTAINLY_NOT_DONE),
-    Change("series continue @ 7 --period 26 --instead-of 70", "last 26/7,",
-           ["PUT /series/@?format=%7Bperiod%7D/%7Bnumber%7D", "PUT /series/@/periods/26?last=70"],
-           ("/series/@", "last 26/7,"), CERTAINLY_NOT_DONE),
-    Change("series delete @", "^deleted", SERIES, ("/series/@", "ticketd series create"),
-           CERTAINLY_NOT_DONE),
+    # `next` does not wait for a cluster that has had no leader for longer than an election takes.
+    Change("next NAME --count 3", prints="^0-2\n$", read_back="/seq/NAME", effect="^2$",
+           retries_after={Fault.UNREACHABLE, Fault.BUSY}),
+    Change("next NAME --count 3 --idempotency-key NAME", prints="^0-2\n$",
+           read_back="/seq/NAME", effect="^2$", retries_after=set(TRANSIENT) - {Fault.NO_LEADER}),
+    # The file NAME has the line "NAME,7".
+    Change("import NAME", prints="listed number: 1\n", read_back="/seq/NAME", effect="^7$",
+           doubt_message="the import stopped", doubts_every_failure=True),
+    Change("unlock NAME", setup=["POST /lock/NAME?owner=ann&ttl_ms=600000"],
+           prints="^released|is not held", read_back="/lock/NAME", effect="not held|free",
+           doubts_every_failure=True, reads_first=1),
+    Change("series create NAME --start 5", prints="start 5",
+           read_back="/series/NAME", effect="start 5", is_safe_to_repeat=False),
+    Change("series take NAME a", setup=[DECLARE], prints="^1\n$",
+           read_back="/series/NAME", effect="last 1, 1 issued"),
+    Change("series void NAME a --reason no", setup=[DECLARE, "PUT /series/NAME/refs/a"],
+           prints="is void: no", read_back="/series/NAME", effect="0 issued, 1 void"),
+    Change("series continue NAME 7", setup=[DECLARE], prints="last 7",
+           read_back="/series/NAME", effect="last 7", is_safe_to_repeat=False),
+    Change("series continue NAME 7 --period 26 --instead-of 70",
+           setup=[DECLARE + "?format=%7Bperiod%7D/%7Bnumber%7D", DECLARE + "/periods/26?last=70"],
+           prints="last 26/7,", read_back="/series/NAME", effect="last 26/7,",
+           is_safe_to_repeat=False),
+    # The response for a series that does not exist suggests the command that creates it.
+    Change("series delete NAME", setup=[DECLARE], prints="^deleted",
+           read_back="/series/NAME", effect="ticketd series create", is_safe_to_repeat=False),
 )
+
+
+def no_faults(requests):
+    return [Fault.NONE] * requests
 
 
 class OneNode(ProcessTest):
@@ -59,162 +87,105 @@ class OneNode(ProcessTest):
         self.http = self.enterContext(Connection(self.node.http_endpoint))
         self.names = (f"n{number}" for number in itertools.count())
 
-    def prepare(self, requests):
-        for first in range(0, len(requests), 100):
-            some = requests[first:first + 100]
-            self.http.send(b"".join(request_bytes(*each.split()) for each in some))
-            self.assertEqual({200}, {self.http.response().status for _ in some})
+    def prepare(self, *requests):
+        self.assertLessEqual(self.http.statuses(requests), {200})
 
-
-class Changes(OneNode):
-    def probe(self, change, name):
-        response = self.http.request("GET", change.probe[0].replace("@", name))
-        return response.text.partition(", expires in")[0]
-
-    def begin(self, change, history):
+    def new_file(self, text):
+        """Writes a file with a new name, which also replaces NAME in the text. Returns the name."""
         name = next(self.names)
-        self.prepare([each.replace("@", name) for each in change.prepare])
-        (self.directory / name).write_text(f"{name},7\n", "utf-8")
-        return self.probe(change, name), history, name, Attempts(
-            self.node, change.words.replace("@", name).split(),
-            [*[Fate.ANSWERED] * change.reads, *history],
-            LONG_MS if history[-1] in DECISIVE else SHORT_MS)
+        (self.directory / name).write_text(text.replace("NAME", name), "utf-8")
+        return name
 
-    def judge(self, change, case):
-        before, history, name, run = case
-        answer, after = run.answer(), self.probe(change, name)
-        met = set(run.met[change.reads:])
-        is_in_doubt = answer.err.removeprefix("ticketd: ").startswith(change.doubt)
-        if change.survives == CERTAINLY_NOT_DONE:
-            self.assertLessEqual(set(run.met[:-1]), HARMLESS, "it was repeated")
-        if answer.code == 0 or after != before:
-            self.assertRegex(after, change.probe[1])
-        if answer.code == 0:
-            self.assertRegex(answer.out, change.prints)
-            return
-        self.assertEqual((1, ""), (answer.code, answer.out))
-        if change.reads and not is_in_doubt and history[-1] in LASTING:
-            self.assertEqual(before, after)  # on a busy machine, the read may time out
-        elif not met <= HARMLESS:
-            self.assertTrue(is_in_doubt, "the failure looks certain")
-        elif change.words.startswith(("next", "series")) and history[-1] in DECISIVE:
-            self.assertFalse(is_in_doubt, "every attempt was refused")
-        if met <= {*change.survives, Fate.ANSWERED}:
-            self.assertNotIn(history[-1], DECISIVE, "it gave up")
-            self.assertGreater(run.seconds, 0.9 * SHORT_MS / 1000, "it gave up early")
-        self.assertLessEqual(run.met.count(Fate.FORBIDDEN), 1)
+    def start(self, words, faults, timeout_ms=LONG_TIMEOUT_MS):
+        return ProxiedCommand(self.node, words, faults, timeout_ms)
 
+
+class SingleChanges(OneNode):
     def test_each_change_is_done_at_most_once_and_is_reported_truthfully(self):
         random = seeded_random()
         for change in CHANGES:
-            histories = [[last] for last in DECISIVE + LASTING]
-            for first in PASSING:
-                more = random.choices(PASSING, k=random.randrange(3))
-                histories += [[first, *more, last] for last in DECISIVE]
-                histories.append([first, random.choice(LASTING)])
-            for case in [self.begin(change, history) for history in histories]:
-                case[-1].answer()
-                with self.noting(case[-1]):
-                    self.judge(change, case)
+            fault_lists = [[last] for last in FINAL_ANSWERS + OUTAGES]
+            for first in TRANSIENT:
+                more = random.choices(TRANSIENT, k=random.randrange(3))
+                fault_lists += [[first, *more, last] for last in FINAL_ANSWERS]
+                fault_lists.append([first, random.choice(OUTAGES)])
+            # The commands run at the same time, so that their timeouts overlap.
+            started = [self.start_change(change, faults) for faults in fault_lists]
+            for faults, (run, name, before) in zip(fault_lists, started):
+                answer, after = run.answer(), self.read_back(change, name)
+                with self.noting(run):
+                    if not change.is_safe_to_repeat:
+                        self.assertLessEqual(set(run.injected[:-1]), CERTAINLY_NOT_DONE, "repeated")
+                    if answer.code == 0 or after != before:
+                        self.assertRegex(after, change.effect)
+                    if answer.code == 0:
+                        self.assertRegex(answer.out, change.prints)
+                    else:
+                        self.check_failure(change, run, is_outage=faults[-1] in OUTAGES,
+                                           has_changed=after != before)
+
+    def start_change(self, change, faults):
+        """Returns the running command, its NAME, and the response of read_back() before it."""
+        name = self.new_file("NAME,7\n")
+        self.prepare(*(each.replace("NAME", name) for each in change.setup))
+        before = self.read_back(change, name)
+        run = self.start(change.command.replace("NAME", name).split(),
+                         no_faults(change.reads_first) + faults,
+                         SHORT_TIMEOUT_MS if faults[-1] in OUTAGES else LONG_TIMEOUT_MS)
+        return run, name, before
+
+    def read_back(self, change, name):
+        response = self.http.request("GET", change.read_back.replace("NAME", name))
+        return response.text.partition(", expires in")[0]
+
+    def check_failure(self, change, run, is_outage, has_changed):
+        """The message must admit doubt if there is any, and the command must have tried enough."""
+        answer, injected = run.answer(), set(run.injected[change.reads_first:])
+        self.assertEqual((1, ""), (answer.code, answer.out))
+        admits_doubt = answer.err.removeprefix("ticketd: ").startswith(change.doubt_message)
+        if change.reads_first and is_outage and not admits_doubt:
+            self.assertFalse(has_changed)  # on a busy machine, the first read may time out
+        elif not injected.issubset(CERTAINLY_NOT_DONE):
+            self.assertTrue(admits_doubt, "the request may have been carried out")
+        elif not is_outage and not change.doubts_every_failure:
+            self.assertFalse(admits_doubt, "every request was refused")
+
+        must_retry_after = {fault for fault in change.retries_after
+                            if change.is_safe_to_repeat or fault in CERTAINLY_NOT_DONE}
+        if injected.issubset({*must_retry_after, Fault.NONE}):
+            self.assertTrue(is_outage, "it gave up, although a retry would have got an answer")
+            self.assertGreater(run.seconds, 0.9 * SHORT_TIMEOUT_MS / 1000, "it gave up early")
+        self.assertLessEqual(run.injected.count(Fault.FORBIDDEN), 1, "it retried without a chance")
+
+
+class ManyRequests(OneNode):
+    """Interrupts commands that need many requests, at each of them."""
+
+    # `import` and `series resume` write in batches, and the other commands read in pages.
+    BATCH, PAGE = 400, 1_000
 
     def test_a_job_runs_once_or_not_at_all_and_leaves_its_lock_free(self):
-        runs = [Attempts(self.node, ["lock", next(self.names), "--", "sh", "-c", "echo ran; false"],
-                         [*[Fate.ANSWERED] * part, fate, then, Fate.ANSWERED], LONG_MS)
-                for part, fate, then in itertools.product(
-                    range(5), (Fate.BUSY, Fate.REPLY_LOST, Fate.UNKNOWN), DECISIVE)]
+        job, job_exit_code, ticketd_failed = "echo ran; false", 1, 125
+        runs = [self.start(["lock", next(self.names), "--", "sh", "-c", job],
+                           [*no_faults(position), fault, then, Fault.NONE])
+                for position in range(5)  # without faults, the command sends five requests
+                for fault in (Fault.BUSY, Fault.REPLY_LOST, Fault.UNKNOWN)
+                for then in FINAL_ANSWERS]
         for run in runs:
             answer, name = run.answer(), run.words[1]
             with self.noting(run):
-                self.assertIn((answer.code, answer.out), [(1, "ran\n"), (125, "")])
-                self.assertTrue(answer.code == 1 or Fate.FORBIDDEN in run.met)
+                self.assertIn((answer.code, answer.out),
+                              [(job_exit_code, "ran\n"), (ticketd_failed, "")])
+                self.assertTrue(answer.code == job_exit_code or Fault.FORBIDDEN in run.injected)
                 if "was not released" not in answer.err:
                     self.assertEqual(404, self.http.request("GET", f"/lock/{name}").status)
 
-
-class Parts(OneNode):
-    """Interrupts commands that need many requests, at each of them."""
-
-    # Leaves a late reply ample time, but not five of them.
-    PATIENT_MS = int(4.5 * LATE_S * 1000)
-
-    def interruptions(self, parts):
-        """Yields histories, each with its timeout, and whether the command must succeed."""
-        for part in range(parts):
-            yield [*[Fate.ANSWERED] * part, Fate.REPLY_LOST, Fate.FORBIDDEN], LONG_MS, False
-        yield [Fate.REPLY_LOST, Fate.ANSWERED] * parts, LONG_MS, True
-        yield [Fate.LATE], self.PATIENT_MS, True
-
-    def run_all(self, words_for):
-        """Returns an undisturbed run, and the interrupted runs, which may still be running."""
-        whole = Attempts(self.node, words_for(), [Fate.ANSWERED], LONG_MS)
-        self.assert_exit(0, whole.answer())
-        self.assertGreater(len(whole.met), 4, whole)
-        return whole, [(Attempts(self.node, words_for(), history, timeout_ms), must_succeed)
-                       for history, timeout_ms, must_succeed in self.interruptions(len(whole.met))]
-
-    def new_file(self, text):
-        name = next(self.names)
-        (self.directory / name).write_text(text.replace("@", name), "utf-8")
-        return name
-
-    def importing(self):
-        return ["import", self.new_file("".join(f"@-{n},{n}\n" for n in range(1_601)))]
-
-    def resuming(self):
-        name = self.new_file("".join(f"r{n},{n}\n" for n in range(1, 802) if n % 100))
-        self.prepare([f"PUT /series/{name}"])
-        return ["series", "resume", name, name, "--yes"]
-
-    def effect_of(self, words):
-        if words[0] == "import":
-            listed = self.node.ticketd("list", "--prefix", f"{words[1]}-").out
-            return listed.replace(f"{words[1]}-", "")
-        numbers = self.http.request("GET", f"/series/{words[2]}/numbers?limit=1000",
-                                    ["Accept: application/json"]).text
-        return [(each["number"], each.get("reference")) for each in json.loads(numbers)["numbers"]]
-
-    def judge_change(self, whole, runs):
-        expected = self.effect_of(whole.words)
-        for run, must_succeed in runs:
-            answer = run.answer()
-            with self.noting(run):
-                self.assert_exit(0 if must_succeed else 1, answer)
-                if not must_succeed:
-                    self.assertRegex(answer.err, "same command" if self.effect_of(run.words)
-                                     else "same command|nothing was changed")
-                    self.assert_exit(0, self.node.ticketd(*run.words))
-                self.assertTrue(expected == self.effect_of(run.words))
-
-    def judge_report(self, whole, runs):
-        for run, must_succeed in runs:
-            answer, expected = run.answer(), whole.answer().out
-            with self.noting(run):
-                self.assert_exit(0 if must_succeed else 1, answer)
-                self.assertTrue(expected.startswith(answer.out))
-                self.assertEqual(must_succeed, answer.out == expected)
-
-    def test_a_command_does_its_whole_work_or_fails_and_can_be_repeated(self):
-        changes = [self.run_all(self.resuming), self.run_all(self.importing)]
-        sequences = self.new_file("".join(f"s{n},{n}\n" for n in range(4_001)))
-        self.assert_exit(0, self.node.ticketd("import", sequences))
-        some = self.new_file("".join(f"s{n},9\n" for n in range(1_601)))
-        self.prepare(["PUT /series/a?format=%7Bperiod%7D-%7Bnumber%7D"])
-        documents = self.new_file("".join(f"r{p}-{n},{p}-{n}\n" for p, last in enumerate(
-            (1, 1_001, 1)) for n in range(1, last + 1)))
-        self.assert_exit(0, self.node.ticketd("series", "resume", "a", documents, "--yes"))
-        reports = [self.run_all(words.split) for words in (
-            "list --prefix s -o json", f"import {some} --dry-run", "series list a --csv",
-            f"series check a {documents}")]
-        for change in changes:
-            self.judge_change(*change)
-        for report in reports:
-            self.judge_report(*report)
-
     def test_a_backup_replaces_its_file_only_if_it_succeeds(self):
-        self.prepare(["POST /seq/a"])
-        runs = [Attempts(self.node, ["backup", self.new_file("old")],
-                         [*[Fate.ANSWERED] * part, Fate.REPLY_LOST, last], LONG_MS)
-                for part in range(8) for last in DECISIVE]
+        self.prepare("POST /seq/a")
+        runs = [self.start(["backup", self.new_file("old")],
+                           [*no_faults(position), Fault.REPLY_LOST, last])
+                for position in range(8)  # without faults, it sends about seven requests
+                for last in FINAL_ANSWERS]
         for run in runs:
             answer, file = run.answer(), self.directory / run.words[1]
             with self.noting(run):
@@ -224,6 +195,86 @@ class Parts(OneNode):
                 else:
                     self.assertEqual((1, b"old"), (answer.code, file.read_bytes()))
         self.assertEqual({0, 1}, {run.answer().code for run in runs})
+
+    def test_a_command_does_its_whole_work_or_fails_and_can_be_repeated(self):
+        writers = [self.interrupt(self.new_resume), self.interrupt(self.new_import)]
+        sequences = self.new_file("".join(f"s{n},{n}\n" for n in range(4 * self.PAGE + 1)))
+        self.assert_exit(0, self.node.ticketd("import", sequences))
+        some = self.new_file("".join(f"s{n},9\n" for n in range(4 * self.BATCH + 1)))
+        self.prepare("PUT /series/a?format=%7Bperiod%7D-%7Bnumber%7D")
+        last_by_period = {0: 1, 1: self.PAGE + 1, 2: 1}
+        documents = self.new_file("".join(
+            f"r{period}-{n},{period}-{n}\n"
+            for period, last in last_by_period.items() for n in range(1, last + 1)))
+        self.assert_exit(0, self.node.ticketd("series", "resume", "a", documents, "--yes"))
+        readers = [self.interrupt(lambda command=command: command.split()) for command in (
+            "list --prefix s -o json", f"import {some} --dry-run", "series list a --csv",
+            f"series check a {documents}")]
+        for undisturbed, runs in writers:
+            self.check_effects(undisturbed, runs)
+        for undisturbed, runs in readers:
+            self.check_outputs(undisturbed, runs)
+
+    def interrupt(self, new_command):
+        """Runs a command without faults, and then starts it with faults. Returns the first run, and
+        a dictionary that says for each other run whether it must succeed."""
+        undisturbed = self.start(new_command(), [Fault.NONE])
+        self.assert_exit(0, undisturbed.answer())
+        requests = len(undisturbed.injected)
+        self.assertGreater(requests, 4, undisturbed)
+        must_succeed = {}
+        for position in range(requests):
+            faults = [*no_faults(position), Fault.REPLY_LOST, Fault.FORBIDDEN]
+            must_succeed[self.start(new_command(), faults)] = False
+        must_succeed[self.start(new_command(), [Fault.REPLY_LOST, Fault.NONE] * requests)] = True
+        # The timeout applies to each request. It is too short for all of the late replies together.
+        timeout_ms = int(4.5 * LATE_REPLY_S * 1000)
+        must_succeed[self.start(new_command(), [Fault.LATE_REPLY], timeout_ms)] = True
+        return undisturbed, must_succeed
+
+    def new_import(self):
+        lines = (f"NAME-{n},{n}\n" for n in range(4 * self.BATCH + 1))
+        return ["import", self.new_file("".join(lines))]
+
+    def new_resume(self):
+        """The list lacks every hundredth number, so the command also records lost numbers."""
+        lines = (f"r{n},{n}\n" for n in range(1, 2 * self.BATCH + 2) if n % 100 != 0)
+        series = file = self.new_file("".join(lines))
+        self.prepare(f"PUT /series/{series}")
+        return ["series", "resume", series, file, "--yes"]
+
+    def effect_of(self, run):
+        """Returns what a command of new_import() or new_resume() has stored, without its name."""
+        match run.words:
+            case ["import", name]:
+                return self.node.ticketd("list", "--prefix", f"{name}-").out.replace(f"{name}-", "")
+            case ["series", "resume", name, *_]:
+                page = self.http.request("GET", f"/series/{name}/numbers?limit={self.PAGE}",
+                                         ["Accept: application/json"])
+                return [(each["number"], each.get("reference"))
+                        for each in json.loads(page.text)["numbers"]]
+
+    def check_effects(self, undisturbed, runs):
+        """A command that fails must say how to go on, and running it again must finish the work."""
+        expected = self.effect_of(undisturbed)
+        for run, must_succeed in runs.items():
+            answer = run.answer()
+            with self.noting(run):
+                self.assert_exit(0 if must_succeed else 1, answer)
+                if not must_succeed:
+                    self.assertRegex(answer.err, "same command" if self.effect_of(run)
+                                     else "same command|nothing was changed")
+                    self.assert_exit(0, self.node.ticketd(*run.words))
+                self.assertTrue(expected == self.effect_of(run))  # a diff would be too long
+
+    def check_outputs(self, undisturbed, runs):
+        """A command that fails may print the beginning of its output, but never all of it."""
+        for run, must_succeed in runs.items():
+            answer, expected = run.answer(), undisturbed.answer().out
+            with self.noting(run):
+                self.assert_exit(0 if must_succeed else 1, answer)
+                self.assertTrue(expected.startswith(answer.out))
+                self.assertEqual(must_succeed, answer.out == expected)
 
 
 if __name__ == "__main__":

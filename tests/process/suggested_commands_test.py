@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 
 from support import isolation, suggested_commands
-from support.faulty_proxy import Attempts, Fate
+from support.faulty_proxy import Fault, ProxiedCommand
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import curl, ticket
 from support.node import VOTER, ticketd
@@ -367,7 +367,7 @@ class NamedCommands(ProcessTest):
         self.obey(self.refusal(self.node, *resume), "series continue", node=self.node, LAST=1999999)
         self.assert_exit(0, self.node.ticketd(*resume))
         words = ["series", "create", "lost", "--max", 3000000]
-        unknown = Attempts(self.node, words, [Fate.REQUEST_LOST], 10_000).answer()
+        unknown = ProxiedCommand(self.node, words, [Fault.REQUEST_LOST], timeout_ms=10_000).answer()
         self.assertIn("no max", self.obey(unknown.err, "series get", node=self.node).out)
         saved = self.obey(self.node.ticketd("export").err, "backup", node=self.node,
                           FILE=self.cluster.directory / "backup")

@@ -1,4 +1,4 @@
-"""Runs a client command through a proxy that decides the fate of each of its attempts."""
+"""Runs a ticketd command through a proxy that injects a fault into each of its requests."""
 
 import contextlib
 import enum
@@ -9,77 +9,80 @@ import threading
 import time
 
 from support.node import Answer, spawn
-from support.peer_client import varint, xxh64
+from support.peer_client import frame, varint
 
 
-class Fate(enum.Enum):
-    ANSWERED = enum.auto()
-    LATE = enum.auto()  # the reply takes LATE_S
-    UNREACHABLE = enum.auto()  # the handshake is refused
-    # These leave the client in doubt. Except for REQUEST_LOST, the node carries out the request.
-    REQUEST_LOST = enum.auto()
-    REPLY_LOST = enum.auto()
-    SILENCE = enum.auto()
-    UNKNOWN = enum.auto()
-    # The proxy refuses the request in the node's place.
+class Fault(enum.Enum):
+    """What the proxy does with one request."""
+    NONE = enum.auto()
+    LATE_REPLY = enum.auto()  # the reply takes LATE_REPLY_S
+    UNREACHABLE = enum.auto()  # the handshake is refused, so the request is never sent
+    # After these four, the command cannot know whether its request was carried out.
+    REQUEST_LOST = enum.auto()  # it was not, and the connection closes
+    REPLY_LOST = enum.auto()  # it was, and the connection closes
+    SILENCE = enum.auto()  # it was, and the connection stays open
+    UNKNOWN = enum.auto()  # it was, and the reply is the error "outcome unknown"
+    # The proxy replies with one of these errors, and the node never sees the request.
     BUSY = enum.auto()
-    NO_LEADER = enum.auto()
+    NO_LEADER = enum.auto()  # the error adds that no election is about to end
     NO_SPACE = enum.auto()
     FORBIDDEN = enum.auto()
 
 
-LATE_S = 0.7
-REFUSALS = {Fate.NO_LEADER: 2, Fate.BUSY: 4, Fate.NO_SPACE: 5, Fate.FORBIDDEN: 11}
-_UNKNOWN_CODE, _ERROR_REPLY = 7, 7
-_REFUSED, _RESPONSE, _STARTING = 0x04, 0x31, 5
-_HEADER_BYTES = 20
+LATE_REPLY_S = 0.7
+REFUSALS = {Fault.BUSY, Fault.NO_LEADER, Fault.NO_SPACE, Fault.FORBIDDEN}
+
+# These numbers are from docs/protocol.md.
+_ERROR_CODES = {Fault.NO_LEADER: 2, Fault.BUSY: 4, Fault.NO_SPACE: 5, Fault.UNKNOWN: 7,
+                Fault.FORBIDDEN: 11}
+_REFUSED_FRAME, _RESPONSE_FRAME = 0x04, 0x31
+_ERROR_REPLY, _NODE_IS_STARTING = 7, 5
+_HEADER_BYTES, _VERSION_OFFSET, _LENGTH_OFFSET = 20, 4, 8
 
 
 def _read_frame(connection):
     header = connection.recv(_HEADER_BYTES, socket.MSG_WAITALL)
     if len(header) < _HEADER_BYTES:
         raise ConnectionError("closed")
-    length, = struct.unpack_from("<I", header, 8)
+    length, = struct.unpack_from("<I", header, _LENGTH_OFFSET)
     return header + (connection.recv(length, socket.MSG_WAITALL) if length else b"")
 
 
-def _frame_for(received, kind, payload):
-    """Returns a frame in the protocol version of the frame `received`. See docs/protocol.md."""
-    check = xxh64(struct.pack("<BBI", received[4], kind, len(payload))) & 0xFFFF
-    fields = struct.pack("<BBHI", received[4], kind, check, len(payload))
-    checksum = xxh64(payload, int.from_bytes(fields, "little"))
-    return b"tktd" + fields + struct.pack("<Q", checksum) + payload
+def _refusal_of(hello):
+    empty_fields = bytes(10)  # the cluster's id, a configuration index and a message
+    return frame(_REFUSED_FRAME, bytes([_NODE_IS_STARTING]) + empty_fields, hello[_VERSION_OFFSET])
 
 
-def _error_for(request, fate):
-    request_id, message = request[_HEADER_BYTES], fate.name.encode()
-    assert request_id < 0x80
-    return _frame_for(request, _RESPONSE, bytes([
-        request_id, _ERROR_REPLY, REFUSALS.get(fate, _UNKNOWN_CODE), *varint(len(message)),
-        *message, 0, False, fate is Fate.NO_LEADER]))
+def _error_for(request, fault):
+    request_id, message = request[_HEADER_BYTES], fault.name.encode()
+    assert request_id < 0x80, "the id must fit into one byte"
+    no_leader_address, is_replayed, is_leaderless = 0, False, fault is Fault.NO_LEADER
+    payload = [request_id, _ERROR_REPLY, _ERROR_CODES[fault], *varint(len(message)), *message,
+               no_leader_address, is_replayed, is_leaderless]
+    return frame(_RESPONSE_FRAME, bytes(payload), request[_VERSION_OFFSET])
 
 
-class Attempts:
-    """Starts `ticketd *words` in the background. Its attempts have the fates of `history`, and the
-    last fate repeats. `met` lists the fates so far."""
+class ProxiedCommand:
+    """Starts `ticketd *words` in the background. Each of its requests, whether new or repeated,
+    gets the next of `faults`, and the last fault repeats. `injected` lists the faults so far."""
 
-    def __init__(self, node, words, history, timeout_ms):
-        self.words, self.met = words, []
+    def __init__(self, node, words, faults, timeout_ms):
+        self.words, self.injected = words, []
         self._target = (node.host, node.raft_port)
         self._listener = socket.create_server(("127.0.0.1", 0))
         began = time.monotonic()
         self.seconds = self._answer = None
         process = spawn([words[0], "--peer", f"127.0.0.1:{self._listener.getsockname()[1]}",
                          "--request-timeout", timeout_ms, *words[1:]], cwd=node.directory.parent)
-        fates = itertools.chain(history, itertools.repeat(history[-1]))
+        faults = itertools.chain(faults, itertools.repeat(faults[-1]))
         self._threads = [threading.Thread(target=self._wait, args=(process, began), daemon=True),
-                         threading.Thread(target=self._serve, args=(fates,), daemon=True)]
+                         threading.Thread(target=self._serve, args=(faults,), daemon=True)]
         for thread in self._threads:
             thread.start()
 
     def __repr__(self):
-        met = [fate.name for fate, _ in itertools.groupby(self.met)]
-        return f"{self.words} after {len(self.met)} attempts {met}: {self._answer!r:.1000}"
+        names = [fault.name for fault, _ in itertools.groupby(self.injected)]
+        return f"{self.words} after {len(self.injected)} requests {names}: {self._answer!r:.1000}"
 
     def answer(self):
         """Waits until the command has exited, and the node has answered all that it got."""
@@ -94,32 +97,32 @@ class Attempts:
         self._answer = Answer(process.returncode, out.decode(), err.decode())
         self._listener.shutdown(socket.SHUT_RDWR)
 
-    def _serve(self, fates):
+    def _serve(self, faults):
         with self._listener, contextlib.suppress(OSError):
-            for fate in fates:
+            for fault in faults:
                 with self._listener.accept()[0] as client, contextlib.suppress(OSError):
-                    self._play(client, fate)
+                    self._forward(client, fault)
 
-    def _play(self, client, fate):
+    def _forward(self, client, fault):
         hello = _read_frame(client)
-        if fate is Fate.UNREACHABLE:
-            self.met.append(fate)
-            client.sendall(_frame_for(hello, _REFUSED, bytes([_STARTING, *[0] * 10])))
+        if fault is Fault.UNREACHABLE:
+            self.injected.append(fault)
+            client.sendall(_refusal_of(hello))
             return
         with socket.create_connection(self._target) as node:
             node.sendall(hello)
             client.sendall(_read_frame(node))
             request = _read_frame(client)
-            self.met.append(fate)
-            if fate not in REFUSALS and fate is not Fate.REQUEST_LOST:
+            self.injected.append(fault)
+            if fault not in REFUSALS and fault is not Fault.REQUEST_LOST:
                 node.sendall(request)
                 reply = _read_frame(node)
-        if fate in REFUSALS or fate is Fate.UNKNOWN:
-            client.sendall(_error_for(request, fate))
-        elif fate in (Fate.ANSWERED, Fate.LATE):
-            time.sleep(LATE_S if fate is Fate.LATE else 0)
+        if fault in _ERROR_CODES:
+            client.sendall(_error_for(request, fault))
+        elif fault in (Fault.NONE, Fault.LATE_REPLY):
+            time.sleep(LATE_REPLY_S if fault is Fault.LATE_REPLY else 0)
             # The reply and the end of the connection arrive together, so that the command's next
-            # request is a new attempt.
+            # request needs a new connection, and gets the next fault.
             client.sendall(reply, socket.MSG_MORE)
-        elif fate is Fate.SILENCE:
+        elif fault is Fault.SILENCE:
             client.recv(1)

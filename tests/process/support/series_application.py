@@ -2,7 +2,7 @@
 
 import os
 
-from support.faulty_proxy import Attempts, Fate
+from support.faulty_proxy import Fault, ProxiedCommand
 from support.http_client import Connection
 from support.pace import wait_until
 
@@ -113,9 +113,10 @@ class Operator:
         self._try(node, "--all")
 
     def resume_and_lose_the_connection(self, node):
-        answered = [Fate.ANSWERED] * self._random.randrange(1, 12)
+        answered = [Fault.NONE] * self._random.randrange(1, 12)
         words = ["series", "resume", "--all", self._write(self._application.export())]
-        Attempts(node, words, [*answered, Fate.REPLY_LOST, Fate.FORBIDDEN], 10_000).answer()
+        faults = [*answered, Fault.REPLY_LOST, Fault.FORBIDDEN]  # the refusal ends the retries
+        ProxiedCommand(node, words, faults, timeout_ms=10_000).answer()
 
     def resume_carefully(self, node):
         self._declare_all(node)

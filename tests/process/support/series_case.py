@@ -5,7 +5,7 @@ from urllib.parse import quote, urlencode
 
 from support import redis_client
 from support.harness import ProcessTest
-from support.http_client import Connection, curl, request_bytes
+from support.http_client import Connection, curl
 from support.pace import wait_until
 
 
@@ -32,11 +32,8 @@ class SeriesTest(ProcessTest):
     def take_all(self, node, references):
         """Takes numbers in pipelines, in the order of the references."""
         with Connection(node.http_endpoint) as connection:
-            for first in range(0, len(references), 100):
-                some = references[first:first + 100]
-                connection.send(b"".join(
-                    request_bytes("PUT", f"/series/{self.name}/refs/{each}") for each in some))
-                self.assertEqual({200}, {connection.response().status for _ in some})
+            lines = [f"PUT /series/{self.name}/refs/{each}" for each in references]
+            self.assertLessEqual(connection.statuses(lines), {200})
 
     def redis_takes(self, count):
         return b"".join(
