@@ -18,7 +18,6 @@ from support import isolation
 NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 
 # pylint: disable=wrong-import-position,consider-using-with
-from support import zookeeper_cases
 from support import zookeeper_wire
 from support.certificates import Certificate
 from support.harness import Cluster, ProcessTest, absent, close_cleanly, main, scaled, wait_until
@@ -313,7 +312,7 @@ class CopyTree(ProcessTest):
         name = f"{address[0]}:{address[1]}"
 
         def figure(key):
-            reply = zookeeper_cases.ask_word(zookeeper_wire.Run(address), "mntr")
+            reply = zookeeper_wire.four_letter_word(address, "mntr")
             return int(re.search(rf"zk_{key}\t(\d+)", reply)[1])
 
         there = ["copy-tree", "--from", self.hosts("from"), "--to", name, "--subtree", self.top]

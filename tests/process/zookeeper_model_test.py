@@ -1,94 +1,130 @@
 #!/usr/bin/python3
-"""ZooKeeper clients send random pipelines to all members at once. Every reply, every event and
-their order must be those of a model, which replays the requests in the order of their zxids."""
+"""A cluster answers ZooKeeper's requests exactly as a simple model of one server does.
+
+Four clients send random pipelines to three members at once. They also reconnect and close their
+sessions, while the leader changes and members restart. The model then replays the requests in the
+order of their zxids. Each client must have got the model's replies and events, in the same order,
+and the totals in monitoring commands such as mntr must be those of the model.
+
+To cover another request, add an `Op` in support/zookeeper_requests.py, a method of that name in
+support/zookeeper_model.py, and values for its new fields in RandomRequests.make(). For another
+disturbance, add a `step_` method and list it in the test. For a fixed scenario, write a test that
+calls self.exchange({self.clients[0]: [Op.CREATE("/a"), Op.GET_DATA("/a")]})."""
 
 import collections
+import functools
 import itertools
 import re
-import socket
 
-from support import zookeeper_model as zk
 from support.harness import ProcessTest, main, scaled, seeded_random, wait_until
-from support.zookeeper_wire import ERRORS, OPEN, Client, Closed, i32
+from support.zookeeper_model import (CREATES, INVALID_PATH, SUPERUSER, WRITES, Connection, Model,
+                                     Outcome, is_change)
+from support.zookeeper_requests import (ADMIN, ALL, ANY_VERSION, CREATE, DELETE, EVENT_XID, READ,
+                                        WRITE, Acl, Event, Mode, Op, WatchMode, decode, digest,
+                                        encode, read_event)
+from support.zookeeper_wire import ERRORS, OPEN, Client, Closed, buf, four_letter_word, i32
 
-ANN, BOB = "ann:one", "bob:two:parts"
-ACLS = [[], [(31, "auth", "")], [(zk.READ, "world", "anyone"), (31, "digest", zk.digest(ANN))],
-        [(31, "ip", "127.0.0.2"), (zk.ADMIN | zk.WRITE, "digest", zk.digest(BOB))],
-        *([(31 - bit, "ip", "127.0.0.1"), (bit, "digest", zk.digest(ANN))]
-          for bit in (zk.READ, zk.WRITE, zk.CREATE, zk.DELETE, zk.ADMIN))]
+ANN, BOB = "ann:one", "bob:two:parts"  # a user and a password, which may have a colon
+ACLS = [[],  # invalid
+        [Acl(ALL, "auth", "")],
+        [Acl(READ, "world", "anyone"), Acl(ALL, "digest", digest(ANN))],
+        [Acl(ALL, "ip", "127.0.0.2"), Acl(ADMIN | WRITE, "digest", digest(BOB))],
+        # All clients have 127.0.0.1, so each of these reserves one permission for Ann.
+        *([Acl(ALL & ~reserved, "ip", "127.0.0.1"), Acl(reserved, "digest", digest(ANN))]
+          for reserved in (READ, WRITE, CREATE, DELETE, ADMIN))]
+DATA_SIZES = (1, 2, 3, 1024, 1025)  # a member stores more than 1024 bytes in a separate record
 # These look at several nodes in turn, so they are predictable only while no other client writes.
-NOT_ATOMIC = ("multi_read", "descendants")
+NOT_ATOMIC = [Op.MULTI_READ, Op.COUNT_DESCENDANTS]
+PARTS_OF = {Op.MULTI: [*CREATES, Op.DELETE, Op.SET_DATA, Op.SET_DATA, Op.CHECK],
+            Op.MULTI_READ: [Op.GET_DATA, Op.GET_CHILDREN]}
 
 
-class Requests:
-    """Makes random requests for a few paths below `root`."""
+class RandomRequests:
+    """Makes random requests for a few paths below `root`. It looks at the model, so that many of
+    them succeed. A value that a list has several times is more likely."""
 
     def __init__(self, random, model):
         self.random, self.model, self.root = random, model, None
 
     def pipeline(self, is_alone):
-        names = [name for name in zk.REQUESTS if name not in ("check", "close", *NOT_ATOMIC)]
-        names += ["delete", *NOT_ATOMIC * 3 * is_alone]
-        # Reads are deferred only in runs of writes, small reads and pings.
-        deferring = [*zk.WRITES, *["exists", "get_data"] * self.random.choice([2, 20]), "ping"]
-        names = self.random.choice([names, names + deferring, deferring])
-        return [self.make(name)
-                for name in self.random.choices(names, k=self.random.choice([1, 3, 10, 40]))]
+        """`is_alone` says that no other client sends requests at the same time."""
+        all_kinds = [op for op in Op if op not in (Op.CHECK, Op.CLOSE, *NOT_ATOMIC)] + [Op.DELETE]
+        if is_alone:
+            all_kinds += NOT_ATOMIC * 3
+        # If a pipeline has only these, a member sends later writes on without waiting for the reads
+        # between them (zookeeper/connection_deferred.cpp).
+        fast_path = [*WRITES, *[Op.EXISTS, Op.GET_DATA] * self.random.choice([2, 20]), Op.PING]
+        ops = self.random.choice([all_kinds, all_kinds + fast_path, fast_path])
+        length = self.random.choice([1, 3, 10, 40])
+        return [self.make(op) for op in self.random.choices(ops, k=length)]
+
+    def children(self, path):
+        return sorted(self.model.nodes[path].children) if path in self.model.nodes else []
 
     def path(self):
         if self.random.random() < 0.02:
-            return zk.INVALID_PATH
+            return INVALID_PATH
         path = self.root + self.random.choice(["", "", "/a", "/a", "/ab", "/a/a", "/a/b", "/a/a/a"])
-        children = path in self.model.nodes and sorted(self.model.nodes[path].children)
-        if children and self.random.random() < 0.15:
-            return f"{path}/{self.random.choice(children)}"
+        if self.children(path) and self.random.random() < 0.15:
+            return f"{path}/{self.random.choice(self.children(path))}"
         return path
 
-    def make(self, name):
+    def mode(self, operation, is_sequential):
+        if operation is Op.CREATE_CONTAINER:
+            return Mode.CONTAINER
+        if operation is Op.CREATE_TTL:
+            modes = [Mode.TTL_SEQUENTIAL] if is_sequential else [Mode.TTL]
+        elif is_sequential:
+            modes = [Mode.SEQUENTIAL, Mode.EPHEMERAL_SEQUENTIAL]
+        else:
+            modes = [Mode.PERSISTENT] * 3 + [Mode.EPHEMERAL]
+        return self.random.choice(modes)
+
+    def make(self, operation):
         choice, path = self.random.choice, self.path()
-        if name == "delete" and self.random.random() < 0.6:
-            while path in self.model.nodes and self.model.nodes[path].children:
-                path += "/" + choice(sorted(self.model.nodes[path].children))
+        if operation is Op.DELETE and self.random.random() < 0.6:
+            while self.children(path):  # only a leaf can be deleted
+                path += "/" + choice(self.children(path))
         node = self.model.nodes.get(path, self.model.nodes["/"])
-        data = choice([None, b"", *map(self.random.randbytes, (1, 2, 3, 1024, 1025))])
+        data = choice([None, b"", *map(self.random.randbytes, DATA_SIZES)])
         acl = choice([OPEN, OPEN, choice(ACLS)])
-        version = choice([-1, -1, -1, node.version, node.aversion, node.version + 1])
-        # A container is deleted some time after its last child, so containers get no children.
-        parent = path.endswith(("a", "b")) or path == self.root
-        creation = path + "/" * (parent and choice([0, 0, 0, 1])), data, acl
+        version = choice([ANY_VERSION] * 3 + [node.version, node.aversion, node.version + 1])
+        # Containers, which are called c, get no children. Otherwise the cluster would delete them
+        # at some unknown time after their last child.
+        may_have_children = path.endswith(("a", "b")) or path == self.root
+        is_sequential = may_have_children and choice([False, False, False, True])
 
-        def flags(*plain, sequential):
-            return choice(sequential if creation[0].endswith("/") else plain)
+        def path_field():
+            if operation is Op.CREATE_CONTAINER:
+                return self.root + choice(["/c", "/a/c"])
+            if operation is Op.ADD_WATCH:
+                return choice([path] * 9 + ["/"])
+            return path + "/" if operation in CREATES and is_sequential else path
 
-        def parts(*names):
-            return ([self.make(choice(names)) for _ in range(self.random.randrange(4))],)
+        def watched_paths():
+            return choice([[], [path], [self.path(), path]])
 
-        def watches(lists):
-            since = choice([node.mzxid, node.pzxid, self.model.zxid]) - choice([0, 0, 1])
-            return max(since, 0), *(choice([[], [path], [self.path(), path]]) for _ in range(lists))
-
-        fields = {
-            "create create2": lambda: (*creation, flags(0, 0, 0, 1, sequential=(2, 3))),
-            "create_ttl": lambda: (*creation, flags(5, sequential=(6,)), 3_600_000),
-            "container": lambda: (self.root + choice(["/c", "/a/c"]), data, acl, 4),
-            "delete check": lambda: (path, version),
-            "set_data": lambda: (path, data, version),
-            "set_acl": lambda: (path, acl, version),
-            "multi": lambda: parts(*zk.CHANGES, "set_data", "check"),
-            "multi_read": lambda: parts("get_data", "children"),
-            "exists get_data children children2": lambda: (path, choice([False, True])),
-            "get_acl ephemerals descendants sync": lambda: (path,),
-            "set_watches": lambda: watches(3),
-            "set_watches2": lambda: watches(5),
-            "add_watch": lambda: (choice([path] * 9 + ["/"]), choice([0, 1])),
-            "check_watch remove_watch": lambda: (path, self.random.randrange(7)),
-            "auth": lambda: (0, choice(["digest", "ip"]), choice([ANN, BOB] * 3 + [zk.SUPER])),
-            "who_am_i ping": tuple}
-        return name, *next(make() for names, make in fields.items() if name in names.split())
+        draw = {
+            "path": path_field, "prefix": lambda: path, "data": lambda: data, "acl": lambda: acl,
+            "version": lambda: version, "ttl_ms": lambda: 3_600_000, "auth_type": lambda: 0,
+            "mode": lambda: self.mode(operation, is_sequential),
+            "parts": lambda: [self.make(choice(PARTS_OF[operation]))
+                              for _ in range(self.random.randrange(4))],
+            "watch": lambda: choice([False, True]),
+            "watch_mode": lambda: choice(list(WatchMode)),
+            "watch_type": lambda: self.random.randrange(7),  # 0 and 6 are invalid
+            "since_zxid": lambda: max(
+                choice([node.mzxid, node.pzxid, self.model.zxid]) - choice([0, 0, 1]), 0),
+            "data_paths": watched_paths, "exist_paths": watched_paths, "child_paths": watched_paths,
+            "persistent_paths": watched_paths, "recursive_paths": watched_paths,
+            "scheme": lambda: choice(["digest", "ip"]),
+            "credential": lambda: choice([ANN, BOB] * 3 + [SUPERUSER])}
+        return operation(*(draw[field]() for field in operation.request_fields))
 
 
-class User(zk.Connection):
-    """A real connection, together with its counterpart in the model."""
+class CheckedClient(Connection):
+    """A real connection that is also a connection of the model. The model fills `expected`, and
+    the cluster fills `received`."""
 
     def __init__(self, node, **session):
         def connect():
@@ -101,177 +137,197 @@ class User(zk.Connection):
         self.unanswered, self.received = collections.deque(), []
 
     def send(self, requests):
+        """Sends the requests in one write."""
         frames = []
         for request in requests:
             self.wire.xid += 1
             self.unanswered.append((self.wire.xid, request))
-            code, body = zk.encode(request)
-            frames.append(i32(8 + len(body)) + i32(self.wire.xid) + i32(code) + body)
+            code, body = encode(request)
+            frames.append(buf(i32(self.wire.xid) + i32(code) + body))
         self.wire.socket.sendall(b"".join(frames))
 
     def receive(self):
-        """Yields the request, the zxid and the result of each reply."""
+        """Reads until all requests are answered, and yields the Outcome of each."""
         while self.unanswered:
-            xid, zxid, code, reader = self.wire.reply()
-            if xid == -1:
-                self.received.append(zk.decode_event(reader))
+            reply = self.wire.reply()
+            if reply.xid == EVENT_XID:
+                self.received.append(read_event(reply.reader))
                 continue
-            asked, request = self.unanswered.popleft()
-            result = ERRORS[code] if code else zk.decode(zk.REQUESTS[request[0]][2], reader)
-            assert (xid, reader.left()) == (asked, 0), f"a wrong reply to {request}"
-            self.received.append((request, zxid, result))
+            xid, request = self.unanswered.popleft()
+            result = ERRORS[reply.error] if reply.error else decode(request.op, reply.reader)
+            assert (reply.xid, reply.reader.left()) == (xid, 0), f"a wrong reply to {request}"
+            self.received.append(Outcome(request, reply.zxid, result))
             yield self.received[-1]
 
-    def compare(self, order, is_cut_short):
-        expected = self.expected[:len(self.received)] if is_cut_short else self.expected
-        for wanted, got in itertools.zip_longest(order(expected), order(self.received)):
+    def compare(self, ignore_order_of_events=False, may_be_cut_short=False):
+        expected = self.expected[:len(self.received)] if may_be_cut_short else self.expected
+        received = self.received
+        if ignore_order_of_events:
+            expected, received = with_sorted_events(expected), with_sorted_events(received)
+        for wanted, got in itertools.zip_longest(expected, received):
             assert wanted == got, f"expected {wanted}, but got {got}"
         self.expected.clear()
         self.received.clear()
 
 
 def with_sorted_events(messages):
-    runs = itertools.groupby(messages, lambda message: message[0] == "event")
+    """Sorts the events between any two replies."""
+    runs = itertools.groupby(messages, lambda message: isinstance(message, Event))
     return [each for are_events, run in runs for each in (sorted(run) if are_events else run)]
 
 
-def ask_word(node, word):
-    with socket.create_connection((node.host, node.zookeeper_port), timeout=15) as connection:
-        connection.sendall(word.encode())
-        return connection.makefile().read()
-
-
-def listed(text):
+def indented_pairs(text):
     """Returns the pairs of a heading and one of its indented lines."""
     return {(heading, line) for heading, lines in re.findall(r"(?m)^(\S+?):?\n((?:\t.*\n)+)", text)
             for line in lines.split()}
 
 
-class Pipelines(ProcessTest):
+class RandomPipelines(ProcessTest):
     def setUp(self):
         self.random = seeded_random()
-        self.cluster = self.new_cluster(3, "--zookeeper-super", zk.digest(zk.SUPER), zookeeper=True)
-        self.model = zk.Model(0)
-        self.users = self.model.connections
-        self.requests = Requests(self.random, self.model)
+        self.cluster = self.new_cluster(3, "--zookeeper-super", digest(SUPERUSER), zookeeper=True)
+        self.model = Model()
+        self.clients = self.model.connections  # the same list, so that the model notifies them
+        self.requests = RandomRequests(self.random, self.model)
         for _ in range(4):
             self.connect()
-        self.users[0].send([("ping",)])
-        [(_, self.model.zxid, _)] = self.users[0].receive()
-        self.users[0].received.clear()
+        # The model begins at the cluster's current zxid.
+        self.clients[0].send([Op.PING()])
+        self.model.zxid = next(self.clients[0].receive()).zxid
+        self.clients[0].received.clear()
 
     def test_replies_events_and_totals_are_those_of_a_model(self):
-        steps = [self.step_together] * 12 + [self.step_alone] * 6 + [self.step_reconnect] * 2
-        steps.append(self.step_close)
+        steps = [self.step_all_clients] * 12 + [self.step_one_client] * 6
+        steps += [self.step_reconnect] * 2 + [self.step_close]
         rare = itertools.cycle([self.step_restart, self.step_transfer, *[self.step_close] * 2])
         for number in range(scaled(12, at_least=4)):
             # The members have not cached the new paths, so the first reads wait for the disk.
             self.requests.root = f"/{number}"
-            self.exchange({self.users[0]: [("create", self.requests.root, b"", OPEN, 0)]})
+            self.exchange({self.clients[0]: [Op.CREATE(self.requests.root)]})
             self.random.shuffle(steps)
             for step in [*steps[:10], next(rare), *steps[10:]]:
                 with self.noting(f"{step.__name__} in {self.requests.root}"):
                     step()
-            self.check_totals()
+            for member in self.cluster.nodes.values():
+                self.check_totals(member)
 
-    def step_together(self, **trouble):
-        self.exchange({user: self.requests.pipeline(False) for user in self.users}, **trouble)
+    def step_all_clients(self, meanwhile=None):
+        pipelines = {client: self.requests.pipeline(is_alone=False) for client in self.clients}
+        self.exchange(pipelines, meanwhile)
 
-    def step_alone(self):
-        self.exchange({self.random.choice(self.users): self.requests.pipeline(True)})
+    def step_one_client(self):
+        self.exchange({self.random.choice(self.clients): self.requests.pipeline(is_alone=True)})
 
     def step_close(self):
-        user = self.random.choice(self.users)
-        self.exchange({user: [*self.requests.pipeline(True), ("close",)]}, closing=user)
+        client = self.random.choice(self.clients)
+        requests = [*self.requests.pipeline(is_alone=True), Op.CLOSE()]
+        self.exchange({client: requests}, closing=client)
         self.connect()
 
     def step_reconnect(self):
         """The session keeps its ephemeral nodes, and the client learns what it has missed."""
-        old, since = self.random.choice(self.users), self.model.zxid
+        old, since_zxid = self.random.choice(self.clients), self.model.zxid
         self.disconnect(old)
-        self.step_alone()
-        lists = [sorted(path for path, kind in old.watches if kind == wanted)
-                 for wanted in ("data", None, "child", "persistent", "recursive")]
-        self.exchange({self.resume(old, since): [("set_watches2", since, *lists)]})
+        self.step_one_client()
+        watched = {f"{wanted}_paths": sorted(path for path, kind in old.watches if kind == wanted)
+                   for wanted in ("data", "child", "persistent", "recursive")}
+        self.exchange({self.resume(old, since_zxid): [Op.SET_WATCHES2(since_zxid, **watched)]})
 
     def step_transfer(self):
         leader = self.cluster.leader()
-        self.step_together(meanwhile=lambda: leader.ticketd("transfer", leader.id % 3 + 1))
+        self.step_all_clients(meanwhile=lambda: leader.ticketd("transfer", leader.id % 3 + 1))
 
     def step_restart(self):
         """A request that a planned restart leaves unanswered was not done."""
-        node = self.random.choice(self.users).node
-        lost = [user for user in self.users if user.node is node]
-        pipelines = {user: [each for _ in range(8) for each in self.requests.pipeline(False)]
-                     for user in self.users}
-        self.exchange(pipelines, node.terminate, lost)
+        node = self.random.choice(self.clients).node
+        cut_off = [client for client in self.clients if client.node is node]
+        pipelines = {
+            client: [each for _ in range(8) for each in self.requests.pipeline(is_alone=False)]
+            for client in self.clients}
+        self.exchange(pipelines, meanwhile=node.terminate, cut_off=cut_off)
         self.assertEqual(0, node.wait_exit())
         node.rejoin()
-        for user in lost:
-            self.resume(user, self.model.zxid)
-        self.exchange({})
+        for client in cut_off:
+            self.resume(client, self.model.zxid)
+        self.sync_all()
+        for client in self.clients:
+            client.compare()
 
     def connect(self, **session):
-        self.users.append(User(self.cluster[self.random.randint(1, 3)], **session))
-        self.addCleanup(self.users[-1].wire.close)
-        return self.users[-1]
+        client = CheckedClient(self.cluster[self.random.randint(1, 3)], **session)
+        self.clients.append(client)
+        self.addCleanup(client.wire.close)
+        return client
 
-    def resume(self, old, seen):
-        user = self.connect(session=old.session, password=old.wire.password, seen=seen)
-        self.assertEqual(old.session, user.session)
-        return user
+    def resume(self, old, seen_zxid):
+        client = self.connect(session=old.session, password=old.wire.password, seen=seen_zxid)
+        self.assertEqual(old.session, client.session)
+        return client
 
-    def disconnect(self, user):
-        user.wire.close()
-        self.users.remove(user)
+    def disconnect(self, client):
+        client.wire.close()
+        self.clients.remove(client)
 
-    def exchange(self, pipelines, meanwhile=lambda: None, lost=(), closing=None):
-        """Sends the pipelines, and compares what each client receives with the model. The
-        connections of the users in `lost` may end at any point."""
-        users, replies = list(self.users), []
-        for user, requests in pipelines.items():
-            user.send(requests)
-        meanwhile()
-        for user in pipelines:
+    def exchange(self, pipelines, meanwhile=None, cut_off=(), closing=None):
+        """Sends each client's pipeline, and compares what all clients receive with the model. The
+        connections in `cut_off` may end at any point. The client `closing` ends its session."""
+        everybody, answered = list(self.clients), []
+        for client, requests in pipelines.items():
+            client.send(requests)
+        if meanwhile:
+            meanwhile()
+        for client in pipelines:
             try:
-                for request, zxid, result in user.receive():
-                    replies.append(((zxid, not zk.is_change(request, result)), user, request))
+                for outcome in client.receive():
+                    answered.append((client, outcome))
             except Closed as end:
-                self.assertEqual((True, "closed"), (user in lost, str(end)))
-        for _, user, request in sorted(replies, key=lambda reply: reply[0]):
-            self.model.serve(user, request)
-        for user in [closing] if closing else lost:
-            self.disconnect(user)
-        for user in self.users:  # the reply to a sync follows all events
-            user.send([("sync", "/")])
-            self.model.serve(user, ("sync", "/"))
-        for user in self.users:
-            list(user.receive())
-        for user in users:
+                self.assertEqual((True, "closed"), (client in cut_off, str(end)))
+        self.replay(answered)
+        for client in [closing] if closing else cut_off:
+            self.disconnect(client)
+        self.sync_all()
+        for client in everybody:
             # A session's ephemeral nodes are deleted in no particular order.
-            user.compare(with_sorted_events if closing else list, is_cut_short=user in lost)
+            client.compare(ignore_order_of_events=bool(closing), may_be_cut_short=client in cut_off)
 
-    def check_totals(self):
-        nodes = self.model.nodes
+    def replay(self, answered):
+        """Runs the requests on the model, in the order in which the cluster must have run them. A
+        change has a zxid of its own. Any other reply has the zxid of the last change before it."""
+        def position(pair):
+            _, outcome = pair
+            return outcome.zxid, 0 if is_change(outcome.request, outcome.result) else 1
+        for client, outcome in sorted(answered, key=position):
+            self.model.serve(client, outcome.request)
+
+    def sync_all(self):
+        """Makes each client receive its outstanding events, which precede the reply to a sync."""
+        for client in self.clients:
+            client.send([Op.SYNC("/")])
+            self.model.serve(client, Op.SYNC("/"))
+        for client in self.clients:
+            list(client.receive())
+
+    def check_totals(self, member):
+        """Compares the member's monitoring commands, the four-letter words, with the model."""
+        ask = functools.partial(four_letter_word, (member.host, member.zookeeper_port))
+        nodes, clients = self.model.nodes, [each for each in self.clients if each.node is member]
         ephemerals = {(hex(node.owner), path) for path, node in nodes.items() if node.owner}
-        data_bytes = sum(len(node.data or b"") for node in nodes.values())
-        for member in self.cluster.nodes.values():
-            users = [user for user in self.users if user.node is member]
-            watches = [(hex(user.session), path) for user in users for path, _ in user.watches]
-            # The model lacks /zookeeper with its two children, and the connection that asks.
-            totals = {"znode_count": len(nodes) + 3, "num_alive_connections": len(users) + 1,
-                      "ephemerals_count": len(ephemerals), "approximate_data_size": data_bytes,
-                      "global_sessions": len(self.users), "watch_count": len(watches),
-                      "outstanding_requests": 0}
-            lines = {f"zk_{name}\t{value}" for name, value in totals.items()}
-            wait_until(lambda at=member, due=lines: due <= set(ask_word(at, "mntr").split("\n")),
-                       lambda at=member, due=lines: f"{due} in {ask_word(at, 'mntr')}")
-            self.assertEqual(ephemerals, listed(ask_word(member, "dump")))
-            self.assertEqual(set(watches), listed(ask_word(member, "wchc")))
-            self.assertEqual({pair[::-1] for pair in watches}, listed(ask_word(member, "wchp")))
-            self.assertEqual([*(len({pair[side] for pair in watches}) for side in (0, 1)),
-                              len(watches)],
-                             list(map(int, re.findall(r"\d+", ask_word(member, "wchs")))))
+        watches = [(hex(client.session), path) for client in clients for path, _ in client.watches]
+        # The model lacks /zookeeper with its two children, and the connection that asks.
+        totals = {"znode_count": len(nodes) + 3, "num_alive_connections": len(clients) + 1,
+                  "approximate_data_size": sum(len(node.data or b"") for node in nodes.values()),
+                  "ephemerals_count": len(ephemerals), "global_sessions": len(self.clients),
+                  "watch_count": len(watches), "outstanding_requests": 0}
+        lines = {f"zk_{name}\t{value}" for name, value in totals.items()}
+        wait_until(lambda: lines.issubset(ask("mntr").split("\n")),
+                   lambda: f"{lines} in {ask('mntr')}")
+        self.assertEqual(ephemerals, indented_pairs(ask("dump")))
+        self.assertEqual(set(watches), indented_pairs(ask("wchc")))
+        self.assertEqual({(path, session) for session, path in watches},
+                         indented_pairs(ask("wchp")))
+        sessions, paths = {session for session, _ in watches}, {path for _, path in watches}
+        self.assertEqual([len(sessions), len(paths), len(watches)],
+                         [int(number) for number in re.findall(r"\d+", ask("wchs"))])
 
 
 if __name__ == "__main__":

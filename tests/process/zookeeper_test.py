@@ -16,7 +16,7 @@ from support import isolation
 # pylint: disable=wrong-import-position,consider-using-with
 NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 
-from support import zookeeper_cases
+from support import zookeeper_cases, zookeeper_transcript
 from support import zookeeper_wire
 from support.cut_links import CutLinks
 from support.harness import (TIMING, Cluster, ProcessTest, absent, close_cleanly, main, scaled,
@@ -58,9 +58,10 @@ class ThreeNodes(ProcessTest):
     def test_replies_are_the_same_as_those_of_zookeeper(self):
         self.cluster.lead(self.cluster[1])
         asked = self.cluster[2]
-        answers = zookeeper_wire.answers((asked.host, asked.zookeeper_port), zookeeper_cases.CASES)
+        answers = zookeeper_transcript.record((asked.host, asked.zookeeper_port),
+                                              zookeeper_cases.CASES)
         expected = (ROOT / "tests/process/zookeeper_answers").read_text("utf-8").splitlines()
-        self.assertEqual([], zookeeper_wire.differences(answers, expected))
+        self.assertEqual([], zookeeper_transcript.differences(answers, expected))
 
     def client(self, *nodes, **options):
         client = KazooClient(hosts=",".join(address(node) for node in nodes), timeout=8, **options)

@@ -1,88 +1,39 @@
 """A ZooKeeper server in a few dictionaries. It predicts the replies and events of each connection.
 
-A request is a tuple: the name of a method of `Model`, followed by the fields in REQUESTS."""
+`Model` has a method for each `Op`, with the same name in lower case. The method takes the fields of
+the request, and returns those of the reply."""
 
-import base64
-import collections
-import hashlib
 import posixpath
+from collections import namedtuple
 
-from support.zookeeper_wire import ERRORS, EVENTS, OPEN, acls, buf, flag, i32, i64, vec
+from support.zookeeper_requests import (ADMIN, ANY_VERSION, CREATE, DELETE, READ, WRITE, Acl, Event,
+                                        Mode, Op, Stat, WatchMode, WatchType, digest)
+from support.zookeeper_wire import OPEN
 
-# The operation code, and a letter for each field of the request and of the reply.
-REQUESTS = {
-    "create": (1, "pdai", "p"), "create2": (15, "pdai", "ps"), "container": (19, "pdai", "ps"),
-    "create_ttl": (21, "pdaiq", "ps"), "delete": (2, "pi", ""), "set_data": (5, "pdi", "s"),
-    "set_acl": (7, "pai", "s"), "check": (13, "pi", ""), "multi": (14, "m", "m"),
-    "exists": (3, "pb", "s"), "get_data": (4, "pb", "ds"), "get_acl": (6, "p", "as"),
-    "children": (8, "pb", "l"), "children2": (12, "pb", "ls"), "multi_read": (22, "m", "m"),
-    "ephemerals": (103, "p", "l"), "descendants": (104, "p", "i"), "sync": (9, "p", "p"),
-    "set_watches": (101, "qlll", ""), "set_watches2": (105, "qlllll", ""),
-    "add_watch": (106, "pi", "i"), "check_watch": (17, "pi", ""), "remove_watch": (18, "pi", ""),
-    "auth": (100, "ipp", ""), "who_am_i": (107, "", "c"), "ping": (11, "", ""),
-    "close": (-11, "", "")}
-CHANGES = ("create", "create2", "container", "create_ttl", "delete", "set_data")
-WRITES = (*CHANGES, "set_acl", "multi")
-READ, WRITE, CREATE, DELETE, ADMIN = 1, 2, 4, 8, 16
-SUPER = "root:secret"
+CREATES = (Op.CREATE, Op.CREATE2, Op.CREATE_CONTAINER, Op.CREATE_TTL)
+WRITES = (*CREATES, Op.DELETE, Op.SET_DATA, Op.SET_ACL, Op.MULTI)
+SUPERUSER = "root:secret"
 INVALID_PATH = "relative"
-# By the type in a request that checks or removes a watch.
-WATCHES = {1: ["child"], 2: ["data"], 3: ["child", "data", "persistent", "recursive"],
-           4: ["persistent"], 5: ["recursive"]}
+# The kinds of watch that a request means when it checks or removes watches.
+KINDS_OF_WATCH = {WatchType.CHILDREN: ["child"], WatchType.DATA: ["data"],
+                  WatchType.PERSISTENT: ["persistent"], WatchType.RECURSIVE: ["recursive"],
+                  WatchType.ANY: ["child", "data", "persistent", "recursive"]}
 
-Node = collections.namedtuple(
+# The result is the list of the reply's fields, or the name of an error.
+Outcome = namedtuple("Outcome", "request zxid result")
+Node = namedtuple(
     "Node", "data acl owner czxid mzxid pzxid version cversion aversion creations children",
     defaults=(0, 0, 0, 0, frozenset()))
 
 
-def digest(credential):
-    proof = base64.b64encode(hashlib.sha1(credential.encode()).digest()).decode()
-    return f"{credential.split(':')[0]}:{proof}"
-
-
-def encode(request):
-    """Returns the operation code and the body."""
-    def parts(requests):
-        heads = (i32(op) + flag(False) + i32(-1) + body for op, body in map(encode, requests))
-        return b"".join(heads) + i32(-1) + flag(True) + i32(-1)
-    put = {"p": buf, "d": buf, "a": acls, "i": i32, "q": i64, "b": flag, "l": vec, "m": parts}
-    code, letters, _ = REQUESTS[request[0]]
-    return code, b"".join(put[letter](field) for letter, field in zip(letters, request[1:]))
-
-
-def decode(letters, reader):
-    def several(one):
-        return [one() for _ in range(reader.take("i"))]
-
-    def without_times():
-        fields = [reader.take(form) for form in "qqqqiiiqiiq"]
-        return fields[:2] + fields[4:]
-
-    def parts():
-        shapes = {-1: "i", **{code: reply for code, _, reply in REQUESTS.values()}}
-        found = []
-        while True:
-            kind, is_end, code = reader.take("i"), reader.take("?"), reader.take("i")
-            if is_end:
-                return found
-            fields = decode(shapes[kind], reader)
-            found.append(fields if kind != -1 else ERRORS[code])
-
-    take = {"p": reader.text, "d": reader.buf, "i": lambda: reader.take("i"), "s": without_times,
-            "l": lambda: sorted(several(reader.text)), "m": parts,
-            "a": lambda: several(lambda: (reader.take("i"), reader.text(), reader.text())),
-            "c": lambda: sorted(several(lambda: (reader.text(), reader.text())))}
-    return [take[letter]() for letter in letters]
-
-
-def decode_event(reader):
-    kind, _, path = decode("iip", reader)
-    return "event", EVENTS[kind], path
+def new_node(data, acl, owner, zxid):
+    return Node(data, acl, owner, czxid=zxid, mzxid=zxid, pzxid=zxid)
 
 
 def stat(node):
-    return [node.czxid, node.mzxid, node.version, node.cversion, node.aversion, node.owner,
-            len(node.data or b""), len(node.children), node.pzxid]
+    return Stat(czxid=node.czxid, mzxid=node.mzxid, pzxid=node.pzxid, ctime=None, mtime=None,
+                version=node.version, cversion=node.cversion, aversion=node.aversion,
+                owner=node.owner, data_length=len(node.data or b""), child_count=len(node.children))
 
 
 class Refused(Exception):
@@ -99,16 +50,17 @@ class Connection:
 
     def __init__(self, session):
         self.session = session
-        self.identities = [("ip", "127.0.0.1")]
-        self.watches = set()  # of (path, kind)
-        self.expected = []
+        self.identities = [("ip", "127.0.0.1")]  # pairs of a scheme and an id
+        self.watches = set()  # pairs of a path and a kind
+        self.expected = []  # each is an Outcome or an Event
 
     def may(self, node, permissions):
         return ("super", "") in self.identities or any(
             bits & permissions and (scheme == "world" or (scheme, name) in self.identities)
             for bits, scheme, name in node.acl)
 
-    def accepted(self, acl):
+    def resolve(self, acl):
+        """Returns the ACL that is stored. The scheme "auth" stands for the users of this client."""
         entries = []
         for bits, scheme, name in acl:
             users = [each for each in self.identities if each[0] == "digest"]
@@ -118,20 +70,21 @@ class Connection:
         return list(dict.fromkeys(entries))
 
     def notify(self, event, path, node):
+        """Expects the event if a watch covers it. Data and child watches fire only once."""
         kinds = {"Deleted": ["data", "child"], "ChildrenChanged": ["child"]}.get(event, ["data"])
         once = {(path, kind) for kind in kinds}
         is_below = event != "ChildrenChanged" and any(
             kind == "recursive" and (path + "/").startswith(top.rstrip("/") + "/")
             for top, kind in self.watches)
         if (is_below or self.watches & {*once, (path, "persistent")}) and self.may(node, READ):
-            self.expected.append(("event", event, path))
+            self.expected.append(Event(event, path))
         self.watches -= once
 
 
 class Model:  # pylint: disable=too-many-public-methods
-    def __init__(self, zxid):
-        self.zxid = zxid
-        self.nodes = {"/": Node(b"", OPEN, 0, 0, 0, 0)}
+    def __init__(self):
+        self.zxid = 0  # of the last change
+        self.nodes = {"/": new_node(b"", OPEN, owner=0, zxid=0)}
         self.connections = []
         self.client = None  # the sender of the current request
         self.events = []  # of the current request
@@ -141,16 +94,17 @@ class Model:  # pylint: disable=too-many-public-methods
         self.client, self.events = client, []
         try:
             result = self.call(request)
-            self.zxid += is_change(request, result)
+            if is_change(request, result):
+                self.zxid += 1
         except Refused as error:
             result = str(error)
         for event in self.events:
             for connection in self.connections:
                 connection.notify(*event)
-        client.expected.append((request, self.zxid, result))
+        client.expected.append(Outcome(request, self.zxid, result))
 
     def call(self, request):
-        return getattr(self, request[0])(*request[1:])
+        return getattr(self, request.op.name.lower())(*request.fields.values())
 
     def find(self, path, permissions):
         require(path in self.nodes, "NoNode")
@@ -161,7 +115,7 @@ class Model:  # pylint: disable=too-many-public-methods
         self.nodes[path] = self.nodes[path]._replace(**fields)
         return self.nodes[path]
 
-    def toggle_child(self, path, event, node):
+    def add_or_remove_child(self, path, event, node):
         above, name = posixpath.split(path)
         parent = self.nodes[above]
         self.change(above, children=parent.children ^ {name}, cversion=parent.cversion + 1,
@@ -170,19 +124,20 @@ class Model:  # pylint: disable=too-many-public-methods
 
     # --- Writes -----------------------------------------------------------------------------------
 
-    def create2(self, path, data, acl, flags, *_ttl_ms):
+    def create2(self, path, data, acl, mode, _ttl_ms=None):
         require(path != INVALID_PATH, "BadArguments")
-        acl = self.client.accepted(acl)
+        acl = self.client.resolve(acl)
         parent = self.find(posixpath.dirname(path), CREATE)
-        path += f"{parent.creations:010}" if flags in (2, 3, 6) else ""
+        if mode in (Mode.SEQUENTIAL, Mode.EPHEMERAL_SEQUENTIAL, Mode.TTL_SEQUENTIAL):
+            path += f"{parent.creations:010}"
         require(path not in self.nodes, "NodeExists")
         require(not parent.owner, "NoChildrenForEphemerals")
-        owner = self.client.session if flags in (1, 3) else 0
-        self.nodes[path] = Node(data, acl, owner, *[self.zxid + 1] * 3)
-        self.toggle_child(path, "Created", self.nodes[path])
+        owner = self.client.session if mode in (Mode.EPHEMERAL, Mode.EPHEMERAL_SEQUENTIAL) else 0
+        self.nodes[path] = new_node(data, acl, owner, self.zxid + 1)
+        self.add_or_remove_child(path, "Created", self.nodes[path])
         return [path, stat(self.nodes[path])]
 
-    container = create_ttl = create2
+    create_container = create_ttl = create2
 
     def create(self, *fields):
         return self.create2(*fields)[:1]
@@ -191,14 +146,14 @@ class Model:  # pylint: disable=too-many-public-methods
         require(path != INVALID_PATH, "BadArguments")
         self.find(posixpath.dirname(path), DELETE)
         require(path in self.nodes, "NoNode")
-        require(version in (-1, self.nodes[path].version), "BadVersion")
+        require(version in (ANY_VERSION, self.nodes[path].version), "BadVersion")
         require(not self.nodes[path].children, "NotEmpty")
-        self.toggle_child(path, "Deleted", self.nodes.pop(path))
+        self.add_or_remove_child(path, "Deleted", self.nodes.pop(path))
         return []
 
     def check(self, path, version, permissions=READ):
         require(path != INVALID_PATH, "BadArguments")
-        require(version in (-1, self.find(path, permissions).version), "BadVersion")
+        require(version in (ANY_VERSION, self.find(path, permissions).version), "BadVersion")
         return []
 
     def set_data(self, path, data, version):
@@ -209,26 +164,29 @@ class Model:  # pylint: disable=too-many-public-methods
 
     def set_acl(self, path, acl, version):
         require(path != INVALID_PATH, "BadArguments")
-        acl = self.client.accepted(acl)
-        require(version in (-1, self.find(path, ADMIN).aversion), "BadVersion")
+        acl = self.client.resolve(acl)
+        require(version in (ANY_VERSION, self.find(path, ADMIN).aversion), "BadVersion")
         return [stat(self.change(path, acl=acl, aversion=self.nodes[path].aversion + 1))]
 
-    def multi(self, requests):
+    def multi(self, parts):
         before, results = dict(self.nodes), []
         try:
-            for request in requests:
-                results.append(self.call(request)[:1 if request[0] == "create2" else None])
+            for part in parts:
+                # In a multi, ZooKeeper answers create2 like create, without the stat.
+                results.append(self.call(part._replace(op=Op.CREATE) if part.op is Op.CREATE2
+                                         else part))
         except Refused as error:
             self.nodes, self.events = before, []
-            untried = len(requests) - len(results) - 1
+            untried = len(parts) - len(results) - 1
             results = ["ok"] * len(results) + [str(error)] + ["RuntimeInconsistency"] * untried
         return [results]
 
     def close(self):
-        [paths] = self.ephemerals("")
+        [paths] = self.get_ephemerals("")
         for path in paths:
-            self.toggle_child(path, "Deleted", self.nodes.pop(path))
-        self.zxid += bool(paths)
+            self.add_or_remove_child(path, "Deleted", self.nodes.pop(path))
+        if paths:
+            self.zxid += 1
         return []
 
     # --- Reads ------------------------------------------------------------------------------------
@@ -242,74 +200,84 @@ class Model:  # pylint: disable=too-many-public-methods
     def get_data(self, path, watch):
         return [self.find(path, READ).data, *self.exists(path, watch)]
 
-    def children2(self, path, watch):
+    def get_children2(self, path, watch):
         node = self.find(path, READ)
         if watch:
             self.client.watches.add((path, "child"))
         return [sorted(node.children), stat(node)]
 
-    def children(self, path, watch):
-        return self.children2(path, watch)[:1]
+    def get_children(self, path, watch):
+        return self.get_children2(path, watch)[:1]
 
     def get_acl(self, path):
         node = self.find(path, READ | ADMIN)
-        masks = not self.client.may(node, ADMIN)
-        return [[(bits, scheme, name.split(":")[0] + ":x" if masks and scheme == "digest" else name)
-                 for bits, scheme, name in node.acl], stat(node)]
+        if self.client.may(node, ADMIN):
+            return [node.acl, stat(node)]
+        masked = [Acl(bits, scheme, name.split(":")[0] + ":x" if scheme == "digest" else name)
+                  for bits, scheme, name in node.acl]
+        return [masked, stat(node)]
 
-    def multi_read(self, requests):
+    def multi_read(self, parts):
         results = []
-        for name, path, _ in requests:
+        for part in parts:
             try:
-                results.append(self.call((name, path, False)))
+                results.append(self.call(part.op(part.fields["path"], watch=False)))
             except Refused as error:
                 results.append(str(error))
         return [results]
 
-    def ephemerals(self, prefix):
+    def get_ephemerals(self, prefix):
         return [sorted(path for path, node in self.nodes.items()
                        if node.owner == self.client.session and path.startswith(prefix))]
 
-    def descendants(self, path):
+    def count_descendants(self, path):
         self.find(path, READ)
         return [sum(each.startswith(path + "/") for each in self.nodes)]
 
     # --- The connection ---------------------------------------------------------------------------
 
-    def set_watches(self, since, *lists):
+    def set_watches(self, since_zxid, *lists):
+        """Sets each watch, unless it would have fired since that zxid. Then it fires at once."""
         for kind, paths in zip(("data", "exists", "child", "persistent", "recursive"), lists):
             for path in (each for each in paths if each != INVALID_PATH):
                 if node := self.nodes.get(path):
-                    missed = {"data": node.mzxid > since and "DataChanged", "exists": "Created",
-                              "child": node.pzxid > since and "ChildrenChanged"}.get(kind)
+                    missed = {"data": node.mzxid > since_zxid and "DataChanged",
+                              "child": node.pzxid > since_zxid and "ChildrenChanged",
+                              "exists": "Created"}.get(kind)
                 else:
                     missed = kind in ("data", "child") and "Deleted"
                 if missed:
-                    self.client.expected.append(("event", missed, path))
+                    self.client.expected.append(Event(missed, path))
                 else:
                     self.client.watches.add((path, "data" if kind == "exists" else kind))
         return []
 
     set_watches2 = set_watches
 
-    def add_watch(self, path, mode):
+    def add_watch(self, path, watch_mode):
         require(path != INVALID_PATH, "BadArguments")
-        self.client.watches.add((path, "recursive" if mode else "persistent"))
-        return [0]
+        kind = "recursive" if watch_mode == WatchMode.RECURSIVE else "persistent"
+        self.client.watches.add((path, kind))
+        return [0]  # the error code for success
 
-    def check_watch(self, path, kinds):
-        require(kinds in WATCHES, "BadArguments")
-        require(self.client.watches & {(path, kind) for kind in WATCHES[kinds]}, "NoWatcher")
+    def matching_watches(self, path, watch_type):
+        require(watch_type in KINDS_OF_WATCH, "BadArguments")
+        found = self.client.watches & {(path, kind) for kind in KINDS_OF_WATCH[watch_type]}
+        require(found, "NoWatcher")
+        return found
+
+    def check_watches(self, path, watch_type):
+        self.matching_watches(path, watch_type)
         return []
 
-    def remove_watch(self, path, kinds):
-        self.check_watch(path, kinds)
-        self.client.watches -= {(path, kind) for kind in WATCHES[kinds]}
+    def remove_watches(self, path, watch_type):
+        self.client.watches -= self.matching_watches(path, watch_type)
         return []
 
-    def auth(self, _, scheme, credential):
-        added = [("super", "")] * (credential == SUPER) + [(scheme, digest(credential))]
+    def auth(self, _auth_type, scheme, credential):
         if scheme == "digest":
+            added = [("super", "")] if credential == SUPERUSER else []
+            added.append((scheme, digest(credential)))
             self.client.identities += [each for each in added if each not in self.client.identities]
         return []
 
@@ -325,6 +293,6 @@ class Model:  # pylint: disable=too-many-public-methods
 
 def is_change(request, result):
     """Returns True if the request was a write and succeeded, so that it has a zxid of its own."""
-    if request[0] not in WRITES or isinstance(result, str):
+    if request.op not in WRITES or isinstance(result, str):
         return False
-    return request[0] != "multi" or not any(isinstance(part, str) for part in result[0])
+    return request.op is not Op.MULTI or not any(isinstance(part, str) for part in result[0])
