@@ -1,5 +1,12 @@
 #!/usr/bin/python3
-"""Several recoveries and restores in a row, with old members that come back."""
+"""No number is issued twice, however many recoveries and restores follow each other.
+
+`ticketd recover` and `ticketd restore` make each sequence skip --forward numbers. They must count
+from the newest data that they can find: in directories, in backups and at running members. If a
+member of the old cluster comes back, the new cluster must pause. See docs/recovery.md.
+
+The first three classes have fixed scenarios. RandomHistory runs disasters in random order: extend
+it with a `step_` method, or with a `resume_` method in support/series_application.py."""
 
 import itertools
 import shutil
@@ -63,7 +70,7 @@ class DisasterTest(ProcessTest):
         return path
 
 
-class Jumps(DisasterTest):
+class NewerDataThanTheBackup(DisasterTest):
     """The first node has been recovered after its backup, and has issued more numbers."""
 
     def setUp(self):
@@ -84,7 +91,7 @@ class Jumps(DisasterTest):
     def test_a_restore_continues_after_the_old_directory_and_leaves_it_unchanged(self):
         self.first.kill()  # the last numbers are only in the journal
         before = contents(self.first.directory)
-        node = self.new_node(self.first)
+        node = self.new_node(in_place_of=self.first)
         self.assert_exit(0, self.restore(node, self.old_backup),
                          f"found in:\n +the directory .*{self.first.directory.name}\n")
         self.assertEqual(before, contents(self.first.directory))
@@ -95,7 +102,7 @@ class Jumps(DisasterTest):
         (self.backups / "cut").write_bytes(newer.read_bytes()[:-9])
         self.first.stop()
         shutil.rmtree(self.first.directory)
-        node = self.new_node(self.first)
+        node = self.new_node(in_place_of=self.first)
         self.assert_exit(0, self.restore(node, self.old_backup),
                          f"found in:\n +the backup .*/{newer.name}\n.*cannot be read:\n.*/cut: ")
         self.assert_continues(node)
@@ -126,7 +133,7 @@ class Jumps(DisasterTest):
             shutil.rmtree(folder)
             shutil.rmtree(node.directory)
 
-    def test_a_restore_does_not_take_over_a_jump_that_leaves_no_numbers(self):
+    def test_a_restore_refuses_newer_data_that_has_skipped_all_numbers(self):
         self.first.stop()
         self.assert_exit(0, self.recover(self.first, forward=2**64 - 1 - FORWARD))
         self.assert_exit(1, self.restore(self.new_node(), self.old_backup), "move that data")
@@ -149,7 +156,7 @@ class Jumps(DisasterTest):
 
     def test_a_floor_overrides_newer_data_with_a_warning(self):
         self.first.stop()
-        node = self.new_node(self.first)
+        node = self.new_node(in_place_of=self.first)
         restored = self.restore(node, self.old_backup, "--floor", self.write_list("invoices\t7\n"))
         self.assert_exit(0, restored, "may repeat numbers:\n +invoices  1001 -> 7\n")
         self.assertEqual(8, self.take(node.rejoin()))
@@ -168,7 +175,7 @@ class Jumps(DisasterTest):
             self.assertEqual(503, curl("-X", "POST", node.url + path).status)
 
 
-class Survivors(DisasterTest):
+class SurvivingMembers(DisasterTest):
     def setUp(self):
         super().setUp()
         self.second = self.new_node().join(self.first)
@@ -195,7 +202,7 @@ class Survivors(DisasterTest):
         wait_until(lambda: self.second.status()["leader"] is None, "the loss of the leader")
         self.assert_exit(0, self.recover(third), f"found in:\n +node 2 at {self.second.peer}\n")
         third.rejoin()
-        for name, last in (((), 77), (("name-1499",), 5000)):
+        for name, last in (([], 77), (["name-1499"], 5000)):  # the first has no name
             self.assertEqual(f"{last + FORWARD}\n", third.ticketd("get", *name).out)
 
     def test_nodes_that_wait_for_data_do_not_prevent_a_restore_and_then_join(self):
@@ -214,6 +221,8 @@ class Survivors(DisasterTest):
 
 
 class Floors(DisasterTest):
+    """A floor is the last number of a sequence as the operator knows it. It replaces --forward."""
+
     def test_a_recovery_continues_right_after_the_floors(self):
         self.take(self.first)
         self.take(self.first)
@@ -257,15 +266,14 @@ class Floors(DisasterTest):
 
 class RandomHistory(DisasterTest):
     """An operator follows docs/recovery.md through disasters in random order, but is careless with
-    the series. To extend the test, add a `step_` method. It returns False if it is not possible at
-    the moment."""
+    the series. A `step_` method returns False if it is not possible at the moment."""
 
     def setUp(self):
         super().setUp()
         self.random = seeded_random()
-        self.current = [self.first]  # the first one has founded the cluster
-        self.old = []
-        self.highest = {}
+        self.current = [self.first]  # the members; the first one has founded the cluster
+        self.old = []  # stopped members of earlier clusters that still have their data
+        self.highest = {}  # the highest number so far, by sequence
         self.application = Application(self.random)
         self.operator = Operator(self.application, self.cluster.directory / "documents.csv")
 
@@ -338,7 +346,7 @@ class RandomHistory(DisasterTest):
         self.current.append(self.new_node().join(self.current[0]))
 
     def step_recover(self):
-        if not self.old:
+        if not self.old:  # keep one member's data, in case end_cluster() loses all disks
             self.old, self.current = self.current[:1], self.current[1:]
             self.old[0].kill()
         forward = self.end_cluster()
@@ -348,7 +356,7 @@ class RandomHistory(DisasterTest):
 
     def step_restore(self, backup=None):
         forward = self.end_cluster()
-        node = self.new_node(self.random.choice([None, *self.old]))
+        node = self.new_node(in_place_of=self.random.choice([None, *self.old]))
         backup = backup or self.random.choice(sorted(self.backups.iterdir()))
         self.assert_exit(0, self.restore(node, backup, forward=forward))
         self.current = [node.rejoin()]

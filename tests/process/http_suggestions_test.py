@@ -1,5 +1,11 @@
 #!/usr/bin/python3
-"""Follows the hints in HTTP responses exactly as they are printed."""
+"""What an HTTP response suggests works exactly as it is printed.
+
+Each test provokes a response that names a request, a parameter, a header or a command. It copies
+that text into the next request, which must succeed, also for names that need encoding or quotes.
+
+To cover another response, add a test that gets the text with suggestion() and uses it in
+assert_done()."""
 
 import json
 import re
@@ -18,7 +24,7 @@ def encoded(name):
     return urllib.parse.quote(name, safe="")
 
 
-class Hints(ProcessTest):
+class Suggestions(ProcessTest):
     @classmethod
     def setUpClass(cls):
         cls.cluster = Cluster()
@@ -31,7 +37,7 @@ class Hints(ProcessTest):
         with Connection((node or self.node).http_endpoint) as connection:
             return connection.request(*line.split(" "), headers, body.encode())
 
-    def hint(self, pattern, *request, **keywords):
+    def suggestion(self, pattern, *request, **keywords):
         """Sends a request, and returns the first group of `pattern` in the response."""
         text = self.ask(*request, **keywords).text
         self.assertRegex(text, pattern, request)
@@ -67,13 +73,14 @@ class Hints(ProcessTest):
             self.assertTrue(requests, line)
             for request in requests:
                 self.assert_done(request, node=self.cluster.leader())
-        self.assert_done("GET " + self.hint(r"(\S+) describes all", "GET /nothing"))
+        self.assert_done("GET " + self.suggestion(r"(\S+) describes all", "GET /nothing"))
         for line in ("POST /seq/a/", "GET /status/", "PUT /series/NAME/refs/a/"):
-            self.hint("(slash: remove it)", line)
+            self.suggestion("(slash: remove it)", line)
             self.assert_done(line.removesuffix("/"))
         for line in ("POST /seq/a/b", "POST /lock/a/b?owner=a", "PUT /series/NAME/refs/a/b"):
-            self.assert_done(line.replace("a/b", "a" + self.hint("encode it as (%2F)", line) + "b"))
-        for method in self.hint(r"Allowed: (.*)\.", "POST /series").split(", "):
+            slash = self.suggestion("encode it as (%2F)", line)
+            self.assert_done(line.replace("a/b", f"a{slash}b"))
+        for method in self.suggestion(r"Allowed: (.*)\.", "POST /series").split(", "):
             self.assert_done(f"{method} /series")
 
     def test_the_last_line_of_each_page_leads_to_the_next_page(self):
@@ -83,7 +90,7 @@ class Hints(ProcessTest):
             self.assert_done(f"PUT /series/page{encoded(name)}")
             period = encoded("".join(name.split()))
             self.assert_done(f"PUT /series/periods/refs/{period}?period={period}")
-        # One more entry, so that every name is followed by a hint.
+        # One more entry, so that every name is followed by a suggestion.
         self.assert_done("POST /lock/page%C3%BC?owner=a&ttl_ms=600000")
         self.assert_done("PUT /series/page%C3%BC")
         self.assert_done("PUT /series/periods/refs/last?period=%C3%BC")
@@ -91,14 +98,15 @@ class Hints(ProcessTest):
                       "GET /series/periods?limit=1"):
             line = first
             for _ in NAMES:
-                after, *rest = self.hint(r"To see more, add (.*)", line).split()
+                after, *rest = self.suggestion(r"To see more, add (.*)", line).split()
                 line = f"{first if 'remove' in rest else line}&{after}"
             self.assertRegex(self.assert_done(line), "\u00fc.*\n\\Z")
 
     def test_a_count_in_the_body_moves_to_the_query(self):
         for line in ("POST /seq/a", "POST /seq/a?other=1"):
-            self.assert_done(line + self.hint(r"add (\S+) to the URL", line, "count=3"), "count=3")
-        query = self.hint(r"change the query to have (\S+)", "POST /seq/a?count=2", "count=3")
+            addition = self.suggestion(r"add (\S+) to the URL", line, "count=3")
+            self.assert_done(line + addition, "count=3")
+        query = self.suggestion(r"change the query to have (\S+)", "POST /seq/a?count=2", "count=3")
         self.assert_done(f"POST /seq/a?{query}", "count=3")
 
     def test_a_missing_parameter_is_named_as_the_route_takes_it(self):
@@ -109,25 +117,26 @@ class Hints(ProcessTest):
                             ("DELETE /lock/held?owner=a", number),
                             ("PUT /series/missing/periods/2025?", "7"),
                             ("PUT /series/missing/refs/a/void?", "canceled")):
-            name = self.hint(r"(?:add|requires) (\w+)=[A-Z]", line)
+            name = self.suggestion(r"(?:add|requires) (\w+)=[A-Z]", line)
             self.assert_done(f"{line}&{name}={value}")
         line = "PUT /series/missing/refs/b"
-        self.assert_done(f"{line}?period=" + self.hint(r"a period, such as (\d+)", line))
+        self.assert_done(f"{line}?period=" + self.suggestion(r"a period, such as (\d+)", line))
 
     def test_a_415_names_the_content_type_that_the_route_takes(self):
         for line, body in (("POST /seq/", "key=a"), ("POST /lock/form", "owner=a"),
                            ("PUT /series/form", "start=5")):
-            media = self.hint(r"Content-Type (\S+)\.", line, body, ["Content-Type: text/plain"])
+            media = self.suggestion(r"Content-Type (\S+)\.", line, body,
+                                    ["Content-Type: text/plain"])
             self.assert_done(line, body, [f"Content-Type: {media}"])
 
     def test_a_malformed_target_is_repaired_as_the_response_says(self):
-        self.assert_done("POST " + self.hint(r"as in (\S+)", "POST /seq/M\u00fcnchen"))
-        self.assert_done("POST /seq/a" + self.hint(r"write # as (\S+)", "POST /seq/a#"))
+        self.assert_done("POST " + self.suggestion(r"as in (\S+)", "POST /seq/M\u00fcnchen"))
+        self.assert_done("POST /seq/a" + self.suggestion(r"write # as (\S+)", "POST /seq/a#"))
 
     def test_the_command_for_an_unknown_series_declares_that_series(self):
         for name in NAMES:
             line = f"PUT /series/{encoded(name)}/refs/a"
-            arguments = self.hint("`ticketd series create (.*)`", line)
+            arguments = self.suggestion("`ticketd series create (.*)`", line)
             self.shell(f"{TICKETD} series create --peer {self.node.peer} {arguments}")
             self.assert_done(line)
 
@@ -136,19 +145,20 @@ class Hints(ProcessTest):
         users = Users(cluster.directory / "access", ann="read:a%20%C3%A4* lock:a%20%C3%A4*")
         node = cluster.add(1, "--access", users.file).start()
         for line in ("GET /seq", "GET /series", "GET /lock"):
-            header = self.hint('send it as "(.*)"', line, node=node)
+            header = self.suggestion('send it as "(.*)"', line, node=node)
             headers = [header.replace("TOKEN", users.secrets["ann"])]
-            prefix = self.hint(r"add (prefix=\S+)", line, headers=headers, node=node)
+            prefix = self.suggestion(r"add (prefix=\S+)", line, headers=headers, node=node)
             self.assert_done(f"{line}?{prefix}", headers=headers, node=node)
-            self.assertEqual(prefix, self.hint(r"use (\S+) instead", f"{line}?prefix=a",
-                                               headers=headers, node=node))
+            self.assertEqual(prefix, self.suggestion(r"use (\S+) instead", f"{line}?prefix=a",
+                                                     headers=headers, node=node))
 
     def test_a_403_without_an_access_file_names_the_command_for_a_series(self):
         cluster = self.new_cluster()
         node = cluster.add(1)
         node.rejoin("--cluster", node.peer)
         wait_until(lambda: self.ask("PUT /series/a", node=node).status == 200, "a new series")
-        action = self.hint(r"`ticketd series (\w+)`", "PUT /series/a/periods/1?last=5", node=node)
+        action = self.suggestion(r"`ticketd series (\w+)`", "PUT /series/a/periods/1?last=5",
+                                 node=node)
         self.assert_exit(0, node.ticketd("series", action, "a", 5))
 
     def test_the_commands_and_examples_of_the_openapi_document_work(self):

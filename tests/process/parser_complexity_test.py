@@ -1,7 +1,11 @@
 #!/usr/bin/python3
-"""No parser's work grows faster than its input. Each parser gets its worst shapes of input at its
-limit, and the same bytes as 16 smaller inputs. Quadratic work would make the first 16 times as
-costly as the second, on any machine. The test prints the processor times."""
+"""No parser's work grows faster than its input.
+
+Each parser gets its worst shapes of input at its size limit, and the same number of bytes as 16
+smaller inputs. Quadratic work would make the first 16 times as costly as the second, on any
+machine. The test allows four times, and prints the processor times.
+
+To cover another shape, add a row to the table of its parser."""
 
 import ctypes
 import itertools
@@ -13,12 +17,16 @@ from support import http_client, peer_client, redis_client, zookeeper_wire
 from support.harness import SLOWDOWN, Cluster, ProcessTest, close_cleanly, main
 from support.node import ticketd
 from support.peer_client import varint
-from support.zookeeper_wire import acls, buf, create, flag, i32, i64, vec
+from support.zookeeper_requests import READ, Acl, Mode, Op, encode
 
 PARTS, RATIO_MAX, TRIES = 16, 4, 3
 # Shorter times are mostly noise, and cannot stall a node.
 HARMLESS_MS = 10
 KIB, MIB = 1 << 10, 1 << 20
+# These numbers are from docs/protocol.md.
+HELLO_FRAME, REQUEST_FRAME, HEADER_BYTES, VERSION_WITH_SERVICES = 0x02, 0x30, 20, 3
+QUERY_CALL, SERVICE_CALL = 2, 10
+PEER_REPLIES = {2: "QueryReply", 8: "ServiceReply"}
 numbers = (number % 16**5 for number in itertools.count())
 
 
@@ -41,26 +49,27 @@ def chunked(chunks):
             "6\r\n&key=a\r\n0\r\n\r\n").encode()
 
 
-def multi(operation, parts):
-    return b"".join(i32(operation) + flag(False) + i32(-1) + part
-                    for part in parts) + i32(-1) + flag(True) + i32(-1)
+def peer_list(texts):
+    return varint(len(texts)) + b"".join(varint(len(each)) + each.encode() for each in texts)
 
 
 def lookup(names):
     """Returns a call for the peer port that reads these sequences."""
-    listed = varint(len(names)) + b"".join(varint(len(name)) + name.encode() for name in names)
-    return peer_client.frame(0x30, b"\1\2\0" + varint(10**7) + b"\1" + listed)
+    request_id, is_stale, timeout_us, is_lookup = b"\1", b"\0", varint(10**7), b"\1"
+    call = bytes([QUERY_CALL]) + is_stale + timeout_us + is_lookup + peer_list(names)
+    return peer_client.frame(REQUEST_FRAME, request_id + call)
 
 
 def find_in_series(references):
     """Returns a call for the peer port that looks these references up in the series "a"."""
-    find = b"\x09\1a" + varint(len(references)) + b"".join(
-        varint(len(each)) + each.encode() for each in references)
-    return peer_client.frame(0x30, b"\1\x0as" + varint(len(find)) + find + varint(10**7), 3)
+    request_id, series_service, timeout_us, is_find = b"\1", b"s", varint(10**7), b"\x09"
+    find = is_find + varint(len("a")) + b"a" + peer_list(references)
+    call = bytes([SERVICE_CALL]) + series_service + varint(len(find)) + find + timeout_us
+    return peer_client.frame(REQUEST_FRAME, request_id + call, VERSION_WITH_SERVICES)
 
 
-# Each row has a shape, the limit in bytes, the beginning of the result, and a function that returns
-# an input of about the given size.
+# The columns: the name of the shape, the parser's limit in bytes, how the result must begin, and a
+# function that returns an input of about n bytes. For HTTP, the result is the status.
 HTTP = [
     ("headers", 16 * KIB, "200", lambda n: http("GET /livez", *["a:"] * (n // 4))),
     ("Accept", 16 * KIB, "200", lambda n: http("GET /livez", "Accept: " + repeated('a;"",', n))),
@@ -82,46 +91,46 @@ REDIS = [
     ("inline words", 64 * KIB, "ERR Protocol", lambda n: repeated("a ", n).encode() + b"\n"),
     ("inline escapes", 64 * KIB, "b'A", lambda n: b'ECHO "' + b"\\x41" * (n // 4) + b'"\n')]
 ZOOKEEPER = [
-    ("path", 32 * KIB, "NoNode", lambda n: (1, create(repeated("/\u00e4", n * 2 // 3)))),
-    ("ACL", MIB, "NoNode", lambda n: (7, buf("/none") + acls(
-        [(1, "ip", f"::{min(number, 63)}") for number in range(n // 18)]) + i32(-1))),
-    ("multi", MIB, "ok", lambda n: (14, multi(1, [create("/" + "a" * 50, flags=2)] * (n // 105)))),
-    ("multi-read", MIB, "ok", lambda n: (22, multi(4, [
-        buf(f"/{next(numbers):090}") + flag(False) for _ in range(n // 105)]))),
-    ("watches", MIB, "ok", lambda n: (101, i64(0) + vec([]) + vec(
-        repeated("/{} ", n * 7 // 10).split()) + vec([])))]
+    ("path", 32 * KIB, "NoNode", lambda n: Op.CREATE(repeated("/\u00e4", n * 2 // 3))),
+    ("ACL", MIB, "NoNode", lambda n: Op.SET_ACL(
+        "/none", [Acl(READ, "ip", f"::{min(number, 63)}") for number in range(n // 18)])),
+    ("multi", MIB, "ok",
+     lambda n: Op.MULTI([Op.CREATE("/" + "a" * 50, mode=Mode.SEQUENTIAL)] * (n // 105))),
+    ("multi-read", MIB, "ok",
+     lambda n: Op.MULTI_READ([Op.GET_DATA(f"/{next(numbers):090}") for _ in range(n // 105)])),
+    ("watches", MIB, "ok",
+     lambda n: Op.SET_WATCHES(since_zxid=0, exist_paths=repeated("/{} ", n * 7 // 10).split()))]
 PEER = [
-    ("names", 96 * KIB, "2", lambda n: lookup([f"{number:04x}" for number in range(n // 6)])),
-    ("equal names", 96 * KIB, "2", lambda n: lookup(["same"] * (n // 6)))]
+    ("names", 96 * KIB, "QueryReply",
+     lambda n: lookup([f"{number:04x}" for number in range(n // 6)])),
+    ("equal names", 96 * KIB, "QueryReply", lambda n: lookup(["same"] * (n // 6)))]
 SERVICE = [
-    ("references", 96 * KIB, "8", lambda n: find_in_series(
+    ("references", 96 * KIB, "ServiceReply", lambda n: find_in_series(
         [f"{next(numbers):0100}" for _ in range(n // 101)]))]
 ACCESS = [
-    ("users", MIB, "0", lambda n: repeated("u{} cert:h{} take\n", n)),
-    ("patterns", MIB, "0", lambda n: "* - take:" + repeated("{}*,", n) + "*\n"),
-    ("permissions", MIB, "0", lambda n: "* -" + repeated(" take", n) + "\n")]
+    ("users", MIB, "exit 0", lambda n: repeated("u{} cert:h{} take\n", n)),
+    ("patterns", MIB, "exit 0", lambda n: "* - take:" + repeated("{}*,", n) + "*\n"),
+    ("permissions", MIB, "exit 0", lambda n: "* -" + repeated(" take", n) + "\n")]
 CONFIGURATION = [
-    ("comment signs", MIB, "0", lambda n: "path = a" + "#" * n + "\n"),
-    ("entries", MIB, "0", lambda n: "redis_counters = " + repeated("{}*,", n) + "a\n"),
-    ("lines", MIB, "0", lambda n: repeated("redis_counters={}\n", n)),
-    ("members", MIB, "2", lambda n: "cluster = " + repeated("h{}:1,", n) + "a:1\n")]
-# A list may have 1 GiB.
+    ("comment signs", MIB, "exit 0", lambda n: "path = a" + "#" * n + "\n"),
+    ("entries", MIB, "exit 0", lambda n: "redis_counters = " + repeated("{}*,", n) + "a\n"),
+    ("lines", MIB, "exit 0", lambda n: repeated("redis_counters={}\n", n)),
+    ("members", MIB, "exit 2", lambda n: "cluster = " + repeated("h{}:1,", n) + "a:1\n")]
+# The limits of these two kinds of list, 1 and 2 GiB, would take too long.
 IMPORT = [
-    ("rows", MIB, "0", lambda n: repeated("k{},1\n", n)),
-    ("columns", MIB, "0", lambda n: "a" + repeated(",''", n) + ",1\n"),
-    ("quotes", MIB, "1", lambda n: repeated("'a, ", n) + "1\n"),
-    ("comments", MIB, "0", lambda n: repeated("# \r", n) + "a,1\n")]
-
-# A list of documents may have 2 GiB.
+    ("rows", MIB, "exit 0", lambda n: repeated("k{},1\n", n)),
+    ("columns", MIB, "exit 0", lambda n: "a" + repeated(",''", n) + ",1\n"),
+    ("quotes", MIB, "exit 1", lambda n: repeated("'a, ", n) + "1\n"),
+    ("comments", MIB, "exit 0", lambda n: repeated("# \r", n) + "a,1\n")]
 DOCUMENTS = [
-    ("documents", MIB, "1", lambda n: "reference,number\n" + repeated("r{},1\n", n)),
-    ("drafts", MIB, "0", lambda n: "reference,number,state\n" + repeated("{},,draft\n", n)),
-    ("wide header", MIB, "0", lambda n: "reference,number" + repeated(",'", n) + "\n"),
-    ("line breaks in a cell", MIB, "1",
+    ("documents", MIB, "exit 1", lambda n: "reference,number\n" + repeated("r{},1\n", n)),
+    ("drafts", MIB, "exit 0", lambda n: "reference,number,state\n" + repeated("{},,draft\n", n)),
+    ("wide header", MIB, "exit 0", lambda n: "reference,number" + repeated(",'", n) + "\n"),
+    ("line breaks in a cell", MIB, "exit 1",
      lambda n: 'reference,number,note\na,1,"' + repeated('""\n', n) + '"\n')]
 
 
-class WorstInputs(ProcessTest):
+class LinearTime(ProcessTest):
     @classmethod
     def setUpClass(cls):
         cls.cluster = Cluster("--durability", "low")
@@ -177,8 +186,8 @@ class WorstInputs(ProcessTest):
         self.addCleanup(client.close)
 
         def send(request):
-            client.ask(*request)
-            return zookeeper_wire.ERRORS[client.reply()[2]]
+            client.ask(*encode(request))
+            return zookeeper_wire.ERRORS[client.reply().error]
         self.check(ZOOKEEPER, send)
 
     def peer_connection(self, hello):
@@ -188,21 +197,22 @@ class WorstInputs(ProcessTest):
 
         def send(frame):
             connection.sendall(frame)
-            header = stream.read(20)
-            kind_of_reply = stream.read(int.from_bytes(header[8:12], "little"))[1]
-            return kind_of_reply
+            length = int.from_bytes(stream.read(HEADER_BYTES)[8:12], "little")
+            _request_id, kind, *_ = stream.read(length)
+            return PEER_REPLIES.get(kind, kind)
         send(hello)
         return send
 
     def test_calls_on_the_peer_port(self):
         self.check(PEER, self.peer_connection(peer_client.CLIENT_HELLO))
-        # Services need version 3 of the protocol, whose hello has a token.
-        self.check(SERVICE, self.peer_connection(peer_client.frame(0x02, b"\0", 3)))
+        no_token = b"\0"
+        hello = peer_client.frame(HELLO_FRAME, no_token, VERSION_WITH_SERVICES)
+        self.check(SERVICE, self.peer_connection(hello))
 
     def command_with_file(self, *words):
         def send(text):
             self.file.write_text(text, "utf-8")
-            return ticketd(*words, self.file, cwd=self.cluster.directory).code
+            return f"exit {ticketd(*words, self.file, cwd=self.cluster.directory).code}"
         return send
 
     def test_access_files(self):

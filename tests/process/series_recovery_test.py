@@ -1,5 +1,11 @@
 #!/usr/bin/python3
-"""Series after a restore: the pause, and the lists that end it."""
+"""After a restore, a series issues no new number until it is resumed with a trustworthy list.
+
+The tests restore a backup that lacks the last numbers, and give lists of documents to `ticketd
+series resume`. A list that contradicts the register or looks incomplete must change nothing. After
+a complete one, the series must continue after its highest number. See docs/series.md#recovery.
+
+For another bad list, add a row to the first test. bulk_commands_test.py tries random lists."""
 
 import os
 import shlex
@@ -17,7 +23,7 @@ from support.suggested_commands import follow
 isolation.enter_namespaces(network=True)
 
 
-class Restored(SeriesTest):
+class AfterARestore(SeriesTest):
     def test_after_a_restore_a_series_is_paused_until_it_is_resumed_without_a_contradiction(self):
         cluster = self.new_cluster(1)
         old = cluster[1]
@@ -50,26 +56,33 @@ class Restored(SeriesTest):
                            *options)
 
         before = node.status()["digest"]
+        # These valid lines fill several batches, none of which may be written if a later one fails.
         many = "".join(f"{number:0255},25-{number}\n" for number in range(1, 1_500))
-        for text, pattern in ((many + "x,26-2\n", "another reference"),
-                              (many + "a,26-3\n", "'a' has 26-3 .* has 26-1"),
-                              (many + "void,26-3\n", "is void"),
-                              ("x,26-3\ny,26-3\n", "another reference on line 1"),
-                              ("x,26-3\nx,27-1\n", "has both"),
-                              ("x,26-3\nx,26-3\n", "listed twice"),
-                              ("reference,number,state\nx,26-3,\nx,,void\n", "another line says"),
-                              ("a,26-1\nb,26-2\nx,DRAFT-3\n", "would begin the period DRAFT"),
-                              ("a,26-1\nb,26-2\n,26-3\n,26-3\n", "listed twice"),
-                              ("reference,number,state\na,26-1,\nb,26-2,\n,25-9,before\n",
-                               "would continue after 25-9"),
-                              (f"series,reference,number\n{self.name},a,26-1\n{self.name},b,26-2\n"
-                               "mistyped,c,26-3\n", "not declared .'mistyped'"),
-                              (self.series(node, "list", "--csv").out, "comes from a register"),
-                              ("b,26-2\nc,26-3\n", "lacks 1 of the 2 numbers"),
-                              ("x,26-30\n", "27 numbers would be recorded as lost"),
-                              ("x,26-3000000\n", "more than 1000000"), ("a,26-1\n", "outdated"),
-                              (many, "does not even have 26-2"), ("id,no\n", "is empty"),
-                              ("x,26-3", "truncated"), ("", "no line")):
+        # The register has a=26-1, b=26-2, and a void reference without a number. Each row has a
+        # list, and a pattern for the reason why `resume` refuses it.
+        for text, pattern in [
+                (many + "x,26-2\n", "another reference"),
+                (many + "a,26-3\n", "'a' has 26-3 .* has 26-1"),
+                (many + "void,26-3\n", "is void"),
+                ("x,26-3\ny,26-3\n", "another reference on line 1"),
+                ("x,26-3\nx,27-1\n", "has both"),
+                ("x,26-3\nx,26-3\n", "listed twice"),
+                ("reference,number,state\nx,26-3,\nx,,void\n", "another line says"),
+                ("a,26-1\nb,26-2\nx,DRAFT-3\n", "would begin the period DRAFT"),
+                ("a,26-1\nb,26-2\n,26-3\n,26-3\n", "listed twice"),
+                ("reference,number,state\na,26-1,\nb,26-2,\n,25-9,before\n",
+                 "would continue after 25-9"),
+                (f"series,reference,number\n{self.name},a,26-1\n{self.name},b,26-2\n"
+                 "mistyped,c,26-3\n", "not declared .'mistyped'"),
+                (self.series(node, "list", "--csv").out, "comes from a register"),
+                ("b,26-2\nc,26-3\n", "lacks 1 of the 2 numbers"),
+                ("x,26-30\n", "27 numbers would be recorded as lost"),
+                ("x,26-3000000\n", "more than 1000000"),
+                ("a,26-1\n", "outdated"),
+                (many, "does not even have 26-2"),
+                ("id,no\n", "is empty"),
+                ("x,26-3", "truncated"),
+                ("", "no line")]:
             with self.noting(pattern):
                 self.assert_exit(1, resume_with(text), pattern)
         self.assert_exit(1, ticketd(*resume_all), "not resumed with a list")

@@ -1,5 +1,13 @@
 #!/usr/bin/python3
-"""When an operator has to act, messages give the reason and a command that works."""
+"""When an operator has to act, the message gives the reason and a command that works.
+
+Each test provokes a message. If it suggests a `ticketd` command, the test runs that command through
+a shell, exactly as it is printed, and checks that the problem is gone.
+
+One test searches the product's sources for such commands, so a new one fails until it is covered.
+To cover it, write a test that runs it with follow(), and declare that with @follows. For example,
+@follows(commands_leave="drop") stands for `ticketd drop` in a message of commands_leave.cpp.
+If no test can run it, give the reason in NOT_FOLLOWED."""
 
 import os
 import re
@@ -28,7 +36,7 @@ AS_NOBODY = ("setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-group
 ELSEWHERE = "127.0.0.99"
 OLD_BACKUP = Path(__file__).parent / "backups" / "format-1"
 
-# Commands in messages that no test of this file runs: the reason, and the commands by source.
+# Commands in messages that no test of this file runs: by reason, and then by source file.
 NOT_FOLLOWED = {
     "the message only mentions the command": {
         "admission": "verify", "commands_lock": "lock", "commands_recover": "verify",
@@ -50,7 +58,7 @@ NOT_FOLLOWED = {
 
 
 @unittest.skipUnless(IS_ROOT, "only root can run commands as another user")
-class ClosedDirectory(ProcessTest):
+class UnreadableDirectory(ProcessTest):
     """The data belongs to root, but another user runs ticketd."""
 
     def setUp(self):
@@ -61,7 +69,7 @@ class ClosedDirectory(ProcessTest):
         # Other users may enter the directory, but not list it.
         self.cluster.directory.chmod(0o711)
 
-    def assert_closed(self, pattern, *command):
+    def assert_refused(self, pattern, *command):
         answer = ticketd(*command, "--path", self.node.directory, "--raft-port",
                          self.node.raft_port, under=AS_NOBODY, cwd="/")
         self.assert_exit(1, answer, pattern)
@@ -77,7 +85,7 @@ class ClosedDirectory(ProcessTest):
                         ["join", self.node.peer, "--id", 1], ["recover", "--yes"],
                         ["drop", "--yes"], ["leave"], ["status"], ["next"], ["remove", 1]):
             with self.subTest(command):
-                self.assert_closed(pattern, *command)
+                self.assert_refused(pattern, *command)
 
     def test_a_user_can_check_the_health_of_a_node_that_another_user_runs(self):
         self.node.rejoin()
@@ -87,11 +95,11 @@ class ClosedDirectory(ProcessTest):
     def test_the_error_message_says_which_file_is_unreadable(self):
         self.give_to_nobody()
         os.chown(self.node.directory / "journal", 0, 0)
-        self.assert_closed(rf"may not read and write {self.node.directory}/journal, .*chown")
+        self.assert_refused(rf"may not read and write {self.node.directory}/journal, .*chown")
 
     def test_the_error_message_says_which_parent_directory_is_inaccessible(self):
         self.cluster.directory.chmod(0o700)
-        self.assert_closed(rf"may not enter {self.cluster.directory}, .*{self.node.directory}")
+        self.assert_refused(rf"may not enter {self.cluster.directory}, .*{self.node.directory}")
 
     def test_a_node_needs_only_search_permission_for_the_parent_directory(self):
         self.give_to_nobody()
@@ -134,7 +142,7 @@ class SmallVolume(ProcessTest):
         self.assertEqual(1, ticket(node))
 
 
-class Unreachable(ProcessTest):
+class WrongAdvertisedAddress(ProcessTest):
     """Nodes that advertise an address where they cannot be reached."""
 
     PATTERN = (rf"cannot connect to this node at {ELSEWHERE}:\d+ \(Connection refused\).*"
@@ -216,9 +224,7 @@ class HostNames(ProcessTest):
 
 
 @unittest.skipIf(NO_NAMESPACES, NO_NAMESPACES)
-class NamedCommands(ProcessTest):
-    """Each test provokes messages, runs their commands, and checks that the problem is gone."""
-
+class SuggestedCommands(ProcessTest):
     def setUp(self):
         # The path needs quotes. A recovered node delays its first requests by 4 s.
         self.cluster = self.new_cluster(0, "--request-timeout", "15s", "--db-size", 20)
@@ -235,7 +241,8 @@ class NamedCommands(ProcessTest):
         page = curl("-H", "Accept: text/html", self.node.url + "status")
         return re.sub("</?code>", "`", page.text)
 
-    def obey(self, message, beginning, **keywords):
+    def assert_works(self, message, beginning, **keywords):
+        """Runs the message's command that begins with `ticketd BEGINNING`. See follow()."""
         return self.assert_exit(0, follow(message, beginning, **keywords))
 
     def restore(self, node, backup):
@@ -243,7 +250,7 @@ class NamedCommands(ProcessTest):
 
     def test_every_command_in_a_message_is_followed_or_has_a_reason(self):
         excused = set().union(*map(suggested_commands.pairs, NOT_FOLLOWED.values()))
-        self.assertEqual(suggested_commands.in_sources(), suggested_commands.claimed | excused)
+        self.assertEqual(suggested_commands.in_sources(), suggested_commands.declared | excused)
 
     @follows(suggested_commands="start", warnings="backup", replies_unsupported="list",
              commands_leave="drop", leader_calls="drop")
@@ -253,11 +260,11 @@ class NamedCommands(ProcessTest):
             self.assertEqual("0\n", self.node.ticketd("next", "orders").out)
             message = self.refusal(self.node, *deletion)
             self.node.stop()
-            self.obey(message, "drop", node=self.node)
+            self.assert_works(message, "drop", node=self.node)
         self.node.start().ticketd("next", "orders")
-        listed = self.obey(redis_cli(self.node, "KEYS", "*"), "list", node=self.node)
+        listed = self.assert_works(redis_cli(self.node, "KEYS", "*"), "list", node=self.node)
         self.assertIn("orders", listed.out)
-        self.obey(self.status_page(), "backup", node=self.node, FILE=self.file)
+        self.assert_works(self.status_page(), "backup", node=self.node, FILE=self.file)
         wait_until(lambda: "ticketd backup" not in self.status_page(), "the end of the warning")
 
     @follows(options="join", admission="leave", commands_drop_verify="leave",
@@ -268,10 +275,10 @@ class NamedCommands(ProcessTest):
         self.cluster.wait_voters(1, 2)
         removed = self.assert_exit(0, self.node.ticketd("remove", 2))
         second.wait_exit()
-        dropped = self.obey(removed.out, "drop", node=second)
+        dropped = self.assert_works(removed.out, "drop", node=second)
         follow_to_start(dropped.err, "join", second, HOST_PORT=contact, ID=2)
         self.cluster.wait_voters(1, 2)
-        self.obey(self.refusal(second, "drop"), "leave")
+        self.assert_works(self.refusal(second, "drop"), "leave")
         second.wait_exit()
         second.join(self.node)
         third = self.cluster.add(3)
@@ -279,7 +286,7 @@ class NamedCommands(ProcessTest):
         third.wait_line(VOTER)
         second.stop()
         message = self.refusal(second, "join", contact, "--id", 2, "--learner")
-        self.obey(message, "leave", node=second)
+        self.assert_works(message, "leave", node=second)
         second.join(self.node, "--learner")
 
     @follows(commands_restore="drop, join, recover", commands_recover="drop", old_members="drop")
@@ -288,7 +295,7 @@ class NamedCommands(ProcessTest):
         self.assert_exit(0, self.node.ticketd("backup", self.file))
         self.node.stop()
         self.cluster.leader()
-        self.obey(self.restore(self.node, self.file).err, "drop")
+        self.assert_works(self.restore(self.node, self.file).err, "drop")
         follow_to_start(self.restore(self.node, self.file).err, "join", self.node, ID=1)
         self.cluster.wait_voters(1, 2, 3)
         for node in others:
@@ -296,14 +303,14 @@ class NamedCommands(ProcessTest):
         wait_until(lambda: self.node.status()["leader"] is None, "the loss of the leader")
         message = self.restore(self.cluster.add(4), self.file).err
         self.node.stop()
-        recovered = self.obey(message, "recover", node=self.node)
+        recovered = self.assert_works(message, "recover", node=self.node)
         self.node.rejoin().wait_line("leader in term")
-        self.obey(self.refusal(others[0], "recover", "--yes"), "drop", node=others[0])
+        self.assert_works(self.refusal(others[0], "recover", "--yes"), "drop", node=others[0])
         follow_to_start(recovered.out + recovered.err, "join", others[0])
         others[1].rejoin()
         message = self.node.wait_line("stop node 3 .*")[0]
         others[1].kill()
-        self.obey(message, "drop", node=others[1])
+        self.assert_works(message, "drop", node=others[1])
         self.cluster.wait_voters(1, 2)
 
     @follows(commands_resume="upgrade, series resume", state_machine="upgrade", view="upgrade",
@@ -313,18 +320,18 @@ class NamedCommands(ProcessTest):
         self.node.rejoin("--hold-format")
         for message in (self.refusal(self.node, "series", "create", "s"),
                         self.node.ticketd("status").out, restored.err):
-            self.obey(message, "upgrade", node=self.node)
-        self.obey(restored.err, "series resume --all")
+            self.assert_works(message, "upgrade", node=self.node)
+        self.assert_works(restored.err, "series resume --all")
         self.assert_exit(0, self.node.ticketd("series", "create", "s"))
         self.assertEqual("1\n", self.node.ticketd("series", "take", "s", "a").out)
         self.file.write_text("new\t3\n", encoding="utf-8")
         refused = curl("-X", "PUT", "-d", "3", self.node.url + "seq/new")
-        self.obey(refused.text, "import", node=self.node, FILE=self.file)
+        self.assert_works(refused.text, "import", node=self.node, FILE=self.file)
         self.assertEqual("4\n", self.node.ticketd("next", "new").out)
         self.node.stop()
         self.file.write_text("low\t3\n", encoding="utf-8")
         recovered = ticketd(*self.node.command_line("recover", "--yes", "--floor", self.file))
-        self.obey(recovered.err, "import", node=self.node.rejoin(), FILE=self.file)
+        self.assert_works(recovered.err, "import", node=self.node.rejoin(), FILE=self.file)
         self.assertEqual("4\n", self.node.ticketd("next", "low").out)
 
     @follows(reads="series create", words="series resume", series="series resume",
@@ -336,7 +343,7 @@ class NamedCommands(ProcessTest):
             return ticketd("series", "--peer", self.node.peer, "take", "--", name, reference)
         self.node.start()
         for name in names:
-            self.obey(take(name, "a").err, "series create", node=self.node)
+            self.assert_works(take(name, "a").err, "series create", node=self.node)
             self.assertEqual("1\n", take(name, "a").out)
         self.node.stop()
         recovered = self.assert_exit(0, ticketd(*self.node.command_line("recover", "--yes")))
@@ -344,17 +351,17 @@ class NamedCommands(ProcessTest):
         self.file.write_text("reference,number\nb,2\n", encoding="utf-8")
         for name in names:
             message = take(name, "c").err
-            resumed = self.obey(message, "series resume", node=self.node, FILE=self.file)
+            resumed = self.assert_works(message, "series resume", node=self.node, FILE=self.file)
             self.assertEqual("3\n", take(name, "c").out)
             self.assertIn("issued but unused: 1 ",
                           follow(resumed.err, "series check", node=self.node).out)
         for line in recovered.err.splitlines():
             if line.startswith("  ticketd series resume") and "--all" not in line:
-                self.obey(line, "series resume", FILE=self.file)
-        self.obey(self.status_page(), "series resume", node=self.node)
+                self.assert_works(line, "series resume", FILE=self.file)
+        self.assert_works(self.status_page(), "series resume", node=self.node)
         self.assertNotIn("ticketd series resume", self.status_page())
-        self.obey(self.refusal(self.node, "series", "list", "--csv"), "series list", node=self.node,
-                NAME="'two words'")
+        self.assert_works(self.refusal(self.node, "series", "list", "--csv"), "series list",
+                          node=self.node, NAME="'two words'")
 
     @follows(document_list="series create", resume_plan="series continue",
              series_client="series get", commands_export_import="backup")
@@ -362,15 +369,16 @@ class NamedCommands(ProcessTest):
         self.node.start()
         self.file.write_text("series,reference,number\nlost,a,2000000\n", encoding="utf-8")
         resume = ("series", "resume", "--all", self.file, "--yes")
-        self.obey(self.refusal(self.node, *resume), "series create", node=self.node, NAME="lost",
-                  FORMAT="{number}")
-        self.obey(self.refusal(self.node, *resume), "series continue", node=self.node, LAST=1999999)
+        self.assert_works(self.refusal(self.node, *resume), "series create", node=self.node,
+                          NAME="lost", FORMAT="{number}")
+        self.assert_works(self.refusal(self.node, *resume), "series continue", node=self.node,
+                          LAST=1999999)
         self.assert_exit(0, self.node.ticketd(*resume))
         words = ["series", "create", "lost", "--max", 3000000]
         unknown = ProxiedCommand(self.node, words, [Fault.REQUEST_LOST], timeout_ms=10_000).answer()
-        self.assertIn("no max", self.obey(unknown.err, "series get", node=self.node).out)
-        saved = self.obey(self.node.ticketd("export").err, "backup", node=self.node,
-                          FILE=self.cluster.directory / "backup")
+        self.assertIn("no max", self.assert_works(unknown.err, "series get", node=self.node).out)
+        saved = self.assert_works(self.node.ticketd("export").err, "backup", node=self.node,
+                                  FILE=self.cluster.directory / "backup")
         self.assertIn("1 series", saved.out)
 
     @follows(options="token", credentials="token", file="token", cluster_key="key", run="key",
@@ -379,14 +387,15 @@ class NamedCommands(ProcessTest):
         self.file.write_text("nonsense\n", encoding="utf-8")
         for words in (["token"], ["next", "--token-file", self.file],
                       ["start", "--id", 1, "--access", self.file]):
-            self.assertIn("ann", self.obey(ticketd(*words, cwd=self.cluster.directory).err, "token",
-                                         NAME="ann").out)
-        self.assertRegex(self.obey(self.refusal(self.node, "next", "--cluster-key", self.file),
-                                 "key").out, "^ck_")
+            refused = ticketd(*words, cwd=self.cluster.directory)
+            self.assertIn("ann", self.assert_works(refused.err, "token", NAME="ann").out)
+        message = self.refusal(self.node, "next", "--cluster-key", self.file)
+        self.assertRegex(self.assert_works(message, "key").out, "^ck_")
         exposed = self.cluster.add(2, host="0.0.0.0", advertise="127.0.0.1")
-        self.obey(ticketd(*exposed.command_line("--cluster", exposed.peer)).err, "key",
-                cwd=self.cluster.directory)
-        self.obey(exposed.start().wait_line("anyone who can reach the peer port.*")[0], "key")
+        self.assert_works(ticketd(*exposed.command_line("--cluster", exposed.peer)).err, "key",
+                          cwd=self.cluster.directory)
+        warning = exposed.start().wait_line("anyone who can reach the peer port.*")[0]
+        self.assert_works(warning, "key")
         exposed.stop()
         exposed.security = ["--cluster-key", self.cluster.directory / "cluster.key"]
         self.assertEqual("1\n", exposed.rejoin().ticketd("next").out)
@@ -395,8 +404,9 @@ class NamedCommands(ProcessTest):
     def test_commands_for_locks_are_corrected(self):
         self.node.start()
         for words in (["lock"], ["lock", "job", "my program"]):
-            self.obey(ticketd(*words).err, "lock", node=self.node, NAME="job", COMMAND="true")
-        self.obey(ticketd("unlock").err, "unlock", node=self.node, NAME="job")
+            self.assert_works(ticketd(*words).err, "lock", node=self.node, NAME="job",
+                              COMMAND="true")
+        self.assert_works(ticketd("unlock").err, "unlock", node=self.node, NAME="job")
 
 
 if __name__ == "__main__":

@@ -1,6 +1,21 @@
-"""A model of a series' register, and of what docs/series.md says about `check` and `resume`."""
+"""Predicts `ticketd series check` and `ticketd series resume`, by the rules in docs/series.md.
 
+Both commands compare a series' register, which is ticketd's record of the numbers that it gave to
+references, with the list of documents that an application exports."""
+
+from collections import namedtuple
 from dataclasses import dataclass, field
+
+Number = namedtuple("Number", "period value")
+Line = namedtuple("Line", "number reference")  # a line of the list; its reference may be empty
+# `time_s` is set for the differences that --ignore-last hides while they are recent.
+Difference = namedtuple("Difference", "kind number time_s", defaults=(None,))
+
+FORMAT = "N{period}-{number}"
+
+
+def text(number):
+    return FORMAT.format(period=number.period, number=number.value)
 
 
 @dataclass
@@ -15,14 +30,14 @@ class Entry:
 
 
 @dataclass
-class Listing:
-    """An application's list. A place is a pair of a period and a number."""
-    lines: list  # pairs of a place and a reference
-    voids: set = None  # the lines that say void; None if the list has no column `state`
-    repeated: tuple = None  # a line that the file has twice
+class DocumentList:
+    lines: list
+    has_state_column: bool = False
+    voids: frozenset = frozenset()  # the lines whose state is void
+    repeated: Line = None  # a line that the file has twice
 
-    def is_void(self, line):
-        return line in (self.voids or ())
+    def lines_in_file(self):
+        return self.lines + ([self.repeated] if self.repeated else [])
 
 
 @dataclass
@@ -30,92 +45,119 @@ class Register:
     name: str
     start: int
     periods: list
-    before: dict = field(default_factory=dict)  # the last number of each continued period
-    entries: dict = field(default_factory=dict)  # by place
+    # By period: the last number that another system issued before ticketd continued the period.
+    continued_after: dict = field(default_factory=dict)
+    entries: dict = field(default_factory=dict)  # by Number
     is_paused: bool = False
 
-    @staticmethod
-    def text(place):
-        return f"N{place[0]}-{place[1]}"
-
     def first(self, period):
-        return self.before.get(period, self.start - 1) + 1
+        return self.continued_after.get(period, self.start - 1) + 1
 
     def next(self, period):
-        return self.first(period) + sum(place[0] == period for place in self.entries)
+        return self.first(period) + sum(number.period == period for number in self.entries)
 
-    def is_from_before(self, place):
-        return place[1] < self.first(place[0])
+    def is_from_before(self, number):
+        return number.value < self.first(number.period)
+
+    def state(self, number):
+        return self.entries[number].state if number in self.entries else None
 
     def rows(self):
-        rows = [((period, last), "before", "") for period, last in self.before.items()]
-        rows += [(place, entry.state, entry.reference) for place, entry in self.entries.items()]
-        return [(self.text(place), *rest) for place, *rest in sorted(rows)]
+        """Returns the number, the state and the reference in each row of `ticketd series list`."""
+        rows = [(Number(*last), "before", "") for last in self.continued_after.items()]
+        rows += [(number, entry.state, entry.reference) for number, entry in self.entries.items()]
+        return [(text(number), state, reference) for number, state, reference in sorted(rows)]
 
-    def differences(self, listing):
-        """Yields the kind, the place, and the time that --ignore-last applies to, if any."""
-        for place, reference in listing.lines:
-            entry = self.entries.get(place)
-            if self.is_from_before(place):
+    def unlisted(self, documents, state):
+        """Returns the numbers in this state that no document has."""
+        used = {line.number for line in documents.lines if line.reference}
+        return [each for each in self.entries if self.state(each) == state and each not in used]
+
+    def differences(self, documents):
+        """Yields what `check` finds."""
+        for line in documents.lines:
+            number, entry = line.number, self.entries.get(line.number)
+            if self.is_from_before(number):
                 continue
-            if (place, reference) == listing.repeated:
-                yield "listed twice", place, None
-            if not reference and any(at == place and other for at, other in listing.lines):
-                yield "listed twice", place, None
-            if entry and not reference:
+            if line == documents.repeated:
+                yield Difference("listed twice", number)
+            if not line.reference and any(other.number == number and other.reference
+                                          for other in documents.lines):
+                yield Difference("listed twice", number)
+            if entry and not line.reference:
                 continue
             if not entry or entry.state == "lost":
-                yield "used but unknown", place, None
-            elif entry.reference != reference:
-                yield "used for another reference", place, None
-            elif entry.state == "void" and not listing.is_void((place, reference)):
-                yield "void but used", place, entry.voided_s
-            elif entry.state == "issued" and listing.is_void((place, reference)):
-                yield "void only in the list", place, None
-        for place in self.unlisted(listing, "issued"):
-            yield "issued but unused", place, self.entries[place].taken_s
+                yield Difference("used but unknown", number)
+            elif entry.reference != line.reference:
+                yield Difference("used for another reference", number)
+            elif entry.state == "void" and line not in documents.voids:
+                yield Difference("void but used", number, entry.voided_s)
+            elif entry.state == "issued" and line in documents.voids:
+                yield Difference("void only in the list", number)
+        for number in self.unlisted(documents, "issued"):
+            yield Difference("issued but unused", number, self.entries[number].taken_s)
 
-    def unlisted(self, listing, state):
-        used = {place for place, reference in listing.lines if reference}
-        return [place for place, entry in self.entries.items()
-                if entry.state == state and place not in used]
+    def is_contradicted(self, documents):
+        """Returns True if a number has two references, or a reference has two numbers."""
+        pairs = {line for line in documents.lines
+                 if line.reference and not self.is_from_before(line.number)}
+        pairs |= {Line(number, entry.reference) for number, entry in self.entries.items()
+                  if entry.reference}
+        return (len({pair.number for pair in pairs}) < len(pairs)
+                or len({pair.reference for pair in pairs}) < len(pairs))
 
-    def is_contradicted(self, listing):
-        named = {(place, reference) for place, reference in listing.lines
-                 if reference and not self.is_from_before(place)}
-        named |= {(place, each.reference) for place, each in self.entries.items() if each.reference}
-        return any(len({pair[part] for pair in named}) < len(named) for part in (0, 1))
-
-    def additions(self, listing):
-        """Returns the references that `resume` records, by place."""
+    def additions(self, documents):
+        """Returns the reference that `resume` records for each number. It is empty if lost."""
         added = {}
-        for place, reference in sorted(listing.lines):
-            entry = self.entries.get(place)
-            if (reference and entry.state == "lost") if entry else not self.is_from_before(place):
-                added[place] = reference
-        for period, highest in dict(sorted(added)).items():
-            for number in range(self.next(period), highest):
-                added.setdefault((period, number), "")
+        for number, reference in sorted(documents.lines):
+            is_new = number not in self.entries and not self.is_from_before(number)
+            if is_new or (reference and self.state(number) == "lost"):
+                added[number] = reference
+        for period, highest in last_by_period(added).items():
+            for value in range(self.next(period), highest):
+                added.setdefault(Number(period, value), "")
         return added
 
-    def new_voids(self, listing):
-        """Returns the places that `resume` voids."""
-        return [place for place, _ in listing.voids or () if not self.is_from_before(place)
-                and (place not in self.entries or self.entries[place].state != "void")]
+    def new_voids(self, documents):
+        """Returns the numbers that `resume` voids."""
+        return [number for number, _ in documents.voids
+                if not self.is_from_before(number) and self.state(number) != "void"]
 
-    def resume_asks(self, listing):
-        added = self.additions(listing)
+    def reasons_to_ask(self, documents):
+        """Returns the reasons for which `resume` distrusts the list, and needs --yes."""
+        added = self.additions(documents)
         lost = list(added.values()).count("")
-        extended = {period for period, _ in added}
-        if (lost > 1_000 or lost > len(added) - lost + 20
-                or any(self.next(period) == self.start for period in extended)
-                or any(kind == "listed twice" for kind, _, _ in self.differences(listing))):
-            return True
-        if not self.is_paused:
-            return bool(added.keys() - self.entries.keys() or self.new_voids(listing))
-        unused = self.unlisted(listing, "issued")
-        lacking = len(unused + (self.unlisted(listing, "void") if listing.voids is None else []))
-        known = sum(entry.state != "lost" for entry in self.entries.values())
-        last = dict(sorted(place for place, each in self.entries.items() if each.state == "issued"))
-        return (not listing.lines or lacking > 2 or lacking > known / 3
-                or any(place in unused and place[0] not in extended for place in last.items()))
+        extended_periods = {number.period for number in added}
+        reasons = {
+            "too many numbers would be lost": lost > 1_000 or lost > len(added) - lost + 20,
+            "it would begin a period": any(self.next(each) == self.start
+                                           for each in extended_periods),
+            "it has a number twice": any(each.kind == "listed twice"
+                                         for each in self.differences(documents))}
+        if self.is_paused:
+            unused = self.unlisted(documents, "issued")
+            voids = [] if documents.has_state_column else self.unlisted(documents, "void")
+            lacking = len(unused) + len(voids)
+            known = sum(entry.state != "lost" for entry in self.entries.values())
+            last = last_by_period(each for each in self.entries if self.state(each) == "issued")
+            reasons |= {
+                "it is empty": not documents.lines,
+                "it lacks too many known numbers": lacking > 2 or lacking > known / 3,
+                "it lacks the last number of a period, and adds none": any(
+                    Number(period, value) in unused and period not in extended_periods
+                    for period, value in last.items())}
+        else:
+            reasons["it would extend or void in a series that is not paused"] = (
+                added.keys() - self.entries.keys() or self.new_voids(documents))
+        return [reason for reason, applies in reasons.items() if applies]
+
+    def resume(self, documents, now_s):
+        added, voids = self.additions(documents), self.new_voids(documents)
+        self.entries |= {number: Entry(reference, now_s) for number, reference in added.items()}
+        for number in voids:
+            self.entries[number].voided_s = now_s
+        self.is_paused = False
+
+
+def last_by_period(numbers):
+    return {number.period: number.value for number in sorted(numbers)}

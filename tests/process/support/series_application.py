@@ -38,6 +38,7 @@ class Application:
             self.declare(node, series)
             numbers = self.documents[series]
             numbers[f"r{len(numbers)}"] = ""
+            # All drafts ask for a number. So does one random document, which must keep its own.
             earlier = self.random.choice(list(numbers))
             for reference in [each for each in numbers if not numbers[each] or each == earlier]:
                 drafts += not self._take(node, series, reference)
@@ -47,10 +48,11 @@ class Application:
         return drafts
 
     def _take(self, node, series, reference):
+        """Returns False if the series is paused."""
         numbers = self.documents[series]
         response = _put(node, f"/series/{series}/refs/{reference}")
-        assert response.status in (200, 503, 410 if (series, reference) in self.voids else 200), \
-            response
+        is_void = (series, reference) in self.voids
+        assert response.status in (200, 503) or (is_void and response.status == 410), response
         if response.status == 200:
             assert numbers[reference] in ("", response.text), f"{series} {reference}: {response}"
             assert numbers[reference] or response.text not in numbers.values(), \
@@ -59,6 +61,7 @@ class Application:
         return response.status != 503
 
     def export(self, *names):
+        """Returns the list of documents of these series, or of all series, as CSV."""
         lines = ["series,reference,number,state,reason"]
         for series in names or self.documents:
             for reference, number in self.documents[series].items():

@@ -37,6 +37,11 @@ class Shim:  # pylint: disable=too-few-public-methods
         node.under = ["env", f"LD_PRELOAD={LIBRARY}", f"TICKETD_SHIM_DIRECTORY={self.directory}",
                       f"TICKETD_SHIM_DATA={node.directory}"]
 
+    def stop_wall_clock(self, time_s):
+        """Makes the node's wall clock show this time from now on."""
+        true_ns, shown_ns, rate_ppm = time.time_ns(), time_s * 10**9, 1  # a rate of 0 means unset
+        self.control.real[:3] = [true_ns, shown_ns, rate_ppm]
+
 
 class Clock(Shim):
     """Controls a node's monotonic clock. Create it before starting the node. By default, it runs

@@ -13,8 +13,9 @@ COMMAND = (r"(?<!a )ticketd (start|join|leave|remove|drop|recover|restore|backup
 NO_MESSAGES = (r"^(build|tests|bench|jepsen|third_party)/|"
                r"/(command_table|option_table|man_pages|completions|package_files)\.")
 
-# Pairs of a source and a command, such as ("commands_leave", "drop").
-claimed = set()
+# What all uses of @follows declare: pairs of a source file's name and a command in its messages,
+# such as ("commands_leave", "drop").
+declared = set()
 _followed = []
 
 
@@ -31,13 +32,14 @@ def in_sources():
 
 
 def pairs(commands):
+    """Turns {"verify": "drop, join"} into {("verify", "drop"), ("verify", "join")}."""
     return {(source, each) for source, names in commands.items() for each in names.split(", ")}
 
 
 def follows(**commands):
-    """Declares the commands, by source and separated by commas, that a test takes from messages.
-    The test fails unless it runs them."""
-    claimed.update(pairs(commands))
+    """Declares the commands that a test takes from messages. Each keyword is the name of a source
+    file, and its value lists the commands. The test fails unless it runs them."""
+    declared.update(pairs(commands))
 
     def decorate(test):
         @functools.wraps(test)
@@ -53,6 +55,7 @@ def follows(**commands):
 def _shell(message, beginning, node, placeholders):
     """Returns the words that run the first command of `message` with this beginning."""
     start = re.escape(f"ticketd {beginning}")
+    # The command is in backticks or parentheses, or ends a line after an indent or a colon.
     found = re.search(rf"`({start}[^`]*)`|\(({start}[^)]*)\)|(?:^  |: )({start}.*)", message, re.M)
     assert found, f"no `ticketd {beginning}` in: {message}"
     line = found[found.lastindex]
@@ -66,8 +69,9 @@ def _shell(message, beginning, node, placeholders):
 
 
 def follow(message, beginning, node=None, cwd="/", **placeholders):
-    """Runs the command at a terminal, and answers a question with yes. With `node`, the environment
-    has its path and its ports, as on its own machine. HOST_PORT replaces HOST:PORT."""
+    """Runs the message's command that begins with `ticketd BEGINNING`, at a terminal, and answers a
+    question with yes. With `node`, the environment has its path and its ports, as on its own
+    machine. FILE="a" replaces the word FILE in the command, and HOST_PORT replaces HOST:PORT."""
     keyboard, terminal = os.openpty()
     try:
         os.write(keyboard, b"y\n")
