@@ -1,25 +1,30 @@
 #!/usr/bin/python3
-"""Random users send random operations through every protocol to a leader and a follower. All
-replies, lists, totals and counts of requests must be those of the models in support/models."""
+"""Compares the HTTP API, the Redis protocol and the command line with models of the services.
+
+What happens: users with random permissions send random requests, some of them invalid, to a leader
+and a follower. Between rounds, the leader changes or the follower restarts.
+What must hold: each reply, and the totals in /metrics and /status, are what the models predict.
+To add a case: add a request to an @operation in support/models/, or add an operation."""
 
 import inspect
 import json
 import re
 from collections import namedtuple
 
-from support.model_client import COMMAND, HTTP, REDIS, Doors, Step, door_of
 from support.harness import SLOWDOWN, ProcessTest, main, scaled, seeded_random, wait_until
-from support.models import FORBIDDEN, INVALID, NOT_UTF8, QUEUED
+from support.model_client import ModelClient, Step
+from support.models import ANYTHING, FORBIDDEN, INVALID, NOT_UTF8, QUEUED, Cli, Http, Redis
 from support.models.locks import Locks
 from support.models.sequences import Sequences
 from support.models.series import Series
 from support.users import Users, reload
 
+# The permissions that can be limited to some names.
 NAMED_PERMISSIONS = ("take", "read", "advance", "delete", "lock")
 
 
 class User(namedtuple("User", "name patterns")):
-    """`patterns` has the names and the prefixes for each permission."""
+    """`patterns` maps each permission to the names, and prefixes such as "a*", that it covers."""
 
     def may(self, permission, name, is_prefix=False):
         return any(name.startswith(pattern[:-1]) if pattern.endswith("*")
@@ -32,30 +37,58 @@ class User(namedtuple("User", "name patterns")):
 
 ROOT = User("root", dict.fromkeys(NAMED_PERMISSIONS, ("*",)))
 
+# An operation of a model, and one of its requests. `is_invalid` is true if an argument is invalid.
+Call = namedtuple("Call", "model operation request arguments is_invalid")
 
-class EveryDoor(ProcessTest):  # pylint: disable=too-many-instance-attributes
-    # Each episode has its own names and access rules.
-    EPISODES, STEPS = 8, 400
+
+def predict(user, call):
+    """Applies the call to its model, and returns a Step with the prediction."""
+    operation, arguments = call.operation, call.arguments
+    names = [arguments[each] for each in ("name", "other") if arguments.get(each)]
+    if not operation.permission:
+        is_allowed = True
+    elif names:
+        is_allowed = all(user.may(operation.permission, name) for name in names)
+    else:
+        is_allowed = user.may(operation.permission, arguments["prefix"] or "", is_prefix=True)
+    if call.is_invalid:
+        outcome, replies = INVALID, {}
+    elif not is_allowed:
+        outcome, replies = FORBIDDEN, {}
+    else:
+        outcome, replies = operation(call.model, user, **arguments)
+    # The permission is checked before the node reads that a request wants to wait.
+    is_refused_wait = operation.metric == "lock_wait" and outcome == FORBIDDEN
+    metric = "lock" if is_refused_wait else operation.metric
+    return Step(call.request, arguments, metric, outcome, replies)
+
+
+class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attributes
+    ROUNDS, ACTIONS_PER_ROUND = 8, 400
 
     def setUp(self):
         self.random = seeded_random()
         self.cluster = self.new_cluster()
         self.access = Users(self.cluster.directory / "access", root="admin", ann="read", bob="read")
         self.cluster.options += [
-            "--access", self.access.file, "--redis-counters", "n*", "--allow-delete",
-            "--redirect", "proxy", "--redis-forward", "--durability", "low",
-            "--election-timeout", 2000 * SLOWDOWN, "--heartbeat", 20, "--request-timeout", "15s"]
+            "--access", self.access.file, "--allow-delete",
+            "--redis-counters", "n*",  # Redis keys that begin with n are counters, others are locks
+            "--redirect", "proxy", "--redis-forward",  # the follower answers, and never redirects
+            "--durability", "low", "--heartbeat", 20,  # for speed
+            "--election-timeout", 2000 * SLOWDOWN, "--request-timeout", "15s"]
         self.cluster.begin(2, redis=True)
-        self.doors = {node: self.connect(node) for node in self.cluster.running}
+        self.clients = {node: self.connect(node) for node in self.cluster.running}
         self.sequences, self.series, self.locks = Sequences(), Series(), Locks()
-        self.stems, self.users = {}, []
+        self.stems = {}  # by model: the beginning of all its names in this round
+        self.users = []
 
     def connect(self, node):
-        doors = Doors(node, self.access.secrets, self.random)
-        self.addCleanup(doors.close)
-        return doors
+        client = ModelClient(node, self.access.secrets, self.random)
+        self.addCleanup(client.close)
+        return client
 
-    def begin_episode(self, number):
+    def begin_round(self, number):
+        """Chooses new names and new permissions."""
         # A sequence and a series with the same name are unrelated.
         self.stems = {self.sequences: f"n{number:02}", self.series: f"n{number:02}",
                       self.locks: f"l{number:02}"}
@@ -67,151 +100,136 @@ class EveryDoor(ProcessTest):  # pylint: disable=too-many-instance-attributes
         self.users = [ROOT, *(User(name, {each: patterns(each) for each in NAMED_PERMISSIONS})
                               for name in ("ann", "bob"))]
         self.access.write(root="admin", **{user.name: user.grants() for user in self.users[1:]})
-        reload(self.access.file, *self.doors)
+        reload(self.access.file, *self.clients)
 
     # --- Random operations ------------------------------------------------------------------------
 
-    def draw(self, model, door, user):
-        """Returns an operation, a way to ask for it, and arguments. One of them may be invalid."""
-        method, (template, part) = self.random.choice([
-            (method, way) for method in vars(type(model)).values()
-            for way in getattr(method, "ways", ()) if door_of(way[0]) == door])
-        arguments = dict.fromkeys(list(inspect.signature(method).parameters)[2:])
-        invalid = {}
-        for field in (each for each in arguments if f"{{{each}}}" in template):
-            good, bad = model.words(self.stems[model], arguments)[field]
-            is_optional = f"={{{field}}}" in template
-            arguments[field] = self.random.choice(
-                [value for value in good if is_optional or value is not None])
-            if door == COMMAND and model is self.sequences:  # commands accept any bytes as a key
-                bad = [value for value in bad if NOT_UTF8 not in str(value)]
-            if door == COMMAND and model is self.locks:  # for `unlock`, 0 is just a wrong number
-                bad = [value for value in bad if value != 0]
-            if bad:
-                invalid[field] = self.random.choice(bad)
-        is_invalid = bool(invalid) and user is ROOT and self.random.random() < 0.15
+    def random_call(self, model, protocol, user):
+        """Returns a random Call. Sometimes, one of root's arguments is invalid."""
+        operation, request = self.random.choice([  # among the methods that have @operation
+            (method, request) for method in vars(type(model)).values()
+            for request in getattr(method, "requests", ()) if isinstance(request, protocol)])
+        _model, _user, *names = inspect.signature(operation).parameters
+        arguments, invalid_arguments = dict.fromkeys(names), {}
+        for name in filter(request.uses, names):
+            valid, invalid = model.argument_values(self.stems[model], arguments)[name]
+            arguments[name] = self.random.choice(
+                [value for value in valid if request.is_optional(name) or value is not None])
+            if protocol is Cli and model is self.sequences:  # commands accept any bytes as a key
+                invalid = [value for value in invalid if NOT_UTF8 not in str(value)]
+            if protocol is Cli and model is self.locks:  # for `unlock`, 0 is just a wrong number
+                invalid = [value for value in invalid if value != 0]
+            if invalid:
+                invalid_arguments[name] = self.random.choice(invalid)
+        is_invalid = bool(invalid_arguments) and user is ROOT and self.random.random() < 0.15
         if is_invalid:
-            arguments.update([self.random.choice(list(invalid.items()))])
-        return model, method, template, part, arguments, is_invalid
+            arguments.update([self.random.choice(list(invalid_arguments.items()))])
+        return Call(model, operation, request, arguments, is_invalid)
 
-    @staticmethod
-    def predict(user, drawn):
-        model, method, template, part, arguments, is_invalid = drawn
-        subjects = [(arguments[each], False) for each in ("name", "other") if arguments.get(each)]
-        if is_invalid:
-            verdict, result = INVALID, {}
-        elif method.needs and not all(user.may(method.needs, *subject) for subject
-                                      in subjects or [(arguments["prefix"] or "", True)]):
-            verdict, result = FORBIDDEN, {}
-        else:
-            verdict, result = method(model, user, **arguments)
-        # The permission is checked before the node reads that a request wants to wait.
-        is_refused_wait = method.counted == "lock_wait" and verdict == FORBIDDEN
-        counted = "lock" if is_refused_wait else method.counted
-        return Step(counted, template, part, arguments, verdict, result)
-
-    def act(self):
-        doors = self.random.choice(list(self.doors.values()))
+    def random_action(self):
+        """Sends one request, or one Redis pipeline, and checks the replies."""
+        client = self.random.choice(list(self.clients.values()))
         user = self.random.choice([ROOT, *self.users])
-        door, = self.random.choices((HTTP, REDIS, COMMAND), (65, 28, 7))
+        protocol, = self.random.choices((Http, Redis, Cli), weights=(65, 28, 7))
         models = (self.sequences, self.series, self.series, self.locks)
-        drawn = self.draw(self.random.choice(models), door, user)
-        steps = [self.predict(user, drawn)]
-        # A waiter must get its answer before the next command can take the lock from it.
-        while door == REDIS and self.random.random() < 0.7 and not any(
-                each.has_answers() for each in self.doors.values()):
+        call = self.random_call(self.random.choice(models), protocol, user)
+        steps = [predict(user, call)]
+        # A pipeline ends when the model grants a lock to a waiter. Otherwise the next command could
+        # take the lock away before the waiter has its answer.
+        while protocol is Redis and self.random.random() < 0.7 and not any(
+                each.has_granted_waiter() for each in self.clients.values()):
             if self.random.random() < 0.7:  # otherwise the command is repeated
-                drawn = self.draw(self.random.choice((drawn[0], self.random.choice(models))), door,
-                                  user)
-            steps.append(self.predict(user, drawn))
-        with self.noting(f"{user} at node {doors.node.id}, {[each.template for each in steps]}"):
-            if door == REDIS:
-                doors.ask_redis(user.name, steps)
+                model = self.random.choice((call.model, self.random.choice(models)))
+                call = self.random_call(model, protocol, user)
+            steps.append(predict(user, call))
+        with self.noting(f"{user} at node {client.node.id}, {[each.request for each in steps]}"):
+            if protocol is Redis:
+                client.ask_redis(user.name, steps)
             else:
-                (doors.ask_http if door == HTTP else doors.ask_command)(user.name, steps[0])
-            if steps[0].verdict == QUEUED:
-                self.wait_totals(doors)
-            self.settle(doors)
-            doors.check_counts()
+                (client.ask_http if protocol is Http else client.ask_cli)(user.name, steps[0])
+            if steps[0].outcome == QUEUED:
+                self.wait_totals(client)
+            self.check_new_holders(client)
+            client.check_counts()
 
-    def settle(self, doors):
-        """Collects the answers to waiters, and learns the numbers of new holders."""
-        for each in self.doors.values():
+    def check_new_holders(self, client):
+        """Checks the answers to waiters, and learns the fencing numbers of new holders."""
+        for each in self.clients.values():
             each.check_waiters()
         for name, holder in self.locks.holders.items():
-            if holder.number.value is None:
-                self.ask_for_lock(doors, Locks.show, name=name)
+            if holder.number.value is None:  # checking the reply sets it: see Learned
+                self.call_locks_as_root(client, Locks.show, name=name)
 
-    def ask_for_lock(self, doors, method, **arguments):
-        """Asks as root, in the first way of the operation."""
-        drawn = self.locks, method, *method.ways[0], arguments, False
-        doors.ask_http(ROOT.name, self.predict(ROOT, drawn))
+    def call_locks_as_root(self, client, operation, **arguments):
+        call = Call(self.locks, operation, operation.requests[0], arguments, is_invalid=False)
+        client.ask_http(ROOT.name, predict(ROOT, call))
 
     # --- Totals -----------------------------------------------------------------------------------
 
     @staticmethod
-    def metrics(doors, *names):
-        text = doors.get("/metrics")
+    def metrics(client, *names):
+        text = client.get("/metrics")
         return {name: int(re.search(rf"\nticketd_{re.escape(name)} (\d+)", text)[1])
                 for name in names}
 
-    def wait_totals(self, doors):
+    def wait_totals(self, client):
         totals = {**self.sequences.totals(), **self.series.totals(), **self.locks.totals()}
-        wait_until(lambda: self.metrics(doors, *totals) == totals,
-                   lambda: f"{totals} instead of {self.metrics(doors, *totals)}", 5)
+        wait_until(lambda: self.metrics(client, *totals) == totals,
+                   lambda: f"{totals} instead of {self.metrics(client, *totals)}", 5)
         return totals
 
-    def check_status(self, doors):
-        totals = self.wait_totals(doors)
-        views = [self.locks.view(name) for name in sorted(self.locks.holders)[:20]]
+    def check_status(self, client):
+        totals = self.wait_totals(client)
         expected = {
             "sequences": totals["sequences"], "keys": totals["idempotency_keys"],
             "locks": {"held": totals["locks_held"], "waiting": totals["lock_waiters"], "first": [
-                {**view, "held": True, "since": None} for view in views]},
-            "series": {"declared": totals["series"], "paused": 0, "full_at": None,
+                {**self.locks.as_json(name), "since": ANYTHING}  # the status rounds it to seconds
+                for name in sorted(self.locks.holders)[:20]]},
+            "series": {"declared": totals["series"], "paused": 0,
+                       "full_at": ANYTHING,  # an estimate of when the database is full
                        **{state: totals[f'series_numbers{{state="{state}"}}']
                           for state in ("issued", "void", "lost")}}}
-        status = json.loads(doors.get("/status"))
-        status["series"]["full_at"] = None
+        status = json.loads(client.get("/status"))
         for lock in status["locks"]["first"]:
-            lock.update(held=True, since=None)
+            lock["held"] = True  # the status lists only held locks, so it has no such field
         self.assertEqual(expected, {field: status[field] for field in expected})
 
     def check_all_nodes(self):
         self.cluster.wait_equal()
-        for doors in self.doors.values():
-            self.check_status(doors)
-            doors.check_counts()
+        for client in self.clients.values():
+            self.check_status(client)
+            client.check_counts()
 
-    def growth(self):
-        """Returns by how much the counters of the nodes are ahead of the models."""
-        counters = [self.metrics(doors, "tickets_total", "locks_granted_total",
-                                 "locks_expired_total") for doors in self.doors.values()]
-        return (sum(each["tickets_total"] for each in counters) - self.sequences.issued,
+    def counter_offsets(self):
+        """Returns the differences between the nodes' counters and the models'. A restart resets a
+        node's counters, so the differences are constant only within a round."""
+        counters = [self.metrics(client, "tickets_total", "locks_granted_total",
+                                 "locks_expired_total") for client in self.clients.values()]
+        return (sum(each["tickets_total"] for each in counters) - self.sequences.tickets_issued,
                 [(each["locks_granted_total"] - len(self.locks.numbers),
                   each["locks_expired_total"]) for each in counters])
 
     def restart_follower(self):
         follower, = self.cluster.followers()
-        leader = self.doors[self.cluster.leader()]
-        for _, step in list(self.doors[follower].waiting):
-            self.ask_for_lock(leader, Locks.leave, name=step.arguments["name"],
-                              owner=step.arguments["waiter"])
-        self.settle(leader)
-        self.doors[follower].close()
+        leader = self.clients[self.cluster.leader()]
+        for _, step in list(self.clients[follower].waiting):
+            self.call_locks_as_root(leader, Locks.leave_queue, name=step.arguments["name"],
+                                    owner=step.arguments["waiter"])
+        self.check_new_holders(leader)
+        self.clients[follower].close()
         self.assertEqual(0, follower.stop())
-        self.doors[follower] = self.connect(follower.rejoin())
+        self.clients[follower] = self.connect(follower.rejoin())
 
     def test_every_protocol_gives_the_results_of_the_models(self):
-        for episode in range(scaled(self.EPISODES, at_least=3)):
-            self.begin_episode(episode)
+        for number in range(scaled(self.ROUNDS, at_least=3)):
+            self.begin_round(number)
             self.check_all_nodes()
-            before = self.growth()
-            for _ in range(self.STEPS):
-                self.act()
+            before = self.counter_offsets()
+            for _ in range(self.ACTIONS_PER_ROUND):
+                self.random_action()
             self.check_all_nodes()
-            self.assertEqual(before, self.growth())
-            if episode % 2:
+            self.assertEqual(before, self.counter_offsets())
+            if number % 2:
                 self.cluster.lead(*self.cluster.followers())
             else:
                 self.restart_follower()

@@ -1,5 +1,11 @@
 #!/usr/bin/python3
-"""No matter what one client does, the other clients of the cluster are still served correctly."""
+"""Checks that no client can disturb the other clients of a cluster.
+
+What happens: one client leaves, crashes or sends nonsense. Meanwhile others watch znodes, wait for
+a lock, or have sent half a request (WaitingClient in support/waiting_clients.py).
+What must hold: each of them gets exactly what it waited for, and no connection, watch or wait is
+left in the metrics.
+To add a case: add a case_ method to DisruptiveClient."""
 
 import contextlib
 import re
@@ -8,15 +14,25 @@ import struct
 
 from support import http_client
 from support import redis_client
-from support.waiting_clients import (ADD_WATCH, CHILD, CLOSE, CREATE, EPHEMERAL, EXISTS,
-                                     GET_CHILDREN, LOCK, LONG_MS, PARENT, Bystander, Session, Stage)
 from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.http_client import request_bytes
-from support.zookeeper_wire import buf, create, flag, i32, serves
+from support.protocol_clients import ADD_WATCH, CLOSE, CREATE, REMOVE_WATCHES
+from support.waiting_clients import (CHILD, EPHEMERAL, LOCK, LONG_MS, PARENT, PERSISTENT, RECURSIVE,
+                                     SEQUENTIAL, LockHolder, Session, WaitingClient)
+from support.zookeeper_wire import buf, create, i32, serves
 
-REMOVE_WATCHES = 18
+CHILD_WATCHES, DATA_WATCHES, ALL_WATCHES = 1, 2, 3  # what REMOVE_WATCHES removes
 # The metrics that must return to their first values when all clients have left.
 COUNTS = r"(?m)^ticketd_(?:connections|tree_watches|lock_waiters|requests_waiting)\b.*"
+
+
+def counts(node):
+    with http_client.Connection(node.http_endpoint) as connection:
+        return re.findall(COUNTS, connection.request("GET", "/metrics").text)
+
+
+def wait_for_counts(node, expected):
+    wait_until(lambda: counts(node) == expected, lambda: f"{expected} instead of {counts(node)}")
 
 
 def reset(connection):
@@ -25,23 +41,22 @@ def reset(connection):
     connection.close()
 
 
-class Neighbor:
-    """A client that might disturb the bystanders. Each case_ method is one scenario. The test adds
-    bystanders at each `yield`, so some connect before this client and some after it."""
+class DisruptiveClient:
+    """Each case_ method is one scenario. At its `yield`, the test connects waiting clients, so that
+    they arrive in the middle of the scenario. Others may have arrived before it."""
 
-    def __init__(self, cluster, node, stage, random):
-        self.cluster, self.node, self.stage, self.random = cluster, node, stage, random
+    def __init__(self, cluster, node, holder, random):
+        self.cluster, self.node, self.holder, self.random = cluster, node, holder, random
 
     def watcher(self):
         session = Session(self.node)
-        session.call(EXISTS, buf(CHILD) + flag(True), code=-101)
-        session.call(GET_CHILDREN, buf(PARENT) + flag(True))
-        session.call(ADD_WATCH, buf(PARENT) + i32(self.random.randrange(2)))
+        session.set_one_time_watches()
+        session.call(ADD_WATCH, buf(PARENT) + i32(self.random.choice((PERSISTENT, RECURSIVE))))
         return contextlib.closing(session)
 
     def case_closes_its_session(self):
         with self.watcher() as session:
-            session.call(CREATE, create("/neighbor-", flags=EPHEMERAL | 2))
+            session.call(CREATE, create("/neighbor-", flags=EPHEMERAL | SEQUENTIAL))
             yield
             session.call(CLOSE)
 
@@ -53,7 +68,8 @@ class Neighbor:
     def case_removes_its_watches(self):
         with self.watcher() as session:
             yield
-            for path, kind in ((PARENT, 1), (PARENT, 3), (CHILD, 2)):
+            for path, kind in ((PARENT, CHILD_WATCHES), (PARENT, ALL_WATCHES),
+                               (CHILD, DATA_WATCHES)):
                 session.call(REMOVE_WATCHES, buf(path) + i32(kind))
 
     def case_moves_its_session(self):
@@ -70,14 +86,14 @@ class Neighbor:
     def case_stops_waiting_for_the_next_holder(self):
         with http_client.Connection(self.node.http_endpoint) as connection:
             connection.send(request_bytes(
-                "GET", f"{LOCK}?number={self.stage.number}&wait_ms={LONG_MS}"))
+                "GET", f"{LOCK}?number={self.holder.number}&wait_ms={LONG_MS}"))
             yield
 
-    def case_waits_in_vain(self):
+    def case_waits_until_its_timeout(self):
         yield
         with http_client.Connection(self.node.http_endpoint) as connection:
             connection.post(f"{LOCK}?owner=n&ttl_ms=50&wait_ms=1")
-            connection.request("GET", f"{LOCK}?number={self.stage.number}&wait_ms=1")
+            connection.request("GET", f"{LOCK}?number={self.holder.number}&wait_ms=1")
 
     def case_changes_the_state_of_its_redis_connection(self):
         with socket.create_connection((self.node.host, self.node.redis_port)) as connection:
@@ -96,7 +112,7 @@ class Neighbor:
             reset(connection)
         session = Session(self.node)
         for _ in range(50):
-            session.ask(CREATE, create("/neighbor-", flags=EPHEMERAL | 2))
+            session.ask(CREATE, create("/neighbor-", flags=EPHEMERAL | SEQUENTIAL))
         reset(session.socket)
 
     def case_sends_nonsense(self):
@@ -113,57 +129,51 @@ class Neighbor:
         self.cluster.lead(leader)
 
 
-class Bystanders(ProcessTest):
+class ClientIsolation(ProcessTest):
     def setUp(self):
         self.random = seeded_random()
         self.cluster = self.new_cluster(3, "--election-timeout", 3000, redis=True, zookeeper=True)
         wait_until(lambda: all(serves((node.host, node.zookeeper_port))
                                for node in self.cluster.running), "all nodes to serve")
         self.nodes = self.cluster[1], self.cluster[2]  # the leader and a follower
-        self.stage = self.enterContext(Stage(self.cluster[1]))
-        self.cases = [(name, node) for name in vars(Neighbor) if name.startswith("case_")
+        self.holder = self.enterContext(LockHolder(self.cluster[1]))
+        self.cases = [(name, node) for name in vars(DisruptiveClient) if name.startswith("case_")
                       for node in self.nodes]
         self.random.shuffle(self.cases)
 
-    def await_counts(self, node, expected):
-        def counts():
-            with http_client.Connection(node.http_endpoint) as connection:
-                return re.findall(COUNTS, connection.request("GET", "/metrics").text)
-        expected = expected or counts()
-        wait_until(lambda: counts() == expected, lambda: f"{expected} instead of {counts()}")
-        return expected
+    def scenario(self, name, node):
+        return getattr(DisruptiveClient(self.cluster, node, self.holder, self.random), name)()
 
-    def test_a_single_bystander_is_served_during_and_after_the_visit_of_another_client(self):
-        # In a crowd, a count that is off by one never reaches zero.
-        empty = {node: self.await_counts(node, None) for node in self.nodes}
+    def add_waiting_client(self, stack, node):
+        client = stack.enter_context(WaitingClient(node, self.random))
+        client.begin(self.holder.number)
+        return client
+
+    def test_a_single_client_is_served_during_and_after_a_disruption(self):
+        # A count that is off by one reaches zero too early only if there is a single client.
+        idle = {node: counts(node) for node in self.nodes}
         for name, node in self.cases:
             with self.noting(f"{name} at node {node.id}"):
                 with contextlib.ExitStack() as stack:
-                    def arrive(stack=stack, node=node):
-                        bystander = stack.enter_context(Bystander(node, self.random))
-                        bystander.begin(self.stage.number)
-                        return bystander
-                    only = arrive() if self.random.random() < 0.5 else None
-                    for _ in getattr(Neighbor(self.cluster, node, self.stage, self.random), name)():
-                        only = only or arrive()
-                    self.stage.check([only])
-                    only.begin(self.stage.number)
-                    self.stage.check([only])
-                self.await_counts(node, empty[node])
+                    comes_first = self.random.random() < 0.5
+                    client = self.add_waiting_client(stack, node) if comes_first else None
+                    for _ in self.scenario(name, node):
+                        client = client or self.add_waiting_client(stack, node)
+                    self.holder.release_and_check([client])
+                    client.begin(self.holder.number)
+                    self.holder.release_and_check([client])
+                wait_for_counts(node, idle[node])
 
-    def test_a_misbehaving_client_does_not_disturb_a_crowd(self):
-        random, cluster, nodes, stage = self.random, self.cluster, self.nodes, self.stage
-        old = [self.enterContext(Bystander(node, random)) for node in nodes]
+    def test_a_crowd_of_clients_is_served_during_a_disruption(self):
+        old = [self.enterContext(WaitingClient(node, self.random)) for node in self.nodes]
         for name, node in self.cases:
             with self.noting(f"{name} at node {node.id}"), contextlib.ExitStack() as stack:
                 for each in old:
-                    each.begin(stage.number)
-                young = []
-                for _ in getattr(Neighbor(cluster, node, stage, random), name)():
-                    for place in nodes:
-                        young.append(stack.enter_context(Bystander(place, random)))
-                        young[-1].begin(stage.number)
-                stage.check(old + young)
+                    each.begin(self.holder.number)
+                new = []
+                for _ in self.scenario(name, node):
+                    new += [self.add_waiting_client(stack, each) for each in self.nodes]
+                self.holder.release_and_check(old + new)
 
 
 if __name__ == "__main__":

@@ -1,30 +1,36 @@
 #!/usr/bin/python3
-"""Applies administrative changes to one long-lived cluster in random order. Each change is made
-twice. After each change, all kinds of clients try their credentials at every port."""
+"""Checks that exactly the right credentials work while administrators change a running cluster.
+
+What happens: keys, certificates, tokens, permissions, files, host names and members change in
+random order, each twice. After each change, clients try current and old credentials at every port.
+What must hold: current credentials are served at every node, and old ones are refused.
+To add a case: add a step_ method to SecuredCluster, or a credential to AccessChecker.probes()."""
 
 import contextlib
 import functools
 import re
 import signal
 import ssl
-from typing import NamedTuple
+from typing import Callable, NamedTuple
 
 from support import isolation
 from support.certificates import NAMES, Authority, Certificate
-from support.protocol_clients import Http, Redis, ZooKeeper
 from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.http_client import request_bytes
 from support.node import ticketd
+from support.protocol_clients import EXISTS, Http, Redis, ZooKeeper
 from support.redis_client import request
 from support.slow_link import SlowLink
 from support.users import Users, replace
-from support.zookeeper_wire import buf, flag, i32
+from support.zookeeper_wire import buf, flag
 
 # Members are known by host names, if this machine allows private namespaces to define them in.
-NO_NAMES = isolation.enter_namespaces(network=True, mounts=True)
+NO_NAMESPACES = isolation.enter_namespaces(network=True, mounts=True)
 HOSTS = f"{NAMES},DNS:host1,DNS:host2,DNS:host3"
 
+SERVED, REFUSED = True, False
 EVERYTHING = "take lock tree"
+# `ticketd status --check` says this when all members have the same cluster keys.
 SAFE = r"on all members, with (.*); the next step is safe"
 
 
@@ -34,31 +40,37 @@ class Credential(NamedTuple):
     token: str = ""
 
 
-def reads(conversation, credential, is_new):
-    """Returns True if the node answers a read that needs the leader."""
+class Probe(NamedTuple):
+    name: str
+    expected: bool  # SERVED or REFUSED
+    attempt: Callable  # returns what happened
+
+
+def can_read(client, credential, is_new):
+    """Returns True if the node answers a read that needs the leader. Logs in first if the
+    connection `is_new`."""
     _, user, token = credential
-    if isinstance(conversation, Http):
+    if isinstance(client, Http):
         headers = [f"Authorization: Bearer {token}"] if token else []
-        return b"is free" in conversation.ask(request_bytes("GET", "/lock/free", headers))
-    if isinstance(conversation, Redis):
+        return b"is free" in client.ask(request_bytes("GET", "/lock/free", headers))
+    if isinstance(client, Redis):
         if is_new and token:
-            conversation.ask(request("AUTH", user, token))
-        return conversation.ask(request("EXISTS", "free")) == b":0\r\n"
+            client.ask(request("AUTH", user, token))
+        return client.ask(request("EXISTS", "free")) == b":0\r\n"
     if is_new:
-        conversation.greet()
+        client.open_session()
     if is_new and token:
-        conversation.ask(ZooKeeper.frame(100, i32(0) + buf("digest") + buf(f"{user}:{token}")))
-    return ZooKeeper.code_in(conversation.ask(ZooKeeper.frame(3, buf("/") + flag(False)))) == 0
+        client.ask(ZooKeeper.auth_request(user, token))
+    return ZooKeeper.code_in(client.ask(ZooKeeper.frame(EXISTS, buf("/") + flag(False)))) == 0
 
 
-class Site:  # pylint: disable=too-many-instance-attributes
-    """A cluster with all security features enabled. Each step_ method is a generator that makes one
-    administrative change. It yields at each point where the cluster can be checked against this
-    object's fields."""
+class SecuredCluster:  # pylint: disable=too-many-instance-attributes
+    """A cluster with all security features enabled. Each step_ method makes one administrative
+    change. At each `yield`, the test checks that the credentials in this object's fields work."""
 
     def __init__(self, cluster, random):
         self.cluster, self.random, self.directory = cluster, random, cluster.directory
-        self.serial, self.folder = 0, "a"
+        self.file_count, self.folder = 0, "a"
         self.allows_plain, self.allows_guest = False, True
         self.users = Users(self.directory / "unused", web=EVERYTHING, guest=EVERYTHING)
         self.old_token = self.users.secrets["web"]
@@ -72,9 +84,9 @@ class Site:  # pylint: disable=too-many-instance-attributes
             node = cluster.add(node_id, "--config", self.directory / "conf", redis=True,
                                zookeeper=True)
             node.security = ["--cluster-key", self.directory / "keys"]
-            if not NO_NAMES:
+            if not NO_NAMESPACES:
                 node.options += ["--advertise-peer", f"host{node_id}:{node.raft_port}"]
-        if not NO_NAMES:
+        if not NO_NAMESPACES:
             self.name_hosts()
             isolation.mount_file(self.directory / "hosts", "/etc/hosts")
         cluster[1].start()
@@ -82,8 +94,8 @@ class Site:  # pylint: disable=too-many-instance-attributes
             cluster[node_id].join(cluster[1])
 
     def new_name(self):
-        self.serial += 1
-        return f"n{self.serial}"
+        self.file_count += 1
+        return f"n{self.file_count}"
 
     def new_authority(self):
         """Replaces the client CA, and returns a client certificate issued by the new CA."""
@@ -186,22 +198,23 @@ class Site:  # pylint: disable=too-many-instance-attributes
         other = self.cluster[node.id % 3 + 1]
         wait_until(lambda: other.ticketd("remove", node.id).code == 0 or not node.running,
                    f"the removal of node {node.id}")
-        assert node.wait_exit(30) == 3
+        assert node.wait_exit(30) == 3  # the exit code of a removed node
         yield node.join(other, "--force")
 
-    def step_let_a_name_go_wrong(self):
-        if NO_NAMES:
+    def step_break_and_repair_a_host_name(self):
+        """The name first resolves to nothing, and then to a proxy for the wrong member."""
+        if NO_NAMESPACES:
             return
         for address, complaint in ((None, "cannot reach {}"), ("127.0.0.2", "{}.* refused")):
-            named, dialer, leader = self.random.sample(list(self.cluster.nodes.values()), 3)
+            named, caller, leader = self.random.sample(list(self.cluster.nodes.values()), 3)
             self.cluster.lead(leader)
             with SlowLink(("127.0.0.2", named.raft_port), (leader.host, leader.raft_port), None):
                 self.name_hosts(named, address)
-                dialer.stop()  # only new connections look up the name
-                dialer.rejoin().wait_line(complaint.format(f"member {named.id}"))
+                caller.stop()  # only new connections look up the name
+                caller.rejoin().wait_line(complaint.format(f"member {named.id}"))
                 yield
                 self.name_hosts()
-                yield self.cluster.lead(dialer)
+                yield self.cluster.lead(caller)
 
     def tls(self, client=None):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
@@ -211,87 +224,88 @@ class Site:  # pylint: disable=too-many-instance-attributes
         return context
 
 
-class Survey(contextlib.ExitStack):
+class AccessChecker(contextlib.ExitStack):
     """Checks that the cluster serves exactly the clients that have valid credentials."""
 
-    def __init__(self, site):
+    def __init__(self, secured):
         super().__init__()
-        self.site, self.kept = site, {}
+        self.secured, self.open_connections = secured, {}
 
     @staticmethod
-    def connects(node, protocol, credential):
-        with contextlib.suppress(EOFError, OSError), protocol(node, credential.tls) as conversation:
-            return reads(conversation, credential, True)
+    def try_new_connection(node, protocol, credential):
+        with contextlib.suppress(EOFError, OSError), protocol(node, credential.tls) as client:
+            return can_read(client, credential, is_new=True)
         return False
 
-    def continues(self, node, protocol, credential):
-        """Like connects(), but reuses one connection for as long as the node keeps it open."""
+    def try_open_connection(self, node, protocol, credential):
+        """Reuses one connection for as long as the node keeps it open. Losing it is neither SERVED
+        nor REFUSED."""
         try:
-            if is_new := (node, protocol) not in self.kept:
-                self.kept[node, protocol] = self.enter_context(protocol(node, credential.tls))
-            return reads(self.kept[node, protocol], credential, is_new)
+            if is_new := (node, protocol) not in self.open_connections:
+                self.open_connections[node, protocol] = self.enter_context(
+                    protocol(node, credential.tls))
+            return can_read(self.open_connections[node, protocol], credential, is_new)
         except (EOFError, OSError) as error:
-            self.kept.pop((node, protocol), None)
+            self.open_connections.pop((node, protocol), None)
             return error
 
-    def commands(self, node, *options):
-        return ticketd("next", "--peer", node.peer, *options, cwd=self.site.directory).code == 0
+    def try_command(self, node, *options):
+        return ticketd("next", "--peer", node.peer, *options, cwd=self.secured.directory).code == 0
 
-    def questions(self, node):
-        """Yields (description, should be served, function that tries it) for each kind of
-        client."""
-        site, secrets, tls = self.site, self.site.users.secrets, self.site.tls()
+    def probes(self, node):
+        """Yields a Probe for each kind of client."""
+        secured, secrets, tls = self.secured, self.secured.users.secrets, self.secured.tls()
         guest = Credential(tls, "guest", secrets["guest"])
-        for name, allowed, credential in (
-                ("a token", True, Credential(tls, "web", secrets["web"])),
-                ("the old token", False, Credential(tls, "web", site.old_token)),
-                ("a certificate", True, Credential(site.tls(site.client))),
-                ("the old certificate", False, Credential(site.tls(site.old_client))),
-                ("nothing", False, Credential(tls)),
-                ("plain text", site.allows_plain, Credential(None, "web", secrets["web"]))):
+        for name, expected, credential in (
+                ("a token", SERVED, Credential(tls, "web", secrets["web"])),
+                ("the old token", REFUSED, Credential(tls, "web", secured.old_token)),
+                ("a certificate", SERVED, Credential(secured.tls(secured.client))),
+                ("the old certificate", REFUSED, Credential(secured.tls(secured.old_client))),
+                ("nothing", REFUSED, Credential(tls)),
+                ("plain text", secured.allows_plain, Credential(None, "web", secrets["web"]))):
             for protocol in (Http, Redis, ZooKeeper):
-                yield (f"{protocol.__name__} with {name}", allowed,
-                       functools.partial(self.connects, node, protocol, credential))
+                yield Probe(f"{protocol.__name__} with {name} at node {node.id}", expected,
+                            functools.partial(self.try_new_connection, node, protocol, credential))
         for protocol in (Http, Redis, ZooKeeper):
-            yield (f"an open {protocol.__name__} connection", site.allows_guest,
-                   functools.partial(self.continues, node, protocol, guest))
-        trust = ("--tls-ca", site.certificate.file)
-        for allowed, *options in ((True, "--cluster-key", "key"),
-                                  (False, "--cluster-key", "old-key"),
-                                  (True, "--token-file", "token", *trust),
-                                  (False, "--token-file", "old-token", *trust)):
-            yield (f"a command with the {options[1]}", allowed,
-                   functools.partial(self.commands, node, *options))
+            yield Probe(f"an open {protocol.__name__} connection at node {node.id}",
+                        secured.allows_guest,
+                        functools.partial(self.try_open_connection, node, protocol, guest))
+        trust = ("--tls-ca", secured.certificate.file)
+        for expected, *options in ((SERVED, "--cluster-key", "key"),
+                                   (REFUSED, "--cluster-key", "old-key"),
+                                   (SERVED, "--token-file", "token", *trust),
+                                   (REFUSED, "--token-file", "old-token", *trust)):
+            yield Probe(f"a command with the {options[1]} at node {node.id}", expected,
+                        functools.partial(self.try_command, node, *options))
 
     def check(self):
         """Checks that each client is served or refused as expected. Retries, because nodes reload
         in the background. Refusals come last, because a node that is still starting refuses
         everyone. To save time, refusals are checked at only one member."""
-        refusing = self.site.any_node()
-        questions = [(allowed, f"{name} at node {node.id}", ask)
-                     for node in self.site.cluster.nodes.values()
-                     for name, allowed, ask in self.questions(node) if allowed or node is refusing]
-        for allowed, name, ask in sorted(questions, key=lambda each: not each[0]):
-            wait_until(lambda ask=ask, allowed=allowed: ask() is allowed,
-                       f"{name} to be {'served' if allowed else 'refused'}")
+        refusing = self.secured.any_node()
+        probes = [probe for node in self.secured.cluster.nodes.values()
+                  for probe in self.probes(node) if probe.expected is SERVED or node is refusing]
+        for probe in sorted(probes, key=lambda probe: probe.expected is REFUSED):
+            wait_until(lambda probe=probe: probe.attempt() is probe.expected,
+                       f"{probe.name} to be {'served' if probe.expected else 'refused'}")
 
 
-class Operators(ProcessTest):
+class CredentialChanges(ProcessTest):
     def test_only_authorized_clients_are_served_after_each_administrative_change(self):
         random = seeded_random()
         # Use a long election timeout. A leader refuses membership changes if a follower has been
         # silent for that long.
-        site = Site(self.new_cluster(0, "--election-timeout", 3000), random)
-        survey = self.enterContext(Survey(site))
-        survey.check()
-        steps = [name for name in vars(Site) if name.startswith("step_")] * 2
+        secured = SecuredCluster(self.new_cluster(0, "--election-timeout", 3000), random)
+        checker = self.enterContext(AccessChecker(secured))
+        checker.check()
+        steps = [name for name in vars(SecuredCluster) if name.startswith("step_")] * 2
         random.shuffle(steps)
         for done, name in enumerate(steps):
             with self.noting(f"{name}, after {done} other steps"):
-                for _ in getattr(site, name)():
-                    survey.check()
-        site.cluster.wait_voters(1, 2, 3)
-        site.cluster.wait_equal()
+                for _ in getattr(secured, name)():
+                    checker.check()
+        secured.cluster.wait_voters(1, 2, 3)
+        secured.cluster.wait_equal()
 
 
 if __name__ == "__main__":

@@ -1,7 +1,11 @@
 #!/usr/bin/python3
-"""The table of states against requests: in each degraded state, every way to ask is served or
-refused as documented, at every node, and for as long as the state lasts. The first change of a
-record takes effect exactly if it is served."""
+"""Checks which requests a degraded cluster still serves.
+
+What happens: nodes are down, a disk is nearly full, the table of idempotency keys is full, or
+series are paused. In each state, every node gets every request of support/request_table.py.
+What must hold: a request gets the documented refusal if it needs what the cluster is missing, and
+is served otherwise. A change that works only once takes effect exactly if it is served.
+To add a case: add a row to support/request_table.py, or a test that calls check_state()."""
 
 import contextlib
 import functools
@@ -16,15 +20,19 @@ from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.http_client import Connection, curl
 from support.node import ticketd
 from support.redis_client import ReplyError
-from support.request_table import (HTTP_WAYS, KEY, KEYS_FULL, LEADER, NO_SPACE, PAUSED, REDIS_WAYS,
-                                   SERIES, SERVED, SPACE, UNAVAILABLE, WAYS, first_changes,
-                                   with_new_words)
+from support.request_kinds import SERVED, Http, Need, Redis
+from support.request_table import REQUESTS, ZOOKEEPER_SYNC, one_time_changes
 
+# Moves this process into private namespaces. If that fails, this is the reason to skip tests.
 NO_NAMESPACES = isolation.enter_namespaces(network=True, mounts=True)
 
-OPTIONS = ("--redis-counters", "n*", "--allow-delete", "--db-size", 20)
-# Several times as long as an election timeout, and as the interval of the members' reports.
-LASTS_S = 3
+DB_SIZE_MB = 20
+OPTIONS = ("--redis-counters", "n*", "--allow-delete", "--db-size", DB_SIZE_MB)
+# Long enough for several election timeouts, and for members to report their free space repeatedly.
+DURATION_S = 3
+
+HTTP_REQUESTS = [request for request in REQUESTS if isinstance(request, Http)]
+REDIS_REQUESTS = [request for request in REQUESTS if isinstance(request, Redis)]
 
 
 def gauge(node, name):
@@ -38,24 +46,19 @@ def wrong_gauges(node, expected):
             if gauge(node, name) != value]
 
 
-def expected_result(way, refusals):
-    """`refusals` has the result for each need that the state does not meet."""
-    return next((refusals[need] for need in refusals if need in way.needs), SERVED)
-
-
 def wrong_effect(change, node, result):
-    is_done = change.is_done(node)
-    return is_done != (result == SERVED) and f"{change.name}: {result}, but done is {is_done}"
+    is_done = change.has_taken_effect(node)
+    return is_done != (result == SERVED) and f"{change.request}: {result}, but done is {is_done}"
 
 
-class Table(unittest.TestCase):
+class RequestTable(unittest.TestCase):
     def test_the_table_has_every_route_and_every_command_for_data(self):
-        asked = [re.match(r"\S+ [^ ?]+", way.name)[0] for way in HTTP_WAYS]
+        asked = [request.text.partition("?")[0] for request in HTTP_REQUESTS]
         for row in markdown.rows("docs/http-api.md"):
             for route in re.findall(r"`((?:GET|PUT|POST|DELETE) /\S*)`", row[0]):
                 pattern = re.sub(r"\\{\w+\\}", "[^/]+", re.escape(route))
                 self.assertTrue(any(re.fullmatch(pattern, each) for each in asked), route)
-        sent = {each.split()[0] for way in REDIS_WAYS for each in way.name.split(";")}
+        sent = {words[0] for request in REDIS_REQUESTS for words in request.commands()}
         for heading in ("### Series", "### Tickets", "### Counters", "### Locks and scripts"):
             rows = markdown.rows("docs/redis-api.md", heading)
             documented = {name.split()[0] for row in rows for name in markdown.names(row[0])}
@@ -64,104 +67,113 @@ class Table(unittest.TestCase):
 
 
 @unittest.skipIf(NO_NAMESPACES, NO_NAMESPACES)
-class States(ProcessTest):
+class DegradedCluster(ProcessTest):
+    """`missing` is the Need that a state does not meet. `gauges` are the values that metrics must
+    have in it, such as {"ready": 1} for ticketd_ready."""
+
     def setUp(self):
         self.random = seeded_random()
         self.cluster = self.new_cluster(0, *OPTIONS)
         self.lock_number = None
-        self.prepared, self.tried = [], []
-        self.settled_changes, self.elections_left = 0, 3
+        self.changes_to_send, self.changes_to_verify = [], []
+        self.expected_role_changes, self.elections_left = 0, 3
 
     def begin(self, size, *options):
-        """Starts the nodes, and makes the first use of each way."""
+        """Starts the nodes, and sends each request once, which creates the records that it uses."""
         for number in range(1, size + 1):
             node = self.cluster.add(number, *options, redis=True, zookeeper=True)
             if number == 1:
                 node.start()
             else:
                 node.join(self.cluster[1])
-        self.settle({}, ready=1)
+        self.wait_state(gauges={"ready": 1})
         self.lock_number = wait_until(lambda: self.take_lock(node), "the lock")
-        for way in WAYS:
-            self.insist("at first", lambda way=way: self.difference(way, node, {}), {})
+        for request in REQUESTS:
+            self.check_request("at first", Need.NOTHING, request, node)
 
     @staticmethod
     def take_lock(node):
         response = curl("-d", "owner=o&ttl_ms=600000", node.url + "lock/held")
         return response.status == 200 and response.text
 
-    def changes_of_role(self):
+    def role_changes(self):
         return sum(bool(re.search(r" in term \d+, leader ", line))
                    for node in self.cluster.nodes.values() for line in list(node.log.lines))
 
-    def insist(self, state, differs, refusals):
-        """Fails if `differs()` finds something. A busy machine may cost the cluster its leader now
-        and then. If the logs show that, this asks again."""
-        while difference := differs():
-            self.assertNotIn(LEADER, refusals, f"{state}: {difference}")
-            self.assertGreater(self.elections_left, 0, f"{state}: {difference}")
-            wait_until(lambda: self.changes_of_role() > self.settled_changes,
-                       f"an election that explains this: {state}: {difference}", 2)
+    def assert_no_problem(self, state, missing, find_problem):
+        """Fails if find_problem() returns something. A busy machine may cost the cluster its leader
+        now and then. If the logs show that, this tries again, up to three times in a test."""
+        while problem := find_problem():
+            if missing == Need.LEADER or self.elections_left == 0:
+                self.fail(f"{state}: {problem}")
+            wait_until(lambda: self.role_changes() > self.expected_role_changes,
+                       f"an election that explains this: {state}: {problem}", 2)
             self.elections_left -= 1
-            self.settle(refusals, ready=1)
+            self.wait_state(missing, gauges={"ready": 1})
 
-    def difference(self, way, node, refusals):
-        expected = expected_result(way, refusals)
-        result = way.ask(node, self.lock_number, expected)
-        if result == expected:
-            return None
-        return f"{way.name} at node {node.id} to be {expected}: {result}"
+    def wrong_result(self, missing, request, node):
+        """Sends the request. Returns a description if the result is not the expected one."""
+        expected = request.expected_result(missing)
+        request = request.with_new_name().fill("<number-of-held>", str(self.lock_number))
+        result = request.send(node, expected)
+        return result != expected and f"{request} at node {node.id} to be {expected}: {result}"
 
-    def settle(self, refusals, **gauges):
+    def check_request(self, state, missing, request, node):
+        self.assert_no_problem(state, missing, lambda: self.wrong_result(missing, request, node))
+
+    def wait_state(self, missing=Need.NOTHING, *, gauges):
         """Waits until the state has reached all nodes."""
         for node in self.cluster.running:
             for name, value in gauges.items():
                 wait_until(lambda n=node, g=name, v=value: gauge(n, g) == v, f"{name} = {value}")
             # A node takes longest to accept or turn away ZooKeeper's clients.
-            differs = functools.partial(self.difference, WAYS[-1], node, refusals)
-            wait_until(lambda differs=differs: not differs(), differs)
-        self.settled_changes = self.changes_of_role()
+            problem = functools.partial(self.wrong_result, missing, ZOOKEEPER_SYNC, node)
+            wait_until(lambda problem=problem: not problem(), problem)
+        self.expected_role_changes = self.role_changes()
 
-    def prepare(self, node, changes):
-        """Creates the records that `node` is asked to change in the next state."""
+    def prepare_changes(self, node, changes):
+        """Creates the records of one-time changes. The next check_state() sends them to `node`."""
         for change in changes:
-            change.prepare(node)
-            self.prepared.append((change, node))
+            change.create_record(node)
+            self.changes_to_send.append((change, node))
 
-    def try_first_changes(self, state, refusals):
-        """Also checks the effects of all changes so far, unless reads must wait for a leader."""
-        while self.prepared:
-            change, node = self.prepared.pop()
-            self.insist(state, functools.partial(self.difference, change, node, refusals), refusals)
-            self.tried.append((state, change, node, expected_result(change, refusals)))
-        while self.tried and LEADER not in refusals:
-            earlier, change, node, result = self.tried.pop()
-            self.insist(earlier, functools.partial(wrong_effect, change, node, result), refusals)
+    def check_one_time_changes(self, state, missing):
+        """Sends the prepared changes, and checks their effects. Without a leader nothing can be
+        read, so the effects are checked in the next state."""
+        while self.changes_to_send:
+            change, node = self.changes_to_send.pop()
+            self.check_request(state, missing, change.request, node)
+            self.changes_to_verify.append((state, functools.partial(
+                wrong_effect, change, node, change.request.expected_result(missing))))
+        while self.changes_to_verify and missing != Need.LEADER:
+            state_when_sent, find_problem = self.changes_to_verify.pop()
+            self.assert_no_problem(state_when_sent, missing, find_problem)
 
-    def keep(self, state, refusals, lasts_s=0, **gauges):
-        """Asks in every way at every node, in random order, again and again."""
-        self.settle(refusals, **gauges)
-        end = time.monotonic() + lasts_s
-        self.try_first_changes(state, refusals)
-        cells = [(way, node) for way in WAYS for node in self.cluster.running]
+    def check_state(self, state, missing=Need.NOTHING, *, gauges, duration_s=0):
+        """Sends every request to every node in random order, and checks the results. Repeats that
+        until `duration_s` has passed."""
+        self.wait_state(missing, gauges=gauges)
+        end = time.monotonic() + duration_s
+        self.check_one_time_changes(state, missing)
+        pairs = [(request, node) for request in REQUESTS for node in self.cluster.running]
         while True:
-            self.random.shuffle(cells)
-            for turn, (way, node) in enumerate(cells):
-                self.insist(state, functools.partial(self.difference, way, node, refusals),
-                            refusals)
+            self.random.shuffle(pairs)
+            for turn, (request, node) in enumerate(pairs):
+                self.check_request(state, missing, request, node)
                 if turn % 32 == 0:
-                    self.insist(state, functools.partial(wrong_gauges, node, gauges), refusals)
+                    self.assert_no_problem(state, missing,
+                                           functools.partial(wrong_gauges, node, gauges))
             if time.monotonic() >= end:
                 return
 
     @contextlib.contextmanager
-    def across_the_end(self, node):
-        """Begins each transaction before the block ends a state, and finishes it afterward. It
-        must be carried out exactly if none of its first commands has failed."""
+    def open_transactions(self, node):
+        """Sends the first commands of each Redis transaction before the `with` block, and the rest
+        after it. The transaction must run exactly if none of its first commands has failed."""
         with contextlib.ExitStack() as stack:
             begun = []
-            for way in (way for way in REDIS_WAYS if "MULTI" in way.name):
-                commands = [each.split() for each in with_new_words(way.name).split(";")]
+            for request in (each for each in REDIS_REQUESTS if "MULTI" in each.text):
+                commands = request.with_new_name().commands()
                 for cut in range(1, len(commands)):
                     connection = stack.enter_context(
                         redis_client.Connection((node.host, node.redis_port)))
@@ -173,23 +185,24 @@ class States(ProcessTest):
                 self.assertEqual(not any(isinstance(each, ReplyError) for each in replies),
                                  isinstance(last, list), (replies, rest, last))
 
-    def test_missing_nodes(self):
+    def test_without_a_majority_only_requests_that_need_no_leader_are_served(self):
         self.begin(3)
-        self.keep("all nodes run", {}, ready=1)
+        self.check_state("all nodes run", gauges={"ready": 1})
         first, second = self.cluster.followers()
-        self.prepare(second, first_changes())
+        self.prepare_changes(second, one_time_changes())
         first.kill()
-        self.keep("a follower is down", {}, ready=1)
-        self.prepare(next(node for node in self.cluster.running if node is not second),
-                     first_changes())
+        self.check_state("a follower is down", gauges={"ready": 1})
+        leader = next(node for node in self.cluster.running if node is not second)
+        self.prepare_changes(leader, one_time_changes())
         second.kill()
-        self.keep("a majority is down", {LEADER: UNAVAILABLE}, LASTS_S, ready=0, has_leader=0)
-        with self.across_the_end(*self.cluster.running):
+        self.check_state("a majority is down", missing=Need.LEADER,
+                         gauges={"ready": 0, "has_leader": 0}, duration_s=DURATION_S)
+        with self.open_transactions(*self.cluster.running):
             first.rejoin()
-            self.settle({}, ready=1)
-        self.keep("a majority is back", {}, ready=1, has_leader=1)
+            self.wait_state(gauges={"ready": 1})
+        self.check_state("a majority is back", gauges={"ready": 1, "has_leader": 1})
 
-    def test_low_space(self):
+    def test_with_low_space_at_any_voter_only_requests_that_need_space_are_refused(self):
         disk = self.cluster.directory / "node2"
         disk.mkdir()
         subprocess.run(["mount", "-t", "tmpfs", "-o", "size=64m,mode=700", "none", disk],
@@ -198,44 +211,48 @@ class States(ProcessTest):
         self.begin(2)
         for leader in self.cluster.nodes.values():
             self.cluster.lead(leader)
-            self.prepare(self.cluster[1], first_changes())
-            with self.filled(disk):
-                wait_until(lambda url=leader.url: curl("-d", "", url).status == 507, "low space")
-                self.keep(f"node 2 is low on space, and node {leader.id} leads", {SPACE: NO_SPACE},
-                          LASTS_S, space_low=1)
-            self.keep("there is space again", {}, space_low=0)
+            self.prepare_changes(self.cluster[1], one_time_changes())
+            with self.nearly_full(disk):
+                wait_until(lambda url=leader.url: curl("-d", "", url).status == 507,
+                           "`POST /` to be refused for lack of space")
+                self.check_state(f"node 2 is low on space, and node {leader.id} leads",
+                                 missing=Need.SPACE, gauges={"space_low": 1}, duration_s=DURATION_S)
+            self.check_state("there is space again", gauges={"space_low": 0})
 
     @staticmethod
     @contextlib.contextmanager
-    def filled(disk):
+    def nearly_full(disk):
         """Leaves less than a tenth of --db-size free."""
         filler = disk / "filler"
         filler.write_bytes(bytes(shutil.disk_usage(disk).free - 1_900_000))
         yield
         filler.unlink()
 
-    def test_no_room_for_keys(self):
+    def test_with_a_full_table_of_keys_only_requests_with_a_new_key_are_refused(self):
         self.begin(2)
-        self.prepare(self.cluster[2], first_changes())
+        self.prepare_changes(self.cluster[2], one_time_changes())
         limit = gauge(self.cluster[1], "idempotency_keys")
         for node in self.cluster.running:
             node.stop()
         for node in list(self.cluster.nodes.values()):
             node.rejoin("--idempotency-keys", limit)
-        self.keep("the table of keys is full", {KEY: KEYS_FULL}, ready=1)
+        self.check_state("the table of keys is full", missing=Need.ROOM_FOR_KEY,
+                         gauges={"ready": 1})
 
-    def test_paused_series(self):
+    def test_while_series_are_paused_only_new_references_are_refused(self):
         self.begin(1)
         node = self.cluster[1]
         # A recovery also moves sequences and ends locks, which would look like a change.
-        self.prepare(node, [each for each in first_changes() if "series" in each.name.lower()])
+        self.prepare_changes(node, [each for each in one_time_changes()
+                                    if "series" in each.request.text.lower()])
         node.stop()
-        self.assert_exit(0, ticketd("recover", "--path", node.directory, "--db-size", 20, "--yes"))
+        self.assert_exit(0, ticketd("recover", "--path", node.directory, "--db-size", DB_SIZE_MB,
+                                    "--yes"))
         node.rejoin()
         self.lock_number = wait_until(lambda: self.take_lock(node), "the lock's new number")
-        self.keep("series are paused", {SERIES: PAUSED}, ready=1)
+        self.check_state("series are paused", missing=Need.UNPAUSED_SERIES, gauges={"ready": 1})
         self.assert_exit(0, ticketd("series", "resume", "--all", "--yes", "--peer", node.peer))
-        self.keep("series are resumed", {}, ready=1)
+        self.check_state("series are resumed", gauges={"ready": 1})
 
 
 if __name__ == "__main__":

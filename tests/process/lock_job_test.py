@@ -1,5 +1,10 @@
 #!/usr/bin/python3
-"""The job of `ticketd lock`: its processes, its signals, and the terminal."""
+"""Checks how `ticketd lock` treats its job: the command, and all processes that the command starts.
+
+What happens: jobs get signals or lose their lock, on a host, in sandboxes and in a terminal.
+What must hold: each process of the job gets each signal once, and none outlives the lock. Daemons
+and unrelated processes get no signal.
+To add a case: add a row to JOBS or ENVIRONMENTS, or a test."""
 
 import itertools
 import os
@@ -11,6 +16,7 @@ import signal
 import subprocess
 import sys
 import unittest
+from collections import namedtuple
 
 from support import isolation
 from support.contender import (ERROR, LOST, NOT_TAKEN, SHORT_TTL, STUBBORN, WAITS, Contender,
@@ -18,7 +24,7 @@ from support.contender import (ERROR, LOST, NOT_TAKEN, SHORT_TTL, STUBBORN, WAIT
 from support.harness import SLOWDOWN, TICKETD, TIMING, main, wait_until
 
 # Survives all signals, and prints each one. SIGUSR2 ends it.
-COUNTS = (sys.executable, "-c", """
+PRINTS_SIGNALS = (sys.executable, "-c", """
 import os, signal
 awaited = {signal.SIGHUP, signal.SIGINT, signal.SIGTERM, signal.SIGUSR1, signal.SIGUSR2}
 signal.pthread_sigmask(signal.SIG_BLOCK, awaited)
@@ -68,13 +74,13 @@ CONTAINER = (*SANDBOX, "--mount-proc")
 NO_SANDBOX = ("sanitizers need the /proc of their own namespace" if not TIMING else
               "cannot create a PID namespace"
               if subprocess.run([*CONTAINER, "true"], check=False).returncode != 0 else None)
-# Starts a bystander, runs a command, and prints its exit code. Then stays until the end of its
-# input, because the kernel kills all processes of a namespace when the first one exits.
+# Starts an unrelated `cat`, runs a command, and prints its exit code. Then stays until the end of
+# its input, because the kernel kills all processes of a namespace when the first one exits.
 CALLER = ("sh", "-c", """trap : TERM; exec 3<&0; setsid cat <&3 &
                          setpriv --pdeathsig KILL "$@"; echo "exit code $?"; wait""", "sh")
-# The places where `ticketd lock` may run. In all namespaces but the last two, the leaders of its
+# Commands to run `ticketd lock` under. In all namespaces but the last two, the leaders of its
 # process group and of its session are outside.
-PLACES = {
+ENVIRONMENTS = {
     "on a host": CALLER,
     "in a sandbox": (*CONTAINER, *CALLER),
     "in a sandbox with the /proc of its host": (*SANDBOX, *CALLER),
@@ -83,18 +89,20 @@ PLACES = {
     "as process 1 of a container": (*CALLER, *CONTAINER, "setsid"),
 }
 KILLED = 128 + signal.SIGTERM
-# For each shape of job: a script in which "$@" is COUNTS, how often it runs that, and the exit code
-# after SIGTERM and SIGUSR2.
-SHAPES = {
-    "a plain program": ('echo "started $$ 0"; exec sleep 600', 0, KILLED),
-    "a program that survives SIGTERM": ('exec "$@"', 1, 0),
-    "a shell with children": ('"$@" & ("$@"; true); true', 2, KILLED),
-    "a pipeline": ('"$@" >&2 | "$@"', 2, KILLED),
-    "a shell that ignores SIGTERM": ('trap "" TERM USR2; "$@"; exit 7', 1, 7),
-    "a new process group": ('set -m; "$@" & wait', 1, KILLED),
-    "a new session": ('setsid "$@"; true', 1, KILLED),
-    "a stopped job": ('"$@"; true', 1, KILLED),
+# In `script`, "$@" starts a worker, which is PRINTS_SIGNALS. `workers` is how many it starts.
+# `exit_code` is that of the job after SIGTERM and SIGUSR2.
+Job = namedtuple("Job", "script workers exit_code")
+JOBS = {
+    "a plain program": Job('echo "started $$ 0"; exec sleep 600', workers=0, exit_code=KILLED),
+    "a program that survives SIGTERM": Job('exec "$@"', workers=1, exit_code=0),
+    "a shell with children": Job('"$@" & ("$@"; true); true', workers=2, exit_code=KILLED),
+    "a pipeline": Job('"$@" >&2 | "$@"', workers=2, exit_code=KILLED),
+    "a shell that ignores SIGTERM": Job('trap "" TERM USR2; "$@"; exit 7', workers=1, exit_code=7),
+    "a new process group": Job('set -m; "$@" & wait', workers=1, exit_code=KILLED),
+    "a new session": Job('setsid "$@"; true', workers=1, exit_code=KILLED),
+    "a stopped job": Job('"$@"; true', workers=1, exit_code=KILLED),
 }
+CTRL_C, CTRL_D, CTRL_Z = "\x03", "\x04", "\x1a"
 
 
 class Terminal:
@@ -146,7 +154,7 @@ class Processes(LockTest):
         for send in (lambda holder: holder.process.terminate(),
                      lambda holder: os.killpg(holder.process.pid, signal.SIGTERM),
                      lambda holder: os.kill(children_of(holder.watchdog())[0], signal.SIGTERM)):
-            holder = self.contend(command=(*NEW_SESSION, *COUNTS)).started()
+            holder = self.contend(command=(*NEW_SESSION, *PRINTS_SIGNALS)).started()
             parent = children_of(holder.watchdog())[0]
             send(holder)
             wait_until(lambda pid=parent: not state_of(pid), "the parent to end")
@@ -191,7 +199,8 @@ class Processes(LockTest):
         script = '''setsid sh -c 'sleep 600 >/dev/null 2>&1 & echo daemon $!'
                     orphan=$(sleep 600 >/dev/null & echo $!); kill $orphan
                     while [ -e /proc/$orphan ]; do sleep 0.01; done; "$@"; true'''
-        holder = self.contend(command=(*wrapper, "sh", "-c", script, "sh", *NEW_SESSION, *COUNTS))
+        holder = self.contend(command=(*wrapper, "sh", "-c", script, "sh", *NEW_SESSION,
+                                       *PRINTS_SIGNALS))
         holder.started()
         daemon = int(holder.expect(r"daemon (\d+)")[1])
         self.addCleanup(os.kill, daemon, signal.SIGKILL)
@@ -224,13 +233,13 @@ class Processes(LockTest):
 
     def test_each_signal_reaches_the_command_once_however_it_was_sent(self):
         for wrapper in ((), ("setsid",), self.nested()):
-            holder = self.contend(command=(*wrapper, *COUNTS)).started()
-            pid = holder.process.pid
+            holder = self.contend(command=(*wrapper, *PRINTS_SIGNALS)).started()
+            process, group = [holder.process.pid], [-holder.process.pid]
             # `pkill -f` matches these processes.
-            namesakes = [*children_of(holder.watchdog())[1:], holder.watchdog(), pid]
-            cases = (([-pid], signal.SIGTERM), ([pid], signal.SIGHUP), ([-pid], signal.SIGINT),
-                     (namesakes, signal.SIGUSR1), ([pid], signal.SIGTERM), ([-pid], signal.SIGUSR1),
-                     ([pid], signal.SIGHUP), ([pid], signal.SIGUSR1))
+            by_name = [*children_of(holder.watchdog())[1:], holder.watchdog(), *process]
+            cases = ((group, signal.SIGTERM), (process, signal.SIGHUP), (group, signal.SIGINT),
+                     (by_name, signal.SIGUSR1), (process, signal.SIGTERM), (group, signal.SIGUSR1),
+                     (process, signal.SIGHUP), (process, signal.SIGUSR1))
             for count, (receivers, number) in enumerate(cases, 1):
                 for receiver in receivers:
                     os.kill(receiver, number)
@@ -252,25 +261,26 @@ class Processes(LockTest):
         self.assertEqual(-signal.SIGINT, holder.wait())
 
 
-class PlacedJob(Contender):
-    """A job of one of the SHAPES, which has started in one of the PLACES. Its process ids are those
-    that the test sees."""
+class RunningJob(Contender):
+    """One of the JOBS, which has started in one of the ENVIRONMENTS. Its process ids are those that
+    the test sees."""
 
-    def __init__(self, test, place, shape, *options):
-        self.name = f"{shape} {place}"
-        script, self.workers, self.exit_code = SHAPES[shape]
+    def __init__(self, test, environment, kind, *options):
+        self.name = f"{kind} {environment}"
+        script, self.workers, self.exit_code = JOBS[kind]
         super().__init__(test, self.name, "--peer", test.node.peer, *options, "--",
-                         "bash", "-c", script, "bash", *COUNTS, under=PLACES[place])
+                         "bash", "-c", script, "bash", *PRINTS_SIGNALS,
+                         under=ENVIRONMENTS[environment])
         self.expect_times("started", max(self.workers, 1))
-        everybody = descendants_of(self.process.pid)
-        watchdog = next(pid for pid in everybody if name_of(pid) == "lock-watchdog")
-        self.ticketd = next(pid for pid in everybody if watchdog in children_of(pid))
+        processes = descendants_of(self.process.pid)
+        watchdog = next(pid for pid in processes if name_of(pid) == "lock-watchdog")
+        self.ticketd = next(pid for pid in processes if watchdog in children_of(pid))
         self.command = children_of(watchdog)[0]
-        self.members = [self.command, *descendants_of(self.command)]
-        self.bystander = wait_until(
-            lambda: next((pid for pid in everybody if name_of(pid) == "cat"), None), "a bystander")
-        if shape == "a stopped job":
-            for pid in self.members:
+        self.job_processes = [self.command, *descendants_of(self.command)]
+        self.unrelated = wait_until(
+            lambda: next((pid for pid in processes if name_of(pid) == "cat"), None), "cat to start")
+        if kind == "a stopped job":
+            for pid in self.job_processes:
                 os.kill(pid, signal.SIGSTOP)
 
     def expect_times(self, start, times):
@@ -280,16 +290,16 @@ class PlacedJob(Contender):
 
     def expect_end(self, exit_code):
         self.expect(f"exit code {exit_code}$")
-        assert not any(map(state_of, self.members)), "a process of the job is left"
-        assert state_of(self.bystander) in ("R", "S"), "the bystander got a signal"
+        assert not any(map(state_of, self.job_processes)), "a process of the job is left"
+        assert state_of(self.unrelated) in ("R", "S"), "the unrelated process got a signal"
 
 
 @unittest.skipIf(NO_SANDBOX, NO_SANDBOX)
-class ShapesAndPlaces(LockTest):
+class JobsInNamespaces(LockTest):
     def test_each_process_gets_each_signal_once_and_keeps_the_lock_until_it_exits(self):
-        for place, shape in itertools.product(PLACES, SHAPES):
-            with self.noting(f"{shape} {place}"):
-                job = PlacedJob(self, place, shape)
+        for environment, kind in itertools.product(ENVIRONMENTS, JOBS):
+            with self.noting(f"{kind} {environment}"):
+                job = RunningJob(self, environment, kind)
                 os.kill(job.ticketd, signal.SIGTERM)
                 if job.workers > 0:
                     job.expect_times("got 1", job.workers)
@@ -305,8 +315,8 @@ class ShapesAndPlaces(LockTest):
 
     def test_each_process_gets_sigterm_and_then_sigkill_when_the_lock_is_lost(self):
         jobs = []
-        for place, shape in itertools.product(PLACES, SHAPES):
-            jobs.append(PlacedJob(self, place, shape, "--time-to-live", 12))
+        for environment, kind in itertools.product(ENVIRONMENTS, JOBS):
+            jobs.append(RunningJob(self, environment, kind, "--time-to-live", 12))
             self.assert_exit(0, self.node.ticketd("unlock", jobs[-1].name))
         for job in jobs:
             with self.noting(job.name):
@@ -317,7 +327,7 @@ class ShapesAndPlaces(LockTest):
     def test_without_a_usable_proc_there_is_a_warning_and_the_command_still_gets_signals(self):
         for mount in ("mount -t tmpfs none /proc", "unshare --pid --fork mount -t proc none /proc"):
             under = (*CONTAINER, "sh", "-c", f'{mount} && exec "$@"', "sh")
-            holder = self.contend(command=COUNTS, under=under).started()
+            holder = self.contend(command=PRINTS_SIGNALS, under=under).started()
             holder.expect("warning: .* does not cover the command's children")
             os.kill(children_of(holder.process.pid)[0], signal.SIGUSR2)
             self.assertEqual(0, holder.wait())
@@ -360,18 +370,18 @@ class Terminals(LockTest):
             terminal.type(f"{locked}{pipe}\n", r"got-/.*\n")
             terminal.type("one\n", "got-one")
             command = children_of(children_of(terminal.foreground())[0])[0]
-            terminal.type("\x1a", "Stopped.*<prompt>")
+            terminal.type(CTRL_Z, "Stopped.*<prompt>")
             wait_until(lambda pid=command: state_of(pid) == "T", "the command to stop")
             terminal.type("fg\n", r"got-/.*\n")
             terminal.type("two\n", "got-two")
-            terminal.type("\x04", "<prompt>")
+            terminal.type(CTRL_D, "<prompt>")
         # Ctrl-C ends both the command and the calling script.
         script = f"{locked}; read -r line; echo read-$line; {locked}; exit 0"
         terminal.type(f"bash -c {shlex.quote(script)}\n", r"exit 0.*\n")
         terminal.type("three\n", "got-three")
-        terminal.type("\x04four\n", "read-four")
+        terminal.type(CTRL_D + "four\n", "read-four")
         terminal.type("five\n", "got-five")
-        terminal.type("\x03", "<prompt>")
+        terminal.type(CTRL_C, "<prompt>")
         terminal.type("echo code-$?\n", "code-130")
         self.assertFalse(self.shown()["held"])
 
@@ -386,21 +396,21 @@ class Terminals(LockTest):
         terminal.type(f"{command} | (read -r line; {reader})\n", "ask-2")
         terminal.type("secret\n", "ready-2")
         terminal.type("q\n", "key-q")
-        terminal.type("\x03", "<prompt>")
+        terminal.type(CTRL_C, "<prompt>")
         command = self.locked("sh", "-c", "echo runs-$((1+1)); exec sleep 600")
         caller = f"env --default-signal {command} </dev/tty & read -r line; {reader}"
         terminal.type(f"sh -c {shlex.quote(caller)}\n", "runs-2")
         terminal.type("\n", "ready-2")
         terminal.type("y\n", "key-y")
-        terminal.type("\x03", "<prompt>")
+        terminal.type(CTRL_C, "<prompt>")
         wait_until(lambda: not self.shown()["held"], "the release")
 
     def test_ctrl_c_reaches_each_of_several_parallel_jobs_once(self):
         terminal = Terminal(self)
-        jobs = (self.locked(*COUNTS, name=name) + " >&2" for name in "ab")
+        jobs = (self.locked(*PRINTS_SIGNALS, name=name) + " >&2" for name in "ab")
         terminal.type(" | ".join(jobs) + "\n", r"started \d")
         terminal.type("", r"started \d")
-        terminal.type("\x03", "got 1.*got 1")
+        terminal.type(CTRL_C, "got 1.*got 1")
         os.killpg(terminal.foreground(), signal.SIGUSR2)
         terminal.type("", "(all: SIGINT end.*){2}<prompt>")
 
@@ -408,9 +418,9 @@ class Terminals(LockTest):
     def test_ctrl_c_reaches_a_job_in_a_sandbox_once(self):
         terminal = Terminal(self)
         for sandbox, wrapper in itertools.product((SANDBOX, CONTAINER), ((), ("setsid",))):
-            line = f"{shlex.join(sandbox)} {self.locked(*wrapper, *COUNTS)}\n"
+            line = f"{shlex.join(sandbox)} {self.locked(*wrapper, *PRINTS_SIGNALS)}\n"
             terminal.type(line, r"started \d")
-            terminal.type("\x03", "got 1")
+            terminal.type(CTRL_C, "got 1")
             os.kill(children_of(terminal.foreground())[0], signal.SIGUSR2)
             terminal.type("", "all: SIGINT end.*<prompt>")
 

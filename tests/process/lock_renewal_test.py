@@ -1,6 +1,11 @@
 #!/usr/bin/python3
-"""`ticketd lock` keeps its lock and its place in the queue while replies are late or nodes fail."""
+"""Checks that `ticketd lock` keeps its lock, or its place in the queue, for as long as it can.
 
+What happens: replies come late or get lost, members fail or are replaced, or a wait is long.
+What must hold: the job runs on. If replies stop for good, it ends before its lock expires.
+To add a case: add a row to SCRIPTS, a time to TIMES_TO_LIVE, or a lose_ method to Outages."""
+
+import enum
 import math
 import re
 import subprocess
@@ -12,27 +17,41 @@ from concurrent.futures import ThreadPoolExecutor
 from support.contender import LOST, Contender, state_of
 from support.harness import SLOWDOWN, TIMING, ProcessTest, main, wait_until
 from support.http_client import Connection, curl
-from support.proxied_locks import JOB, ProxiedLocks
+from support.proxied_locks import JOB, JOB_EXIT_CODE, ProxiedLockTest
+
+
+class Reply(enum.Enum):
+    """What the proxy does with a request of `ticketd lock`."""
+    PROMPT = enum.auto()
+    LATE = enum.auto()  # while `ticketd lock` still waits for it
+    OVERDUE = enum.auto()  # later than `ticketd lock` waits at first
+    DROPPED = enum.auto()
+    OUTAGE = enum.auto()  # connections break until OUTAGE_S after the last reply
+
+
+PROMPT, LATE, OVERDUE, DROPPED, OUTAGE = Reply
+# The replies for each lock. All later ones are dropped. Two are needed to start the job.
+SCRIPTS = {
+    "at-the-start": [LATE] * 2,
+    "after-a-renewal": [LATE] * 3,
+    "after-a-while": [LATE] * 8,
+    "lost-after-late": [LATE, LATE, LATE, DROPPED, LATE],
+    "lost-again-and-again": [PROMPT, PROMPT] + [DROPPED, PROMPT] * 3,
+    "lost-after-a-slow-start": [DROPPED, OVERDUE, PROMPT, PROMPT, DROPPED, PROMPT],
+    "lost-after-a-silence": [DROPPED, DROPPED, PROMPT, PROMPT, DROPPED, PROMPT],
+    "two-outages": [PROMPT, PROMPT, OUTAGE, PROMPT, OUTAGE, PROMPT],
+}
 
 
 @unittest.skipUnless(TIMING, "measures a margin of a fraction of a second")
-class LockMargin(ProxiedLocks):
-    TTL_S = 8
-    # `ticketd lock` waits for a reply for a fifth of the time to live.
-    LATE_S = 1.1
-    # A reply comes at once, late, later than `ticketd lock` waits at first, or never.
-    DELAYS_S = {".": 0, "l": LATE_S, "L": 2.3, "x": None}
-    # In an outage, written as "o", connections break until this long after the last reply.
+class LateAndLostReplies(ProxiedLockTest):
+    TTL_S = 8  # `ticketd lock` waits for a reply for a fifth of this
+    DELAYS_S = {PROMPT: 0, LATE: 1.1, OVERDUE: 2.3, DROPPED: None}
     OUTAGE_S = 0.55 * TTL_S
-    # The replies for each lock, which are followed by silence. Two are needed to start the job.
-    HISTORIES = {"at-the-start": "ll", "after-a-renewal": "lll", "after-a-while": "llllllll",
-                 "lost-after-late": "lllxl", "lost-again-and-again": "..x.x.x.",
-                 "lost-after-a-slow-start": "xL..x.", "lost-after-a-silence": "xx..x.",
-                 "two-outages": "..o.o."}
 
-    def watch(self, name, contender):
-        """Returns how long before the end of its lock the job gets SIGTERM, and if it is alive
-        then."""
+    def measure_margin(self, name, contender):
+        """Returns the seconds from the job's SIGTERM to the end of its lock, and whether the job is
+        still alive at that end."""
         def await_end():
             self.ask("GET", name, f"number={contender.number}&wait_ms=28000")
             return time.monotonic(), bool(state_of(contender.command))
@@ -44,50 +63,50 @@ class LockMargin(ProxiedLocks):
         return ended_at - terminated_at, is_alive
 
     def test_the_job_outlasts_late_and_lost_replies_and_ends_in_time_after_the_last_one(self):
-        left = {name: list(history) for name, history in self.HISTORIES.items()}
+        remaining = {name: list(script) for name, script in SCRIPTS.items()}
         replied_at = {}
 
         def delay_of(request):
-            name = next((name for name in left if name.encode() in request), None)
+            name = next((name for name in remaining if name.encode() in request), None)
             if name is None:
                 return 0
-            if left[name][:1] == ["o"]:
+            if remaining[name][:1] == [OUTAGE]:
                 if time.monotonic() < replied_at[name] + self.OUTAGE_S:
                     raise ConnectionError
-                left[name].pop(0)
+                remaining[name].pop(0)
             replied_at[name] = time.monotonic()
-            return self.DELAYS_S[left[name].pop(0) if left[name] else "x"]
+            return self.DELAYS_S[remaining[name].pop(0) if remaining[name] else DROPPED]
         self.proxy.delay_of = delay_of
         contenders = {name: self.contend(name, "--time-to-live", self.TTL_S, "--request-timeout",
-                                         "20s") for name in left}
-        with ThreadPoolExecutor(len(left)) as pool:
-            results = list(pool.map(lambda name: self.watch(name, contenders[name].started()),
-                                    contenders))
+                                         "20s") for name in remaining}
+        with ThreadPoolExecutor(len(remaining)) as pool:
+            results = list(pool.map(
+                lambda name: self.measure_margin(name, contenders[name].started()), contenders))
         print("seconds from SIGTERM to the end of the lock:", results, file=sys.stderr)
         for (name, contender), (margin_s, is_alive) in zip(contenders.items(), results):
-            self.assertEqual([], left[name], f"{name} has ended too early")
+            self.assertEqual([], remaining[name], f"{name} has ended too early")
             self.assertFalse(is_alive, name)
-            self.assertGreater(margin_s, self.TTL_S / 3 - self.LATE_S * 2 / 3, name)
+            self.assertGreater(margin_s, self.TTL_S / 3 - self.DELAYS_S[LATE] * 2 / 3, name)
             self.assertEqual(LOST, contender.wait())
 
 
-class LongWaits(ProxiedLocks):
+class LongWaits(ProxiedLockTest):
     # A waiter's place lasts for at most 30 s, unless it asks again.
-    LASTS_S = 33
+    DURATION_S = 33
     TIMES_TO_LIVE = ("5s", "30s", "2m", "10m", "24h")
 
     def test_a_holder_and_a_waiter_keep_their_places_with_any_time_to_live(self):
         pairs = {ttl: (self.contend(ttl, "--time-to-live", ttl).started(),
                        self.contend(ttl, "--time-to-live", ttl).waiting())
                  for ttl in self.TIMES_TO_LIVE}
-        end = time.monotonic() + self.LASTS_S
+        end = time.monotonic() + self.DURATION_S
         while time.monotonic() < end:
             for ttl, (holder, _) in pairs.items():
                 shown = self.ask("GET", ttl, f"number={holder.number}&wait_ms=50")
                 self.assertEqual((str(holder.number), 1), (shown["number"], shown["waiting"]), ttl)
         for holder, waiter in pairs.values():
-            self.assertEqual(7, holder.finish())
-            self.assertEqual(7, waiter.started().finish())
+            self.assertEqual(JOB_EXIT_CODE, holder.finish())
+            self.assertEqual(JOB_EXIT_CODE, waiter.started().finish())
 
 
 class Outages(ProcessTest):
@@ -126,9 +145,9 @@ class Outages(ProcessTest):
         for lose in (name for name in dir(self) if name.startswith("lose_")):
             with self.noting(lose):
                 cluster = self.new_cluster(3)
-                line = ("nightly", "--peer", cluster[1].peer, "--request-timeout", 1000 * SLOWDOWN)
-                holder = Contender(self, *line, "--time-to-live", self.TTL_S, "--", *JOB).started()
-                waiter = Contender(self, *line, "--time-to-live", "10m", "--", *JOB).waiting()
+                args = ("nightly", "--peer", cluster[1].peer, "--request-timeout", 1000 * SLOWDOWN)
+                holder = Contender(self, *args, "--time-to-live", self.TTL_S, "--", *JOB).started()
+                waiter = Contender(self, *args, "--time-to-live", "10m", "--", *JOB).waiting()
                 getattr(self, lose)(cluster[3])
                 for _ in range(2):
                     due = self.await_renewal(cluster[1], holder)
@@ -142,14 +161,14 @@ class Outages(ProcessTest):
                                "the end of the outage")
                 self.await_renewal(cluster[1], holder)
                 cluster[3].kill()
-                self.assertEqual(7, holder.finish())
-                self.assertEqual(7, waiter.started().finish())
+                self.assertEqual(JOB_EXIT_CODE, holder.finish())
+                self.assertEqual(JOB_EXIT_CODE, waiter.started().finish())
                 cluster.destroy()
 
     def test_a_holder_and_a_waiter_outlast_all_members_that_they_have_talked_to(self):
         cluster = self.new_cluster(1)
-        line = ("nightly", "--peer", cluster[1].peer, "--time-to-live", self.TTL_S, "--", *JOB)
-        holder, waiter = Contender(self, *line).started(), Contender(self, *line).waiting()
+        args = ("nightly", "--peer", cluster[1].peer, "--time-to-live", self.TTL_S, "--", *JOB)
+        holder, waiter = Contender(self, *args).started(), Contender(self, *args).waiting()
         for node_id in (2, 3, 4):
             cluster.add(node_id).join(cluster[1])
         cluster.wait_voters(1, 2, 3, 4)
@@ -161,8 +180,8 @@ class Outages(ProcessTest):
         cluster[2].kill()
         for _ in range(2):
             self.await_renewal(cluster[3], holder)
-        self.assertEqual(7, holder.finish())
-        self.assertEqual(7, waiter.started().finish())
+        self.assertEqual(JOB_EXIT_CODE, holder.finish())
+        self.assertEqual(JOB_EXIT_CODE, waiter.started().finish())
 
 
 if __name__ == "__main__":

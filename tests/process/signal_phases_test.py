@@ -1,6 +1,10 @@
 #!/usr/bin/python3
-"""Each outside event in each phase of a life cycle, once and twice: for `ticketd lock`, and for a
-node."""
+"""Checks how `ticketd lock` and a node react to signals in each phase of their lives.
+
+What happens: the test stops the process from advancing beyond a phase, such as waiting in the queue
+or shutting down, and sends it a signal once or twice.
+What must hold: it exits with the documented code, and leaves no job and no place in a queue behind.
+To add a case: add a phase_ method to LockSignals or NodeSignals."""
 
 import itertools
 import os
@@ -11,19 +15,20 @@ from support import isolation
 from support.contender import LOST, state_of
 from support.harness import SLOWDOWN, ProcessTest, main, wait_until
 from support.http_client import NotConnected, curl
-from support.proxied_locks import ProxiedLocks
+from support.proxied_locks import JOB_EXIT_CODE, ProxiedLockTest
 
 FORWARDED = (signal.SIGTERM, signal.SIGINT, signal.SIGHUP, signal.SIGQUIT, signal.SIGUSR1)
-# In a request, the byte for its kind comes before the name of the lock.
+ONCE, TWICE = 1, 2
+# A request has a byte for its kind, then the length of the lock's name, and then the name.
 RELEASE, SHOW = b"\x02", b"\x06"
 
 
-class LockPhases(ProxiedLocks):
+class LockSignals(ProxiedLockTest):
     """Each phase_ method brings a new `ticketd lock` into its phase, and returns it."""
 
     def hold_back(self, name, kind=b""):
-        """Keeps later requests for the lock from the node until self.gate opens, or only those of
-        one kind. Returns a function that waits for the first one."""
+        """Makes the proxy hold back requests for the lock until self.gate is set: all of them, or
+        those of one `kind`. Returns a function that waits until the first one is held back."""
         arrived, gate = threading.Event(), self.gate
 
         def delay_of(request):
@@ -45,8 +50,10 @@ class LockPhases(ProxiedLocks):
         return self.contend(name).waiting()
 
     def phase_granted(self, name):
+        """The lock has passed to the waiter, which does not know that yet."""
         contender = self.phase_queued(name)
-        self.hold_back(name)()
+        await_request = self.hold_back(name)
+        await_request()
         self.unlock(name)
         return contender
 
@@ -55,7 +62,8 @@ class LockPhases(ProxiedLocks):
 
     def phase_renewing(self, name):
         contender = self.contend(name, "--time-to-live", 3 * SLOWDOWN).started()
-        self.hold_back(name)()
+        await_request = self.hold_back(name)
+        await_request()
         return contender
 
     def phase_terminating(self, name):
@@ -79,7 +87,7 @@ class LockPhases(ProxiedLocks):
     def check_signal(self, phase, name, number, times):
         contender = getattr(self, f"phase_{phase}")(name)
         has_job = phase in ("running", "renewing", "terminating")
-        got = f"got {number.name[3:]}"
+        got = f"got {number.name.removeprefix('SIG')}"
         before = contender.log.lines.count(got)
         for sent in range(1, times + 1):
             contender.process.send_signal(number)
@@ -93,9 +101,10 @@ class LockPhases(ProxiedLocks):
             return self.assertEqual("", state_of(contender.command))
         code = contender.finish()
         if has_job:
-            self.assertEqual((7, times), (code, contender.log.lines.count(got) - before))
+            self.assertEqual(JOB_EXIT_CODE, code)
+            self.assertEqual(before + times, contender.log.lines.count(got))
         elif phase in ("checking", "releasing"):
-            self.assertEqual(-number if number == signal.SIGINT else 7, code)
+            self.assertEqual(-number if number == signal.SIGINT else JOB_EXIT_CODE, code)
         else:
             self.assertEqual(128 + number if number == signal.SIGQUIT else -number, code)
             self.assertIsNone(contender.log.find("started"))
@@ -122,6 +131,7 @@ class LockPhases(ProxiedLocks):
         self.assertGreater(self.ask("GET", name).get("expires_in_ms", 0), 500_000)
 
     def check_all(self, check, cases):
+        """Calls check(phase, lock name, *event) for each case, which is (phase, *event)."""
         for turn, (phase, *event) in enumerate(cases):
             self.gate = threading.Event()  # pylint: disable=attribute-defined-outside-init
             self.addCleanup(self.gate.set)
@@ -129,12 +139,13 @@ class LockPhases(ProxiedLocks):
                 check(phase, f"lock-{turn:03}", *event)
 
     def test_a_signal_leaves_no_place_in_the_queue_and_no_lock_without_its_job(self):
-        phases = [name[6:] for name in dir(self) if name.startswith("phase_")]
-        slow = ("renewing", "terminating")  # these wait for a renewal
+        phases = [name.removeprefix("phase_") for name in dir(self) if name.startswith("phase_")]
+        slow_phases = ("renewing", "terminating")  # these wait for a renewal, so they get only:
+        few_signals = ((signal.SIGTERM, TWICE), (signal.SIGINT, TWICE), (signal.SIGHUP, ONCE))
         self.check_all(self.check_signal, [
-            case for case in itertools.product(phases, FORWARDED, (1, 2))
-            if case[0] not in slow or case[1:] in ((signal.SIGTERM, 2), (signal.SIGINT, 2),
-                                                   (signal.SIGHUP, 1))])
+            (phase, number, times)
+            for phase, number, times in itertools.product(phases, FORWARDED, (ONCE, TWICE))
+            if phase not in slow_phases or (number, times) in few_signals])
 
     def test_the_job_dies_with_ticketd_lock_and_with_its_watchdog(self):
         self.check_all(self.check_kill, itertools.product(("running", "renewing", "terminating"),
@@ -145,8 +156,10 @@ class LockPhases(ProxiedLocks):
         self.check_all(self.check_hold, [*kills, ("running", "ticketd", signal.SIGSTOP)])
 
 
-class NodePhases(ProcessTest):
-    """Each phase_ method returns a node in that phase, and whether it is shutting down already."""
+class NodeSignals(ProcessTest):
+    """Each phase_ method brings a new node into its phase, and returns it."""
+
+    STOPPING = ("phase_delaying_its_shutdown", "phase_handing_over")  # SIGTERM was sent already
 
     @staticmethod
     def is_alive(node):
@@ -155,52 +168,52 @@ class NodePhases(ProcessTest):
         except NotConnected:
             return False
 
-    def phase_waiting_for_its_list(self, cluster):
+    def phase_waiting_for_the_other_founders(self, cluster):
         node = cluster.add(1)
         others = ",".join(f"127.0.0.1:{isolation.free_port()}" for _ in range(2))
         node.rejoin("--cluster", f"{node.peer},{others}", wait=False).wait_line("waiting")
-        return node, False
+        return node
 
     def phase_waiting_to_be_admitted(self, cluster):
         contact = cluster.add(1).start()
         contact.pause()
         node = cluster.add(2).join(contact, wait=False)
         wait_until(lambda: self.is_alive(node), "the node to listen")
-        return node, False
+        return node
 
     def phase_without_a_majority(self, cluster):
         cluster.begin(2)[1].kill()
-        return cluster[2], False
+        return cluster[2]
 
     def phase_serving(self, cluster):
-        return cluster.begin(1)[1], False
+        return cluster.begin(1)[1]
 
     def phase_delaying_its_shutdown(self, cluster):
         node = cluster.add(1, "--shutdown-delay", "60s").start()
         node.terminate()
         node.wait_line("no longer reporting ready")
-        return node, True
+        return node
 
     def phase_handing_over(self, cluster):
         cluster.options = ["--election-timeout", 20_000 * SLOWDOWN]
         cluster.begin(2)[2].pause()
         cluster[1].terminate()
         cluster[1].wait_line("signal 15: stopping")
-        return cluster[1], True
+        return cluster[1]
 
     def test_only_sigterm_and_sigint_stop_a_node_and_a_second_one_ends_it_at_once(self):
         phases = [name for name in dir(self) if name.startswith("phase_")]
         for phase, last in itertools.product(phases, (signal.SIGTERM, signal.SIGINT)):
             with self.noting(f"{last.name} in {phase}"):
                 cluster = self.new_cluster()
-                node, is_stopping = getattr(self, phase)(cluster)
+                node = getattr(self, phase)(cluster)
                 for number in 2 * (signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2):
                     since = len(node.log.lines)
                     node.terminate(number)
                     self.assertTrue(node.log.wait(
                         lambda n=node, s=since, e=number: n.log.find(f"signal {int(e)}\\b", s), 20))
                 self.assertTrue(self.is_alive(node))
-                self.assertEqual(-last if is_stopping else 0, node.stop(last))
+                self.assertEqual(-last if phase in self.STOPPING else 0, node.stop(last))
                 cluster.destroy()
 
 

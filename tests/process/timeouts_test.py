@@ -1,22 +1,27 @@
 #!/usr/bin/python3
-"""Timeouts fire for stalled clients, and never for clients that make progress. The tests control
-the node's clock."""
+"""Checks that timeouts fire for stalled clients, and never for clients that make progress.
+
+What happens: clients transfer data slowly, stall, or are slow to authenticate, while the test
+advances the node's clock.
+What must hold: progress restarts a timeout, except during a handshake or before authentication.
+To add a case: add a Stall to a test of Stalls, or a protocol to a loop over protocols."""
 
 import contextlib
 import socket
 import ssl
+from collections import namedtuple
 
 from support import isolation
 from support.certificates import Certificate
-from support.protocol_clients import Download, Http, Redis, Upload, ZooKeeper
 from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.http_client import Connection, NotConnected, request_bytes
 from support.peer_client import CLIENT_HELLO, announce_leaving
+from support.protocol_clients import PING, Download, Http, Redis, Upload, ZooKeeper
 from support.redis_client import request
 from support.shim import Clock
 from support.slow_link import SlowLink
 from support.users import Users
-from support.zookeeper_wire import buf, i32, serves
+from support.zookeeper_wire import serves
 
 
 class TimeoutTest(ProcessTest):
@@ -33,7 +38,7 @@ class TimeoutTest(ProcessTest):
         return clock, ssl.create_default_context(cafile=certificate.file)
 
 
-class Streams(TimeoutTest):
+class Transfers(TimeoutTest):
     def test_no_timeout_closes_a_connection_that_keeps_transferring_data(self):
         # Each clock step is below the shortest timeout (10 s). The total is above the longest
         # timeout (60 s).
@@ -44,9 +49,10 @@ class Streams(TimeoutTest):
         for protocol in (Http, Redis, ZooKeeper):
             for tls in (None, context):
                 for kind in (Upload, Download):
-                    conversation = self.enterContext(protocol(clock.node, tls, kind is Download))
+                    client = self.enterContext(
+                        protocol(clock.node, tls, small_buffer=kind is Download))
                     name = f"{kind.__name__} over {protocol.__name__}{' with TLS' if tls else ''}"
-                    streams[name] = kind(conversation.begin(), random)
+                    streams[name] = kind(client.begin(), random)
         for now_s in range(step_s, total_s + 1, step_s):
             clock.advance(step_s)
             for name, stream in streams.items():
@@ -73,90 +79,98 @@ class Streams(TimeoutTest):
                 self.assertEqual(b"+OK\r\n" * len(names), replies.read(5 * len(names)))
 
 
-class Silence:  # pylint: disable=too-few-public-methods
+class Idle:  # pylint: disable=too-few-public-methods
     """A client that sends one request per step(), and is idle in between."""
 
-    def __init__(self, conversation, _random):
-        self.conversation = conversation
+    def __init__(self, client, _random):
+        self.client = client
         self.step()
 
     def step(self):
-        self.conversation.socket.sendall(self.conversation.request())
-        self.conversation.take_reply()
+        self.client.socket.sendall(self.client.request())
+        self.client.check_next_number()
 
     finish = step
 
 
-class Holder(Silence):  # pylint: disable=too-few-public-methods
+class LockRenewal(Idle):  # pylint: disable=too-few-public-methods
     """A client that renews its lock on each call of step()."""
 
-    def __init__(self, conversation, random):
-        self.lock = f"/lock/{conversation.name}?owner=a&ttl_ms=10000"
-        self.number = conversation.number_in(conversation.ask(request_bytes("POST", self.lock)))
-        super().__init__(conversation, random)
+    def __init__(self, client, random):
+        self.lock = f"/lock/{client.name}?owner=a&ttl_ms=10000"
+        self.number = client.number_in(client.ask(request_bytes("POST", self.lock)))
+        super().__init__(client, random)
 
     def step(self):
-        reply = self.conversation.ask(request_bytes("PUT", f"{self.lock}&number={self.number}"))
+        reply = self.client.ask(request_bytes("PUT", f"{self.lock}&number={self.number}"))
         if reply.startswith(b"HTTP/1.1 409 "):
             raise EOFError("the lock has expired")
-        self.conversation.number_in(reply)
+        self.client.number_in(reply)
 
     finish = step
 
 
-class Spells(TimeoutTest):
-    """Stalls a client or peer for a while (a "spell"). One long stall must trigger the timeout. Two
-    short stalls with progress in between must not, even if their sum exceeds the timeout."""
+# connect() returns a client that makes progress only in step() and finish(). After a stall of
+# `fails_after_s`, finish() must fail.
+Stall = namedtuple("Stall", "name connect fails_after_s", defaults=[13])
+
+
+class Stalls(TimeoutTest):
+    """One long stall must trigger a timeout. Two short stalls with progress in between must not,
+    even if their sum exceeds the timeout."""
 
     def setUp(self):
         self.random = seeded_random()
 
-    def check_spells(self, clock, troubles):
-        """`troubles` is a list of (name, seconds, begin). begin() creates a stalled client, which
-        must time out within `seconds`. All timeouts are configured as 10 s."""
+    def check_stalls(self, clock, stalls):
+        """Connects two clients for each Stall. One stalls twice for 6 s, and the other for good.
+        All timeouts must be configured as 10 s."""
         def wait(seconds):
             for _ in range(seconds):  # sessions do not count longer steps in full
                 clock.advance(1)
 
-        spells = [(name, long_s, begin(), begin()) for name, long_s, begin in troubles]
-        for when, act in (("one short spell", "step"), ("two short spells", "finish")):
+        brief, lasting = {}, {}
+        for stall in stalls:
+            brief[stall], lasting[stall] = stall.connect(), stall.connect()
+        for when, method in (("one short stall", "step"), ("two short stalls", "finish")):
             wait(6)
-            for name, _, short, _ in spells:
-                with self.noting(f"{name}, after {when}"):
-                    getattr(short, act)()
+            for stall in stalls:
+                with self.noting(f"{stall.name}, after {when}"):
+                    getattr(brief[stall], method)()
         now_s = 12
-        for name, long_s, _, long in sorted(spells, key=lambda spell: spell[1]):
-            wait(long_s - now_s)
-            now_s = long_s
-            with self.noting(f"{name}, after a long spell"):
+        for stall in sorted(stalls, key=lambda stall: stall.fails_after_s):
+            wait(stall.fails_after_s - now_s)
+            now_s = stall.fails_after_s
+            with self.noting(f"{stall.name}, after a long stall"):
                 self.assertRaisesRegex((EOFError, ConnectionError, AssertionError),
                                        "closed|expired|reset|Broken|HTTP/1.1 408|not complete",
-                                       long.finish)
+                                       lasting[stall].finish)
 
-    def beginning(self, clock, kind, protocol, *arguments):
-        def begin():
-            conversation = self.enterContext(protocol(clock.node, narrow=kind is Download))
-            return kind(conversation.begin(*arguments), self.random)
-        return begin
+    def connector(self, clock, kind, protocol, **options):
+        """Returns the function `connect` of a Stall."""
+        def connect():
+            client = self.enterContext(protocol(clock.node, small_buffer=kind is Download))
+            return kind(client.begin(**options), self.random)
+        return connect
 
     def test_a_client_times_out_after_one_long_stall_but_not_after_two_short_ones(self):
         clock, _ = self.start()
         clock.control.sync_delay_us = 60_000  # the result must not depend on the disk's speed
-        self.check_spells(clock, [
-            *((f"an unfinished {each.__name__} request", 13, self.beginning(clock, Upload, each))
+        self.check_stalls(clock, [
+            *(Stall(f"an unfinished {each.__name__} request", self.connector(clock, Upload, each))
               for each in (Http, Redis, ZooKeeper)),
             # Allow 45 s, because the kernel may accept a few more bytes at first, and the node
             # counts that as progress.
-            *((f"unread {each.__name__} replies", 45, self.beginning(clock, Download, each))
-              for each in (Http, Redis)),
+            *(Stall(f"unread {each.__name__} replies", self.connector(clock, Download, each),
+                    fails_after_s=45) for each in (Http, Redis)),
             # A session expires after 1.25 times its timeout, so 8 s gives a limit of 10 s.
-            ("a silent session", 13, self.beginning(clock, Silence, ZooKeeper, 8000)),
-            ("a lock that is not renewed", 13, self.beginning(clock, Holder, Http))])
+            Stall("a silent session", self.connector(clock, Idle, ZooKeeper, timeout_ms=8000)),
+            Stall("a lock that is not renewed", self.connector(clock, LockRenewal, Http))])
 
     def test_a_connection_is_closed_after_one_long_idle_period_but_not_two_short_ones(self):
         clock, _ = self.start("--http-idle-timeout", 10, "--redis-idle-timeout", 10)
-        self.check_spells(clock, [
-            (f"an idle {each.__name__} connection", 13, self.beginning(clock, Silence, each))
+        self.check_stalls(clock, [
+            Stall(f"an idle {each.__name__} connection", self.connector(clock, Idle, each))
             for each in (Http, Redis)])
 
     def test_a_node_exits_only_if_two_listed_addresses_keep_leading_to_the_same_node(self):
@@ -194,17 +208,19 @@ class Spells(TimeoutTest):
 
     def test_a_node_expects_its_removal_for_two_minutes_after_each_attempt_to_leave(self):
         cluster = self.new_cluster(1)
-        # The seconds after each attempt, and the exit code after the removal.
-        cases = (((), 3), ((90,), 0), ((125,), 3), ((90, 90), 0), ((125, 90), 0), ((90, 125), 3))
-        for node_id, (spells, code) in enumerate(cases, 2):
+        left, removed_unexpectedly = 0, 3  # exit codes
+        # The node attempts to leave before each of these waits, and is removed after the last one.
+        exit_codes = {(): removed_unexpectedly, (90,): left, (125,): removed_unexpectedly,
+                      (90, 90): left, (125, 90): left, (90, 125): removed_unexpectedly}
+        for node_id, (waits_s, code) in enumerate(exit_codes.items(), 2):
             node = cluster.add(node_id)
             clock = Clock(node, speed=1)
             node.join(cluster[1], "--learner")
-            for seconds in spells:
+            for seconds in waits_s:
                 announce_leaving(node)
                 clock.jump(seconds)
             self.assert_exit(0, cluster[1].ticketd("remove", node_id))
-            self.assertEqual(code, node.wait_exit(), spells)
+            self.assertEqual(code, node.wait_exit(), waits_s)
 
 
 def tls_hello():
@@ -215,11 +231,10 @@ def tls_hello():
     return sent.read()
 
 
-class Deadlines(TimeoutTest):
-    """A client may use all the time that it has to introduce itself, but sending does not give it
-    more."""
+class HandshakeDeadlines(TimeoutTest):
+    """Sending data does not extend the time for a handshake or for authentication."""
 
-    def test_handshakes(self):
+    def test_a_handshake_may_take_its_full_time_and_no_longer(self):
         clock, _ = self.start("--election-timeout", 10_000)  # both limits are 10 s
         node = clock.node
 
@@ -240,7 +255,7 @@ class Deadlines(TimeoutTest):
             self.assertEqual([True, True, False], [is_answered(port, hello, s) for s in (8, 8, 18)],
                              f"{name} handshakes that take 8, 8 and 18 s")
 
-    def test_authentication(self):
+    def test_a_client_has_30_seconds_to_authenticate_however_active_it_is(self):
         users = Users(self.new_cluster().directory / "access", app="take lock tree")
         clock, _ = self.start("--access", users.file)
         clock.headers, token = users.bearer("app"), users.secrets["app"]
@@ -248,23 +263,24 @@ class Deadlines(TimeoutTest):
         protocols = {
             Http: (request_bytes("GET", "/livez"), request_bytes("POST", "/", clock.headers)),
             Redis: (request("PING"), request("AUTH", "app", token)),
-            ZooKeeper: (ZooKeeper.frame(11, b""),
-                        ZooKeeper.frame(100, i32(0) + buf("digest") + buf(f"app:{token}")))}
-        clients = {(protocol, habit): self.enterContext(protocol(clock.node))
-                   for protocol in protocols for habit in ("late", "anonymous", "never idle")}
-        for (protocol, habit), client in clients.items():
+            ZooKeeper: (ZooKeeper.frame(PING, b""), ZooKeeper.auth_request("app", token))}
+        # A "late" client authenticates after 24 s, and the others never do. The one that is "never
+        # idle" has always sent the first byte of its next request.
+        clients = {(protocol, behavior): self.enterContext(protocol(clock.node))
+                   for protocol in protocols for behavior in ("late", "anonymous", "never idle")}
+        for (protocol, behavior), client in clients.items():
             if protocol is ZooKeeper:
-                client.greet()
-            if habit == "never idle":
+                client.open_session()
+            if behavior == "never idle":
                 client.socket.sendall(protocols[protocol][0][:1])
         for now_s in (8, 16, 24, 32):  # the limit is 30 s
             clock.advance(8)
-            for (protocol, habit), client in clients.items():
+            for (protocol, behavior), client in clients.items():
                 anonymous, login = protocols[protocol]
                 data = {"late": login if now_s >= 24 else anonymous, "anonymous": anonymous,
-                        "never idle": anonymous[1:] + anonymous[:1]}[habit]
-                with self.noting(f"the {habit} {protocol.__name__} client after {now_s} s"):
-                    if now_s < 30 or habit == "late":
+                        "never idle": anonymous[1:] + anonymous[:1]}[behavior]
+                with self.noting(f"the {behavior} {protocol.__name__} client after {now_s} s"):
+                    if now_s < 30 or behavior == "late":
                         client.ask(data)
                     else:
                         self.assertRaises((EOFError, ConnectionError), client.ask, data)

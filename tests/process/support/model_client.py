@@ -1,44 +1,49 @@
 """Sends the operations of support/models to a node over HTTP, the Redis protocol or the command
-line, compares the replies with the model's, and predicts the node's counts of requests."""
+line, and compares the replies and the node's request counters with what the models predict."""
 
 import json
 import re
 from collections import Counter, namedtuple
-from urllib.parse import quote, urlencode
+from urllib.parse import parse_qsl, quote, urlencode
 
 from support import http_client, redis_client
 from support.models import DONE, FORBIDDEN, INVALID, QUEUED, REPLAYED
 from support.redis_client import ReplyError
 
-HTTP, REDIS, COMMAND = "http", "redis", "command"
-SCRIPT = "return redis.call(unpack(ARGV))"
-
-# One operation, with the result that its model predicts. `part` is a key of `result`.
-Step = namedtuple("Step", "counted template part arguments verdict result")
+SCRIPT = "return redis.call(unpack(ARGV))"  # runs its arguments as a command
 
 
-def door_of(template):
-    if template[0].islower():
-        return COMMAND
-    return HTTP if template.split()[1].startswith("/") else REDIS
+class Step(namedtuple("Step", "request arguments metric outcome replies")):
+    """A request with its arguments, and the model's prediction for it."""
+
+    def expected_reply(self):
+        return self.replies[self.request.expect]
+
+    def wants_json(self):
+        return self.request.expect.endswith("json")
+
+    def is_left_out(self, template):
+        return any(self.arguments[name] is None for name in re.findall(r"\{(\w+)\}", template))
+
+    def words(self):
+        """Returns the words of a Redis or Cli request."""
+        template = re.sub(r"\[(.*?)\]", lambda part: "" if self.is_left_out(part[1]) else part[1],
+                          self.request.template)
+        return [word.format(**self.arguments) for word in template.split()]
+
+    def parameters(self, template):
+        """Returns the names and values for a template such as "a={a}&b={b}"."""
+        return [(name, value.format(**self.arguments)) for name, value in parse_qsl(template)
+                if not self.is_left_out(value)]
 
 
-def _words(step):
-    """Returns the name and the value of each word. Only options have a name."""
-    for word in step.template.split():
-        name, _, value = word.rpartition("=")
-        if re.fullmatch(r"\{\w+\}", value):
-            value = step.arguments[value[1:-1]]
-        if value is not None:
-            yield name, str(value)
-
-
-def _check(step, expected, actual):
-    assert expected == actual, (f"`{step.template}` with {step.arguments}:\n"
-                                f"  expected {expected!r}\n  but got  {actual!r}")
+def _check(step, expected, actual, reply=""):
+    assert expected == actual, (f"{step.request} with {step.arguments}:\n"
+                                f"  expected {expected!r}\n  but got  {actual!r}\n{reply}")
 
 
 def _decoded(reply):
+    """Converts a Redis reply for comparison. An error becomes its first word, such as "-ERR"."""
     if isinstance(reply, list):
         return list(map(_decoded, reply))
     if isinstance(reply, ReplyError):
@@ -46,8 +51,22 @@ def _decoded(reply):
     return reply.decode() if isinstance(reply, bytes) else reply
 
 
-class Doors:
-    """The connections to one run of a node."""
+def _is_for_lock(step):
+    return step.metric.startswith("lock")
+
+
+def _fits_transaction(step):
+    return step.outcome in (DONE, REPLAYED) and not step.metric.startswith("series")
+
+
+def _fits_script(step):
+    """Scripts may call lock commands, and standard Redis commands for a single counter."""
+    is_extension = step.request.template.startswith(("TICKET", "SERIES"))
+    return _is_for_lock(step) or not is_extension and step.arguments.get("other") is None
+
+
+class ModelClient:
+    """Has the connections to one node. Create a new one after the node restarts."""
 
     def __init__(self, node, secrets, random):
         self.node, self.secrets, self.random = node, secrets, random
@@ -56,8 +75,8 @@ class Doors:
                       for user in secrets}
         for user, connection in self.redis.items():
             assert connection.ask("AUTH", user, secrets[user]) == "OK"
-        self.waiting = []
-        self.counts = self.read_counts()
+        self.waiting = []  # the connection and the Step of each request that waits for a lock
+        self.counts = self.read_counts()  # the expected values of ticketd_requests_total
 
     def close(self):
         for connection in (self.http, *self.redis.values(), *(each for each, _ in self.waiting)):
@@ -83,19 +102,17 @@ class Doors:
 
     def _request(self, user, step):
         """Puts the parameters into the query, a form or JSON, as far as the route allows that."""
-        (_, method), (_, path), *words = _words(step)
-        path = path.format(**{field: quote(str(value), "", errors="surrogateescape")
-                              for field, value in step.arguments.items()})
-        headers = self._headers(user) + ["Accept: application/json"] * step.part.endswith("json")
-        query, form, body = [], [], ""
-        for name, value in words:
-            if not name:
-                body = value
-            elif name.endswith(":"):
-                headers.append(f"{name} {value}")
-            else:
-                is_in_query = method == "GET" or name[0] == "?" or self.random.random() < 0.4
-                (query if is_in_query else form).append((name.lstrip("?"), value))
+        request = step.request
+        method, target = request.template.split()
+        path, _, query = target.partition("?")
+        path = path.format(**{name: quote(str(value), "", errors="surrogateescape")
+                              for name, value in step.arguments.items()})
+        headers = self._headers(user) + (["Accept: application/json"] if step.wants_json() else [])
+        if request.header and not step.is_left_out(request.header):
+            headers.append(request.header.format(**step.arguments))
+        query, form, body = step.parameters(query), [], request.body.format(**step.arguments)
+        for parameter in step.parameters(request.form):
+            (query if self.random.random() < 0.4 else form).append(parameter)
         if form and path.startswith("/series") and self.random.random() < 0.5:
             headers.append("Content-Type: application/json")
             body = json.dumps(dict(form))
@@ -106,7 +123,7 @@ class Doors:
         return http_client.request_bytes(method, target, headers, body.encode())
 
     def ask_http(self, user, step):
-        if step.verdict == QUEUED:
+        if step.outcome == QUEUED:
             self.waiting.append((http_client.Connection(self.node.http_endpoint), step))
             self.waiting[-1][0].send(self._request(user, step))
         else:
@@ -114,28 +131,28 @@ class Doors:
             self._check_response(step, self.http.response())
 
     def _check_response(self, step, response):
-        self.counts[HTTP, step.counted, step.verdict.counted] += 1
-        _check(step, (step.verdict.status, step.verdict == REPLAYED, response.text),
-               (response.status, "idempotency-replayed" in response.headers, response.text))
-        if step.part.endswith("json") and (response.status == 200 or "error_json" in step.result):
-            part = step.part if response.status == 200 else "error_json"
-            _check(step, step.result[part], json.loads(response.body))
-        elif response.status == 200:
-            _check(step, step.result[step.part], response.text)
+        self.counts["http", step.metric, step.outcome.metric] += 1
+        _check(step, (step.outcome.http_status, step.outcome == REPLAYED),
+               (response.status, "idempotency-replayed" in response.headers), response.text)
+        if response.status == 200:
+            _check(step, step.expected_reply(),
+                   json.loads(response.body) if step.wants_json() else response.text)
+        elif step.wants_json() and "error_json" in step.replies:
+            _check(step, step.replies["error_json"], json.loads(response.body))
 
-    def has_answers(self):
-        return any(step.result["place"].number for _, step in self.waiting)
+    def has_granted_waiter(self):
+        return any(step.replies["claim"].number for _, step in self.waiting)
 
     def check_waiters(self):
         """Checks that a waiter gets its answer when it gets the lock, and not before."""
         for connection, step in list(self.waiting):
-            place = step.result["place"]
-            if not place.number:
-                assert not connection.is_closed(), f"{place} was answered: {connection.response()}"
+            claim = step.replies["claim"]
+            if not claim.number:
+                assert not connection.is_closed(), f"{claim} was answered: {connection.response()}"
                 continue
             self.waiting.remove((connection, step))
             with connection:
-                self._check_response(step._replace(verdict=DONE, result={"number": place.number}),
+                self._check_response(step._replace(outcome=DONE, replies={"number": claim.number}),
                                      connection.response())
 
     # --- Redis ------------------------------------------------------------------------------------
@@ -145,51 +162,46 @@ class Doors:
         exchanges = []  # the step, the words, and the expected reply
         steps = list(steps)
         while steps:
-            step, wrapper = steps.pop(0), self.random.choice(("", "MULTI", "EVAL"))
-            words, reply = self._command(step)
-            is_lock, counted = step.counted.startswith("lock"), step.counted
-            if wrapper == "MULTI" and self._fits_transaction(step):
+            step, wrapper = steps.pop(0), self.random.choice((None, "MULTI", "EVAL"))
+            if wrapper == "MULTI" and _fits_transaction(step):
                 queued = [step]
-                while not is_lock and steps and self._fits_transaction(steps[0], locks=False):
+                # A lock command gets a transaction of its own.
+                while (steps and _fits_transaction(steps[0])
+                       and not _is_for_lock(step) and not _is_for_lock(steps[0])):
                     queued.append(steps.pop(0))
-                commands, replies = zip(*map(self._command, queued))
-                exchanges += [(step, ["MULTI"], "OK"),
-                              *((step, each, "QUEUED") for each in commands),
-                              (step._replace(template=str(commands)), ["EXEC"], list(replies))]
-                reads = all(each.counted == "read" for each in queued)
-                self.counts[REDIS, "lock" if is_lock else "read" if reads else "take", "done"] += 1
+                exchanges += self._transaction(queued)
                 continue
-            if wrapper == "EVAL" and (is_lock or "." not in words[0] and words[0] != "TICKET"
-                                      and step.arguments.get("other") is None):
-                words, counted = ["EVAL", SCRIPT, 0, *words], "lock"
-            exchanges.append((step, words, reply))
-            self.counts[REDIS, counted, step.verdict.counted] += 1
+            words, metric = step.words(), step.metric
+            if wrapper == "EVAL" and _fits_script(step):
+                # docs/metrics.md counts every script under "lock".
+                words, metric = ["EVAL", SCRIPT, 0, *words], "lock"
+            error = step.outcome.redis_error
+            exchanges.append((step, words, f"-{error}" if error else step.expected_reply()))
+            self.counts["redis", metric, step.outcome.metric] += 1
         self.redis[user].send(b"".join(redis_client.request(*words) for _, words, _ in exchanges))
         for step, words, expected in exchanges:
             reply = self.redis[user].reply()
-            _check(step, (words[0], expected, reply), (words[0], _decoded(reply), reply))
+            _check(step, expected, _decoded(reply), f"the reply to {words[0]}: {reply!r}")
 
-    @staticmethod
-    def _command(step):
-        words = [word for pair in _words(step) for word in (pair if pair[0] else pair[1:])]
-        return words, f"-{step.verdict.error}" if step.verdict.error else step.result[step.part]
-
-    @staticmethod
-    def _fits_transaction(step, locks=True):
-        return step.verdict in (DONE, REPLAYED) and not step.counted.startswith(
-            "series" if locks else ("series", "lock"))
+    def _transaction(self, steps):
+        """Returns the exchanges of a transaction, and counts it as one request."""
+        first, only_reads = steps[0], all(step.metric == "read" for step in steps)
+        metric = "lock" if _is_for_lock(first) else "read" if only_reads else "take"
+        self.counts["redis", metric, "done"] += 1
+        return [(first, ["MULTI"], "OK"), *((step, step.words(), "QUEUED") for step in steps),
+                (first._replace(request=[step.words() for step in steps]), ["EXEC"],
+                 [step.expected_reply() for step in steps])]
 
     # --- The command line -------------------------------------------------------------------------
 
-    def ask_command(self, user, step):
-        words = [f"{name}={value}" if name else value for name, value in _words(step)]
-        is_json = step.part.endswith("json")
-        answer = self.node.ticketd(*words, *["-o", "json"] * is_json,
+    def ask_cli(self, user, step):
+        answer = self.node.ticketd(*step.words(), *(["-o", "json"] if step.wants_json() else []),
                                    env={"TICKETD_TOKEN": self.secrets[user]})
-        codes = (0,) if step.verdict.status == 200 else (1, 2) if step.verdict == INVALID else (1,)
+        succeeds = step.outcome.http_status == 200
+        exit_codes = (0,) if succeeds else (1, 2) if step.outcome == INVALID else (1,)
         is_denied = bool(re.search("may not|needs the permission", answer.err))
-        _check(step, (True, step.verdict == FORBIDDEN, answer),
-               (answer.code in codes, is_denied, answer))
+        _check(step, (True, step.outcome == FORBIDDEN), (answer.code in exit_codes, is_denied),
+               answer)
         if answer.code == 0:
-            _check(step, step.result[step.part],
-                   json.loads(answer.out) if is_json else answer.out.removesuffix("\n"))
+            _check(step, step.expected_reply(),
+                   json.loads(answer.out) if step.wants_json() else answer.out.removesuffix("\n"))

@@ -11,24 +11,28 @@ from support.pace import SLOWDOWN
 from support.redis_client import request
 from support.zookeeper_wire import Reader, buf, create, flag, i32, i64
 
+# ZooKeeper's opcodes.
+CREATE, DELETE, EXISTS, GET_DATA, SET_DATA, SET_ACL, GET_CHILDREN, SYNC = 1, 2, 3, 4, 5, 7, 8, 9
+PING, REMOVE_WATCHES, AUTH, ADD_WATCH, CLOSE = 11, 18, 100, 106, -11
+
 _names = (f"c{number}" for number in itertools.count())
 
 
-class Conversation:
+class ProtocolClient:
     """A connection on which each request takes the next number of a counter.
 
     A subclass has PORT, request(), large_request(), reply() and number_in()."""
     # pylint: disable=no-member
 
-    def __init__(self, node, tls=None, narrow=False, path=None):
-        """`tls` is an SSL context. If `narrow` is true, the socket gets a small receive buffer.
-        `path` is a Unix socket to use instead of the port."""
+    def __init__(self, node, tls=None, small_buffer=False, path=None):
+        """`tls` is an SSL context. `small_buffer` shrinks the socket's receive buffer. `path` is a
+        Unix socket to use instead of the port."""
         self.name, self.last = next(_names), None
         self.socket = socket.socket(socket.AF_UNIX if path else socket.AF_INET)
         self.socket.settimeout(15 * SLOWDOWN)
         if not path:
             self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        if narrow:
+        if small_buffer:
             self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 4096)
             self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 16384)
         if tls:
@@ -63,14 +67,14 @@ class Conversation:
         """Prepares for request() and large_request()."""
         return self
 
-    def take_reply(self):
+    def check_next_number(self):
         """Reads the reply to a request(), and checks that it has the next number."""
         number = self.number_in(self.reply())
         assert self.last in (None, number - 1), f"{number} follows {self.last}"
         self.last = number
 
 
-class Http(Conversation):
+class Http(ProtocolClient):
     PORT = "http_port"
 
     def request(self):
@@ -90,7 +94,7 @@ class Http(Conversation):
         return int(reply.partition(b"\r\n\r\n")[2])
 
 
-class Redis(Conversation):
+class Redis(ProtocolClient):
     PORT = "redis_port"
 
     def request(self):
@@ -110,32 +114,42 @@ class Redis(Conversation):
         return int(reply[1:])
 
 
-class ZooKeeper(Conversation):
-    """A conversation over the ZooKeeper protocol. It uses the version of a znode as its counter."""
+class ZooKeeper(ProtocolClient):
+    """Uses the version of a znode as its counter."""
     PORT = "zookeeper_port"
+    # A reply begins with its length, the xid, the zxid and the error code.
+    CODE_OFFSET, BODY_OFFSET = 16, 20
+    VERSION_OFFSET = BODY_OFFSET + 32  # in a Stat, it follows two zxids and two times
 
     @staticmethod
-    def frame(kind, body):
-        return buf(i32(1) + i32(kind) + body)
+    def frame(opcode, body):
+        xid = 1
+        return buf(i32(xid) + i32(opcode) + body)
 
-    @staticmethod
-    def code_in(reply):
-        return Reader(reply[16:]).take("i")
+    @classmethod
+    def auth_request(cls, user, token):
+        return cls.frame(AUTH, i32(0) + buf("digest") + buf(f"{user}:{token}"))
 
-    def greet(self, timeout_ms=40_000):
-        self.ask(buf(i32(0) + i64(0) + i32(timeout_ms) + i64(0) + buf(bytes(16)) + flag(False)))
+    @classmethod
+    def code_in(cls, reply):
+        return Reader(reply[cls.CODE_OFFSET:]).take("i")
+
+    def open_session(self, timeout_ms=40_000):
+        version, last_zxid, session, password, read_only = 0, 0, 0, bytes(16), False
+        self.ask(buf(i32(version) + i64(last_zxid) + i32(timeout_ms) + i64(session) + buf(password)
+                     + flag(read_only)))
 
     def begin(self, timeout_ms=40_000):
-        self.greet(timeout_ms)
+        self.open_session(timeout_ms)
         for path, data in ((f"/{self.name}", b""), (f"/{self.name}/large", bytes(100_000))):
-            assert self.code_in(self.ask(self.frame(1, create(path, data)))) == 0
+            assert self.code_in(self.ask(self.frame(CREATE, create(path, data)))) == 0
         return self
 
     def request(self):
-        return self.frame(5, buf(f"/{self.name}") + buf("data") + i32(-1))
+        return self.frame(SET_DATA, buf(f"/{self.name}") + buf("data") + i32(-1))
 
     def large_request(self):
-        return self.frame(4, buf(f"/{self.name}/large") + flag(False))
+        return self.frame(GET_DATA, buf(f"/{self.name}/large") + flag(False))
 
     def reply(self):
         length = self.read(4)
@@ -143,52 +157,52 @@ class ZooKeeper(Conversation):
 
     def number_in(self, reply):
         assert self.code_in(reply) == 0, reply
-        return Reader(reply[20 + 32:]).take("i")
+        return Reader(reply[self.VERSION_OFFSET:]).take("i")
 
 
 class Upload:  # pylint: disable=too-few-public-methods
     """Sends requests in pieces, so that the node is always in the middle of receiving one."""
 
-    def __init__(self, conversation, random):
-        self.conversation, self.random = conversation, random
-        self.rest = b""
+    def __init__(self, client, random):
+        self.client, self.random = client, random
+        self.rest = b""  # the unsent part of the last request
         self.step()
 
     def step(self):
         """Completes some requests and begins another, in pieces of random size."""
-        one, whole = self.conversation.request(), self.random.randrange(1, 5)
+        one, count = self.client.request(), self.random.randrange(1, 5)
         cut = self.random.randrange(1, len(one))
-        replies, data = whole + bool(self.rest), self.rest + one * whole + one[:cut]
+        replies, data = count + bool(self.rest), self.rest + one * count + one[:cut]
         self.rest = one[cut:]
         # The last piece ends one request and begins the next, so the connection is never idle.
         end = len(data) - cut
         cuts = sorted(self.random.sample(range(1, end), 3))
         for first, last in zip([0, *cuts], [*cuts, len(data)]):
-            self.conversation.socket.sendall(data[first:last])
+            self.client.socket.sendall(data[first:last])
         for _ in range(replies):
-            self.conversation.take_reply()
+            self.client.check_next_number()
 
     finish = step
 
 
 class Download:
-    """Requests more data than the kernel can buffer, and reads it slowly. The conversation must
-    have been created with `narrow`."""
+    """Requests more data than the kernel can buffer, and reads it slowly. The client must
+    have been created with `small_buffer`."""
 
-    def __init__(self, conversation, random):
-        self.conversation, self.random = conversation, random
-        self.sample = conversation.ask(conversation.large_request())
+    def __init__(self, client, random):
+        self.client, self.random = client, random
+        self.sample = client.ask(client.large_request())
         buffered = int(Path("/proc/sys/net/ipv4/tcp_wmem").read_text("ascii").split()[2])
         self.count = (buffered + 2_000_000) // len(self.sample)
         self.received = bytearray()
-        conversation.socket.sendall(conversation.large_request() * self.count)
+        client.socket.sendall(client.large_request() * self.count)
 
     def step(self):
-        self.received += self.conversation.read(self.random.randrange(50_000, 60_000))
+        self.received += self.client.read(self.random.randrange(50_000, 60_000))
 
     def finish(self):
         """Reads the remaining replies, and compares them with the sample, ignoring headers."""
         size = len(self.sample)
-        self.received += self.conversation.read(size * self.count - len(self.received))
+        self.received += self.client.read(size * self.count - len(self.received))
         for start in range(0, len(self.received), size):
             assert self.received[start + 500:start + size] == self.sample[500:], f"byte {start}"

@@ -8,15 +8,18 @@ from support.http_client import Connection
 from support.late_replies import LateReplies
 from support.node import ticketd
 
-# Survives these signals, and prints them. Exits with 7 at the end of its input.
-JOB = ("sh", "-c", """
+# The job survives these signals, and prints them. It exits at the end of its input.
+JOB_EXIT_CODE = 7
+JOB = ("sh", "-c", f"""
 for name in TERM INT HUP QUIT USR1; do trap "echo got $name; is_signaled=1" $name; done
 echo "started $$ $TICKETD_LOCK_NUMBER"
 while is_signaled=; read -r line || [ -n "$is_signaled" ]; do :; done
-exit 7""")
+exit {JOB_EXIT_CODE}""")
 
 
-class ProxiedLocks(ProcessTest):
+class ProxiedLockTest(ProcessTest):
+    """`ticketd lock` reaches the node through self.proxy. ask() and unlock() bypass it."""
+
     def setUp(self):
         self.node = self.new_cluster().add(1, advertise=LateReplies.ADVERTISED).start()
         self.proxy = self.enterContext(LateReplies(self.node))

@@ -3,7 +3,7 @@
 from .bug import Bug, Edit
 
 TIMEOUTS_TEST = "tests/process/timeouts_test.py"
-OPERATORS_TEST = "tests/process/credential_changes_test.py"
+CREDENTIALS_TEST = "tests/process/credential_changes_test.py"
 
 BUGS = (
     Bug("late-name-lookup-is-the-last-one",
@@ -14,7 +14,7 @@ BUGS = (
         test="test_net_client"),
     Bug("failed-lookup-never-repeated", "a name that once did not resolve is not tried again", (
         Edit("net/peer_link.cpp", "self->resolving_ = false;", "self->resolving_ = !found;"),),
-        test=OPERATORS_TEST),
+        test=CREDENTIALS_TEST),
     Bug("one-deadline-for-a-pipeline",
         "the time for a request runs on if the next one begins in the same packet", (
             Edit("net/serve/connection.cpp", "  idle_since_.reset();\n  request_began_.reset();",
@@ -29,17 +29,17 @@ BUGS = (
              "if (unacknowledged_ > before) return false;"),), test=TIMEOUTS_TEST),
     Bug("new-key-locks-out-tokens", "a new cluster key drops the certificate for commands", (
         Edit("server/security/peer_security.cpp", "    security.callers = now_.callers;\n", ""),),
-        test=OPERATORS_TEST),
+        test=CREDENTIALS_TEST),
     Bug("transport-keeps-old-certificate",
         "the peer port ignores new settings unless the members' keys have changed", (
             Edit("net/transport_renewal.cpp", "  security_ = std::move(security);",
                  "  if (security.context == security_.context) return;\n"
-                 "  security_ = std::move(security);"),), test=OPERATORS_TEST),
+                 "  security_ = std::move(security);"),), test=CREDENTIALS_TEST),
     Bug("moved-file-watched-at-old-place", "a reload keeps the files that it was to replace", (
         Edit("server/security/reloads.cpp",
              "groups_[group] = {std::move(files), std::move(load), {}, {}};",
              "groups_.try_emplace(group, Group{std::move(files), std::move(load), {}, {}});"),),
-        test=OPERATORS_TEST),
+        test=CREDENTIALS_TEST),
     Bug("each-byte-extends-a-handshake", "only the last pause of a TLS handshake counts", (
         Edit("net/serve/secure_socket.cpp", "return tls_->waited + (", "return ("),),
         test=TIMEOUTS_TEST),

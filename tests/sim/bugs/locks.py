@@ -3,7 +3,7 @@
 from .bug import Bug, Edit
 from .options import LOCK_CLIENTS, LOW_SPACE, SHORT_WITH_LOCKS
 
-BYSTANDERS = "tests/process/client_isolation_test.py"
+ISOLATION_TEST = "tests/process/client_isolation_test.py"
 
 BUGS = (
     Bug("lock-queue-served-backward", "the last waiter gets a lock first", (
@@ -91,7 +91,7 @@ BUGS = (
     Bug("readers-dropped-with-one-that-left",
         "a blocked read whose client has left hides a lock's new holder from later reads", (
             Edit("services/lock/locks.cpp", "      end_wait(std::move(wait));\n",
-                 "      return end_wait(std::move(wait));\n"),), test=BYSTANDERS),
+                 "      return end_wait(std::move(wait));\n"),), test=ISOLATION_TEST),
     Bug("renewal-without-its-time", "a renewal succeeds, but does not extend the lock", (
         Edit("http/routes/locks.cpp", "kFencingNumberMax).value_or(0), given.ttl_ms()};",
              "kFencingNumberMax).value_or(0), 1};"),),

@@ -3,7 +3,7 @@
 from .bug import Bug, Edit
 
 LIMITS_TEST = "tests/process/documented_limits_test.py"
-BYSTANDERS = "tests/process/client_isolation_test.py"
+ISOLATION_TEST = "tests/process/client_isolation_test.py"
 
 BUGS = (
     Bug("counter-transaction-not-forwarded",
@@ -36,7 +36,7 @@ BUGS = (
                 lua_rawget(lua_, kGlobalsAt);
                 const bool exists = lua_istable(lua_, -1);
                 lua_pop(lua_, 1);
-                if (exists && items.empty()) return;"""),), test=BYSTANDERS),
+                if (exists && items.empty()) return;"""),), test=ISOLATION_TEST),
     Bug("tryagain-after-counter-command",
         "a script that is stopped after its counter command may be tried again", (
             Edit("redis/lock_call.cpp", "if (!reply && call.counter.has_result() &&",

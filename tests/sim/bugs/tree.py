@@ -3,7 +3,7 @@
 from .bug import Bug, Edit
 from .options import SHORT, TREE_CLIENTS
 
-BYSTANDERS = "tests/process/client_isolation_test.py"
+ISOLATION_TEST = "tests/process/client_isolation_test.py"
 TIMEOUTS_TEST = "tests/process/timeouts_test.py"
 
 BUGS = (
@@ -96,7 +96,7 @@ BUGS = (
     Bug("recursive-watches-taken-for-a-flag",
         "a client that leaves with a recursive watch turns off those of all others", (
             Edit("services/tree/watches.cpp", "recursive_ -= count(kinds & kRecursiveWatch);",
-                 "if ((kinds & kRecursiveWatch) != 0) recursive_ = 0;"),), test=BYSTANDERS),
+                 "if ((kinds & kRecursiveWatch) != 0) recursive_ = 0;"),), test=ISOLATION_TEST),
     Bug("recovery-skips-a-session", "the session that does not fit into an entry lives on", (
         Edit("services/tree/state_machine.cpp", "kOperationsPerEntry) write();",
              "kOperationsPerEntry) { write(); continue; }"),), test="test_tree"),

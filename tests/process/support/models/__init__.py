@@ -1,32 +1,84 @@
-"""Models of the services, written from the documentation, with every way to ask for each operation.
+"""Models of the services for api_model_test.py, written from the documentation.
 
-A way is a line such as `SERIES.TAKE {name} {reference} PERIOD={period} -> text`. The fields are
-arguments of the operation, and a word with `=` is left out if its argument is None. The last word
-names the part of the result that the reply must equal."""
+An operation is a method that changes its model and predicts the reply. It gets the user and the
+arguments. It returns an Outcome, and a dictionary with the reply in each format, such as "text" and
+"json". @operation lists the requests that ask a real node for the same operation.
 
+A model's argument_values(stem, chosen) returns the Values for each name of an argument. Names of
+records begin with `stem`, and `chosen` has the arguments that the test has chosen so far."""
+
+import dataclasses
+import datetime
+import re
+import time
 from collections import namedtuple
 
-# The HTTP status, the code of a Redis error, and the outcome in the metrics.
-Verdict = namedtuple("Verdict", "status error counted")
-DONE = Verdict(200, None, "done")
-REPLAYED = Verdict(200, None, "replayed")
-MISSING = Verdict(404, None, "done")
-INVALID = Verdict(400, "ERR", "refused")
-FORBIDDEN = Verdict(403, "NOPERM", "refused")
-REFUSED = Verdict(409, "ERR", "refused")
-QUEUED = Verdict(None, None, None)
+# `metric` is the label "outcome" of ticketd_requests_total.
+Outcome = namedtuple("Outcome", "http_status redis_error metric")
+DONE = Outcome(200, redis_error=None, metric="done")
+REPLAYED = Outcome(200, redis_error=None, metric="replayed")
+MISSING = Outcome(404, redis_error=None, metric="done")
+INVALID = Outcome(400, redis_error="ERR", metric="refused")
+FORBIDDEN = Outcome(403, redis_error="NOPERM", metric="refused")
+REFUSED = Outcome(409, redis_error="ERR", metric="refused")
+QUEUED = Outcome(None, redis_error=None, metric=None)  # no reply until the lock is granted
+
+# The values that the test chooses from for one argument. A repeated value is more likely.
+Values = namedtuple("Values", "valid invalid", defaults=[()])
 
 NOT_UTF8 = "\udcff"
-ODD = "\u00fc /&+%;"
+NEEDS_ESCAPING = "\u00fc /&+%;"
 
 
-def operation(needs, counted, ways):
-    """Marks a method of a model. It gets the user and the arguments, and returns a verdict and the
-    parts of the result. `needs` is the permission for its names, or None if the method checks that.
-    `counted` is its label in the metrics."""
+@dataclasses.dataclass
+class Request:
+    """A template in which {name} stands for the operation's argument `name`. A part in [brackets]
+    is left out if its argument is None. An argument that is not in the template is None.
+
+    `expect` is the key of the predicted reply in the operation's dictionary. If it ends in "json",
+    the client asks for JSON. A tuple of keys makes one request for each."""
+    template: str
+    expect: str | tuple
+
+    def uses(self, argument):
+        return f"{{{argument}}}" in self.template
+
+    def is_optional(self, argument):
+        return any(f"{{{argument}}}" in part for part in re.findall(r"\[.*?\]", self.template))
+
+
+class Redis(Request):
+    """A Redis command."""
+
+
+class Cli(Request):
+    """The arguments of a `ticketd` command."""
+
+
+@dataclasses.dataclass
+class Http(Request):
+    """An HTTP request. The client chooses at random whether each field of `form` goes into the URL
+    or into the body. A parameter, field or header is left out if its argument is None."""
+    form: str = ""
+    header: str = ""
+    body: str = ""
+
+    def uses(self, argument):
+        return f"{{{argument}}}" in self.template + self.form + self.header + self.body
+
+    def is_optional(self, argument):
+        return f"{{{argument}}}" in self.template.partition("?")[2] + self.form + self.header
+
+
+def operation(*, permission, metric, requests):
+    """Marks a method of a model as an operation. The user needs `permission` for each name in the
+    request; pass None if the method checks that itself. `metric` is the label "operation" of
+    ticketd_requests_total, or None if there are only Cli requests, which are not counted."""
     def mark(method):
-        method.needs, method.counted = needs, counted
-        method.ways = [tuple(line.strip().split(" -> ")) for line in ways.strip().splitlines()]
+        method.permission, method.metric = permission, metric
+        method.requests = [
+            dataclasses.replace(request, expect=key) for request in requests
+            for key in (request.expect if isinstance(request.expect, tuple) else [request.expect])]
         return method
     return mark
 
@@ -44,8 +96,12 @@ class Matching:
         return f"<{self.description}>"
 
 
+ANYTHING = Matching("anything", lambda _: True)
+
+
 class Learned(Matching):  # pylint: disable=too-few-public-methods
-    """A value that the cluster chooses. It must be acceptable at first, and then stay the same."""
+    """A value that the model cannot predict, such as a time or a fencing number. The first value
+    that it is compared with must be acceptable. After that, it equals only that value."""
 
     value = None
 
@@ -55,17 +111,24 @@ class Learned(Matching):  # pylint: disable=too-few-public-methods
         return self.value is not None and str(self.value) == str(value)
 
 
-def names_with(stem):
-    """Returns valid and invalid names."""
-    return ((f"{stem}a", f"{stem}ab", f"{stem}b{ODD}", stem.ljust(255, "b")),
-            (stem.ljust(256, "b"), stem + NOT_UTF8))
+def now():
+    """Returns the time of a request that is about to be sent."""
+    earliest = time.time() - 1
+    return Learned("now", lambda text: earliest <= datetime.datetime.fromisoformat(text).timestamp()
+                   <= time.time())
 
 
-def paging(stem):
-    """Returns the valid and the invalid arguments for a list of names."""
-    return {"prefix": ((None, stem, stem, f"{stem}a", f"{stem}ab", f"{stem}b"), ()),
-            "after": ((None, None, "a", *names_with(stem)[0]), ()),
-            "limit": ((None, 1, 2, 3, 1000), (0, 1001))}
+def name_values(stem):
+    """Returns names that begin with `stem`."""
+    return Values(valid=(f"{stem}a", f"{stem}ab", f"{stem}b{NEEDS_ESCAPING}", stem.ljust(255, "b")),
+                  invalid=(stem.ljust(256, "b"), stem + NOT_UTF8))
+
+
+def paging_values(stem):
+    """Returns the values of the arguments that select a page of a list."""
+    return {"prefix": Values(valid=(None, stem, stem, f"{stem}a", f"{stem}ab", f"{stem}b")),
+            "after": Values(valid=(None, None, "a", *name_values(stem).valid)),
+            "limit": Values(valid=(None, 1, 2, 3, 1000), invalid=(0, 1001))}
 
 
 def page(names, prefix, after, limit):

@@ -1,4 +1,4 @@
-"""Locks and their queues. No lock expires while a test runs."""
+"""A model of locks and their queues. No lock expires while a test runs."""
 
 # Each operation is a method, with one argument for each of its fields.
 # pylint: disable=too-many-arguments,too-many-public-methods
@@ -6,9 +6,9 @@
 import dataclasses
 import itertools
 
-from support.models import (DONE, MISSING, ODD, QUEUED, REFUSED, Learned, Matching, names_with,
-                            operation, page, paging)
-from support.models.series import now
+from support.models import (DONE, MISSING, NEEDS_ESCAPING, QUEUED, REFUSED, Cli, Http, Learned,
+                            Matching, Redis, Values, name_values, now, operation, page,
+                            paging_values)
 
 HOUR_MS = 3_600_000
 TTL_MS_MAX = 30 * 24 * HOUR_MS
@@ -30,30 +30,33 @@ class Claim:
 
 class Locks:
     def __init__(self):
-        self.holders, self.queues, self.releases = {}, {}, {}
-        self.numbers = []
+        self.holders, self.queues = {}, {}  # one Claim, and a list of them, by name
+        self.releases = {}  # a list of (owner, number), by name
+        self.numbers = []  # all fencing numbers so far
         self._waiters = (f"waiter-{number}" for number in itertools.count())
 
-    def words(self, stem, drawn):
-        """Returns the valid and the invalid values of each argument."""
-        name, long = drawn.get("name"), "x" * 256
+    def argument_values(self, stem, chosen):
+        """Prefers the owners and numbers that the chosen lock has or had."""
+        name, longest, too_long = chosen.get("name"), "x" * 255, "x" * 256
         holder = [self.holders[name]] * 3 if name in self.holders else []
         releases = self.releases.get(name, [])[-2:]
-        owners = ["ann", ODD, long[1:], *(owner for owner, _ in releases),
+        owners = ["ann", NEEDS_ESCAPING, longest, *(owner for owner, _ in releases),
                   *(each.owner for each in holder + self.queues.get(name, []))]
         numbers = [1, *(number for _, number in releases), *(each.number.value for each in holder)]
-        return {"name": names_with(stem), "other": names_with(stem), **paging(stem),
-                "owner": (owners, (long, "")), "token": (owners, ()),
-                "number": (numbers, (0, "x")),
-                "waiter": ((next(self._waiters),), (long,)),
-                "ttl_ms": ((HOUR_MS, 2 * HOUR_MS, TTL_MS_MAX), (TTL_MS_MAX + 1, "x")),
-                "text": ((None, None, ODD, long[1:]), (long,))}
+        return {"name": name_values(stem), "other": name_values(stem), **paging_values(stem),
+                "owner": Values(valid=owners, invalid=(too_long, "")),
+                "token": Values(valid=owners),
+                "number": Values(valid=numbers, invalid=(0, "x")),
+                "waiter": Values(valid=(next(self._waiters),), invalid=(too_long,)),
+                "ttl_ms": Values(valid=(HOUR_MS, 2 * HOUR_MS, TTL_MS_MAX),
+                                 invalid=(TTL_MS_MAX + 1, "x")),
+                "text": Values(valid=(None, None, NEEDS_ESCAPING, longest), invalid=(too_long,))}
 
     def totals(self):
         return {"locks_held": len(self.holders),
                 "lock_waiters": sum(map(len, self.queues.values()))}
 
-    def view(self, name):
+    def as_json(self, name):
         if not (holder := self.holders.get(name)):
             return {"name": name, "held": False}
         return {"name": name, "held": True, "number": holder.number, "owner": holder.owner,
@@ -61,9 +64,9 @@ class Locks:
                 "expires_in_ms": holder.ttl_ms and about(holder.ttl_ms),
                 "waiting": len(self.queues.get(name, []))}
 
-    def result(self, verdict, name):
-        view = self.view(name)
-        return verdict, {"json": view, "error_json": view, "number": view.get("number")}
+    def result(self, outcome, name):
+        lock = self.as_json(name)
+        return outcome, {"json": lock, "error_json": lock, "number": lock.get("number")}
 
     def holds(self, name, owner, number=None):
         holder = self.holders.get(name)
@@ -77,40 +80,43 @@ class Locks:
         self.numbers.append(claim.number)
         self.holders[name] = claim
 
-    def pass_on(self, name):
+    def free_for_next_waiter(self, name):
         was_held = bool(self.holders.pop(name, None))
         if self.queues.get(name):
             self.grant(name, self.queues[name].pop(0))
         return was_held
 
     def dequeue(self, name, owner):
-        """Returns the owner's place, or None if it has none."""
+        """Removes the owner's Claim from the queue, and returns it, or None if it has none."""
         queue = self.queues.get(name, [])
-        place = next((each for each in queue if each.owner == owner), None)
-        self.queues[name] = [each for each in queue if each is not place]
-        return place
+        claim = next((each for each in queue if each.owner == owner), None)
+        self.queues[name] = [each for each in queue if each is not claim]
+        return claim
 
     # --- HTTP and the command line ----------------------------------------------------------------
 
-    @operation("lock", "lock", """
-        POST /lock/{name} owner={owner} ttl_ms={ttl_ms} text={text} -> number
-        POST /lock/{name} owner={owner} ttl_ms={ttl_ms} text={text} wait_ms=0 -> json""")
+    @operation(permission="lock", metric="lock", requests=[
+        Http("POST /lock/{name}", form="owner={owner}&ttl_ms={ttl_ms}&text={text}",
+             expect="number"),
+        Http("POST /lock/{name}", form="owner={owner}&ttl_ms={ttl_ms}&text={text}&wait_ms=0",
+             expect="json")])
     def take(self, user, name, owner, ttl_ms, text):
         if name not in self.holders:
             self.grant(name, Claim(owner, ttl_ms, text))
         return self.renew(user, name, owner, None, ttl_ms)
 
-    @operation("lock", "lock_wait", """
-        POST /lock/{name} owner={waiter} ttl_ms={ttl_ms} text={text} wait_ms=3600000 -> number""")
+    @operation(permission="lock", metric="lock_wait", requests=[
+        Http("POST /lock/{name}", form="owner={waiter}&ttl_ms={ttl_ms}&text={text}&wait_ms=3600000",
+             expect="number")])
     def wait(self, user, name, waiter, ttl_ms, text):
         if name not in self.holders:
             return self.take(user, name, waiter, ttl_ms, text)
-        self.queues.setdefault(name, []).append(place := Claim(waiter, ttl_ms, text))
-        return QUEUED, {"place": place}
+        self.queues.setdefault(name, []).append(claim := Claim(waiter, ttl_ms, text))
+        return QUEUED, {"claim": claim}
 
-    @operation("lock", "lock", """
-        PUT /lock/{name} owner={owner} number={number} ttl_ms={ttl_ms} -> number
-        PUT /lock/{name} owner={owner} number={number} ttl_ms={ttl_ms} -> json""")
+    @operation(permission="lock", metric="lock", requests=[
+        Http("PUT /lock/{name}", form="owner={owner}&number={number}&ttl_ms={ttl_ms}",
+             expect=("number", "json"))])
     def renew(self, _user, name, owner, number, ttl_ms):
         if not self.holds(name, owner, number):
             return self.result(REFUSED, name)
@@ -118,22 +124,24 @@ class Locks:
         holder.ttl_ms = holder.ttl_ms and max(holder.ttl_ms, ttl_ms)
         return self.result(DONE, name)
 
-    @operation("lock", "lock", "DELETE /lock/{name} owner={owner} number={number} -> json")
+    @operation(permission="lock", metric="lock", requests=[
+        Http("DELETE /lock/{name}", form="owner={owner}&number={number}", expect="json")])
     def release(self, _user, name, owner, number):
         releases = self.releases.setdefault(name, [])
         if self.holds(name, owner, number):
             releases.append((owner, str(number)))
-            self.pass_on(name)
+            self.free_for_next_waiter(name)
         return self.result(DONE if (owner, str(number)) in releases[-16:] else REFUSED, name)
 
-    @operation("lock", "lock", "DELETE /lock/{name} owner={owner} -> json")
-    def leave(self, _user, name, owner):
-        self.dequeue(name, owner)  # its own request goes on waiting
+    @operation(permission="lock", metric="lock", requests=[
+        Http("DELETE /lock/{name}", form="owner={owner}", expect="json")])
+    def leave_queue(self, _user, name, owner):
+        self.dequeue(name, owner)  # the request that queued it stays open
         return self.result(REFUSED if self.holds(name, owner) else DONE, name)
 
-    @operation("lock", None, """
-        unlock {name} -> lines
-        unlock {name} --number={number} -> lines""")
+    @operation(permission="lock", metric=None, requests=[
+        Cli("unlock {name}", expect="lines"),
+        Cli("unlock {name} --number={number}", expect="lines")])
     def unlock(self, user, name, number):
         if not (holder := self.holders.get(name)):
             return DONE, {"lines": f"{name} is not held"}
@@ -144,30 +152,32 @@ class Locks:
         line = f"released {name}, which was held by {holder.owner} with number {number}"
         return DONE, {"lines": Matching(line, lambda text: text.startswith(line))}
 
-    @operation("lock", "lock_read", "GET /lock/{name} -> json")
+    @operation(permission="lock", metric="lock_read", requests=[
+        Http("GET /lock/{name}", expect="json")])
     def show(self, _user, name):
         return self.result(DONE if name in self.holders else MISSING, name)
 
-    @operation("lock", "lock_read", "GET /lock prefix={prefix} after={after} limit={limit} -> json")
+    @operation(permission="lock", metric="lock_read", requests=[
+        Http("GET /lock?prefix={prefix}&after={after}&limit={limit}", expect="json")])
     def list(self, _user, prefix, after, limit):
         names, following = page(self.holders, prefix, after, limit)
-        return DONE, {"json": {"locks": list(map(self.view, names)), "next": following}}
+        return DONE, {"json": {"locks": list(map(self.as_json, names)), "next": following}}
 
     # --- Redis ------------------------------------------------------------------------------------
 
-    @operation("lock", "lock", """
-        SET {name} {owner} NX PX {ttl_ms} -> okay
-        SETNX {name} {owner} -> count
-        MSETNX {name} {owner} -> count""")
+    @operation(permission="lock", metric="lock", requests=[
+        Redis("SET {name} {owner} NX PX {ttl_ms}", expect="okay"),
+        Redis("SETNX {name} {owner}", expect="count"),
+        Redis("MSETNX {name} {owner}", expect="count")])
     def set_if_free(self, _user, name, owner, ttl_ms):
         if name in self.holders:
             return DONE, {"okay": None, "count": 0}
         self.grant(name, Claim(owner, ttl_ms))
         return DONE, {"okay": "OK", "count": 1}
 
-    @operation("lock", "lock", """
-        SET {name} {owner} -> okay
-        PSETEX {name} {ttl_ms} {owner} -> okay""")
+    @operation(permission="lock", metric="lock", requests=[
+        Redis("SET {name} {owner}", expect="okay"),
+        Redis("PSETEX {name} {ttl_ms} {owner}", expect="okay")])
     def set(self, user, name, owner, ttl_ms):
         self.set_if_free(user, name, owner, ttl_ms)
         if not self.holds(name, owner):
@@ -175,18 +185,19 @@ class Locks:
         self.holders[name].ttl_ms = ttl_ms
         return DONE, {"okay": "OK"}
 
-    @operation("lock", "lock", "GETSET {name} {owner} -> before")
+    @operation(permission="lock", metric="lock", requests=[
+        Redis("GETSET {name} {owner}", expect="before")])
     def take_over(self, _user, name, owner):
-        before = self.view(name).get("owner")
+        before = self.as_json(name).get("owner")
         if before != owner:
             self.grant(name, self.dequeue(name, owner) or Claim(owner, None))
             self.holders[name].text = None
         self.holders[name].ttl_ms = None
         return DONE, {"before": before}
 
-    @operation("lock", "lock", """
-        PEXPIRE {name} {ttl_ms} -> count
-        PERSIST {name} -> count""")
+    @operation(permission="lock", metric="lock", requests=[
+        Redis("PEXPIRE {name} {ttl_ms}", expect="count"),
+        Redis("PERSIST {name}", expect="count")])
     def expire(self, _user, name, ttl_ms):
         holder = self.holders.get(name)
         if not holder or not (ttl_ms or holder.ttl_ms):
@@ -194,20 +205,20 @@ class Locks:
         holder.ttl_ms = ttl_ms
         return DONE, {"count": 1}
 
-    @operation("lock", "lock", """
-        DEL {name} {other} -> count
-        EXPIRE {name} 0 -> count""")
+    @operation(permission="lock", metric="lock", requests=[
+        Redis("DEL {name} {other}", expect="count"),
+        Redis("EXPIRE {name} 0", expect="count")])
     def delete(self, _user, name, other):
-        return DONE, {"count": sum(map(self.pass_on, {name, other}))}
+        return DONE, {"count": sum(map(self.free_for_next_waiter, {name, other}))}
 
-    @operation("lock", "lock_read", """
-        MGET {name} {other} -> owners
-        EXISTS {name} {other} -> count
-        PTTL {name} -> ttl_ms
-        LOCK.NUMBER {name} {token} -> number""")
+    @operation(permission="lock", metric="lock_read", requests=[
+        Redis("MGET {name} {other}", expect="owners"),
+        Redis("EXISTS {name} {other}", expect="count"),
+        Redis("PTTL {name}", expect="ttl_ms"),
+        Redis("LOCK.NUMBER {name} {token}", expect="number")])
     def read(self, _user, name, other, token):
-        view, other_view = self.view(name), self.view(other)
-        return DONE, {"owners": [view.get("owner"), other_view.get("owner")],
-                      "count": view["held"] + other_view["held"],
-                      "ttl_ms": view.get("expires_in_ms", -2) or -1,
-                      "number": view["number"] if self.holds(name, token) else None}
+        lock, other_lock = self.as_json(name), self.as_json(other)
+        return DONE, {"owners": [lock.get("owner"), other_lock.get("owner")],
+                      "count": lock["held"] + other_lock["held"],
+                      "ttl_ms": lock.get("expires_in_ms", -2) or -1,
+                      "number": lock["number"] if self.holds(name, token) else None}

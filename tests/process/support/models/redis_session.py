@@ -1,5 +1,6 @@
-"""A Redis connection that runs one command at a time, as docs/redis-api.md describes it. An error
-is its first word, such as "-ERR". A tuple lists several correct replies."""
+"""A model of a Redis connection that runs one command at a time, written from docs/redis-api.md.
+pipelines_test.py uses it. An error is its first word, such as "-ERR". A tuple lists several correct
+replies."""
 
 from binascii import crc_hqx
 from collections import defaultdict
@@ -13,11 +14,11 @@ SEQUENCE, COUNTER, LOCK = "sequence", "counter", "lock"
 
 
 @dataclass
-class Shared:
+class SharedState:
     """The state that all connections share."""
     secrets: dict
     leader: str  # its Redis address
-    anns_letter: str = "a"  # root may use all keys, and ann those that end with this letter
+    suffix_for_ann: str = "a"  # root may use all keys, and ann those that end in this
     numbers: dict = field(default_factory=dict)  # the last number of each sequence
     replies: dict = field(default_factory=dict)  # by idempotency token
     locks: dict = field(default_factory=dict)  # every holder must have a new token
@@ -36,19 +37,19 @@ def kind_of(command, *keys):
 class RedisSession:  # pylint: disable=too-many-instance-attributes,too-many-public-methods
     """A connection to the node at `address`. The method `do_x` carries out the command X."""
 
-    def __init__(self, store, address, forwards):
-        self.store, self.address, self.forwards = store, address, forwards
+    def __init__(self, shared, address, forwards):
+        self.shared, self.address, self.forwards = shared, address, forwards
         self.wrong_tokens, self.is_closed = 0, False
         self.user, self.protocol, self.name, self.library = None, 2, "", ""
-        self.queued, self.has_failed = None, False
-        self.watched, self.has_changed = None, False
+        self.queued, self.transaction_has_failed = None, False  # `queued` is a list after MULTI
+        self.watched, self.watched_has_changed = None, False  # the token of each lock at its WATCH
 
     def ask(self, command, *arguments):
         """Returns the reply to a command."""
         if refusal := self.refusal(command, *arguments):
             if command == "WATCH" and self.queued is None:
-                self.watched, self.has_changed = self.watched or {}, True
-            self.has_failed = True
+                self.watched, self.watched_has_changed = self.watched or {}, True
+            self.transaction_has_failed = True
             return refusal
         kind = kind_of(command, *arguments)
         self.forwards |= kind == COUNTER
@@ -57,10 +58,10 @@ class RedisSession:  # pylint: disable=too-many-instance-attributes,too-many-pub
         return self.redirect(command, *arguments) or self.run(command, arguments)
 
     def redirect(self, command, *keys):
-        is_served = self.forwards or self.address == self.store.leader
+        is_served = self.forwards or self.address == self.shared.leader
         if is_served or kind_of(command, *keys) != SEQUENCE:
             return None
-        return f"-MOVED {crc_hqx(keys[0].encode(), 0) % 16384} {self.store.leader}"
+        return f"-MOVED {crc_hqx(keys[0].encode(), 0) % 16384} {self.shared.leader}"
 
     def refusal(self, command, *arguments):
         if command == "NONSENSE":
@@ -68,8 +69,9 @@ class RedisSession:  # pylint: disable=too-many-instance-attributes,too-many-pub
         has_key = kind_of(command, *arguments) or command in ("WATCH", "SERIES.TAKE")
         if not self.user and (has_key or command == "EVAL" or arguments == ("INFO",)):
             return "-NOAUTH"
-        is_denied = has_key and self.user == "ann" and arguments[0][-1] != self.store.anns_letter
-        return "-NOPERM" if is_denied else None
+        if has_key and self.user == "ann" and not arguments[0].endswith(self.shared.suffix_for_ann):
+            return "-NOPERM"
+        return None
 
     def run(self, command, arguments):
         reply = getattr(self, "do_" + command.lower().replace(".", "_"))(*arguments)
@@ -78,7 +80,7 @@ class RedisSession:  # pylint: disable=too-many-instance-attributes,too-many-pub
     # --- The connection ---------------------------------------------------------------------------
 
     def do_auth(self, *words):
-        user = {token: name for name, token in self.store.secrets.items()}.get(words[-1])
+        user = {token: name for name, token in self.shared.secrets.items()}.get(words[-1])
         self.user = user if words[0] in (user, "default", words[-1]) else None
         self.wrong_tokens += not self.user
         self.is_closed = self.wrong_tokens == WRONG_TOKENS_MAX
@@ -126,7 +128,7 @@ class RedisSession:  # pylint: disable=too-many-instance-attributes,too-many-pub
     # --- Transactions -----------------------------------------------------------------------------
 
     def do_multi(self):
-        self.queued, self.has_failed = [], False
+        self.queued, self.transaction_has_failed = [], False
         return "OK"
 
     def queue(self, kind, command, arguments):
@@ -134,23 +136,25 @@ class RedisSession:  # pylint: disable=too-many-instance-attributes,too-many-pub
         uses_locks = LOCK in kinds or self.watched is not None
         self.queued.append((command, arguments))
         reply = self.redirect(command, *arguments) or "QUEUED"
-        if kinds & {SEQUENCE, COUNTER} if kind == LOCK else kind and uses_locks:
-            reply = ("-ERR", reply) if self.has_failed else "-ERR"
+        # A transaction may use either locks or numbers, but not both.
+        is_mixed = kinds & {SEQUENCE, COUNTER} if kind == LOCK else kind and uses_locks
+        if is_mixed:
+            reply = ("-ERR", reply) if self.transaction_has_failed else "-ERR"
         elif not kind and command not in ("ECHO", "UNWATCH"):
             reply = "-ERR"
-        self.has_failed |= reply != "QUEUED"
+        self.transaction_has_failed |= reply != "QUEUED"
         return reply
 
     def do_exec(self):
         if self.queued is None:
             return "-ERR"
         for key in self.watched or ():
-            self.see(key)
-        queued, has_changed = self.queued, self.has_changed
+            self.read_lock(key)
+        queued, watched_has_changed = self.queued, self.watched_has_changed
         self.do_discard()
-        if self.has_failed:
+        if self.transaction_has_failed:
             return "-EXECABORT"
-        if has_changed:
+        if watched_has_changed:
             return None
         # Permissions and the leader may have changed since the commands were queued.
         for command, arguments in queued:
@@ -166,53 +170,53 @@ class RedisSession:  # pylint: disable=too-many-instance-attributes,too-many-pub
         return self.do_unwatch()
 
     def do_watch(self, key):
-        self.watched = {key: self.see(key)} | (self.watched or {})
+        self.watched = {key: self.read_lock(key)} | (self.watched or {})
         return "OK"
 
     def do_unwatch(self):
-        self.watched, self.has_changed = None, False
+        self.watched, self.watched_has_changed = None, False
         return "OK"
 
-    def see(self, key):
+    def read_lock(self, key):
         """Returns the token of a lock, and notes whether a watched lock has changed."""
-        token = self.store.locks.get(key)
-        self.has_changed |= (self.watched or {}).get(key, token) != token
+        token = self.shared.locks.get(key)
+        self.watched_has_changed |= (self.watched or {}).get(key, token) != token
         return token
 
     # --- Keys -------------------------------------------------------------------------------------
 
     def do_ticket(self, key, option=None, value=None):
         if option == "IDEMPOTENT":
-            if value not in self.store.replies:
-                self.store.replies[value] = self.do_ticket(key)
-            return self.store.replies[value]
+            if value not in self.shared.replies:
+                self.shared.replies[value] = self.do_ticket(key)
+            return self.shared.replies[value]
         first = self.do_ticket_get(key) + 1
-        self.store.numbers[key] = first + int(value or 1) - 1
-        return [first, self.store.numbers[key]] if option == "COUNT" else first
+        self.shared.numbers[key] = first + int(value or 1) - 1
+        return [first, self.shared.numbers[key]] if option == "COUNT" else first
 
     def do_ticket_get(self, key):
-        return self.store.numbers.get(key, -1)
+        return self.shared.numbers.get(key, -1)
 
     def do_incr(self, key):
         return self.do_incrby(key, 1)
 
     def do_incrby(self, key, count):
-        self.store.numbers[key] = self.store.numbers.get(key, 0) + int(count)
-        return self.store.numbers[key]
+        self.shared.numbers[key] = self.shared.numbers.get(key, 0) + int(count)
+        return self.shared.numbers[key]
 
     def do_get(self, key):
         if kind_of("GET", key) == LOCK:
-            return self.see(key)
-        return b"%d" % self.store.numbers[key] if key in self.store.numbers else None
+            return self.read_lock(key)
+        return b"%d" % self.shared.numbers[key] if key in self.shared.numbers else None
 
     def do_getset(self, key, token):
-        before = self.see(key)
-        self.store.locks[key] = token and token.encode()
-        self.see(key)
+        before = self.read_lock(key)
+        self.shared.locks[key] = token and token.encode()
+        self.read_lock(key)
         return before
 
     def do_setnx(self, key, token):
-        return int(not self.see(key) and not self.do_getset(key, token))
+        return int(not self.read_lock(key) and not self.do_getset(key, token))
 
     def do_del(self, key):
         return int(bool(self.do_getset(key, None)))
@@ -221,7 +225,7 @@ class RedisSession:  # pylint: disable=too-many-instance-attributes,too-many-pub
         return self.refusal(command, *arguments) or self.run(command, arguments)
 
     def do_series_take(self, key, reference):
-        references = self.store.references[key]
+        references = self.shared.references[key]
         if reference not in references:
             references.append(reference)
         return b"%d" % (references.index(reference) + 1)
