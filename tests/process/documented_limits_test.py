@@ -82,8 +82,8 @@ def lookup_of_bytes(size):
 
 
 def documented(page, row, nth=0):
-    """Returns the nth number in a row of the table "Limits" in docs/PAGE.md. `row` is the beginning
-    of the row's first cell."""
+    """Returns the nth number in a row of the table "Limits" on a page of the docs. `row` is the
+    beginning of the row's first cell."""
     value = next(value for name, value, *_ in markdown.rows(f"docs/{page}.md", "## Limits")
                  if name.startswith(row))
     return int(re.findall(r"\d+", value)[nth])
