@@ -13,6 +13,8 @@ jobs:
     name: Debian ${{ matrix.debian }}
     runs-on: ubuntu-24.04
     timeout-minutes: 60
+    env:
+      TICKETD_WERROR: 1
     strategy:
       fail-fast: false
       matrix:
@@ -32,5 +34,5 @@ jobs:
           fetch-depth: 0  # the version and the linters read the history
           persist-credentials: false
       - run: scripts/test
-        env:
-          TICKETD_WERROR: 1
+      - name: Repeat the tests with the optional packages
+        run: scripts/test --preset usual

@@ -1,20 +1,22 @@
 #!/usr/bin/python3
-"""Tests the output of `ticketd --print` with the programs that use it: man and shells.
-
-Tests are skipped if their program is not installed. With TICKETD_TEST_PACKAGES=1 they fail
-instead."""
+"""Tests the output of `ticketd --print` with the programs that use it: man and shells."""
 
 import os
 import pty
 import select
 import shutil
 import subprocess
+import sys
 import tempfile
 import time
 import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "tests/process"))
+
+from support.packages import require  # pylint: disable=import-error,wrong-import-position
+
 TICKETD = Path(os.environ.get("TICKETD", ROOT / "build/release/ticketd")).resolve()
 TIMEOUT_S = 60
 
@@ -67,14 +69,6 @@ class Generated(unittest.TestCase):
         self.directory = Path(tempfile.mkdtemp(prefix="ticketd-test-"))
         self.addCleanup(shutil.rmtree, self.directory)
 
-    def need(self, program: str) -> None:
-        """Skips the test if the program is not installed."""
-        if shutil.which(program):
-            return
-        if os.environ.get("TICKETD_TEST_PACKAGES") == "1":
-            self.fail(f"{program} is not installed")
-        self.skipTest(f"{program} is not installed")
-
     def write(self, name: str) -> Path:
         """Writes the output of `ticketd --print` to a file."""
         file = self.directory / name
@@ -82,7 +76,7 @@ class Generated(unittest.TestCase):
         return file
 
     def test_man_formats_the_manual_pages_without_warnings(self) -> None:
-        self.need("man")
+        require("man", "man-db")
         for name, expected in (("man", "--election-timeout MS"), ("man5", "raft_port = PORT")):
             # MANWIDTH sets the line width. --warnings sends groff's warnings to standard error.
             done = subprocess.run(["man", "--warnings", "-l", self.write(name)], check=True,
@@ -112,7 +106,6 @@ class Generated(unittest.TestCase):
                 self.assertIn(expected, shell.type(typed))
 
     def test_bash_completes_the_command_line(self) -> None:
-        self.need("bash")
         file = self.write("bash")
         subprocess.run(["bash", "-n", file], check=True)
         shell = Shell(["bash", "--norc", "--noprofile", "-i"], self.directory)
@@ -122,7 +115,7 @@ class Generated(unittest.TestCase):
         self.assert_completes(shell)
 
     def test_zsh_completes_the_command_line(self) -> None:
-        self.need("zsh")
+        require("zsh", "zsh")
         file = self.write("zsh")
         subprocess.run(["zsh", "-n", file], check=True)
         shell = Shell(["zsh", "-f", "-i"], self.directory)
@@ -132,7 +125,7 @@ class Generated(unittest.TestCase):
         self.assert_completes(shell)
 
     def test_fish_completes_the_command_line(self) -> None:
-        self.need("fish")
+        require("fish", "fish")
         file = self.write("fish")
         (self.directory / "data").mkdir()
         for typed, expected in (("ticketd stat", ["status"]),

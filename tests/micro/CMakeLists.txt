@@ -1,10 +1,11 @@
 # Micro-benchmarks, if Google Benchmark is installed. Run them by hand:
-#   build/release/ticketd-micro
+#   cmake --build --preset release --target ticketd-micro && build/release/ticketd-micro
 if(benchmark_FOUND AND NOT TICKETD_SANITIZE)
   ticketd_executable(ticketd-micro
     SOURCES codec.cpp counting.cpp http_parsing.cpp log_append.cpp
       resp_parsing.cpp ticket_apply.cpp
     LINKS store net http redis raft services ticket base benchmark::benchmark benchmark::benchmark_main)
+  set_target_properties(ticketd-micro PROPERTIES EXCLUDE_FROM_ALL TRUE)
 endif()
 
 # Preloaded by bench/cost to count allocations. Replaces malloc, so it cannot use sanitizers.

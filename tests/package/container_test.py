@@ -10,7 +10,6 @@ service gets namespaces of its own, on a read-only root."""
 import itertools
 import json
 import os
-import shutil
 import signal
 import subprocess
 import sys
@@ -20,11 +19,11 @@ import urllib.request
 from pathlib import Path
 
 from deb_test import ROOT
-from root_test import refusal
+from root_test import require_mmdebstrap
 
 sys.path.insert(0, str(ROOT / "tests/process"))
 
-from support import isolation  # pylint: disable=import-error,wrong-import-position
+from support import isolation, packages  # pylint: disable=import-error,wrong-import-position
 from support.pace import wait_until  # pylint: disable=import-error,wrong-import-position
 
 BASE = "docker.io/library/debian:trixie-slim"
@@ -134,10 +133,8 @@ class Container:
 
 class Compose(unittest.TestCase):
     def setUp(self) -> None:
-        if reason := refusal() or ("" if shutil.which("buildah") else "buildah is not installed"):
-            if os.environ.get("TICKETD_TEST_PACKAGES") == "1":
-                self.fail(reason)
-            self.skipTest(reason)
+        require_mmdebstrap()
+        packages.require("buildah", "buildah")
         import yaml  # pylint: disable=import-outside-toplevel
         self.services = yaml.safe_load((ROOT / "contrib/compose.yaml").read_bytes())["services"]
         self.directory = Path(tempfile.mkdtemp(prefix="ticketd-test-"))

@@ -4,11 +4,16 @@
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "tests/process"))
+
+from support.packages import require  # pylint: disable=import-error,wrong-import-position
+
 BUILD = Path(os.environ.get("TICKETD", ROOT / "build/release/ticketd")).resolve().parent
 
 
@@ -38,10 +43,7 @@ class Package(unittest.TestCase):
         return done.stdout
 
     def test_lintian_accepts_the_package(self) -> None:
-        if not shutil.which("lintian"):
-            if os.environ.get("TICKETD_TEST_PACKAGES") == "1":
-                self.fail("lintian is not installed")
-            self.skipTest("lintian is not installed")
+        require("lintian", "lintian")
         self.assertEqual("", self.complaints(self.package))
         # Makes sure that lintian works: it must complain about a package without a copyright file.
         tree = self.directory / "tree"

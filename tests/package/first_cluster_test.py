@@ -3,7 +3,6 @@
 three minimal Debian systems each. The nightly job of docs/locks.md is run by the real cron."""
 
 import base64
-import os
 import re
 import shutil
 import socket
@@ -15,7 +14,7 @@ from pathlib import Path
 
 from deb_test import BUILD, ROOT
 from machines import Network, write_program
-from root_test import FAST, refusal
+from root_test import FAST, packages, require_mmdebstrap
 
 WITH_TLS = [f"tickets-{number}.example" for number in (1, 2, 3)]
 IN_PRODUCTION = [f"tickets-{number}" for number in (1, 2, 3)]
@@ -36,12 +35,9 @@ class FirstCluster(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        reason = (refusal() or ("" if shutil.which("ip") else "iproute2 is not installed") or
-                  ("" if Path("/", CRON_FILES[0]).exists() else "cron is not installed"))
-        if reason:
-            if os.environ.get("TICKETD_TEST_PACKAGES") == "1":
-                raise AssertionError(reason)
-            raise unittest.SkipTest(reason)
+        require_mmdebstrap()
+        packages.require("ip", "iproute2")
+        packages.require(f"/{CRON_FILES[0]}", "cron")
         directory = Path(tempfile.mkdtemp(prefix="ticketd-test-", dir=FAST))
         cls.addClassCleanup(shutil.rmtree, directory)
         cls.network = Network(directory, WITH_TLS + IN_PRODUCTION)

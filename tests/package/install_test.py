@@ -6,11 +6,16 @@ import json
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "tests/process"))
+
+from support.packages import require  # pylint: disable=import-error,wrong-import-position
+
 BUILD = Path(os.environ.get("TICKETD", ROOT / "build/release/ticketd")).resolve().parent
 
 COMMON = {"bin/ticketd", "share/man/man1/ticketd.1.gz", "share/man/man5/ticketd.conf.5.gz",
@@ -68,10 +73,7 @@ class Install(unittest.TestCase):
         self.assertEqual("path = /data\n", configuration.read_text("utf-8"))
 
     def test_systemd_accepts_the_units(self) -> None:
-        if not shutil.which("systemd-analyze"):
-            if os.environ.get("TICKETD_TEST_PACKAGES") == "1":
-                self.fail("systemd-analyze is not installed")
-            self.skipTest("systemd-analyze is not installed")
+        require("systemd-analyze", "systemd")
         self.install(self.directory)
         unit = self.directory / "lib/systemd/system/ticketd.service"
 

@@ -17,6 +17,8 @@ from deb_test import make
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/process"))
 
+from support import packages  # pylint: disable=import-error,wrong-import-position
+
 # A memory file system is faster than a disk.
 FAST = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
 SYSTEMCTL = """#!/bin/sh
@@ -24,11 +26,11 @@ echo "$@" >>/systemctl.log
 """
 
 
-def refusal() -> str:
-    """Returns why no Debian system can be created here, or an empty string."""
+def require_mmdebstrap() -> None:
+    """Skips or fails the current test if no Debian system can be created here."""
     if os.getuid() != 0:
-        return "only root can create a Debian system"
-    return "" if shutil.which("mmdebstrap") else "mmdebstrap is not installed"
+        raise unittest.SkipTest(packages.skip_message("only root can create a Debian system"))
+    packages.require("mmdebstrap", "mmdebstrap")
 
 
 def process_tests():
@@ -90,10 +92,7 @@ class BareDebian:
 
 class Package(unittest.TestCase):
     def setUp(self) -> None:
-        if reason := refusal():
-            if os.environ.get("TICKETD_TEST_PACKAGES") == "1":
-                self.fail(reason)
-            self.skipTest(reason)
+        require_mmdebstrap()
         directory = Path(tempfile.mkdtemp(prefix="ticketd-test-", dir=FAST))
         self.addCleanup(shutil.rmtree, directory)
         self.clone = directory / "my clone"

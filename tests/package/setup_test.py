@@ -1,20 +1,34 @@
 #!/usr/bin/python3
-"""The scripts install only what is needed, and CMake builds with what a system has. The package
-managers are stand-ins here; container_test.py uses the real apt."""
+"""The scripts install only what is needed, and CMake builds with what a system has. Nothing is
+installed here; container_test.py installs with the real apt."""
 
 import os
 import re
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
+from collections import Counter
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-TOOLS = ("bash", "cat", "chmod", "dirname", "env", "head", "mkdir", "mktemp", "rm", "sed", "sort",
+TOOLS = ("bash", "cat", "dirname", "env", "grep", "head", "mkdir", "mktemp", "nproc", "sed", "sort",
          "tail")
 # This CMake has the right version, and ends the script that calls it.
 CMAKE = '[ "$1" != --version ] || { echo cmake version 3.25.0; exit; }; echo configuring; exit 1'
+WITHOUT_TEST_PACKAGES = ("-DTICKETD_PYTHON3=", *(
+    f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in ("doctest", "rapidcheck", "benchmark")))
+
+
+def with_dependencies(packages: set[str]) -> set[str]:
+    """Returns what the real apt would install on an empty disk for a minimal Debian with git and
+    these packages. The result is empty if apt does not know them."""
+    plan = subprocess.run(
+        ["apt-get", "--simulate", "-o", "Dir::State::status=/dev/null", "-o",
+         "Dir::Cache::pkgcache=", "install", "--no-install-recommends", "?priority(required)",
+         "git", *packages], check=False, capture_output=True, text=True)
+    return set(re.findall(r"^Inst (\S+)", plan.stdout, re.MULTILINE))
 
 
 class InDirectory(unittest.TestCase):
@@ -31,6 +45,8 @@ class Scripts(InDirectory):
         for tool in TOOLS:
             (self.directory / "bin" / tool).symlink_to(shutil.which(tool))
         self.add_programs({"cmake": CMAKE, "curl": "", "g++": "echo 12.2.0"})
+        # With the real programs, scripts/setup would change /usr/sbin/policy-rc.d.
+        self.add_programs({"chmod": "", "rm": "", "tee": "cat"})
 
     def add_programs(self, programs: dict[str, str]) -> None:
         for name, commands in programs.items():
@@ -43,10 +59,10 @@ class Scripts(InDirectory):
             "id": "echo 0", "dpkg": "", "dpkg-query": "exit 1", "apt-get": 'echo apt-get "$@"',
             "apt-cache": "echo 9.2.1" if has_llhttp else "", "dpkg-deb": 'echo dpkg-deb "$@"'})
 
-    def run_script(self, name: str) -> str:
+    def run_script(self, name: str, *arguments: str) -> str:
         return subprocess.run(
-            [self.directory / "scripts" / name], check=False, text=True, stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL,
+            [self.directory / "scripts" / name, *arguments], check=False, text=True,
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL,
             env={"PATH": str(self.directory / "bin"), "TMPDIR": str(self.directory)}).stdout
 
     def installed_by(self, name: str) -> set[str]:
@@ -80,6 +96,34 @@ class Scripts(InDirectory):
         for script in ("package", "setup"):
             self.assertLessEqual({"file", "dpkg-dev"}, self.installed_by(script))
 
+    def test_the_usual_tests_add_at_most_60_packages_to_those_of_the_demo(self) -> None:
+        self.add_apt(has_llhttp=False)  # Debian 12 does not know libllhttp-dev
+        demo = shutil.which("apt-get") and with_dependencies(self.installed_by("demo"))
+        if not demo:
+            self.skipTest("needs apt and its package lists")
+        added = with_dependencies(self.installed_by("test")) - demo
+        self.assertIn("doctest-dev", added)
+        self.assertNotIn("ccache", added)
+        self.assertLessEqual(len(added), 60, sorted(added))
+
+    def test_only_the_usual_tests_may_be_skipped_and_only_for_an_optional_package(self) -> None:
+        self.add_apt(has_llhttp=True)
+        self.add_programs({"cmake": "echo 3.25.0", "npm": "", "ctest": f"""
+            cd '{ROOT}/tests/process'
+            for package in python3-kazoo prometheus unlisted; do
+              {sys.executable} -Bc "from support import packages; packages.absent('$package')" &&
+                echo "skipped for $package"
+            done"""})
+        for arguments in ((), ("--quick",)):
+            said = self.run_script("test", *arguments)
+            self.assertEqual(["prometheus"], re.findall("skipped for (.*)", said))
+            self.assertRegex(said, "left out.*scripts/test --all")
+        for arguments in (("--all",), ("--preset", "memory"), ("--preset", "usual")):
+            said = self.run_script("test", *arguments)
+            self.assertRegex(said, r"apt-get .* install .*\bprometheus\b")
+            self.assertIn("these tests need prometheus", said)
+            self.assertNotRegex(said, "skipped for|left out")
+
 
 class Configuration(InDirectory):
     def configure(self, *options: str, werror: str = "") -> str:
@@ -94,6 +138,26 @@ class Configuration(InDirectory):
     def rules(self) -> str:
         return (self.directory / "build/build.ninja").read_text("utf-8")
 
+    def commands(self, target: str) -> str:
+        return subprocess.run(["ninja", "-C", self.directory / "build", "-t", "commands", target],
+                              check=True, capture_output=True, text=True).stdout
+
+    def test_the_packages_of_the_tests_change_no_command_that_builds_the_program(self) -> None:
+        self.configure(*WITHOUT_TEST_PACKAGES)
+        before = self.commands("ticketd")
+        self.configure("-UTICKETD_PYTHON3", "-UCMAKE_DISABLE_FIND_PACKAGE_*")
+        self.assertTrue("test_redis" in self.rules())
+        self.assertEqual(before.splitlines(), self.commands("ticketd").splitlines())
+
+    def test_no_source_of_the_product_is_compiled_for_two_targets(self) -> None:
+        self.configure()
+        sources = re.findall(r' -c "?(.+?)"?$', self.commands("all"), re.MULTILINE)
+        for unity in [Path(source) for source in sources if "/Unity/" in source]:
+            sources += re.findall(r'#include "(.*)"', unity.read_text("utf-8"))
+        self.assertIn(f"{ROOT}/raft/configuration.cpp", sources)
+        self.assertEqual([], [source for source, count in Counter(sources).items()
+                              if count > 1 and not source.startswith(f"{ROOT}/tests/")])
+
     def test_warnings_are_errors_only_on_request(self) -> None:
         self.configure(werror="1")
         self.assertTrue("-Werror" in self.rules())
@@ -101,8 +165,7 @@ class Configuration(InDirectory):
         self.assertFalse("-Werror" in self.rules())
 
     def test_the_program_needs_no_test_libraries_python_or_lua(self) -> None:
-        said = self.configure("-DTICKETD_PYTHON3=", *(
-            f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in ("doctest", "rapidcheck", "Lua")))
+        said = self.configure(*WITHOUT_TEST_PACKAGES, "-DCMAKE_DISABLE_FIND_PACKAGE_Lua=ON")
         self.assertIn("building without scripts", said)
         self.assertIn("No tests", said)
         self.assertIsNone(re.search(r"dashboard\.py|liblua|test_redis", self.rules()))

@@ -5,17 +5,16 @@ failovers."""
 import http.server
 import itertools
 import json
-import shutil
 import signal
 import subprocess
 import tempfile
 import threading
-import unittest
 
 from support import isolation
 from support.harness import Cluster, ProcessTest, close_cleanly, main, scaled
 from support.node import host_and_port, spawn, ticketd
 from support.pace import SLOWDOWN, wait_until
+from support.packages import require
 
 
 def bench(*arguments, **options):
@@ -208,9 +207,9 @@ class FaultyServers(ProcessTest):
         self.assertEqual((5, 5), (found["operations"], found["failures"]["refused"]))
 
 
-@unittest.skipUnless(shutil.which("redis-server"), "redis-server is not installed")
 class RedisServer(ProcessTest):
     def test_bench_can_send_a_given_command_to_a_real_redis_server(self):
+        require("redis-server", "redis-server")
         port = isolation.free_port()
         with tempfile.TemporaryDirectory(prefix="ticketd-test-") as directory:
             server = subprocess.Popen(

@@ -37,7 +37,7 @@ except ImportError:
 ZOOKEEPER = Path("/usr/share/java/zookeeper.jar")
 NO_ZOOKEEPER = None
 if not shutil.which("java") or not ZOOKEEPER.exists():
-    NO_ZOOKEEPER = absent("libzookeeper-java and default-jre-headless")
+    NO_ZOOKEEPER = absent("libzookeeper-java", "default-jdk-headless")
 
 
 class OldServer:

@@ -15,19 +15,15 @@ from urllib.parse import quote
 
 from support import isolation
 from support.certificates import Authority, Certificate
-from support.harness import ProcessTest, absent, main, wait_until
+from support.harness import ProcessTest, main, wait_until
 from support.http_client import curl
 from support.node import ROOT, Answer
+from support.packages import require
 from support.scripted_server import SILENCE, ScriptedServer, response
 from support.users import Users
 
 EXAMPLES = ROOT / "examples"
 REFERENCE = "0b9f3a52-6c1e-4d78-9a40-e5d2c7b8f613"
-
-
-def require(program, packages):
-    if not shutil.which(program):
-        raise unittest.SkipTest(absent(packages))
 
 
 def build_directory():
@@ -195,7 +191,7 @@ class Php(Python):
 
     @classmethod
     def setUpClass(cls):
-        require("php", "php-cli and php-curl")
+        require("php", "php-cli", "php-curl")
 
 
 class Go(Python):

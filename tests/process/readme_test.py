@@ -18,6 +18,7 @@ from pathlib import Path
 from support import isolation
 from support.harness import ProcessTest, main
 from support.node import ROOT, TICKETD
+from support.packages import require
 
 NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 
@@ -160,6 +161,7 @@ class Readme(ProcessTest):
 
     @unittest.skipIf(NO_PRIVATE_NETWORK, NO_PRIVATE_NETWORK)
     def test_the_examples_on_the_examples_page_work(self):
+        require("http", "httpie")
         self.run_page("docs/examples.md")
 
     def run_page(self, page):

@@ -6,14 +6,15 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from support.harness import ProcessTest, absent, main, wait_until
+from support.harness import ProcessTest, main, wait_until
 from support.node import ROOT
+from support.packages import skip_message
 
 FOLDER = Path(__file__).parent / "redis_programs"
 NODE_MODULES = ROOT / "build/npm/node_modules"
 PROGRAMS = {"django_cache.py": "/usr/bin/python3", "redis_py.py": "/usr/bin/python3",
             "rails_cache.rb": "ruby", "ioredis.js": "node", "laravel_cache.php": "php"}
-MISSING = None if NODE_MODULES.exists() else absent("the libraries of `scripts/test --all`")
+MISSING = None if NODE_MODULES.exists() else skip_message("run scripts/test --all to get ioredis")
 REQUESTS_PER_ROUND = 20
 
 

@@ -12,6 +12,7 @@ NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 from support.harness import Cluster, ProcessTest, close_cleanly, main, scaled, wait_until
 from support.http_client import curl
 from support.node import VOTER
+from support.packages import absent
 from support.redis_client import Connection, ReplyError, benchmark, redis_cli, request
 
 try:
@@ -19,7 +20,7 @@ try:
     from redis.cluster import ClusterNode, RedisCluster
     NO_REDIS_PY = None
 except ImportError:
-    NO_REDIS_PY = "redis-py is not installed (python3-redis)"
+    NO_REDIS_PY = absent("python3-redis")
 
 # The field names in the statistics of hashicorp/raft.
 RAFT_STATS = {"applied_index", "commit_index", "last_contact", "last_log_index", "last_log_term",

@@ -36,10 +36,10 @@ CURATOR = [Path("/usr/share/java") / f"{name}.jar" for name in
             "slf4j-api", "slf4j-nop", "zookeeper", "zookeeper-jute")]
 NO_CURATOR = None
 if not shutil.which("javac") or not all(jar.exists() for jar in CURATOR):
-    NO_CURATOR = absent("libcurator-recipes-java and default-jdk-headless")
+    NO_CURATOR = absent("libcurator-recipes-java", "default-jdk-headless")
 NO_C_CLIENT = None
 if not shutil.which("gcc") or not Path("/usr/include/zookeeper/zookeeper.h").exists():
-    NO_C_CLIENT = absent("gcc and libzookeeper-mt-dev")
+    NO_C_CLIENT = absent("gcc", "libzookeeper-mt-dev")
 
 
 def address(node):

@@ -16,6 +16,7 @@ from pathlib import Path
 from support import isolation
 from support.node import TICKETD, Node
 from support.pace import SLOWDOWN, SCALE, TIMING, scaled, wait_until
+from support.packages import absent
 
 __all__ = ["SLOWDOWN", "SCALE", "TIMING", "TICKETD", "Cluster", "ProcessTest", "absent", "main",
            "scaled", "seeded_random", "wait_until"]
@@ -188,14 +189,6 @@ class ProcessTest(unittest.TestCase):
 def running_nodes():
     """Returns the nodes of all clusters whose processes exist."""
     return [node for cluster in _clusters for node in cluster.nodes.values() if node.running]
-
-
-def absent(packages):
-    """Returns a skip message for tests that need these Debian packages. Exits instead if
-    TICKETD_TEST_PACKAGES=1, so that missing packages do not go unnoticed."""
-    if os.environ.get("TICKETD_TEST_PACKAGES") == "1":
-        sys.exit(f"these tests need {packages}: install them")
-    return f"needs {packages}"
 
 
 def seeded_random():

@@ -1,0 +1,29 @@
+"""Decides whether a test is skipped or fails when this machine lacks something that it needs.
+
+A test that is run by hand is skipped. scripts/test sets TICKETD_TEST_PACKAGES=1, which makes it
+fail instead, unless its packages are listed in TICKETD_TEST_OPTIONAL_PACKAGES."""
+
+import os
+import shutil
+import sys
+import unittest
+
+
+def skip_message(reason):
+    """Returns the reason for skipping a test, or exits with it if tests must not be skipped."""
+    if os.environ.get("TICKETD_TEST_PACKAGES") == "1":
+        sys.exit(reason)
+    return reason
+
+
+def absent(*packages):
+    """Returns a skip message for tests that need these missing Debian packages, or exits."""
+    reason = f"these tests need {' and '.join(packages)}: run scripts/setup"
+    optional = os.environ.get("TICKETD_TEST_OPTIONAL_PACKAGES", "").split()
+    return reason if set(packages) <= set(optional) else skip_message(reason)
+
+
+def require(program, *packages):
+    """Skips or fails the current test if `program`, which these packages provide, is missing."""
+    if not shutil.which(program):
+        raise unittest.SkipTest(absent(*packages))
