@@ -108,8 +108,10 @@ class BothServers(ProcessTest):
             replies = ask(client.ticketd, commands)
             return None if "too many new scripts" in str(replies[-1]) else replies
         replies = wait_until(ask_until_compiled, "room for a new script")
-        expected = ask(client.redis, commands)
         failed = isinstance(replies[-1], ReplyError)
+        # Such a script may keep Redis busy for minutes, and its reply would not be compared.
+        is_too_large = failed and commands[0][0] == "EVAL" and "out of range" in str(replies[-1])
+        expected = replies if is_too_large else ask(client.redis, commands)
         # Where one command of a transaction fails in Redis, ticketd may discard all of them.
         is_discarded = (str(replies[-1]).startswith("EXECABORT") and isinstance(expected[-1], list)
                         and ERROR in comparable(expected[-1]))
