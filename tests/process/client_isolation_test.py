@@ -16,12 +16,10 @@ from support import http_client
 from support import redis_client
 from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.http_client import request_bytes
-from support.protocol_clients import ADD_WATCH, CLOSE, CREATE, REMOVE_WATCHES
-from support.waiting_clients import (CHILD, EPHEMERAL, LOCK, LONG_MS, PARENT, PERSISTENT, RECURSIVE,
-                                     SEQUENTIAL, LockHolder, Session, WaitingClient)
-from support.zookeeper_wire import buf, create, i32, serves
+from support.waiting_clients import CHILD, LOCK, LONG_MS, PARENT, LockHolder, Session, WaitingClient
+from support.zookeeper_requests import Mode, Op, WatchMode, WatchType, encode
+from support.zookeeper_wire import serves
 
-CHILD_WATCHES, DATA_WATCHES, ALL_WATCHES = 1, 2, 3  # what REMOVE_WATCHES removes
 # The metrics that must return to their first values when all clients have left.
 COUNTS = r"(?m)^ticketd_(?:connections|tree_watches|lock_waiters|requests_waiting)\b.*"
 
@@ -51,14 +49,14 @@ class DisruptiveClient:
     def watcher(self):
         session = Session(self.node)
         session.set_one_time_watches()
-        session.call(ADD_WATCH, buf(PARENT) + i32(self.random.choice((PERSISTENT, RECURSIVE))))
+        session.call(Op.ADD_WATCH(PARENT, self.random.choice(list(WatchMode))))
         return contextlib.closing(session)
 
     def case_closes_its_session(self):
         with self.watcher() as session:
-            session.call(CREATE, create("/neighbor-", flags=EPHEMERAL | SEQUENTIAL))
+            session.call(Op.CREATE("/neighbor-", mode=Mode.EPHEMERAL_SEQUENTIAL))
             yield
-            session.call(CLOSE)
+            session.call(Op.CLOSE())
 
     def case_crashes_with_watches(self):
         with self.watcher() as session:
@@ -68,9 +66,9 @@ class DisruptiveClient:
     def case_removes_its_watches(self):
         with self.watcher() as session:
             yield
-            for path, kind in ((PARENT, CHILD_WATCHES), (PARENT, ALL_WATCHES),
-                               (CHILD, DATA_WATCHES)):
-                session.call(REMOVE_WATCHES, buf(path) + i32(kind))
+            session.call(Op.REMOVE_WATCHES(PARENT, WatchType.CHILDREN))
+            session.call(Op.REMOVE_WATCHES(PARENT, WatchType.ANY))
+            session.call(Op.REMOVE_WATCHES(CHILD, WatchType.DATA))
 
     def case_moves_its_session(self):
         with self.watcher() as old:
@@ -112,7 +110,7 @@ class DisruptiveClient:
             reset(connection)
         session = Session(self.node)
         for _ in range(50):
-            session.ask(CREATE, create("/neighbor-", flags=EPHEMERAL | SEQUENTIAL))
+            session.ask(*encode(Op.CREATE("/neighbor-", mode=Mode.EPHEMERAL_SEQUENTIAL)))
         reset(session.socket)
 
     def case_sends_nonsense(self):

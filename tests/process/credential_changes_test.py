@@ -18,11 +18,11 @@ from support.certificates import NAMES, Authority, Certificate
 from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.http_client import request_bytes
 from support.node import ticketd
-from support.protocol_clients import EXISTS, Http, Redis, ZooKeeper
+from support.protocol_clients import Http, Redis, ZooKeeper
 from support.redis_client import request
 from support.slow_link import SlowLink
 from support.users import Users, replace
-from support.zookeeper_wire import buf, flag
+from support.zookeeper_requests import Op
 
 # Members are known by host names, if this machine allows private namespaces to define them in.
 NO_NAMESPACES = isolation.enter_namespaces(network=True, mounts=True)
@@ -61,7 +61,7 @@ def can_read(client, credential, is_new):
         client.open_session()
     if is_new and token:
         client.ask(ZooKeeper.auth_request(user, token))
-    return ZooKeeper.code_in(client.ask(ZooKeeper.frame(EXISTS, buf("/") + flag(False)))) == 0
+    return ZooKeeper.code_in(client.ask(ZooKeeper.frame(Op.EXISTS("/")))) == 0
 
 
 class SecuredCluster:  # pylint: disable=too-many-instance-attributes

@@ -16,11 +16,12 @@ from support.certificates import Certificate
 from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.http_client import Connection, NotConnected, request_bytes
 from support.peer_client import CLIENT_HELLO, announce_leaving
-from support.protocol_clients import PING, Download, Http, Redis, Upload, ZooKeeper
+from support.protocol_clients import Download, Http, Redis, Upload, ZooKeeper
 from support.redis_client import request
 from support.shim import Clock
 from support.slow_link import SlowLink
 from support.users import Users
+from support.zookeeper_requests import Op
 from support.zookeeper_wire import serves
 
 
@@ -263,7 +264,7 @@ class HandshakeDeadlines(TimeoutTest):
         protocols = {
             Http: (request_bytes("GET", "/livez"), request_bytes("POST", "/", clock.headers)),
             Redis: (request("PING"), request("AUTH", "app", token)),
-            ZooKeeper: (ZooKeeper.frame(PING, b""), ZooKeeper.auth_request("app", token))}
+            ZooKeeper: (ZooKeeper.frame(Op.PING()), ZooKeeper.auth_request("app", token))}
         # A "late" client authenticates after 24 s, and the others never do. The one that is "never
         # idle" has always sent the first byte of its next request.
         clients = {(protocol, behavior): self.enterContext(protocol(clock.node))

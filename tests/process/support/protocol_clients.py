@@ -9,11 +9,8 @@ from pathlib import Path
 from support.http_client import request_bytes
 from support.pace import SLOWDOWN
 from support.redis_client import request
-from support.zookeeper_wire import Reader, buf, create, flag, i32, i64
-
-# ZooKeeper's opcodes.
-CREATE, DELETE, EXISTS, GET_DATA, SET_DATA, SET_ACL, GET_CHILDREN, SYNC = 1, 2, 3, 4, 5, 7, 8, 9
-PING, REMOVE_WATCHES, AUTH, ADD_WATCH, CLOSE = 11, 18, 100, 106, -11
+from support.zookeeper_requests import Op, encode, read_stat
+from support.zookeeper_wire import Reader, buf, flag, i32, i64
 
 _names = (f"c{number}" for number in itertools.count())
 
@@ -119,16 +116,15 @@ class ZooKeeper(ProtocolClient):
     PORT = "zookeeper_port"
     # A reply begins with its length, the xid, the zxid and the error code.
     CODE_OFFSET, BODY_OFFSET = 16, 20
-    VERSION_OFFSET = BODY_OFFSET + 32  # in a Stat, it follows two zxids and two times
 
     @staticmethod
-    def frame(opcode, body):
-        xid = 1
+    def frame(zookeeper_request):
+        xid, (opcode, body) = 1, encode(zookeeper_request)
         return buf(i32(xid) + i32(opcode) + body)
 
     @classmethod
     def auth_request(cls, user, token):
-        return cls.frame(AUTH, i32(0) + buf("digest") + buf(f"{user}:{token}"))
+        return cls.frame(Op.AUTH(scheme="digest", credential=f"{user}:{token}"))
 
     @classmethod
     def code_in(cls, reply):
@@ -142,14 +138,14 @@ class ZooKeeper(ProtocolClient):
     def begin(self, timeout_ms=40_000):
         self.open_session(timeout_ms)
         for path, data in ((f"/{self.name}", b""), (f"/{self.name}/large", bytes(100_000))):
-            assert self.code_in(self.ask(self.frame(CREATE, create(path, data)))) == 0
+            assert self.code_in(self.ask(self.frame(Op.CREATE(path, data)))) == 0
         return self
 
     def request(self):
-        return self.frame(SET_DATA, buf(f"/{self.name}") + buf("data") + i32(-1))
+        return self.frame(Op.SET_DATA(f"/{self.name}", "data"))
 
     def large_request(self):
-        return self.frame(GET_DATA, buf(f"/{self.name}/large") + flag(False))
+        return self.frame(Op.GET_DATA(f"/{self.name}/large"))
 
     def reply(self):
         length = self.read(4)
@@ -157,7 +153,7 @@ class ZooKeeper(ProtocolClient):
 
     def number_in(self, reply):
         assert self.code_in(reply) == 0, reply
-        return Reader(reply[self.VERSION_OFFSET:]).take("i")
+        return read_stat(Reader(reply[self.BODY_OFFSET:])).version
 
 
 class Upload:  # pylint: disable=too-few-public-methods

@@ -10,9 +10,9 @@ from urllib.parse import urlsplit
 from support import http_client, redis_client
 from support.node import ticketd
 from support.pace import wait_until
-from support.protocol_clients import CREATE, DELETE, GET_DATA, SET_ACL, SET_DATA, SYNC
 from support.redis_client import ReplyError
-from support.zookeeper_wire import ERRORS, OPEN, Client, Closed, acls, buf, create, flag, i32
+from support.zookeeper_requests import Op, encode
+from support.zookeeper_wire import ERRORS, Client, Closed
 
 SERVED, NO_SPACE, PAUSED, UNAVAILABLE = "served", "no space", "paused", "unavailable"
 KEYS_FULL = "no room for keys"
@@ -134,18 +134,13 @@ class ZooKeeper(Request):
         return contextlib.closing(Client((node.host, node.zookeeper_port), timeout=4000))
 
     def send(self, node, _expected):
-        command, path, data = (*self.text.split(), "")[:3]
-        any_version = i32(-1)
-        opcode, body = {"create": (CREATE, create(path)),
-                        "set": (SET_DATA, buf(path) + buf(data) + any_version),
-                        "setAcl": (SET_ACL, buf(path) + acls(OPEN) + any_version),
-                        "delete": (DELETE, buf(path) + any_version),
-                        "get": (GET_DATA, buf(path) + flag(False)),
-                        "sync": (SYNC, buf(path))}[command]
+        command, *arguments = self.text.split()
+        operation = {"create": Op.CREATE, "set": Op.SET_DATA, "setAcl": Op.SET_ACL,
+                     "delete": Op.DELETE, "get": Op.GET_DATA, "sync": Op.SYNC}[command]
         try:
             with self._connect(node) as client:
-                client.ask(opcode, body)
-                _, _, code, _ = client.reply()
+                client.ask(*encode(operation(*arguments)))
+                code = client.reply().error
         except Closed:
             return UNAVAILABLE
         if ERRORS[code] in ("ok", {"create": "NodeExists", "delete": "NoNode"}.get(command)):
@@ -156,8 +151,8 @@ class ZooKeeper(Request):
         """Returns the current data of the znode, or the name of the error."""
         _, path = self.text.split()
         with self._connect(node) as client:
-            client.ask(SYNC, buf(path))
-            client.ask(GET_DATA, buf(path) + flag(False))
+            client.ask(*encode(Op.SYNC(path)))
+            client.ask(*encode(Op.GET_DATA(path)))
             client.reply()
             _, _, code, body = client.reply()
         return body.text() if ERRORS[code] == "ok" else ERRORS[code]

@@ -9,12 +9,9 @@ from support import http_client
 from support import redis_client
 from support.http_client import request_bytes
 from support.pace import SLOWDOWN
-from support.protocol_clients import ADD_WATCH, CREATE, DELETE, EXISTS, GET_CHILDREN, SYNC
-from support.zookeeper_wire import ERRORS, EVENTS, Client, buf, create, flag, i32
+from support.zookeeper_requests import EVENT_XID, Mode, Op, WatchMode, encode, read_event
+from support.zookeeper_wire import ERRORS, Client
 
-EPHEMERAL, SEQUENTIAL = 1, 2  # flags of CREATE
-PERSISTENT, RECURSIVE = 0, 1  # modes of ADD_WATCH
-EVENT_XID, ANY_VERSION = -1, -1
 LONG_MS = 600_000
 # All waiting clients watch these znodes and wait for this lock.
 PARENT, CHILD, LOCK = "/shared", "/shared/child", "/lock/shared"
@@ -35,23 +32,22 @@ class Session(Client):
         self.socket.settimeout(15 * SLOWDOWN)
         self.events = []
 
-    def call(self, opcode, body=b"", result="ok"):
+    def call(self, request, result="ok"):
         """Sends a request, and checks the result. Collects the events that come before it."""
-        sent_xid = self.ask(opcode, body)
+        sent_xid = self.ask(*encode(request))
         xid, _, code, reader = self.reply()
         while xid == EVENT_XID:
-            event, _state, path = reader.take("i"), reader.take("i"), reader.text()
-            self.events.append((EVENTS[event], path))
+            self.events.append(read_event(reader))
             xid, _, code, reader = self.reply()
-        expect((sent_xid, result), (xid, ERRORS[code]), f"xid and result of opcode {opcode}")
+        expect((sent_xid, result), (xid, ERRORS[code]), f"xid and result of {request}")
 
     def set_one_time_watches(self):
-        self.call(EXISTS, buf(CHILD) + flag(True), result="NoNode")
-        self.call(GET_CHILDREN, buf(PARENT) + flag(True))
+        self.call(Op.EXISTS(CHILD, watch=True), result="NoNode")
+        self.call(Op.GET_CHILDREN(PARENT, watch=True))
 
     def take_events(self):
         """Syncs with the leader, then returns the watch events received since the last call."""
-        self.call(SYNC, buf("/"))
+        self.call(Op.SYNC("/"))
         events, self.events = self.events, []
         return sorted(events)
 
@@ -67,9 +63,9 @@ class WaitingClient(contextlib.ExitStack):  # pylint: disable=too-many-instance-
         self.next_number = 0  # of the sequence with this name
         self.one_time, self.persistent, self.recursive = (
             self.enter_context(contextlib.closing(Session(node))) for _ in range(3))
-        self.one_time.call(CREATE, create(f"/{self.name}", flags=EPHEMERAL))
-        self.persistent.call(ADD_WATCH, buf(PARENT) + i32(PERSISTENT))
-        self.recursive.call(ADD_WATCH, buf(PARENT) + i32(RECURSIVE))
+        self.one_time.call(Op.CREATE(f"/{self.name}", mode=Mode.EPHEMERAL))
+        self.persistent.call(Op.ADD_WATCH(PARENT, WatchMode.PERSISTENT))
+        self.recursive.call(Op.ADD_WATCH(PARENT, WatchMode.RECURSIVE))
         self.lock_reader, self.lock_waiter, self.http = (
             self.enter_context(http_client.Connection(node.http_endpoint)) for _ in range(3))
         self.redis = self.enter_context(redis_client.Connection((node.host, node.redis_port)))
@@ -101,7 +97,7 @@ class WaitingClient(contextlib.ExitStack):  # pylint: disable=too-many-instance-
         expect(children * 2, self.persistent.take_events(), "events of a persistent watch")
         expect([("Created", CHILD), ("Deleted", CHILD)], self.recursive.take_events(),
                "events of a recursive watch")
-        self.one_time.call(EXISTS, buf(f"/{self.name}") + flag(False))
+        self.one_time.call(Op.EXISTS(f"/{self.name}"))
         read = self.lock_reader.response()
         expect((True, False), (read.status in (200, 404), str(number) in read.text), read)
         for connection, rest in self.unsent:
@@ -120,7 +116,7 @@ class LockHolder(contextlib.ExitStack):
     def __init__(self, node):
         super().__init__()
         self.session = self.enter_context(contextlib.closing(Session(node)))
-        self.session.call(CREATE, create(PARENT))
+        self.session.call(Op.CREATE(PARENT))
         self.http = self.enter_context(http_client.Connection(node.http_endpoint))
         self.number = self._take()
 
@@ -134,8 +130,8 @@ class LockHolder(contextlib.ExitStack):
     def release_and_check(self, clients):
         """Creates and deletes CHILD, and passes LOCK through its queue. Checks that each client
         gets what it has been waiting for since its begin()."""
-        self.session.call(CREATE, create(CHILD))
-        self.session.call(DELETE, buf(CHILD) + i32(ANY_VERSION))
+        self.session.call(Op.CREATE(CHILD))
+        self.session.call(Op.DELETE(CHILD))
         self._release("holder", self.number)
         waiting = {each.lock_waiter: each.name for each in clients}
         while waiting:
