@@ -9,6 +9,7 @@
 #include "cli/commands/number_list.h"
 #include "cli/console.h"
 #include "cli/progress.h"
+#include "cli/rpc/attempts.h"
 #include "cli/rpc/local_node.h"
 #include "cli/rpc/member_snapshot.h"
 #include "replica/services.h"
@@ -22,8 +23,6 @@
 namespace ticketd::cli {
 namespace {
 
-/// Pause before a failed request is repeated.
-constexpr std::chrono::milliseconds kPause{100};
 /// Maximum number of sequences that an import names as already higher.
 constexpr std::size_t kHigherShown = 20;
 
@@ -71,16 +70,15 @@ Result<ticket::Imported> move_some(const std::vector<ticket::Move>& moves,
   const auto timeout_us = static_cast<std::uint64_t>(command.target.timeout.count()) * 1000;
   const ticket::Kind kind = command.never_used ? ticket::Kind::kCreate : ticket::Kind::kAdvance;
   const net::ServiceCall call{ticket::kCommandType, ticket::encode_import(moves, kind), timeout_us};
-  rpc.renew();
-  while (true) {
+  const auto attempt = [&]() -> services::Answer<ticket::Imported> {
     const Result<net::Reply> answer = rpc.call_leader(contacts, call);
     const auto reply = expect<net::ServiceReply>(answer);
-    if (is_forbidden(answer)) return reply.error();
+    if (is_forbidden(answer)) return std::get<services::Refusal>(service_answer(answer));
     Result<ticket::Imported> done = reply ? ticket::decode_imported(reply->reply) : reply.error();
-    if (done && done->fault.empty()) return done;
-    rpc.pause(kPause);
-    if (rpc.is_over()) return done ? Error{done->fault} : done.error();
-  }
+    if (done && done->fault.empty()) return *done;
+    return services::Unknown{done ? done->fault : done.error().message};
+  };
+  return repeat<ticket::Imported>(rpc, services::Effect::kIdempotent, attempt).outcome;
 }
 
 /// Returns the next sequences of a list, as many as fit into one import request and one lookup.

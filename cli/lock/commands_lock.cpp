@@ -215,9 +215,11 @@ class LockedRun {
     return signal_ == 0;
   }
 
-  Result<LockClient::Answer> ask(const lock::Request& request) {
-    return client_.ask(request, BootClock::now() + command_.target.timeout,
-                       [this](BootClock::duration time) { return sleep(time); });
+  Result<LockClient::Answer> ask(const lock::Request& request,
+                                 std::optional<services::Effect> effect = {}) {
+    return client_.ask(
+        request, BootClock::now() + command_.target.timeout,
+        [this](BootClock::duration time) { return sleep(time); }, effect);
   }
 
   /// Takes the lock and renews it once. Returns the last answer, whose verdict is kDone on success.
@@ -297,8 +299,10 @@ class LockedRun {
     while (answer && answer->view.number == number) {
       const BootClock::duration left = end - BootClock::now();
       if (left.count() <= 0) return release(number);
+      // This Commit may be repeated: it names our number, and a refusal only leads to another try.
       answer = ask(lock::Commit{{{command_.name, number, answer->view.expires_us,
-                                  lock::Step::Action::kPut, owner_, whole_ms(left) + 1}}});
+                                  lock::Step::Action::kPut, owner_, whole_ms(left) + 1}}},
+                   services::Effect::kIdempotent);
       if (answer && answer->verdict == Verdict::kDone) return;
     }
     if (answer) return;

@@ -6,7 +6,7 @@
 
 #include "base/escaped.h"
 #include "base/times.h"
-#include "cli/rpc/rpc_client.h"
+#include "cli/rpc/attempts.h"
 #include "replica/members/old_members.h"
 #include "services/lock/encoding.h"
 
@@ -16,26 +16,12 @@ namespace {
 /// Pause after each round of failed attempts at all members.
 constexpr std::chrono::milliseconds kBetweenRounds{50};
 
-/// Returns true if the member replied that it does not know whether the request took effect.
-bool is_unknown_outcome(const Result<net::Reply>& reply) {
-  if (!reply) return false;
-  if (const auto* served = std::get_if<net::ServiceReply>(&*reply)) {
-    return std::holds_alternative<services::Unknown>(
-        services::decode_answer(served->reply, lock::kOutcomeCodec));
-  }
-  const auto* error = std::get_if<net::ErrorReply>(&*reply);
-  return error != nullptr && error->code == services::Reason::kUnknown;
-}
-
-Result<lock::Outcome> lock_outcome(const Result<net::Reply>& reply) {
-  const auto served = expect<net::ServiceReply>(reply);
-  if (!served) return served.error();
-  lock::Answer answer = services::decode_answer(served->reply, lock::kOutcomeCodec);
-  if (const auto* refusal = std::get_if<services::Refusal>(&answer)) return Error{refusal->message};
-  if (const auto* unknown = std::get_if<services::Unknown>(&answer)) return Error{unknown->message};
-  auto* outcome = std::get_if<lock::Outcome>(&answer);
-  if (outcome != nullptr && outcome->locks.size() == 1) return std::move(*outcome);
-  return Error{"unexpected reply from the leader; check that it runs the same version"};
+lock::Answer lock_answer(const net::Outcome& called) {
+  if (called.may_be_done) return services::Unknown{called.reply.error().message};
+  lock::Answer answer = services::decode_answer(service_answer(called.reply), lock::kOutcomeCodec);
+  const auto* outcome = std::get_if<lock::Outcome>(&answer);
+  if (outcome == nullptr || outcome->locks.size() == 1) return answer;
+  return services::Unknown{"unexpected reply from the leader; check that it runs the same version"};
 }
 
 }  // namespace
@@ -51,51 +37,57 @@ LockClient::LockClient(std::vector<std::string> members, net::Security security,
       learns_members_(security_.token.empty() || members_.size() == 1) {}
 
 Result<LockClient::Answer> LockClient::ask(const lock::Request& request,
-                                           BootClock::time_point deadline, const Pause& pause) {
+                                           BootClock::time_point deadline, const Pause& pause,
+                                           std::optional<services::Effect> effect) {
   const BootClock::duration patience_max = std::max(patience_min_, deadline - BootClock::now());
   const auto wait_longer = [&] { patience_ = std::min(2 * patience_, patience_max); };
-  was_unanswered_ = false;
-  // The error to report. A member's refusal is preferred to a connection error, because it is more
-  // informative.
-  std::string reason;
-  bool is_from_member = false;
-  for (std::size_t attempts = 1;; ++attempts) {
-    const BootClock::time_point sent = BootClock::now();
+  BootClock::time_point sent;
+  Result<net::Reply> reply = Error{};
+  const auto attempt = [&]() -> lock::Answer {
+    sent = BootClock::now();
     const auto timeout_us = static_cast<std::uint64_t>(patience_ / std::chrono::microseconds(1));
     const net::Outcome called =
         call(net::ServiceCall{lock::kServiceNumber, lock::encode(request), timeout_us}, deadline);
     const BootClock::duration taken = BootClock::now() - sent;
-    const Result<net::Reply>& reply = called.reply;
-    Result<lock::Outcome> outcome = lock_outcome(reply);
-    const auto* error = reply ? std::get_if<net::ErrorReply>(&*reply) : nullptr;
-    const bool is_unknown = called.may_be_done || is_unknown_outcome(reply);
-    was_unanswered_ = was_unanswered_ || is_unknown;
-    may_have_acted_ = may_have_acted_ || outcome || is_unknown;
-    is_rejected_ = std::max(barred_calls_, foreign_calls_) >= members_.size() ||
-                   (error && (error->code == services::Reason::kForbidden ||
-                              error->code == services::Reason::kRefused));
-    if (outcome) {
-      patience_ = std::max(patience_min_, 2 * taken);
-      return Answer{outcome->verdict, std::move(outcome->locks.front()), sent};
+    reply = called.reply;
+    if (std::max(barred_calls_, foreign_calls_) >= members_.size()) {
+      return services::Refusal{services::Reason::kRefused, reply.error().message};
     }
-    if (is_unknown && taken >= patience_ / 2) wait_longer();
-    if (is_rejected_) return outcome.error();
-
+    lock::Answer answer = lock_answer(called);
+    if (std::holds_alternative<lock::Outcome>(answer))
+      patience_ = std::max(patience_min_, 2 * taken);
+    if (std::holds_alternative<services::Unknown>(answer) && taken >= patience_ / 2) wait_longer();
+    return answer;
+  };
+  // The error to report. A member's refusal is preferred to a connection error, because it is more
+  // informative.
+  std::string reason;
+  bool is_from_member = false;
+  std::size_t failures = 0;
+  const auto turn_to_next_member = [&](const Error& last) {
+    const auto* error = reply ? std::get_if<net::ErrorReply>(&*reply) : nullptr;
     const bool is_redirect = error != nullptr && !error->leader_peer_address.empty();
     const bool is_cut_short = !reason.empty() && BootClock::now() >= deadline;
     const bool is_refusal = (reply && !is_redirect) || barred_calls_ + foreign_calls_ > 0;
     if (!is_cut_short && (is_refusal || !is_from_member)) {
-      reason = outcome.error().message;
+      reason = error != nullptr ? error_text(*error) : last.message;
       is_from_member = is_refusal;
     }
     current_ =
         is_redirect ? position_of(error->leader_peer_address) : (current_ + 1) % members_.size();
-    const bool ends_round = attempts % members_.size() == 0;
-    if (!pause(kBetweenRounds * (ends_round ? 1 : 0)) || BootClock::now() >= deadline) {
-      wait_longer();
-      return Error{"no leader accepted the request in time; last: " + reason};
-    }
-  }
+    const bool ends_round = ++failures % members_.size() == 0;
+    return pause(kBetweenRounds * (ends_round ? 1 : 0)) && BootClock::now() < deadline;
+  };
+
+  auto [outcome, was_unanswered, is_final] =
+      repeat<lock::Outcome>(effect.value_or(effect_of(request)), attempt, turn_to_next_member);
+  was_unanswered_ = was_unanswered;
+  is_rejected_ = is_final;
+  may_have_acted_ = may_have_acted_ || outcome || was_unanswered;
+  if (outcome) return Answer{outcome->verdict, std::move(outcome->locks.front()), sent};
+  if (is_final) return outcome.error();
+  wait_longer();
+  return Error{"no leader accepted the request in time; last: " + reason};
 }
 
 void LockClient::learn_members() {

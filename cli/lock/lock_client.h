@@ -13,14 +13,13 @@
 #include "net/exchange.h"
 #include "net/security.h"
 #include "net/wire/call.h"
-#include "services/lock/request.h"
+#include "services/lock/locks.h"
 
 namespace ticketd::cli {
 
-/// A client of the lock service on the peer port. Unlike net::Client, it repeats requests whose
-/// outcome is unknown, which is safe for locks. It also remembers the leader and the other members,
-/// so that it keeps working if the node that the user named goes away. It follows the
-/// cluster to its new id after a recovery or a restore. Not thread-safe.
+/// A client of the lock service on the peer port. Unlike net::Client, it remembers the leader and
+/// the other members, so that it keeps working if the node that the user named goes away. It
+/// follows the cluster to its new id after a recovery or a restore. Not thread-safe.
 class LockClient {
  public:
   /// Sleeps between two attempts. Returns false to give up.
@@ -39,9 +38,9 @@ class LockClient {
              BootClock::duration patience);
 
   /// Repeats a request for one lock until the leader answers it. Fails at the deadline, or earlier
-  /// if is_rejected().
+  /// if is_rejected(). `effect` replaces lock::effect_of() for a caller that knows more.
   Result<Answer> ask(const lock::Request& request, BootClock::time_point deadline,
-                     const Pause& pause);
+                     const Pause& pause, std::optional<services::Effect> effect = {});
   /// Fetches the members' addresses, once per leader. Call this after a successful ask().
   void learn_members();
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <thread>
 
+#include "services/call_encoding.h"
+
 namespace ticketd::cli {
 
 std::chrono::milliseconds PeerRpcClient::left() const {
@@ -43,6 +45,15 @@ Result<net::Reply> PeerRpcClient::call_leader(const std::vector<std::string>& ad
 }
 
 void PeerRpcClient::pause(std::chrono::milliseconds time) { std::this_thread::sleep_for(time); }
+
+services::Answer<std::string> service_answer(const Result<net::Reply>& reply) {
+  if (!reply) return services::Refusal{services::Reason::kNoLeader, reply.error().message};
+  if (const auto* served = std::get_if<net::ServiceReply>(&*reply)) return served->reply;
+  const auto* error = std::get_if<net::ErrorReply>(&*reply);
+  if (error == nullptr) return services::Unknown{services::kUndecodableReply};
+  if (error->code == services::Reason::kUnknown) return services::Unknown{error->message};
+  return services::Refusal{error->code, error_text(*error)};
+}
 
 bool is_forbidden(const Result<net::Reply>& reply) {
   const auto* error = reply ? std::get_if<net::ErrorReply>(&*reply) : nullptr;

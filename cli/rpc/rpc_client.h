@@ -86,6 +86,9 @@ Result<T> expect(Result<net::Reply> reply) {
   return Error{"unexpected reply from the member; check that all members run the same version"};
 }
 
+/// Returns the encoded answer in the reply to a ServiceCall, or the reason why there is none.
+services::Answer<std::string> service_answer(const Result<net::Reply>& reply);
+
 /// Returns true if the caller lacks a permission. Asking another member is useless, because all
 /// members have the same access file.
 bool is_forbidden(const Result<net::Reply>& reply);

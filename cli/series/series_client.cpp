@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "cli/progress.h"
+#include "cli/rpc/attempts.h"
 #include "net/wire/protocol_version.h"
 #include "services/series/series.h"
 #include "services/series/words.h"
@@ -15,80 +16,49 @@
 namespace ticketd::cli {
 namespace {
 
-using services::Reason;
-
-constexpr std::chrono::milliseconds kBetweenAttempts{100};
-
-series::Answer series_answer(const Result<net::Reply>& reply) {
-  if (!reply) return services::Refusal{Reason::kNoLeader, reply.error().message};
-  if (const auto* served = std::get_if<net::ServiceReply>(&*reply)) {
-    return services::decode_answer(served->reply, series::kOutcomeCodec);
-  }
-  const auto* error = std::get_if<net::ErrorReply>(&*reply);
-  if (error == nullptr) return services::Unknown{services::kUndecodableReply};
-  if (error->code == Reason::kUnknown) return services::Unknown{error->message};
-  // A leader of an earlier release lacks this service, or this request.
-  if (error->code == Reason::kRefused) {
-    return services::Refusal{error->code, std::string(services::kNeedsNewerFormat)};
-  }
-  return services::Refusal{error->code, error_text(*error)};
-}
-
-bool may_pass(const services::Refusal& refusal) {
-  return refusal.why != Reason::kForbidden && refusal.why != Reason::kNoSpace &&
-         refusal.message != services::kNeedsNewerFormat;
-}
-
-/// Returns the name of the series if a second copy of the request could undo somebody's later
-/// change, and null otherwise. Numbers and voids are final. Only a recovery undoes a Resume, and it
-/// makes a new cluster, which this command does not talk to.
-const std::string* series_at_risk(const series::Request& request) {
-  using namespace series;
-  if (!is_change(request) || is_one_of<Take, Void, Add, Resume>(request)) return nullptr;
-  return std::visit(
-      [](const auto& typed) -> const std::string* {
-        if constexpr (requires { typed.series; }) return &typed.series;
-        return nullptr;
-      },
-      request);
+/// Tells the user what to do if the outcome of the change is unknown.
+std::string advice_for(const series::Request& change) {
+  if (effect_of(change) == services::Effect::kIdempotent) return "Run the same command again";
+  const auto name_in = [](const auto& typed) {
+    if constexpr (requires { typed.series; }) return typed.series;
+    return std::string();
+  };
+  return "Run " + series::command_for("get", std::visit(name_in, change), "") +
+         " before you repeat the command";
 }
 
 }  // namespace
 
 Result<series::Outcome> SeriesClient::ask(series::Request request) {
+  auto [outcome, was_unanswered, is_final] =
+      repeat<series::Outcome>(rpc_, effect_of(request), [&] { return attempt(request); });
+  if (outcome && !has_promised_parts(request, *outcome)) return Error{services::kUndecodableReply};
+  if (outcome && !outcome->is_refused()) return std::move(outcome);
+  const std::string& why = outcome ? outcome->message : outcome.error().message;
+  // If the reference has a document, an earlier attempt cannot change the answer.
+  const bool has_document = outcome && !outcome->documents.empty();
+  if (!was_unanswered || !is_change(request) || has_document) return Error{why};
+  return Error{"outcome unknown: " + why + ". " + advice_for(request)};
+}
+
+series::Answer SeriesClient::attempt(series::Request& request) {
+  using services::Reason;
   const auto timeout_us = static_cast<std::uint64_t>(timeout_.count()) * 1'000;
-  bool may_be_done = false;
-  const auto failed = [&may_be_done](const std::string& why) {
-    return Error{may_be_done ? "outcome unknown: " + why + ". Run the same command again" : why};
-  };
-  rpc_.renew();
-  while (true) {
-    const bool is_new = needs_second_version(request);
-    net::ServiceCall call{series::kServiceNumber, encode(request), timeout_us};
-    if (is_new) call.oldest_version = net::kOldestVersionOfSeriesCorrections;
-    series::Answer answer = series_answer(rpc_.call_leader(contacts_, call));
-    if (auto* outcome = std::get_if<series::Outcome>(&answer)) {
-      if (!has_promised_parts(request, *outcome)) return Error{services::kUndecodableReply};
-      if (!outcome->is_refused()) return std::move(*outcome);
-      return outcome->documents.empty() ? failed(outcome->message) : Error{outcome->message};
-    }
-    const auto* refusal = std::get_if<services::Refusal>(&answer);
-    may_be_done = may_be_done || (refusal == nullptr && is_change(request));
-    if (const std::string* name = series_at_risk(request); may_be_done && name != nullptr) {
-      return Error{"outcome unknown: " + std::get<services::Unknown>(answer).message + ". Run " +
-                   series::command_for("get", *name, "") + " before you repeat the command"};
-    }
-    if (refusal != nullptr && !may_pass(*refusal)) {
-      const bool is_too_new = is_new && refusal->why == Reason::kRefused;
-      if (is_too_new && rewrite_for_first_version(request)) continue;
-      return failed(refusal->message);
-    }
-    rpc_.pause(kBetweenAttempts);
-    if (rpc_.is_over()) {
-      return failed(refusal != nullptr ? refusal->message
-                                       : std::get<services::Unknown>(answer).message);
-    }
+  const bool is_new = needs_second_version(request);
+  net::ServiceCall call{series::kServiceNumber, encode(request), timeout_us};
+  if (is_new) call.oldest_version = net::kOldestVersionOfSeriesCorrections;
+  series::Answer answer = services::decode_answer(service_answer(rpc_.call_leader(contacts_, call)),
+                                                  series::kOutcomeCodec);
+  auto* refusal = std::get_if<services::Refusal>(&answer);
+  if (refusal == nullptr) return answer;
+  if (refusal->why == Reason::kRefused) {
+    // A leader of an earlier release lacks this service, or this request.
+    if (is_new && rewrite_for_first_version(request)) return attempt(request);
+    refusal->message = services::kNeedsNewerFormat;
+  } else if (refusal->why == Reason::kNoSpace || refusal->message == services::kNeedsNewerFormat) {
+    refusal->why = Reason::kRefused;  // do not wait for an operator
   }
+  return answer;
 }
 
 Result<series::Outcome> SeriesClient::show(const std::string& name) {

@@ -35,6 +35,9 @@ class SeriesClient {
                       const OnPage& on_page, bool prints_pages = false);
 
  private:
+  /// May rewrite the request for a leader of an earlier release.
+  series::Answer attempt(series::Request& request);
+
   RpcClient& rpc_;
   const std::vector<std::string> contacts_;
   const std::chrono::milliseconds timeout_;

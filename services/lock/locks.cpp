@@ -60,11 +60,13 @@ Locks::Locks(Options options)
 
 /// The owner and the number in a request make it safe to repeat. A repeated Commit would be refused
 /// because of its own changes.
-services::Effect Locks::effect_of(const Request& request) const {
+services::Effect effect_of(const Request& request) {
   using enum services::Effect;
   if (!is_change(request)) return std::holds_alternative<List>(request) ? kLongRead : kRead;
   return std::holds_alternative<Commit>(request) ? kNotIdempotent : kIdempotent;
 }
+
+services::Effect Locks::effect_of(const Request& request) const { return lock::effect_of(request); }
 
 bool Locks::is_complete(const Request& request, const Outcome& outcome) const {
   return !outcome.locks.empty() || (std::holds_alternative<List>(request) && !outcome.more);

@@ -34,6 +34,9 @@ struct Options {
   std::size_t records_at_once = 1'000;
 };
 
+/// Tells members and the command line whether they may repeat the request.
+services::Effect effect_of(const Request& request);
+
 /// Locks that expire, with fair queues and fencing numbers. Clients may ask any member, and need no
 /// session: the owner and the number in a request identify the holder. `done` is called exactly
 /// once, possibly before the function returns.

@@ -42,14 +42,18 @@ void Series::load_totals() {
                [this] { totals_ = totals_of(host().state()); });
 }
 
-/// Only takes and voids are repeated, because they are final. A delayed copy of another change
-/// could undo a later one.
-services::Effect Series::effect_of(const Request& request) const {
-  if (is_one_of<Take, Void>(request)) return services::Effect::kIdempotent;
+/// Numbers and voids are final. Only a recovery undoes a Resume, and it makes a new cluster, which
+/// no copy reaches. A delayed copy of any other change could undo a later one.
+services::Effect effect_of(const Request& request) {
+  if (is_one_of<Take, Void, Add, Resume, ResumeAll>(request)) return services::Effect::kIdempotent;
   if (is_change(request)) return services::Effect::kNotIdempotent;
   const auto* find = std::get_if<Find>(&request);
   return find != nullptr && find->references.size() <= 1 ? services::Effect::kRead
                                                          : services::Effect::kLongRead;
+}
+
+services::Effect Series::effect_of(const Request& request) const {
+  return series::effect_of(request);
 }
 
 /// Only takes form groups. If a take and a void of its reference were repeated together, the take

@@ -59,8 +59,8 @@ BUGS = (
         test="tests/process/disaster_recovery_test.py"),
     Bug("series-command-forgets-unknown-attempt",
         "`ticketd series` judges a change by its last attempt only", (
-            Edit("cli/series/series_client.cpp", "may_be_done = may_be_done || (",
-                 "may_be_done = ("),),
+            Edit("cli/rpc/attempts.h", "was_unanswered = was_unanswered || refusal",
+                 "was_unanswered = refusal"),),
         test="tests/process/command_retries_test.py"),
     Bug("void-does-not-restart-ignore-last",
         "`series check` dates a void from the take of its number", (
