@@ -13,6 +13,7 @@
 #include "base/escaped.h"
 #include "http/answers.h"
 #include "http/exchange.h"
+#include "http/routes/strict_parameters.h"
 #include "http/target.h"
 #include "services/lock/locks.h"
 
@@ -35,65 +36,41 @@ constexpr std::size_t kViewBytes = lock::kTextBytesMax * 3 * 6 + 256;
 
 // --- Requests ------------------------------------------------------------------------------------
 
-/// Parses the parameters of a request, from its query and its form. Keeps the first error, so that
-/// a handler can read all parameters and then call refuse() once.
-class Parameters {
+/// The parameters that several handlers share. A handler reads them, and then calls refuse() once.
+class LockParameters : public StrictParameters {
  public:
-  explicit Parameters(const Exchange& exchange)
-      : exchange_(exchange),
-        all_(std::string(exchange.request().query()).append("&").append(exchange.request().body)) {}
+  explicit LockParameters(const Exchange& exchange)
+      : StrictParameters(exchange.request()), exchange_(exchange) {}
 
   std::string name() {
-    auto name = percent_decoded(exchange_.key(), Plus::kPlus);
-    if (!name) return fail("the name of the lock " + name.error().message);
-    if (auto checked = lock::check_name(*name); !checked) return fail(checked.error().message);
-    return *std::move(name);
+    std::string name = segment(exchange_.key(), "the name of the lock");
+    require(lock::check_name(name));
+    return name;
   }
-  std::string text(std::string_view parameter) {
-    auto value = single(all_, parameter);
-    if (!value) return fail(value.error().message);
-    if (!*value || (*value)->size() <= lock::kTextBytesMax) return value->value_or("");
-    return fail(std::string(parameter) + " has " + std::to_string((*value)->size()) +
-                " bytes: the limit is " + std::to_string(lock::kTextBytesMax));
+  std::string short_text(const std::string& parameter) {
+    std::string value = text(parameter).value_or("");
+    if (value.size() > lock::kTextBytesMax) {
+      fail(parameter + " has " + std::to_string(value.size()) + " bytes: the limit is " +
+           std::to_string(lock::kTextBytesMax));
+    }
+    return value;
   }
   std::string owner() {
-    std::string owner = text("owner");
-    if (!owner.empty()) return owner;
-    return fail("owner is missing: add owner=ID, with an ID that no other client uses");
-  }
-  /// Returns nullopt if the parameter is missing.
-  std::optional<std::uint64_t> number(std::string_view parameter, std::uint64_t least,
-                                      std::uint64_t most) {
-    const auto value = single_number(all_, parameter, least, most);
-    if (!value) fail(value.error().message);
-    return value ? *value : std::nullopt;
+    std::string owner = short_text("owner");
+    if (owner.empty()) fail("owner is missing: add owner=ID, with an ID that no other client uses");
+    return owner;
   }
   std::uint64_t ttl_ms() { return number("ttl_ms", 1, lock::kTtlMsMax).value_or(kTtlMsDefault); }
   std::uint64_t wait_ms() { return number("wait_ms", 0, lock::kWaitMsMax).value_or(0); }
 
-  std::string fail(std::string message) {
-    if (!error_) error_ = Error{std::move(message)};
-    return {};
-  }
   /// If the request is invalid, sends an error response and returns true.
   bool refuse(const Operation* counted) const {
-    const Request& request = exchange_.request();
-    std::optional<Response> refusal;
-    if (!request.form && !request.body.empty()) {
-      refusal = {.status = Status::kUnsupportedMediaType,
-                 .body = line("Send the parameters in the query, or as a form with the "
-                              "Content-Type application/x-www-form-urlencoded.")};
-    } else if (error_) {
-      refusal = bad_request(*error_);
-    }
-    if (refusal) exchange_.answer(*refusal, counted);
-    return refusal.has_value();
+    if (refusal()) exchange_.answer(*refusal(), counted);
+    return refusal().has_value();
   }
 
  private:
   const Exchange& exchange_;
-  const std::string all_;
-  std::optional<Error> error_;
 };
 
 // --- Responses -----------------------------------------------------------------------------------
@@ -238,8 +215,9 @@ struct Responder {
 // --- Handlers ------------------------------------------------------------------------------------
 
 void take_lock(const Exchange& exchange, lock::Locks& locks) {
-  Parameters given(exchange);
-  lock::Take take{given.name(), given.owner(), given.ttl_ms(), given.wait_ms(), given.text("text")};
+  LockParameters given(exchange);
+  lock::Take take{given.name(), given.owner(), given.ttl_ms(), given.wait_ms(),
+                  given.short_text("text")};
   const Operation* counted = take.wait_ms == 0 ? &lock::kChangeOperation : &lock::kWaitOperation;
   if (given.refuse(counted)) return;
   if (take.wait_ms != 0 && !exchange.begin_waiting()) {
@@ -251,7 +229,7 @@ void take_lock(const Exchange& exchange, lock::Locks& locks) {
 }
 
 void renew_lock(const Exchange& exchange, lock::Locks& locks) {
-  Parameters given(exchange);
+  LockParameters given(exchange);
   lock::Renew renew{given.name(), given.owner(),
                     given.number("number", 1, kFencingNumberMax).value_or(0), given.ttl_ms()};
   if (renew.number == 0) given.fail("number is missing: add number=N, your lock's fencing number");
@@ -261,7 +239,7 @@ void renew_lock(const Exchange& exchange, lock::Locks& locks) {
 
 /// Releases the lock. A request without a fencing number instead cancels the owner's wait.
 void release_lock(const Exchange& exchange, lock::Locks& locks) {
-  Parameters given(exchange);
+  LockParameters given(exchange);
   const std::string name = given.name();
   const std::string owner = given.owner();
   const auto number = given.number("number", 1, kFencingNumberMax);
@@ -272,7 +250,7 @@ void release_lock(const Exchange& exchange, lock::Locks& locks) {
 }
 
 void show_lock(const Exchange& exchange, lock::Locks& locks) {
-  Parameters given(exchange);
+  LockParameters given(exchange);
   const std::string name = given.name();
   const auto number = given.number("number", 0, kFencingNumberMax);
   const std::uint64_t wait_ms = given.wait_ms();
@@ -292,8 +270,8 @@ void show_lock(const Exchange& exchange, lock::Locks& locks) {
 }
 
 void list_locks(const Exchange& exchange, lock::Locks& locks) {
-  Parameters given(exchange);
-  const lock::List list{given.text("prefix"), given.text("after"),
+  LockParameters given(exchange);
+  const lock::List list{given.short_text("prefix"), given.short_text("after"),
                         given.number("limit", 1, lock::kPageMax).value_or(kListedDefault)};
   if (given.refuse(&lock::kReadOperation)) return;
   if (const auto refusal = exchange.refuse(access::Permission::kLock, {list.prefix, true})) {

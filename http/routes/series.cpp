@@ -10,7 +10,6 @@
 #include <utility>
 #include <variant>
 
-#include "base/percent.h"
 #include "http/answers.h"
 #include "http/exchange.h"
 #include "http/routes/strict_parameters.h"
@@ -186,14 +185,8 @@ class Call : public StrictParameters {
   Call(const Exchange& exchange, std::initializer_list<std::string_view> known)
       : StrictParameters(exchange.request(), known), exchange_(exchange) {}
 
-  std::string name() { return segment(0, "the name of the series"); }
-  std::string reference() { return segment(1, "the reference"); }
-  std::string segment(int skipped, std::string_view what) {
-    Result<std::string> decoded = percent_decoded(exchange_.key(skipped), Plus::kPlus);
-    if (decoded) return *std::move(decoded);
-    fail(std::string(what) + " " + decoded.error().message);
-    return {};
-  }
+  std::string name() { return segment(exchange_.key(), "the name of the series"); }
+  std::string reference() { return segment(exchange_.key(1), "the reference"); }
   std::string period() {
     std::optional<std::string> label = text("period");
     if (!label) return {};
@@ -202,7 +195,7 @@ class Call : public StrictParameters {
   }
   std::uint64_t limit() { return number("limit", 1, series::kPageMax).value_or(kPageDefault); }
   std::string user() const { return exchange_.principal().user_name(); }
-  Format paged(Response (*page)(const Outcome& outcome, bool wants_json, bool has_after)) const {
+  Format paged(Response (*page)(const Outcome& outcome, bool wants_json, bool has_after)) {
     return [page, has_after = text("after").has_value()](const Outcome& outcome, bool wants_json) {
       return page(outcome, wants_json, has_after);
     };
@@ -227,10 +220,6 @@ class Call : public StrictParameters {
   }
 
  private:
-  void require(const ticketd::Status& valid) {
-    if (!valid) fail(valid.error().message);
-  }
-
   const Exchange& exchange_;
 };
 
@@ -271,7 +260,7 @@ void continue_period(const Exchange& exchange, series::Series& service) {
   const auto last = call.number("last", 0, series::kNumberMax);
   if (!last) call.fail("last is missing: add last=N, the last number of the other system");
   const auto instead_of = call.number("instead_of", 0, series::kNumberMax);
-  const std::string name = call.name(), period = call.segment(1, "the period");
+  const std::string name = call.name(), period = call.segment(exchange.key(1), "the period");
   if (!instead_of) {
     return call.ask(service, series::Continue{name, period, last.value_or(0), call.user()},
                     continued);

@@ -34,7 +34,7 @@ class StrictParameters::JsonReader final : public nlohmann::json::json_sax_t {
   }
 
   bool null() override { return true; }
-  bool string(std::string& value) override { return add(std::move(value)); }
+  bool string(std::string& value) override { return add(value); }
   bool number_integer(std::int64_t value) override { return add(std::to_string(value)); }
   bool number_unsigned(std::uint64_t value) override { return add(std::to_string(value)); }
 
@@ -51,8 +51,8 @@ class StrictParameters::JsonReader final : public nlohmann::json::json_sax_t {
   }
 
  private:
-  bool add(std::string value) {
-    parameters_.add(name_, std::move(value));
+  bool add(std::string_view value) {
+    parameters_.add(name_, value);
     return true;
   }
   bool refuse_value() {
@@ -86,15 +86,25 @@ StrictParameters::StrictParameters(const Request& request,
   }
 }
 
+StrictParameters::StrictParameters(const Request& request)
+    : form_(std::string(request.query()).append("&").append(request.body)),
+      refusal_type_(ContentType::kText) {
+  if (request.form || request.body.empty()) return;
+  fail(
+      "Send the parameters in the query, or as a form with the Content-Type "
+      "application/x-www-form-urlencoded.",
+      Status::kUnsupportedMediaType);
+}
+
 void StrictParameters::add_form(std::string_view form, Names known) {
   while (const auto parameter = take_parameter(form)) {
     const Result<std::string> name = percent_decoded(parameter->name, Plus::kSpace);
     if (!name) return fail("the name of a parameter " + name.error().message);
     check_known(*name, known);
     if (refusal_) return;
-    Result<std::string> value = percent_decoded(parameter->value, Plus::kSpace);
+    const Result<std::string> value = percent_decoded(parameter->value, Plus::kSpace);
     if (!value) return fail(*name + " " + value.error().message);
-    add(*name, *std::move(value));
+    add(*name, *value);
   }
 }
 
@@ -111,29 +121,36 @@ void StrictParameters::check_known(const std::string& name, Names known) {
        (list.empty() ? "none" : list));
 }
 
-void StrictParameters::add(const std::string& name, std::string value) {
-  if (!values_.emplace(name, std::move(value)).second) fail(name + " is given more than once");
+void StrictParameters::add(const std::string& name, std::string_view value) {
+  if (has_parameter(form_, name)) return fail(name + " is given more than once");
+  form_ += name + "=" + query_encoded(value) + "&";
 }
 
-std::optional<std::string> StrictParameters::text(std::string_view name) const {
-  const auto found = values_.find(name);
-  return found == values_.end() ? std::nullopt : std::optional(found->second);
+std::optional<std::string> StrictParameters::text(std::string_view name) {
+  auto value = single(form_, name);
+  if (!value) fail(value.error().message);
+  return value ? *std::move(value) : std::nullopt;
 }
 
-std::optional<std::uint64_t> StrictParameters::number(const std::string& name, std::uint64_t least,
+std::optional<std::uint64_t> StrictParameters::number(std::string_view name, std::uint64_t least,
                                                       std::uint64_t most) {
-  const std::optional<std::string> given = text(name);
-  if (!given) return std::nullopt;
-  const std::optional<std::uint64_t> value = http::number(*given);
-  if (value && *value >= least && *value <= most) return value;
-  fail(name + " must be a whole number from " + std::to_string(least) + " to " +
-       std::to_string(most));
-  return std::nullopt;
+  const auto value = single_number(form_, name, least, most);
+  if (!value) fail(value.error().message);
+  return value ? *value : std::nullopt;
+}
+
+std::string StrictParameters::segment(std::string_view encoded, std::string_view what) {
+  Result<std::string> decoded = percent_decoded(encoded, Plus::kPlus);
+  if (!decoded) fail(std::string(what) + " " + decoded.error().message);
+  return decoded ? *std::move(decoded) : "";
+}
+
+void StrictParameters::require(const ticketd::Status& valid) {
+  if (!valid) fail(valid.error().message);
 }
 
 void StrictParameters::fail(const std::string& message, Status status) {
-  if (!refusal_)
-    refusal_ = Response{.status = status, .body = line(message), .type = ContentType::kUtf8};
+  if (!refusal_) refusal_ = {.status = status, .body = line(message), .type = refusal_type_};
 }
 
 }  // namespace ticketd::http

@@ -1,14 +1,13 @@
-// The parameters of a request that must not ignore any of them.
+// The parameters of a request to the locks or to the series.
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <initializer_list>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "base/result.h"
 #include "http/request.h"
 #include "http/response.h"
 
@@ -20,12 +19,18 @@ class StrictParameters {
  public:
   /// A parameter is an error if it is not in `known`, or if it occurs twice.
   StrictParameters(const Request& request, std::initializer_list<std::string_view> known);
+  /// Keeps the released replies of the locks: checks a parameter only when it is read, and so
+  /// ignores unknown ones. Accepts no JSON.
+  explicit StrictParameters(const Request& request);
 
   /// Both return nullopt if the parameter is missing.
-  std::optional<std::string> text(std::string_view name) const;
-  std::optional<std::uint64_t> number(const std::string& name, std::uint64_t least,
+  std::optional<std::string> text(std::string_view name);
+  std::optional<std::uint64_t> number(std::string_view name, std::uint64_t least,
                                       std::uint64_t most);
+  /// Decodes a segment of the path. `what` names it in an error.
+  std::string segment(std::string_view encoded, std::string_view what);
 
+  void require(const ticketd::Status& valid);
   void fail(const std::string& message, Status status = Status::kBadRequest);
   const std::optional<Response>& refusal() const { return refusal_; }
 
@@ -35,10 +40,12 @@ class StrictParameters {
 
   void add_form(std::string_view form, Names known);
   void add_json(std::string_view body, Names known);
-  void add(const std::string& name, std::string value);
+  void add(const std::string& name, std::string_view value);
   void check_known(const std::string& name, Names known);
 
-  std::map<std::string, std::string, std::less<>> values_;
+  /// All parameters, encoded as a form.
+  std::string form_;
+  const ContentType refusal_type_ = ContentType::kUtf8;
   std::optional<Response> refusal_;
 };
 

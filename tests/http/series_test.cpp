@@ -13,8 +13,7 @@ namespace {
 
 /// Returns the value of `period`, or the status and the text of the refusal.
 std::string period_in(std::string_view target, std::string_view body = {}, bool is_form = true) {
-  const StrictParameters given({.target = target, .form = is_form, .body = body},
-                               {"period", "max"});
+  StrictParameters given({.target = target, .form = is_form, .body = body}, {"period", "max"});
   if (!given.refusal()) return given.text("period").value_or("none");
   return std::to_string(static_cast<int>(given.refusal()->status)) + " " + given.refusal()->body;
 }
@@ -46,6 +45,16 @@ TEST_CASE("no parameter is ignored") {
   }
   CHECK(period_in("/", "period=26", false).starts_with("415 "));
   CHECK(period_in("/", R"({"period": )" + std::string(60'000, '[')).starts_with("400 "));
+}
+
+TEST_CASE("without a list of names, only the parameters that are read are checked") {
+  StrictParameters given({.target = "/?owner=a&other=%ff&other=2&text=1", .body = "text=2"});
+  CHECK(given.text("owner") == "a");
+  CHECK(!given.refusal());
+  CHECK(!given.text("text"));
+  CHECK(given.refusal().value().body == "text is given more than once\n");
+  const StrictParameters json({.target = "/", .form = false, .body = R"({"owner": "a"})"});
+  CHECK(json.refusal().value().status == Status::kUnsupportedMediaType);
 }
 
 std::string cell_for(const std::string& reference, char separator = ',') {
