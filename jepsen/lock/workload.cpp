@@ -3,7 +3,8 @@
 #include <thread>
 #include <utility>
 
-#include "jepsen/lock/http_client.h"
+#include "jepsen/blocking_client.h"
+#include "jepsen/lock/protocol.h"
 
 namespace ticketd::jepsen::lock {
 
@@ -17,7 +18,7 @@ struct Usage {
 
 namespace {
 
-using Clock = HttpClient::Clock;
+using Clock = BlockingClient::Clock;
 using std::chrono::milliseconds;
 
 /// The lock "long" is held across faults and needs renewals. The lock "short" changes hands often.
@@ -39,7 +40,7 @@ class Workload::Client {
         usage_(usage),
         nodes_(cluster.size()),
         random_(all.random_.next()),
-        http_(cluster.http_addresses(), cluster.credentials()) {}
+        client_(cluster.http_addresses(), cluster.credentials()) {}
 
   void run() {
     while (all_.stage_ != Stage::kAbandoned) {
@@ -59,7 +60,7 @@ class Workload::Client {
     }
   }
 
-  void cut() { http_.cut(); }
+  void cut() { client_.cut(); }
 
  private:
   /// Writes to the resource for a random time, but only while the client can rely on the lock.
@@ -121,7 +122,8 @@ class Workload::Client {
     step.node = static_cast<std::int64_t>(random_.between(1, nodes_));
     const auto sent = Clock::now();
     all_.recorder().report(step);
-    const Status understood = http_.ask(step, wait, sent + wait + timeout);
+    const Status understood =
+        client_.ask_http(step, http_request(step, wait), interpret, sent + wait + timeout);
     all_.recorder().report(step);
 
     const bool is_ok = step.type == EventType::kOk;
@@ -154,7 +156,7 @@ class Workload::Client {
   const Usage& usage_;
   const std::size_t nodes_;
   Random random_;
-  HttpClient http_;
+  BlockingClient client_;
   /// Fencing number from the last time that the client took the lock.
   std::int64_t number_ = kMissing;
   Clock::time_point trusted_until_;

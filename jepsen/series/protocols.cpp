@@ -129,8 +129,8 @@ Status impossible(const std::string& answer, Step& step) {
 
 }  // namespace
 
-std::string http_request(const Step& step, const Address& node, const std::string& token) {
-  const std::string period = "?period=" + std::to_string(step.data), host = to_string(node);
+HttpCall http_request(const Step& step) {
+  const std::string period = "?period=" + std::to_string(step.data);
   std::string target = std::string("/series/") + kSeriesName;
   if (!step.path.empty()) target += "/refs/" + step.path;
   if (step.function == kDeclare) target += "?format=" + client::escape_segment(kNumberFormat);
@@ -138,12 +138,9 @@ std::string http_request(const Step& step, const Address& node, const std::strin
   if (step.function == kVoid) target += std::string("/void?reason=") + kVoidReason;
   if (step.function == kRegister) target += "/numbers" + period + "&limit=" + kPageLimit;
   const bool reads = step.function == kLookUp || step.function == kRegister;
-  return to_string(client::HttpRequest{
-      .method = reads ? "GET" : "PUT",
-      .target = target,
-      .host = host,
-      .token = token,
-      .headers = step.function == kRegister ? "Accept: application/json\r\n" : ""});
+  return {.method = reads ? "GET" : "PUT",
+          .target = target,
+          .headers = step.function == kRegister ? "Accept: application/json\r\n" : ""};
 }
 
 std::string redis_request(const Step& step) {

@@ -3,15 +3,15 @@
 
 #include <string>
 
-#include "base/address.h"
 #include "base/result.h"
 #include "client/http.h"
 #include "client/redis.h"
+#include "jepsen/blocking_client.h"
 #include "jepsen/series/history.h"
 
 namespace ticketd::jepsen::series {
 
-std::string http_request(const Step& step, const Address& node, const std::string& token);
+HttpCall http_request(const Step& step);
 /// Requires that the step is not a kRegister, for which there is no command.
 std::string redis_request(const Step& step);
 

@@ -5,7 +5,8 @@
 #include <thread>
 #include <utility>
 
-#include "jepsen/series/series_client.h"
+#include "jepsen/blocking_client.h"
+#include "jepsen/series/protocols.h"
 
 namespace ticketd::jepsen::series {
 
@@ -25,15 +26,14 @@ std::int64_t period_of(std::uint64_t reference) {
 /// Clients with an odd number use the Redis protocol, the others HTTP.
 class Workload::Client {
  public:
-  using Clock = SeriesClient::Clock;
+  using Clock = BlockingClient::Clock;
 
   Client(Workload& all, std::uint32_t process, const Cluster& cluster)
       : all_(all),
         process_(process),
         nodes_(cluster.size()),
         random_(all.random_.next()),
-        client_(process % 2 == 1,
-                process % 2 == 1 ? cluster.redis_addresses() : cluster.http_addresses(),
+        client_(uses_redis() ? cluster.redis_addresses() : cluster.http_addresses(),
                 cluster.credentials()) {}
 
   void run() {
@@ -54,6 +54,8 @@ class Workload::Client {
   void cut() { client_.cut(); }
 
  private:
+  bool uses_redis() const { return process_ % 2 == 1; }
+
   void ask_at_random() {
     // Some requests precede the declaration, and none of them may leave a trace.
     if (random_.chance(1, all_.is_declared_ ? 100 : 2)) {
@@ -83,7 +85,7 @@ class Workload::Client {
       ask(kTake, name, period_of(reference) + (random_.chance(1, 8) ? 1 : 0));
     } else if (random_.chance(1, 4)) {
       ask(kVoid, name, kMissing);
-    } else if (!client_.uses_redis() && random_.chance(1, 6)) {
+    } else if (!uses_redis() && random_.chance(1, 6)) {
       ask(kRegister, "", period_of(reference));
     } else {
       ask(kLookUp, name, kMissing);
@@ -104,7 +106,10 @@ class Workload::Client {
     const std::chrono::milliseconds timeout(
         random_.between(100, random_.chance(7, 8) ? 300 : 3000));
     all_.recorder().report(step);
-    const Status understood = client_.ask(step, Clock::now() + timeout);
+    const auto deadline = Clock::now() + timeout;
+    const Status understood =
+        uses_redis() ? client_.ask_redis(step, redis_request(step), interpret, deadline)
+                     : client_.ask_http(step, http_request(step), interpret, deadline);
     all_.recorder().report(step);
     all_.store(step);
     if (!understood) {
@@ -119,7 +124,7 @@ class Workload::Client {
   const std::uint32_t process_;
   const std::size_t nodes_;
   Random random_;
-  SeriesClient client_;
+  BlockingClient client_;
   /// Held from the beginning of a request until its answer is stored.
   std::mutex asking_;
 };

@@ -6,7 +6,7 @@
 
 #include "jepsen/history/fault_window.h"
 #include "jepsen/lock/check.h"
-#include "jepsen/lock/http_client.h"
+#include "jepsen/lock/protocol.h"
 
 namespace ticketd::jepsen::lock {
 namespace {

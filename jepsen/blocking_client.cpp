@@ -1,23 +1,20 @@
-#include "jepsen/series/series_client.h"
+#include "jepsen/blocking_client.h"
 
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "base/check.h"
-#include "jepsen/series/protocols.h"
 
-namespace ticketd::jepsen::series {
+namespace ticketd::jepsen {
 
-SeriesClient::SeriesClient(bool uses_redis, std::vector<Address> nodes, Credentials credentials)
-    : uses_redis_(uses_redis),
-      nodes_(std::move(nodes)),
-      credentials_(std::move(credentials)),
-      streams_(nodes_.size()) {}
+BlockingClient::BlockingClient(std::vector<Address> nodes, Credentials credentials)
+    : nodes_(std::move(nodes)), credentials_(std::move(credentials)), streams_(nodes_.size()) {}
 
 template <class Begin>
-Status SeriesClient::wait_for(Stream& stream, Begin begin) {
+Status BlockingClient::wait_for(Stream& stream, Begin begin) {
   constexpr std::chrono::milliseconds kCheckInterval(50);
   std::optional<Status> result;
   begin([&result](const Status& status) { result = status; });
@@ -34,12 +31,11 @@ Status SeriesClient::wait_for(Stream& stream, Begin begin) {
 }
 
 template <class Answer, class Use>
-Status SeriesClient::receive(Stream& stream, client::Parsed (*take)(std::string_view&, Answer&),
-                             Use use) {
+Status BlockingClient::receive(Stream& stream, Parse<Answer> parse, Use use) {
   while (true) {
     std::string_view rest = stream.received();
     Answer answer;
-    const client::Parsed parsed = take(rest, answer);
+    const client::Parsed parsed = parse(rest, answer);
     if (parsed == client::Parsed::kWhole) {
       Status used = use(answer);
       stream.take(stream.received().size() - rest.size());
@@ -54,17 +50,18 @@ Status SeriesClient::receive(Stream& stream, client::Parsed (*take)(std::string_
   }
 }
 
-Status SeriesClient::connect(Stream& stream, const Address& node) {
-  Status connected =
-      wait_for(stream, [&](Stream::Done done) { stream.connect(node, std::move(done)); });
-  if (!connected || !uses_redis_ || credentials_.token.empty()) return connected;
+Status BlockingClient::authenticate(Stream& stream) {
+  if (credentials_.token.empty()) return {};
   stream.write(client::redis_command({"AUTH", credentials_.token}));
   return receive(stream, client::take_redis_reply, [](const client::RedisReply& reply) {
     return reply.type == '+' ? Status() : Error{std::string(reply.text)};
   });
 }
 
-Status SeriesClient::ask(Step& step, Clock::time_point deadline) {
+template <class Answer>
+Status BlockingClient::ask(Step& step, const std::string& request, Parse<Answer> parse,
+                           Interpret<Answer> interpret, Clock::time_point deadline) {
+  constexpr bool kIsRedis = std::is_same_v<Answer, client::RedisReply>;
   if (is_cut_.exchange(false)) streams_.assign(nodes_.size(), nullptr);
   deadline_ = deadline;
   is_malformed_ = false;
@@ -73,22 +70,20 @@ Status SeriesClient::ask(Step& step, Clock::time_point deadline) {
   Status status;
   if (!stream || !stream->is_idle()) {
     stream = std::make_shared<Stream>(loop_, credentials_.tls);
-    status = connect(*stream, nodes_[node]);
+    status = wait_for(*stream,
+                      [&](Stream::Done done) { stream->connect(nodes_[node], std::move(done)); });
+    if (status && kIsRedis) status = authenticate(*stream);
   }
   step.type = status ? EventType::kInfo : EventType::kFail;
   bool must_close = false;
-  const auto use = [&](const auto& answer) {
-    if constexpr (requires { answer.close; }) must_close = answer.close;
-    Status understood = interpret(answer, step);
-    is_malformed_ = !understood;
-    return understood;
-  };
-  if (status && uses_redis_) {
-    stream->write(redis_request(step));
-    status = receive(*stream, client::take_redis_reply, use);
-  } else if (status) {
-    stream->write(http_request(step, nodes_[node], credentials_.token));
-    status = receive(*stream, client::take_http_answer, use);
+  if (status) {
+    stream->write(request);
+    status = receive(*stream, parse, [&](const Answer& answer) {
+      if constexpr (!kIsRedis) must_close = answer.close;
+      Status understood = interpret(answer, step);
+      is_malformed_ = !understood;
+      return understood;
+    });
   }
   if (!status) step.error = status.error().message;
   const bool is_wrong = is_malformed_ || stream->is_tls_fault();
@@ -96,4 +91,19 @@ Status SeriesClient::ask(Step& step, Clock::time_point deadline) {
   return is_wrong ? status : Status();
 }
 
-}  // namespace ticketd::jepsen::series
+Status BlockingClient::ask_http(Step& step, const HttpCall& call,
+                                Interpret<client::HttpAnswer> interpret,
+                                Clock::time_point deadline) {
+  const std::string host = to_string(nodes_.at(static_cast<std::size_t>(step.node - 1)));
+  const client::HttpRequest request{call.method, call.target, host, credentials_.token,
+                                    call.headers};
+  return ask(step, to_string(request), client::take_http_answer, interpret, deadline);
+}
+
+Status BlockingClient::ask_redis(Step& step, const std::string& command,
+                                 Interpret<client::RedisReply> interpret,
+                                 Clock::time_point deadline) {
+  return ask(step, command, client::take_redis_reply, interpret, deadline);
+}
+
+}  // namespace ticketd::jepsen
