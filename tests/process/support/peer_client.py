@@ -98,17 +98,15 @@ def announce_leaving(node):
 
 
 class Pump:
-    """Takes numbers from the sequences in `names`, round-robin. Keeps up to `window` requests in
+    """Takes numbers from the sequences in `names`, round-robin. Keeps up to WINDOW requests in
     flight to the leader."""
 
     # Keeps every request id in one byte.
-    WINDOW_MAX = 127
+    WINDOW = 127
 
-    def __init__(self, cluster, names, window=WINDOW_MAX):
-        assert window <= self.WINDOW_MAX
+    def __init__(self, cluster, names):
         self._nodes = list(cluster.nodes.values())
         self._frames = [take_request(number % 128, name) for number, name in enumerate(names)]
-        self._window = window
         self._stopping = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
         self.taken = 0
@@ -147,12 +145,12 @@ class Pump:
         connection.sendall(CLIENT_HELLO)
         buffer, under_way, position, welcome = bytearray(), 0, 0, False
         while not self._stopping.is_set():
-            if welcome and under_way <= self._window // 2:
+            if welcome and under_way <= self.WINDOW // 2:
                 wanted = [self._frames[(position + i) % len(self._frames)]
-                          for i in range(self._window - under_way)]
+                          for i in range(self.WINDOW - under_way)]
                 connection.sendall(b"".join(wanted))
                 position += len(wanted)
-                under_way = self._window
+                under_way = self.WINDOW
             data = connection.recv(65536)
             if not data:
                 return
