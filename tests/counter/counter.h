@@ -4,7 +4,6 @@
 //   this file and counter.cpp   the commands, the state machine, and the service on one member
 //   routes.cpp                  HTTP, with permissions and request metrics
 //   status_part.cpp             its part of the status and of the status page
-//   tests/sim/counter/          its workload in the simulator
 #pragma once
 
 #include <cstdint>

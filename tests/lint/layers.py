@@ -45,8 +45,8 @@ ALLOWED = {
     "tests/sim": {"base", "base/metrics", "raft", "services", *SERVICES, "store", "net", "replica"},
     "jepsen": {"base", "client", "net/tls", "zookeeper/jute"},
 }
-# The simulator also uses the example service and a table in memory, which are not in the product.
-TEST_HEADERS = {("tests/sim", "tests/counter/counter.h"), ("tests/sim", "tests/store/map_table.h")}
+# The simulator also uses a table in memory, which is not in the product.
+TEST_HEADERS = {("tests/sim", "tests/store/map_table.h")}
 # A library is named after the last part of its folder.
 LIBRARIES = {folder.rsplit("/", 1)[-1]: folder for folder in ALLOWED}
 

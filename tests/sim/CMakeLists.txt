@@ -4,7 +4,6 @@ ticketd_library(sim
           checks/oracle.cpp checks/oracle_disk.cpp checks/probes.cpp checks/recovery_check.cpp
           checks/reference_log.cpp checks/refusal_checks.cpp checks/totals_checks.cpp
           checks/upgrade_checks.cpp
-          counter/counter_audit.cpp counter/counter_workload.cpp
           faults/drills.cpp faults/drills_conditions.cpp faults/drills_leader.cpp
           faults/drills_operators.cpp faults/endurance.cpp faults/faults.cpp faults/minority.cpp
           faults/operators.cpp faults/partition.cpp
@@ -25,7 +24,7 @@ ticketd_library(sim
           tree/tree_drills.cpp tree/tree_ways.cpp tree/tree_workload.cpp
           calls.cpp command.cpp events.cpp parallel.cpp plan.cpp run.cpp shrink.cpp simulation.cpp
           statistics.cpp workload.cpp
-  LINKS tree_models replica net store ticket tree lock series counter services raft base
+  LINKS tree_models replica net store ticket tree lock series services raft base
         CLI11::CLI11 spdlog::spdlog)
 # tests/services/tree uses these too.
 ticketd_library(tree_models
@@ -40,7 +39,7 @@ if(NOT TICKETD_SANITIZE)
 endif()
 
 ticketd_test(sim
-  SOURCES unit/audit_test.cpp unit/calls_test.cpp unit/counter_audit_test.cpp
+  SOURCES unit/audit_test.cpp unit/calls_test.cpp
           unit/durable_state_test.cpp unit/election_checks_test.cpp unit/file_test.cpp
           unit/lock_audit_test.cpp unit/oracle_test.cpp unit/parallel_test.cpp
           unit/partition_test.cpp unit/run_test.cpp unit/scenario_test.cpp
@@ -68,10 +67,6 @@ if(NOT TICKETD_SANITIZE)
             $<TARGET_FILE:ticketd-sim> regression ${CMAKE_CURRENT_SOURCE_DIR}/regression_seeds
     DEPENDS ticketd-sim LABELS sim long TIMEOUT 400)
 endif()
-ticketd_script_test(sim_counter
-  COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py $<TARGET_FILE:ticketd-sim>
-          counter
-  DEPENDS ticketd-sim LABELS sim harness TIMEOUT 400)
 ticketd_script_test(sim_usage
   COMMAND ${TICKETD_PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py $<TARGET_FILE:ticketd-sim>
           usage

@@ -122,8 +122,7 @@ Plan draw_plan(std::uint64_t seed, const Overrides& overrides) {
   plan.clients = overrides.clients.value_or(plan.clients);
   plan.sequences = overrides.sequences.value_or(plan.sequences);
   for (std::size_t i = 0; i < workload_types().size(); ++i) {
-    const auto draw_clients = workload_types()[i].draw_clients;
-    const unsigned drawn = draw_clients != nullptr && !plan.calm ? draw_clients(seed) : 0;
+    const unsigned drawn = plan.calm ? 0 : workload_types()[i].draw_clients(seed);
     plan.workload_clients[i] = overrides.workload_clients[i].value_or(drawn);
   }
   plan.operations = overrides.operations.value_or(plan.operations);
@@ -141,9 +140,7 @@ std::string command_line(const Plan& plan) {
           option("learners", plan.learners) + option("clients", plan.clients) +
           option("sequences", plan.sequences);
   for (std::size_t i = 0; i < workload_types().size(); ++i) {
-    const WorkloadType& type = workload_types()[i];
-    if (type.draw_clients == nullptr && plan.workload_clients[i] == 0) continue;
-    line += " " + type.option() + " " + std::to_string(plan.workload_clients[i]);
+    line += " " + workload_types()[i].option() + " " + std::to_string(plan.workload_clients[i]);
   }
   return line + option("operations", plan.operations) + option("time-ms", plan.time_ms);
 }

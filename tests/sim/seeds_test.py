@@ -4,7 +4,6 @@
 Usage: seeds_test.py EXECUTABLE fresh COUNT MINUTES AFTER [OPTION...]
        seeds_test.py EXECUTABLE mixes FILE MINUTES_EACH AFTER [OPTION...]
        seeds_test.py EXECUTABLE regression FILE
-       seeds_test.py EXECUTABLE counter
        seeds_test.py EXECUTABLE usage
 """
 
@@ -51,18 +50,6 @@ def regression(executable, path):
     return sum(run([executable, "--quiet", *options]) != 0 for options in options_in(path))
 
 
-def counter(executable):
-    """Runs the workload of the example service, which no seed turns on by itself."""
-    ran = subprocess.run([executable, "--seeds", "1..20", "--counter-clients", "4", "--operations",
-                          "300", "--jobs", "1", "--quiet"], stdout=subprocess.PIPE, text=True,
-                         check=False)
-    print(ran.stdout, flush=True)
-    if ran.returncode == 0:
-        assert re.search(r"^counter: [1-9]\d* additions, [1-9]\d* reads", ran.stdout, re.M), \
-            "no addition or no read succeeded"
-    return ran.returncode
-
-
 def usage(executable):
     """Checks --help, wrong options, and that a seed gives the same run in two processes."""
     shown = subprocess.run([executable, "--help"], capture_output=True, text=True, check=True)
@@ -80,7 +67,7 @@ def usage(executable):
 
 def main():
     executable, what, *rest = sys.argv[1:]
-    tests = {test.__name__: test for test in (fresh, mixes, regression, counter, usage)}
+    tests = {test.__name__: test for test in (fresh, mixes, regression, usage)}
     return tests[what](executable, *rest)
 
 

@@ -127,9 +127,7 @@ std::string Statistics::describe(double seconds, double processor) const {
       number(joins), number(learners), number(promotions), number(removals), number(removed),
       number(unaware_of_removal), number(moves), number(transfers));
   for (std::size_t i = 0; i < workload_types().size(); ++i) {
-    const WorkloadType& type = workload_types()[i];
-    if (type.draw_clients == nullptr && workloads[i] == WorkloadCounts()) continue;
-    text.line("%s", report_of(type, workloads[i]).c_str());
+    text.line("%s", report_of(workload_types()[i], workloads[i]).c_str());
   }
   text.line("%llu log format upgrades, %llu nodes too old for the new format", number(upgrades),
             number(outdated_nodes));

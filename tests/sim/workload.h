@@ -9,7 +9,6 @@
 #include <string>
 #include <string_view>
 
-#include "services/service.h"
 #include "services/state_machine.h"
 #include "tests/sim/checks/totals_checks.h"
 #include "tests/sim/plan.h"
@@ -87,11 +86,8 @@ struct WorkloadType {
   Micros (*timeout)(const Knobs& knobs) = nullptr;
   /// The workload's lines in the statistics. Each {} stands for the next of its counts().
   std::string_view report;
-  /// Returns the number of clients for a seed. If null, only the option turns the workload on.
+  /// Returns the number of clients for a seed.
   unsigned (*draw_clients)(std::uint64_t seed) = nullptr;
-  /// Set this only for a service that replica::Services lacks. In runs with clients of this
-  /// workload, each process then gets the service.
-  std::unique_ptr<services::Service> (*make_service)() = nullptr;
 
   std::string option() const { return "--" + std::string(name) + "-clients"; }
 };
@@ -105,8 +101,5 @@ std::unique_ptr<Workload> make_workload(Simulation& simulation, unsigned clients
 /// Returns all workloads. Tickets are not among them: their clients set the pace and the length of
 /// a run, and the checks of liveness use their requests.
 std::span<const WorkloadType> workload_types();
-
-/// Like replica::machines(), but includes the services that workloads add.
-const services::StateMachines& machines();
 
 }  // namespace ticketd::sim

@@ -50,7 +50,7 @@ BUGS = (
              "  if (before && after) {\n    position_.digest -="),)),
     Bug("counter-addition-repeated", "an addition is sent again if its reply is lost", (
         Edit("tests/counter/counter.cpp", "Effect::kNotIdempotent", "Effect::kIdempotent"),),
-        ("--counter-clients", "4")),
+        test="test_counter"),
     Bug("read-rounds-add-up-to-a-hang",
         "several slow disk reads for one entry count as one that hangs", (
             Edit("replica/applier.cpp", "  caching_since_ = loop_.now();",

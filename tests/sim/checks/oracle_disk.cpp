@@ -1,8 +1,8 @@
 // Checks of everything that nodes write to their disks.
 #include <utility>
 
+#include "replica/services.h"
 #include "tests/sim/checks/oracle.h"
-#include "tests/sim/workload.h"
 
 namespace ticketd::sim {
 
@@ -148,7 +148,7 @@ void Oracle::scan() const {
   reference.recount();
   for (const DurableState* durable : durable_states_) {
     if (durable == nullptr) continue;
-    std::uint64_t digest = machines().counters_hash(durable->applied.position);
+    std::uint64_t digest = replica::machines().counters_hash(durable->applied.position);
     for (const auto& [key, value] : durable->state()) {
       digest += services::record_hash(key, value);
     }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "replica/recovery.h"
+#include "replica/services.h"
 #include "tests/sim/simulation.h"
 #include "tests/sim/violation.h"
 
@@ -35,7 +36,7 @@ bool check_recovery(const DurableState& durable, const Simulation& simulation) {
   if (!shared || !named) return false;
   CopiedRecords records(durable.state());
   const Result<replica::RecoveryPlan> plan =
-      replica::plan_recovery(durable.open(), records, 0, machines());
+      replica::plan_recovery(durable.open(), records, 0, replica::machines());
   require(plan.ok(), durable.member(),
           " could not be recovered: ", plan.ok() ? "" : plan.error().message);
   require(plan->sequences == sequences_at(reference.model(), last), durable.member(),

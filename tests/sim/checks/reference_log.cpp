@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "replica/services.h"
 #include "services/series/state_machine.h"
 #include "tests/sim/violation.h"
-#include "tests/sim/workload.h"
 
 namespace ticketd::sim {
 
@@ -102,7 +102,7 @@ void ReferenceLog::check_configuration_step(const raft::ConfigurationAt& next) c
 }
 
 void ReferenceLog::apply(const raft::Entry& entry) {
-  auto decoded = machines().decode(entry.payload.view());
+  auto decoded = replica::machines().decode(entry.payload.view());
   require(decoded.ok(), "entry ", entry.index, " is committed but cannot be decoded");
   check_log_format(entry);
   payload_ = entry.payload;
@@ -118,14 +118,14 @@ void ReferenceLog::apply(const raft::Entry& entry) {
 
 void ReferenceLog::recount() const {
   services::Census census;
-  for (const auto& [key, value] : state_.all()) machines().count(key, value, census);
-  const Status matches = machines().match(census, position());
+  for (const auto& [key, value] : state_.all()) replica::machines().count(key, value, census);
+  const Status matches = replica::machines().match(census, position());
   if (!matches) fail("the state after entry ", last(), " is wrong: ", matches.error().message);
 }
 
 void ReferenceLog::check_log_format(const raft::Entry& entry) const {
   const raft::LogFormat log_format = configurations_.back().configuration.log_format();
-  for (const services::StateMachine* machine : machines().all()) {
+  for (const services::StateMachine* machine : replica::machines().all()) {
     if (!services::StateMachines::owns(*machine, entry.payload.view())) continue;
     require(log_format >= machine->first_log_format(), "entry ", entry.index,
             " belongs to service ", unsigned{machine->number()}, ", but log format ", log_format,

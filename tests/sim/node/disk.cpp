@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "replica/replica.h"
+#include "replica/services.h"
 #include "tests/sim/simulation.h"
 #include "tests/sim/violation.h"
-#include "tests/sim/workload.h"
 
 namespace ticketd::sim {
 
@@ -18,7 +18,7 @@ constexpr Micros kColdCachePeriod = 1'000'000;
 
 store::JournaledDisk::Options options_of(const Knobs& knobs) {
   return {knobs.checkpoint_bytes, knobs.checkpoint_interval, knobs.cache_bytes, knobs.durability,
-          &machines(), knobs.deferred_bytes, knobs.scanned_bytes_per_miss};
+          &replica::machines(), knobs.deferred_bytes, knobs.scanned_bytes_per_miss};
 }
 
 }  // namespace
@@ -344,7 +344,7 @@ void SimulatedDisk::note_durable() {
   for (const raft::Entry& entry : save.entries) {
     if (entry.type == raft::EntryType::kCommand &&
         process_.newest_format() < raft::kNewestLogFormat) {
-      require(machines().obstacle(entry.payload.view(), process_.newest_format()).empty(),
+      require(replica::machines().obstacle(entry.payload.view(), process_.newest_format()).empty(),
               durable_.member(), " saves entry ", entry.index,
               " for a service that its release does not support");
     }

@@ -176,11 +176,6 @@ void Process::make_services(std::uint64_t seed) {
   options.tickets.allow_delete = simulation_.knobs.allow_delete;
   for (const auto& workload : simulation_.workloads) workload->configure(*this, seed, options);
   services_ = std::make_unique<replica::Services>(options);
-  for (std::size_t i = 0; i < workload_types().size(); ++i) {
-    const auto make_service = workload_types()[i].make_service;
-    if (make_service == nullptr || simulation_.plan.workload_clients[i] == 0) continue;
-    services_->all.push_back(added_services_.emplace_back(make_service()).get());
-  }
 }
 
 void Process::take_down() {
@@ -191,7 +186,6 @@ void Process::take_down() {
   state_ = State::kDown;
   member_.reset();
   services_.reset();
-  added_services_.clear();
   transport_.reset();
   disk_.reset();
   deferred_.clear();

@@ -210,8 +210,6 @@ class Process : public replica::Loop {
   std::vector<std::unique_ptr<DurableState>> lost_durable_states_;
   std::unique_ptr<SimulatedDisk> disk_;
   std::unique_ptr<SimulatedTransport> transport_;
-  /// See WorkloadType::make_service.
-  std::vector<std::unique_ptr<services::Service>> added_services_;
   std::unique_ptr<replica::Services> services_;
   std::unique_ptr<replica::LocalMember> member_;
 };

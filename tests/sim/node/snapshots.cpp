@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "base/check.h"
+#include "replica/services.h"
 #include "store/snapshot/retention.h"
 #include "tests/sim/simulation.h"
 #include "tests/sim/violation.h"
-#include "tests/sim/workload.h"
 
 namespace ticketd::sim {
 
@@ -134,7 +134,7 @@ Result<store::SnapshotHeader> SimulatedSnapshots::finish(raft::SnapshotId snapsh
   ENSURE(received_->sync().ok());
   staged_mark_ = {};
   Result<store::SnapshotReader> reader =
-      store::SnapshotReader::open(*received_, machines());
+      store::SnapshotReader::open(*received_, replica::machines());
   std::optional<Error> bad;
   if (!reader) bad = reader.error();
   while (!bad) {

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "replica/services.h"
 #include "services/series/reads.h"
 #include "services/series/state_machine.h"
 #include "tests/sim/violation.h"
-#include "tests/sim/workload.h"
 
 namespace ticketd::sim {
 
@@ -24,7 +24,7 @@ class RecoveredSeries {
     for (const raft::Entry& entry : entries) {
       std::unique_ptr<services::Command> command;
       if (entry.type == raft::EntryType::kCommand) {
-        command = machines().decode(entry.payload.view()).value();
+        command = replica::machines().decode(entry.payload.view()).value();
       }
       state_.apply(entry.index, entry.term, command.get());
     }
