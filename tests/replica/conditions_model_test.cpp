@@ -28,9 +28,9 @@ struct VoterCondition {
 };
 
 /// Three voters and a learner, two of which have the condition.
-class TwoAffected : Cluster {
+class TwoMembersAffected : Cluster {
  public:
-  explicit TwoAffected(VoterCondition condition) : condition_(std::move(condition)) {
+  explicit TwoMembersAffected(VoterCondition condition) : condition_(std::move(condition)) {
     cluster_id = successor_of(kEarlierCluster);
     bootstrap(1);
     REQUIRE(upgrade());
@@ -100,7 +100,7 @@ TEST_CASE("no numbers are issued exactly as long as any voter is low on space") 
     store::SpaceReport& space = node.disk->space_report();
     (node.durable->identity.node.value % 2 == 0 ? space.low : space.full) = holds;
   };
-  TwoAffected({.impose = impose, .after_death = 10 * kSecond}).try_all_pairs();
+  TwoMembersAffected({.impose = impose, .after_death = 10 * kSecond}).try_all_pairs();
 }
 
 TEST_CASE("no numbers are issued exactly as long as any voter hears from an earlier cluster") {
@@ -108,7 +108,7 @@ TEST_CASE("no numbers are issued exactly as long as any voter hears from an earl
     Peers& peers = node.replica->peers();
     if (holds) peers.told_of_other_cluster(kEarlierCluster, raft::NodeId(9), "old" + node.address);
   };
-  TwoAffected({.impose = impose, .after_end = 5 * kSecond}).try_all_pairs();
+  TwoMembersAffected({.impose = impose, .after_end = 5 * kSecond}).try_all_pairs();
 }
 
 enum class Obstacle { kOldRelease, kLowSpace, kDeath };

@@ -20,8 +20,8 @@ using ticket::Done;
 using ticket::Kind;
 
 /// Sends changes to a follower, and collects the answers in the order of the requests.
-struct Forwarding : Three {
-  Forwarding() : asked(follower()) {
+struct ForwardedChanges : Three {
+  ForwardedChanges() : asked(follower()) {
     world.run_for(1'000'000);
     network.service_calls = 0;
   }
@@ -54,7 +54,7 @@ struct Forwarding : Three {
 };
 
 TEST_CASE("a follower sends all waiting changes in one call, and each gets its own answer") {
-  Forwarding cluster;
+  ForwardedChanges cluster;
   cluster.add({.sequence = "a"});
   cluster.add({.sequence = "a", .times = 3});
   cluster.add({.sequence = "a"});
@@ -78,7 +78,7 @@ TEST_CASE("a follower sends all waiting changes in one call, and each gets its o
 
 TEST_CASE("if a sequence runs out during a forwarded batch, only the later requests are refused") {
   constexpr std::uint64_t kLast = std::numeric_limits<std::uint64_t>::max();
-  Forwarding cluster;
+  ForwardedChanges cluster;
   cluster.add({.kind = Kind::kAdvance, .sequence = "a", .value = kLast - 3});
   cluster.add({.sequence = "a"});
   cluster.add({.sequence = "a", .times = 3});
@@ -99,7 +99,7 @@ std::string text_of(const ticket::Answer& answer) {
 }
 
 TEST_CASE("changes that arrive together get the same answers as one by one at the leader") {
-  Forwarding together;
+  ForwardedChanges together;
   Three alone;
   REQUIRE((together.upgrade() && alone.upgrade()));
   Random random(1);
@@ -128,7 +128,7 @@ TEST_CASE("changes that arrive together get the same answers as one by one at th
 }
 
 TEST_CASE("changes that exceed one log entry are forwarded in several calls, in order") {
-  Forwarding cluster;
+  ForwardedChanges cluster;
   for (std::uint32_t i = 0; i < ticket::kMaxGroup - 1; ++i) cluster.add({.sequence = "a"});
   cluster.add_group({{.sequence = "a"}, {.sequence = "b"}});
   cluster.add({.sequence = "a"});
@@ -142,7 +142,7 @@ TEST_CASE("changes that exceed one log entry are forwarded in several calls, in 
 }
 
 TEST_CASE("a forbidden deletion does not fail the changes that are forwarded with it") {
-  Forwarding cluster;
+  ForwardedChanges cluster;
   cluster.add({.sequence = "a"});
   cluster.add({.kind = Kind::kRemove, .sequence = "a", .value = 0});
   cluster.add({.sequence = "a"});
@@ -153,7 +153,7 @@ TEST_CASE("a forbidden deletion does not fail the changes that are forwarded wit
 }
 
 TEST_CASE("a new leader gets a retry only for an ungrouped request with an idempotency key") {
-  Forwarding cluster;
+  ForwardedChanges cluster;
   cluster.network.lost_replies = 1'000;
   cluster.add({.sequence = "a"});
   cluster.add({.sequence = "a", .key = "single"});
@@ -170,7 +170,7 @@ TEST_CASE("a new leader gets a retry only for an ungrouped request with an idemp
 }
 
 TEST_CASE("a leader with an older release is sent single changes, but no groups of changes") {
-  Forwarding cluster;
+  ForwardedChanges cluster;
   cluster.network.version = net::kOldestVersionOfForwardCalls - 1;
   cluster.add({.sequence = "a"});
   cluster.add({.sequence = "a", .times = 2});
@@ -185,7 +185,7 @@ TEST_CASE("a leader with an older release is sent single changes, but no groups 
 }
 
 TEST_CASE("changes that were not forwarded yet are refused when the member closes") {
-  Forwarding cluster;
+  ForwardedChanges cluster;
   cluster.add({});
   CHECK(cluster.pending == 1);
   cluster.at(cluster.asked).replica->close();

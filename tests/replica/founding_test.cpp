@@ -2,7 +2,8 @@
 
 #include <doctest/doctest.h>
 
-#include <sstream>
+#include <string>
+#include <vector>
 
 namespace ticketd::replica {
 namespace {
@@ -13,35 +14,57 @@ using State = net::Probed::State;
 constexpr std::uint64_t kSelf = 100;
 const std::vector<std::string> kList{"a:1", "b:1", "c:1"};
 
-/// Parses the result of one probe: "me", "-" (no answer), "empty" (a node without data), "typo"
-/// (an empty node with a different --cluster list), or a cluster and its state, as in "7closed". A
-/// trailing "+" means that several nodes answer at the address.
-ProbeResult parse_probe(const std::string& word, std::uint64_t process, const net::Probed& self) {
-  if (word.back() == '+') {
-    ProbeResult result = parse_probe(word.substr(0, word.size() - 1), process, self);
-    result.shared = "it also leads to 10.0.0.9";
-    return result;
-  }
-  if (word == "-") return {std::nullopt, "no such host"};
-  if (word == "me") return {self};
-  net::Probed other;
-  other.process = process;
-  other.founders = kList;
-  if (word == "typo") other.founders.pop_back();
-  if (word == "empty" || word == "typo") return {other};
-  other.cluster_id = static_cast<std::uint64_t>(word.front() - '0');
-  const std::string state = word.substr(1);
-  other.state = state == "closed" ? State::kClosed : state == "full" ? State::kFull : State::kOpen;
-  if (other.state == State::kOpen) other.founders.clear();
-  return {other};
+/// What a probe finds at one address of the --cluster list.
+struct Finding {
+  enum class Who { kThisNode, kNobody, kOtherNode };
+  Who who = Who::kOtherNode;
+  State state = State::kEmpty;
+  std::uint64_t cluster = 0;
+  bool has_other_list = false;
+  bool has_several_nodes = false;
+};
+
+constexpr Finding kMe{.who = Finding::Who::kThisNode};
+constexpr Finding kNoAnswer{.who = Finding::Who::kNobody};
+constexpr Finding kEmptyNode{};
+constexpr Finding kEmptyNodeWithOtherList{.has_other_list = true};
+
+// A member of the cluster with this id, in each state of that cluster.
+Finding closed_cluster(std::uint64_t id) { return {.state = State::kClosed, .cluster = id}; }
+Finding full_cluster(std::uint64_t id) { return {.state = State::kFull, .cluster = id}; }
+Finding open_cluster(std::uint64_t id) { return {.state = State::kOpen, .cluster = id}; }
+
+Finding among_several(Finding found) {
+  found.has_several_nodes = true;
+  return found;
 }
 
-std::vector<ProbeResult> parse_probes(const std::string& text, const net::Probed& self) {
+ProbeResult probe_result(const Finding& found, std::uint64_t process, const net::Probed& self) {
+  if (found.who == Finding::Who::kNobody) return {std::nullopt, "no such host"};
+  net::Probed other;
+  other.process = process;
+  other.state = found.state;
+  other.cluster_id = found.cluster;
+  if (found.state != State::kOpen) other.founders = kList;
+  if (found.has_other_list) other.founders.pop_back();
+  ProbeResult result{found.who == Finding::Who::kThisNode ? self : other};
+  if (found.has_several_nodes) result.shared = "it also leads to 10.0.0.9";
+  return result;
+}
+
+/// Returns the node's decision if its probes find this at the addresses of its list.
+Verdict decide(const ListedNode& node, const std::vector<Finding>& list) {
   std::vector<ProbeResult> results;
-  std::istringstream words(text);
-  for (std::string word; words >> word;)
-    results.push_back(parse_probe(word, results.size() + 1, self));
-  return results;
+  for (const Finding& each : list)
+    results.push_back(probe_result(each, results.size() + 1, node.self));
+  return decide_by_list(node, results);
+}
+
+ListedNode listed_node() {
+  ListedNode node;
+  node.self.process = kSelf;
+  node.self.founders = kList;
+  return node;
 }
 
 std::string text_of(const Verdict& verdict) {
@@ -63,121 +86,105 @@ std::string text_of(const Verdict& verdict) {
 }
 
 TEST_CASE("an empty node bootstraps a cluster, joins one, or waits, depending on its peers") {
-  struct Case {
-    const char* results;
-    const char* verdict;
+  const auto verdict = [](const std::vector<Finding>& list) {
+    return text_of(decide(listed_node(), list));
   };
-  constexpr Case kCases[] = {
-      {"me empty empty", "found as 1"},
-      {"empty me empty", "wait for a:1 to start a new cluster"},
-      {"me empty -", "wait for c:1 (no such host) to start a new cluster"},
-      {"- me empty", "wait for a:1 (no such host) to start a new cluster"},
-      {"me empty typo", "wait for c:1 to be started with the same --cluster list as this node"},
-      {"7closed me -", "join as 2 by a:1"},
-      {"7closed 7closed me", "join as 3 by a:1 b:1"},
-      {"me 7closed 8closed", "join as 1 by c:1"},
-      {"me 7full 8closed", "join as 1 by b:1"},
-      {"me - 7full", "join as 1 by c:1"},
-      {"me 7open -", "join as 1 by b:1"},
-      {"me 7open 8full", "join as 1 by b:1"},
-      {"me 7open 8open",
-       "wait for a conflict to be resolved: b:1 and c:1 belong to different clusters; "
-       "run `ticketd drop` on the node whose data you want to discard"},
-      {"empty empty -",
-       "wait for this node to find itself on the --cluster list; no answer from c:1 (no "
-       "such host); if this node cannot reach its own address, set it with --advertise-peer"},
-      {"me me empty", "refuse: --cluster: a:1 and b:1 are the same node; list each node once"},
-  };
-  ListedNode node;
-  node.self.process = kSelf;
-  node.self.founders = kList;
-  for (const Case& each : kCases) {
-    CAPTURE(each.results);
-    CHECK(text_of(decide_by_list(node, parse_probes(each.results, node.self))) == each.verdict);
-  }
+  CHECK(verdict({kMe, kEmptyNode, kEmptyNode}) == "found as 1");
+  CHECK(verdict({kEmptyNode, kMe, kEmptyNode}) == "wait for a:1 to start a new cluster");
+  CHECK(verdict({kMe, kEmptyNode, kNoAnswer}) ==
+        "wait for c:1 (no such host) to start a new cluster");
+  CHECK(verdict({kNoAnswer, kMe, kEmptyNode}) ==
+        "wait for a:1 (no such host) to start a new cluster");
+  CHECK(verdict({kMe, kEmptyNode, kEmptyNodeWithOtherList}) ==
+        "wait for c:1 to be started with the same --cluster list as this node");
+  CHECK(verdict({closed_cluster(7), kMe, kNoAnswer}) == "join as 2 by a:1");
+  CHECK(verdict({closed_cluster(7), closed_cluster(7), kMe}) == "join as 3 by a:1 b:1");
+  CHECK(verdict({kMe, closed_cluster(7), closed_cluster(8)}) == "join as 1 by c:1");
+  CHECK(verdict({kMe, full_cluster(7), closed_cluster(8)}) == "join as 1 by b:1");
+  CHECK(verdict({kMe, kNoAnswer, full_cluster(7)}) == "join as 1 by c:1");
+  CHECK(verdict({kMe, open_cluster(7), kNoAnswer}) == "join as 1 by b:1");
+  CHECK(verdict({kMe, open_cluster(7), full_cluster(8)}) == "join as 1 by b:1");
+  CHECK(verdict({kMe, open_cluster(7), open_cluster(8)}) ==
+        "wait for a conflict to be resolved: b:1 and c:1 belong to different clusters; "
+        "run `ticketd drop` on the node whose data you want to discard");
+  CHECK(verdict({kEmptyNode, kEmptyNode, kNoAnswer}) ==
+        "wait for this node to find itself on the --cluster list; no answer from c:1 (no "
+        "such host); if this node cannot reach its own address, set it with --advertise-peer");
+  CHECK(verdict({kMe, kMe, kEmptyNode}) ==
+        "refuse: --cluster: a:1 and b:1 are the same node; list each node once");
 }
 
 TEST_CASE("a node waits if one address on its --cluster list leads to several nodes") {
   const std::string advice = "; start all nodes with a list that has a separate address for each";
   const std::string shared = " leads to more than one node (it also leads to 10.0.0.9)";
-  ListedNode node;
-  node.self.process = kSelf;
+  ListedNode node = listed_node();
   node.self.founders = {"tickets:1"};
-  CHECK(text_of(decide_by_list(node, parse_probes("me", node.self))) == "found as 1");
-  CHECK(text_of(decide_by_list(node, parse_probes("me+", node.self))) ==
+  CHECK(text_of(decide(node, {kMe})) == "found as 1");
+  CHECK(text_of(decide(node, {among_several(kMe)})) ==
         "wait for a --cluster list that names each node: tickets:1" + shared + advice);
-  CHECK(decide_by_list(node, parse_probes("7open+", node.self)).reason.find("names each node") !=
+  CHECK(decide(node, {among_several(open_cluster(7))}).reason.find("names each node") !=
         std::string::npos);
   node.self.founders = kList;
   const std::string waits = "wait for a --cluster list that names each node: a:1" + shared + advice;
-  for (const char* results : {"me+ empty empty", "me+ 7open 7open"}) {
-    CAPTURE(results);
-    CHECK(text_of(decide_by_list(node, parse_probes(results, node.self))) == waits);
-  }
-  CHECK(text_of(decide_by_list(node, parse_probes("me empty+ empty", node.self))) ==
+  CHECK(text_of(decide(node, {among_several(kMe), kEmptyNode, kEmptyNode})) == waits);
+  CHECK(text_of(decide(node, {among_several(kMe), open_cluster(7), open_cluster(7)})) == waits);
+  CHECK(text_of(decide(node, {kMe, among_several(kEmptyNode), kEmptyNode})) ==
         "wait for a --cluster list that names each node: b:1" + shared + advice);
-  CHECK(decide_by_list(node, parse_probes("me 7open+ empty", node.self)).act == Act::kJoin);
+  CHECK(decide(node, {kMe, among_several(open_cluster(7)), kEmptyNode}).act == Act::kJoin);
   // The operator has assigned a:1 to this node, but another node answers there.
   node.place = 0;
-  CHECK(text_of(decide_by_list(node, parse_probes("empty empty empty", node.self))) ==
+  CHECK(text_of(decide(node, {kEmptyNode, kEmptyNode, kEmptyNode})) ==
         "wait for a --cluster list that names each node: a:1 leads to more than one node (another "
         "node answers there)" +
             advice);
 }
 
 TEST_CASE("a node obeys --found no, and uses its configured position on the --cluster list") {
-  ListedNode node;
-  node.self.process = kSelf;
-  node.self.founders = kList;
+  ListedNode node = listed_node();
   node.may_found = false;
-  CHECK(decide_by_list(node, parse_probes("me empty empty", node.self)).act == Act::kWait);
-  CHECK(decide_by_list(node, parse_probes("me 7open empty", node.self)).act == Act::kJoin);
+  CHECK(decide(node, {kMe, kEmptyNode, kEmptyNode}).act == Act::kWait);
+  CHECK(decide(node, {kMe, open_cluster(7), kEmptyNode}).act == Act::kJoin);
   node.may_found = true;
   node.place = 0;
-  CHECK(decide_by_list(node, parse_probes("- empty empty", node.self)).act == Act::kFound);
-  CHECK(decide_by_list(node, parse_probes("- me empty", node.self)).act == Act::kRefuse);
+  CHECK(decide(node, {kNoAnswer, kEmptyNode, kEmptyNode}).act == Act::kFound);
+  CHECK(decide(node, {kNoAnswer, kMe, kEmptyNode}).act == Act::kRefuse);
 }
 
 TEST_CASE(
     "a member abandons its cluster only if the cluster has certainly never accepted requests") {
-  struct Case {
-    const char* results;
-    bool has_leader_contact;
-    bool forgets;
-  };
-  constexpr Case kCases[] = {
-      {"empty me empty", false, true},      {"empty me empty", true, false},
-      {"empty me -", false, false},         {"empty me 7closed", false, true},
-      {"7closed me 7closed", false, false},  // all three have joined, so they can elect a leader
-      {"7full me empty", false, false},     {"7open me empty", false, false},
-      {"8closed me 7closed", true, true},   {"6closed me 7closed", true, false},
-      {"6closed me empty", false, true},    {"8open me empty", true, true},
-      {"8open me 7full", false, false},     {"8full me 7closed", true, true},
-  };
-  ListedNode node;
-  node.self.process = kSelf;
-  node.self.founders = kList;
+  ListedNode node = listed_node();
   node.self.cluster_id = 7;
   node.self.state = State::kClosed;
   node.self.member = {raft::NodeId(2), raft::Incarnation(3)};
-  for (const Case& each : kCases) {
-    CAPTURE(each.results);
-    CAPTURE(each.has_leader_contact);
-    node.has_leader_contact = each.has_leader_contact;
-    const Verdict verdict = decide_by_list(node, parse_probes(each.results, node.self));
-    CHECK(verdict.act == (each.forgets ? Act::kForget : Act::kWait));
-  }
+
+  node.has_leader_contact = false;
+  CHECK(decide(node, {kEmptyNode, kMe, kEmptyNode}).act == Act::kForget);
+  CHECK(decide(node, {kEmptyNode, kMe, kNoAnswer}).act == Act::kWait);
+  CHECK(decide(node, {kEmptyNode, kMe, closed_cluster(7)}).act == Act::kForget);
+  // All three have joined, so they can elect a leader.
+  CHECK(decide(node, {closed_cluster(7), kMe, closed_cluster(7)}).act == Act::kWait);
+  CHECK(decide(node, {full_cluster(7), kMe, kEmptyNode}).act == Act::kWait);
+  CHECK(decide(node, {open_cluster(7), kMe, kEmptyNode}).act == Act::kWait);
+  CHECK(decide(node, {closed_cluster(6), kMe, kEmptyNode}).act == Act::kForget);
+  CHECK(decide(node, {open_cluster(8), kMe, full_cluster(7)}).act == Act::kWait);
+
+  node.has_leader_contact = true;
+  CHECK(decide(node, {kEmptyNode, kMe, kEmptyNode}).act == Act::kWait);
+  CHECK(decide(node, {closed_cluster(8), kMe, closed_cluster(7)}).act == Act::kForget);
+  CHECK(decide(node, {closed_cluster(6), kMe, closed_cluster(7)}).act == Act::kWait);
+  CHECK(decide(node, {open_cluster(8), kMe, kEmptyNode}).act == Act::kForget);
+  CHECK(decide(node, {full_cluster(8), kMe, closed_cluster(7)}).act == Act::kForget);
   // The node got its id from the second position on the list, but its address is now the third.
-  CHECK(decide_by_list(node, parse_probes("7closed - me", node.self)).act == Act::kForget);
+  CHECK(decide(node, {closed_cluster(7), kNoAnswer, kMe}).act == Act::kForget);
   node.has_new_list = true;
-  for (const char* results : {"7closed me -", "7closed - -", "empty empty empty", "me me empty"}) {
-    CAPTURE(results);
-    CHECK(decide_by_list(node, parse_probes(results, node.self)).act == Act::kForget);
-  }
+  CHECK(decide(node, {closed_cluster(7), kMe, kNoAnswer}).act == Act::kForget);
+  CHECK(decide(node, {closed_cluster(7), kNoAnswer, kNoAnswer}).act == Act::kForget);
+  CHECK(decide(node, {kEmptyNode, kEmptyNode, kEmptyNode}).act == Act::kForget);
+  CHECK(decide(node, {kMe, kMe, kEmptyNode}).act == Act::kForget);
   node.has_leader_contact = false;
   for (const State state : {State::kFull, State::kOpen}) {
     node.self.state = state;
-    CHECK(decide_by_list(node, parse_probes("empty me empty", node.self)).act == Act::kWait);
+    CHECK(decide(node, {kEmptyNode, kMe, kEmptyNode}).act == Act::kWait);
   }
 }
 

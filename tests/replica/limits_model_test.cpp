@@ -99,38 +99,41 @@ class LimitedLocks : Cluster {
       return lock::Step{each.name, each.number, each.expires_us, lock::Step::Action::kPut,
                         owner,     kLongMs};
     };
-    struct Way {
+    struct Choice {
       lock::Request request;
       int new_locks = 0;
       bool is_poll = false, joins_queue = false;
     };
     const int is_free = lock.is_held() ? 0 : 1;
-    std::vector<Way> ways{
-        {lock::Take{lock.name, owner, kLongMs, 0}, is_free},
-        {lock::Take{lock.name, owner, kLongMs, kLongMs}, is_free, true,
-         lock.is_held() && owner != lock.owner},
-        {lock::Commit{{put(lock), put(next)}}, is_free + (next.is_held() ? 0 : 1)},
-        {lock::Show{lock.name}, 0, true},
-        {lock::Leave{lock.name, owner}}};
+    std::vector<Choice> choices{
+        {.request = lock::Take{lock.name, owner, kLongMs, 0}, .new_locks = is_free},
+        {.request = lock::Take{lock.name, owner, kLongMs, kLongMs},
+         .new_locks = is_free,
+         .is_poll = true,
+         .joins_queue = lock.is_held() && owner != lock.owner},
+        {.request = lock::Commit{{put(lock), put(next)}},
+         .new_locks = is_free + (next.is_held() ? 0 : 1)},
+        {.request = lock::Show{lock.name}, .is_poll = true},
+        {.request = lock::Leave{lock.name, owner}}};
     if (lock.is_held()) {
-      ways.push_back({lock::Renew{lock.name, lock.owner, lock.number, kLongMs}});
-      ways.insert(ways.end(), 8, {lock::Release{lock.name, lock.owner, lock.number}});
+      choices.push_back({lock::Renew{lock.name, lock.owner, lock.number, kLongMs}});
+      choices.insert(choices.end(), 8, {lock::Release{lock.name, lock.owner, lock.number}});
     }
-    const Way& way = ways[random_.below(ways.size())];
+    const Choice& chosen = choices[random_.below(choices.size())];
     const Counts before = count();
     const auto polls = std::ranges::count_if(
         calls_, [&](const Call& call) { return call.member == member && !call.answer; });
     std::optional<Reason> expected;
-    if (is_low_ && (way.new_locks > 0 || way.joins_queue)) expected = Reason::kNoSpace;
-    if (before.held + static_cast<std::size_t>(way.new_locks) > locks.locks_max ||
-        (way.joins_queue && before.waiting == locks.locks_max) ||
-        (way.is_poll && static_cast<std::size_t>(polls) == locks.waits_max)) {
+    if (is_low_ && (chosen.new_locks > 0 || chosen.joins_queue)) expected = Reason::kNoSpace;
+    if (before.held + static_cast<std::size_t>(chosen.new_locks) > locks.locks_max ||
+        (chosen.joins_queue && before.waiting == locks.locks_max) ||
+        (chosen.is_poll && static_cast<std::size_t>(polls) == locks.waits_max)) {
       expected = Reason::kBusy;
     }
-    const Call& call = send(member, way.request, lock.number);
+    const Call& call = send(member, chosen.request, lock.number);
     world.run_for(30'000);
     const auto* refusal = call.answer ? std::get_if<services::Refusal>(&*call.answer) : nullptr;
-    CAPTURE(way.request.index());
+    CAPTURE(chosen.request.index());
     REQUIRE((expected == (refusal != nullptr ? std::optional(refusal->why) : std::nullopt)));
   }
 

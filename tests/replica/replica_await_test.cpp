@@ -15,7 +15,7 @@ using ticket::Done;
 using ticket::QueryAnswer;
 using ticket::QueryResult;
 
-struct Awaiting : Three {
+struct WaitingReads : Three {
   struct Wait {
     std::optional<QueryAnswer> answer;
     bool over() const { return answer.has_value(); }
@@ -47,7 +47,7 @@ struct Awaiting : Three {
 };
 
 TEST_CASE("on any node, a read that waits for a number returns as soon as the number is issued") {
-  Awaiting cluster;
+  WaitingReads cluster;
   for (const std::uint64_t id : {cluster.await_leader(), cluster.follower()}) {
     CAPTURE(id);
     const std::uint64_t next = id == cluster.await_leader() ? 0 : 10;
@@ -71,7 +71,7 @@ TEST_CASE("on any node, a read that waits for a number returns as soon as the nu
 }
 
 TEST_CASE("a read with at_least=0 returns when the first number is issued") {
-  Awaiting cluster;
+  WaitingReads cluster;
   const auto first = cluster.await(cluster.await_leader(), 0);
   cluster.world.run_for(100'000);
   CHECK_FALSE(first->over());
@@ -81,7 +81,7 @@ TEST_CASE("a read with at_least=0 returns when the first number is issued") {
 }
 
 TEST_CASE("if a read times out waiting for a number, it is refused as busy so the client retries") {
-  Awaiting cluster;
+  WaitingReads cluster;
   const std::uint64_t id = cluster.follower();
   const auto wait = cluster.await(id, 5);
   cluster.world.run_for(4'900'000);
@@ -95,7 +95,7 @@ TEST_CASE("if a read times out waiting for a number, it is refused as busy so th
 }
 
 TEST_CASE("a read that waits for a ticket number returns if a snapshot includes that number") {
-  Awaiting cluster;
+  WaitingReads cluster;
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t away = cluster.follower();
   cluster.network.cut(raft::NodeId(away));
@@ -110,7 +110,7 @@ TEST_CASE("a read that waits for a ticket number returns if a snapshot includes 
 }
 
 TEST_CASE("without a leader, only a stale read can wait for a ticket number") {
-  Awaiting cluster;
+  WaitingReads cluster;
   cluster.take(1);
   cluster.settle();
   const std::uint64_t leader = cluster.await_leader();
@@ -126,7 +126,7 @@ TEST_CASE("without a leader, only a stale read can wait for a ticket number") {
 }
 
 TEST_CASE("a node that shuts down answers all reads that are waiting for a number") {
-  Awaiting cluster;
+  WaitingReads cluster;
   const std::uint64_t id = cluster.follower();
   const auto wait = cluster.await(id, 5, true);
   cluster.at(id).replica->shut_down([] {});

@@ -9,8 +9,8 @@ namespace {
 using services::Reason;
 
 /// Three voters. Node 3 runs an earlier release.
-struct Mixed : Three {
-  Mixed() { restart_with(3, raft::kOldestLogFormat); }
+struct MixedReleases : Three {
+  MixedReleases() { restart_with(3, raft::kOldestLogFormat); }
 
   /// Restarts the node with a release that reads log formats up to `format`.
   void restart_with(std::uint64_t id, raft::LogFormat format) {
@@ -38,7 +38,7 @@ bool contains(const std::string& text, const std::string& part) {
 }
 
 TEST_CASE("an upgrade activates the newer log format only if every member can read it") {
-  Mixed cluster;
+  MixedReleases cluster;
   // Node 3 must not lead, because an earlier release does not support upgrades.
   if (cluster.await_leader() == 3) cluster.restart_with(3, raft::kOldestLogFormat);
   CHECK(contains(cluster.refusal(), "node 3 "));
@@ -63,7 +63,7 @@ TEST_CASE("an upgrade is refused while a member is down, because its release is 
 }
 
 TEST_CASE("a newer log format is activated once all members have supported it for a while") {
-  Mixed cluster;
+  MixedReleases cluster;
   cluster.upgrade_after = 60 * kSecond;
   for (const std::uint64_t id : {1U, 2U}) cluster.restart_with(id, raft::kNewestLogFormat);
   cluster.world.run_for(90 * kSecond);

@@ -16,7 +16,7 @@ using services::Unknown;
 using ticket::Done;
 
 /// Sends requests to any member, and collects the answers.
-struct Asking : Three {
+struct LeaderRequests : Three {
   void take(std::uint64_t id, std::string key = "") {
     ++asked;
     at(id).tickets->ask(ticket::Request{.key = std::move(key)}, ticket::IfFollower::kForward,
@@ -44,7 +44,7 @@ struct Asking : Three {
 };
 
 TEST_CASE("no request to any member fails while leadership is transferred") {
-  Asking cluster;
+  LeaderRequests cluster;
   for (int round = 0; round < 10; ++round) {
     const std::uint64_t leader = cluster.await_leader();
     std::optional<net::Reply> moved;
@@ -66,7 +66,7 @@ TEST_CASE("no request to any member fails while leadership is transferred") {
 }
 
 TEST_CASE("every request gets its ticket while the leader shuts down") {
-  Asking cluster;
+  LeaderRequests cluster;
   const std::uint64_t leader = cluster.await_leader();
   bool stopped = false;
   cluster.at(leader).replica->shut_down([&] { stopped = true; });
@@ -81,7 +81,7 @@ TEST_CASE("every request gets its ticket while the leader shuts down") {
 }
 
 TEST_CASE("a request whose reply is lost is sent again, but carried out once") {
-  Asking cluster;
+  LeaderRequests cluster;
   const std::uint64_t follower = cluster.follower();
   cluster.world.run_for(1'000'000);
   cluster.network.lost_replies = 3;
@@ -97,7 +97,7 @@ TEST_CASE("a request whose reply is lost is sent again, but carried out once") {
 }
 
 TEST_CASE("a request has an unknown outcome if its reply is lost and the leader changes") {
-  Asking cluster;
+  LeaderRequests cluster;
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t follower = cluster.follower();
   cluster.world.run_for(1'000'000);
@@ -117,7 +117,7 @@ TEST_CASE("a request has an unknown outcome if its reply is lost and the leader 
 }
 
 /// Sends changes to the leader, as another member would forward them.
-struct Asked : Asking {
+struct Asked : LeaderRequests {
   Asked() : leader(await_leader()), term(at(leader).replica->node().current_term()) {}
   net::ForwardCall change(std::uint64_t number) const {
     return {{{.sequence = "a"}}, 1'000'000, net::CallId{99, number, term}};
@@ -161,7 +161,7 @@ TEST_CASE("a leader refuses a change that was sent to the leader of a different 
 }
 
 TEST_CASE("a request is not repeated if the leader's version cannot detect duplicates") {
-  Asking cluster;
+  LeaderRequests cluster;
   cluster.network.version = net::kOldestVersionOfForwardCalls - 1;
   const std::uint64_t follower = cluster.follower();
   cluster.world.run_for(1'000'000);
@@ -180,7 +180,7 @@ TEST_CASE("a request is not repeated if the leader's version cannot detect dupli
 }
 
 TEST_CASE("a read, or a request with an idempotency key, is repeated if its reply is lost") {
-  Asking cluster;
+  LeaderRequests cluster;
   const std::uint64_t follower = cluster.follower();
   cluster.world.run_for(1'000'000);
   cluster.network.lost_replies = 3;
@@ -194,7 +194,7 @@ TEST_CASE("a read, or a request with an idempotency key, is repeated if its repl
 }
 
 TEST_CASE("a request that may have been carried out is never reported as refused") {
-  Asking cluster;
+  LeaderRequests cluster;
   const std::uint64_t follower = cluster.follower();
   const std::uint64_t leader = cluster.await_leader();
   cluster.world.run_for(1'000'000);
@@ -211,7 +211,7 @@ TEST_CASE("a request that may have been carried out is never reported as refused
 }
 
 TEST_CASE("a request waits until the leader is reachable, and a timeout says how long it waited") {
-  Asking cluster;
+  LeaderRequests cluster;
   const std::uint64_t follower = cluster.follower();
   cluster.world.run_for(1'000'000);
   cluster.network.unsent_calls = 10;

@@ -35,8 +35,8 @@ struct LockCall {
   bool is_gone = false;
 };
 
-struct Locking : Cluster {
-  explicit Locking(lock::Options options = {}) {
+struct LockCluster : Cluster {
+  explicit LockCluster(lock::Options options = {}) {
     locks = std::move(options);
     bootstrap(1);
     REQUIRE(join(2));
@@ -103,7 +103,7 @@ TEST_CASE(
 }
 
 TEST_CASE("a lock expires on time without any further request") {
-  Locking cluster;
+  LockCluster cluster;
   const raft::Time sent = cluster.world.now();
   cluster.hold("ann", 500);
   const lock::Table& table = cluster.service(cluster.await_leader()).table();
@@ -113,7 +113,7 @@ TEST_CASE("a lock expires on time without any further request") {
 }
 
 TEST_CASE("a new leader extends a lock in an idle cluster by a few seconds at most") {
-  Locking cluster;
+  LockCluster cluster;
   const raft::Time sent = cluster.world.now();
   cluster.hold("ann", 30'000);
   cluster.world.run_for(25'900'000);
@@ -133,7 +133,7 @@ TEST_CASE("a new leader extends a lock in an idle cluster by a few seconds at mo
 }
 
 TEST_CASE("an idle cluster writes the time into its log only while a lock can expire") {
-  Locking cluster;
+  LockCluster cluster;
   const Replica& leader = *cluster.at(cluster.await_leader()).replica;
   const auto entries_in_20_s = [&] {
     const std::uint64_t before = leader.position().index.value;
@@ -150,13 +150,13 @@ TEST_CASE("an idle cluster writes the time into its log only while a lock can ex
 }
 
 TEST_CASE("replicated time runs from the election, and not from the leader's first command") {
-  Locking cluster;
+  LockCluster cluster;
   cluster.world.run_for(20 * kSecond);
   CHECK(cluster.hold("ann", 1).expires_us > 20 * kSecond);
 }
 
 TEST_CASE("a waiter is answered if it got and lost the lock before the leader's reply arrived") {
-  Locking cluster;
+  LockCluster cluster;
   cluster.hold("ann", 200);
   cluster.network.reply_delay = kSecond;
   const raft::Time sent = cluster.world.now();
@@ -170,7 +170,7 @@ TEST_CASE("a waiter is answered if it got and lost the lock before the leader's 
 }
 
 TEST_CASE("a client waiting at a follower gets the lock as soon as it is released") {
-  Locking cluster;
+  LockCluster cluster;
   const lock::View first = cluster.hold("ann");
   LockCall& waiting = cluster.enqueue(cluster.follower(), "bob");
   const raft::Time sent = cluster.world.now();
@@ -182,7 +182,7 @@ TEST_CASE("a client waiting at a follower gets the lock as soon as it is release
 }
 
 TEST_CASE("a lock keeps its holder and its queue of waiters when the leader dies") {
-  Locking cluster;
+  LockCluster cluster;
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t follower = cluster.follower();
   const lock::View first = cluster.hold("ann");
@@ -198,7 +198,7 @@ TEST_CASE("a lock keeps its holder and its queue of waiters when the leader dies
 }
 
 TEST_CASE("a waiter that does not get the lock is refused at its deadline, and leaves the queue") {
-  Locking cluster;
+  LockCluster cluster;
   cluster.hold("ann");
   const raft::Time sent = cluster.world.now();
   CHECK(cluster.outcome(cluster.enqueue(cluster.follower(), "bob", 300)).verdict ==
@@ -209,7 +209,7 @@ TEST_CASE("a waiter that does not get the lock is refused at its deadline, and l
 }
 
 TEST_CASE("a waiter that has disconnected does not block the next waiter") {
-  Locking cluster;
+  LockCluster cluster;
   const lock::View first = cluster.hold("ann");
   LockCall& gone = cluster.enqueue(cluster.follower(), "bob");
   LockCall& next = cluster.enqueue(cluster.follower(), "cy");
@@ -226,7 +226,7 @@ TEST_CASE("a waiter that has disconnected does not block the next waiter") {
 }
 
 TEST_CASE("a waiter that disconnects during a partition is removed once the partition heals") {
-  Locking cluster;
+  LockCluster cluster;
   cluster.hold("ann");
   const std::uint64_t follower = cluster.follower();
   cluster.enqueue(follower, "bob").is_gone = true;
@@ -238,7 +238,7 @@ TEST_CASE("a waiter that disconnects during a partition is removed once the part
 }
 
 TEST_CASE("a waiter's outcome is unknown if it got and lost the lock while its node was cut off") {
-  Locking cluster;
+  LockCluster cluster;
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t follower = cluster.follower();
   const lock::View first = cluster.hold("ann");
@@ -252,7 +252,7 @@ TEST_CASE("a waiter's outcome is unknown if it got and lost the lock while its n
 }
 
 TEST_CASE("a watch on a lock fires when the holder changes, but not on a renewal") {
-  Locking cluster;
+  LockCluster cluster;
   const lock::View first = cluster.hold("ann");
   LockCall changed;
   LockCall unchanged;
@@ -268,7 +268,7 @@ TEST_CASE("a watch on a lock fires when the holder changes, but not on a renewal
 }
 
 TEST_CASE("a member reloads all its locks, even if they need several reads") {
-  Locking cluster({.records_at_once = 2});
+  LockCluster cluster({.records_at_once = 2});
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t follower = cluster.follower();
   for (const char* name : {"b", "c", "d", "e"}) cluster.hold("ann", kMinuteMs, name);
@@ -294,7 +294,7 @@ TEST_CASE("a member reloads all its locks, even if they need several reads") {
 }
 
 TEST_CASE("locks still expire if a new leader has not yet applied the last entries") {
-  Locking cluster;
+  LockCluster cluster;
   const std::uint64_t old = cluster.await_leader();
   cluster.hold("ann", 1, "early");
   cluster.world.run_for(30'000'000);
@@ -317,7 +317,7 @@ TEST_CASE("locks still expire if a new leader has not yet applied the last entri
 }
 
 TEST_CASE("holders can still renew and release their locks while new locks are refused") {
-  Locking cluster({.locks_max = 2, .waits_max = 1});
+  LockCluster cluster({.locks_max = 2, .waits_max = 1});
   const std::uint64_t leader = cluster.await_leader();
   const std::uint64_t follower = cluster.follower();
   const lock::View first = cluster.hold("ann");
@@ -342,7 +342,7 @@ TEST_CASE("holders can still renew and release their locks while new locks are r
 }
 
 TEST_CASE("if transactions on all members race for a lock, exactly one gets it") {
-  Locking cluster;
+  LockCluster cluster;
   int winners = 0;
   int answers = 0;
   for (std::uint64_t client = 0; client < 9; ++client) {
@@ -363,7 +363,7 @@ TEST_CASE("if transactions on all members race for a lock, exactly one gets it")
 }
 
 TEST_CASE("a leader that is cut off refuses to read a lock") {
-  Locking cluster;
+  LockCluster cluster;
   const std::uint64_t leader = cluster.await_leader();
   cluster.hold("ann");
   cluster.network.cut(raft::NodeId(leader));
@@ -371,7 +371,7 @@ TEST_CASE("a leader that is cut off refuses to read a lock") {
 }
 
 TEST_CASE("a peer cannot send the lock service's internal requests (Resume, Revoke, Sweep)") {
-  Locking cluster;
+  LockCluster cluster;
   for (const lock::Request& request :
        {lock::Request(lock::Resume{}), {lock::Revoke{{"a"}}}, {lock::Sweep{{"a"}}}}) {
     const net::ServiceCall call{lock::kServiceNumber, lock::encode(request), 1'000'000};

@@ -119,7 +119,7 @@ class WaitingHistory : Cluster {
     if (kind == 0) watch_lock(request, any_name());
     if (kind == 1) wait_for_lock(request, any_name());
     if (kind == 2) wait_for_number(request, any_name());
-    // A second change or read takes the same way to the leader, and is answered no sooner.
+    // A second change or read takes the same path to the leader, and is answered no sooner.
     const lock::Answer after = kind == 1 ? ask_locks(member, lock::Leave{"other", "nobody"})
                                          : ask_locks(member, lock::Show{"other"});
     if (const auto* outcome = std::get_if<lock::Outcome>(&after)) {
@@ -164,7 +164,7 @@ class WaitingHistory : Cluster {
 
   static bool stays() { return false; }
 
-  // --- The ways to change the state --------------------------------------------------------------
+  // --- Changes of the state ----------------------------------------------------------------------
 
   lock::Answer ask_locks(std::uint64_t member, const lock::Request& request) {
     std::optional<lock::Answer> answer;

@@ -1,4 +1,4 @@
-// One long spell without a leader has consequences. Several short ones with contact between them
+// One long period without a leader has consequences. Several short ones with contact between them
 // have none, even if they are longer together.
 #include <doctest/doctest.h>
 
@@ -13,8 +13,8 @@ namespace ticketd::server {
 namespace {
 
 /// Node 2 is a learner, so node 1 keeps leading while node 2 is isolated.
-struct Led : replica::testing::Cluster {
-  Led() {
+struct LeaderAndLearner : replica::testing::Cluster {
+  LeaderAndLearner() {
     bootstrap(1);
     REQUIRE(upgrade());
     REQUIRE(join(2, false, true));
@@ -22,8 +22,8 @@ struct Led : replica::testing::Cluster {
 
   /// Isolates node 2 several times for less than `earliest`, and then for more than `latest`. Calls
   /// `has_given_up` periodically.
-  void check_spells(raft::Micros earliest, raft::Micros latest,
-                    const std::function<bool()>& has_given_up) {
+  void check_gives_up_between(raft::Micros earliest, raft::Micros latest,
+                              const std::function<bool()>& has_given_up) {
     const auto gives_up_within = [&](raft::Micros span) {
       constexpr raft::Micros kStep = 10'000;
       bool gave_up = false;
@@ -33,7 +33,7 @@ struct Led : replica::testing::Cluster {
       }
       return gave_up;
     };
-    for (int spell = 0; spell < 4; ++spell) {
+    for (int isolation = 0; isolation < 4; ++isolation) {
       network.cut(raft::NodeId(2));
       REQUIRE_FALSE(gives_up_within(earliest * 7 / 10));
       network.heal();
@@ -44,14 +44,16 @@ struct Led : replica::testing::Cluster {
   }
 };
 
-TEST_CASE_FIXTURE(Led, "a member reports no leader only after an election timeout of silence") {
+TEST_CASE_FIXTURE(LeaderAndLearner,
+                  "a member reports no leader only after an election timeout of silence") {
   replica::Replica& member = *at(2).replica;
   const raft::Options& timeouts = member.options().raft;
-  check_spells(timeouts.election_timeout_min, timeouts.election_timeout_max,
-               [&] { return !member.peers().leader(); });
+  check_gives_up_between(timeouts.election_timeout_min, timeouts.election_timeout_max,
+                         [&] { return !member.peers().leader(); });
 }
 
-TEST_CASE_FIXTURE(Led, "a node abandons a closed cluster only after a long time without a leader") {
+TEST_CASE_FIXTURE(LeaderAndLearner,
+                  "a node abandons a closed cluster only after a long time without a leader") {
   NodeOptions options;
   raft::Micros limit = 5'000'000;
   SUBCASE("with the default election timeout") {}
@@ -77,7 +79,7 @@ TEST_CASE_FIXTURE(Led, "a node abandons a closed cluster only after a long time 
   bool forgot = false;
   ListWatch watch(loop, options, security, *at(2).replica,
                   {[&] { return self; }, [&] { forgot = true; }});
-  check_spells(limit, limit, [&] {
+  check_gives_up_between(limit, limit, [&] {
     REQUIRE(watch.list_to_probe() == options.cluster);
     watch.consider(results);
     return forgot;

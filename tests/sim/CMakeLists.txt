@@ -1,15 +1,16 @@
 # The simulator. Everything except main() is a library, so that tests can link it.
 ticketd_library(sim
-  SOURCES checks/convergence_checks.cpp checks/election_checks.cpp checks/liveness_checks.cpp
-          checks/oracle.cpp checks/oracle_disk.cpp checks/probes.cpp checks/recovery_check.cpp
-          checks/reference_log.cpp checks/refusal_checks.cpp checks/totals_checks.cpp
-          checks/upgrade_checks.cpp
+  SOURCES checks/availability_checks.cpp checks/convergence_checks.cpp checks/election_checks.cpp
+          checks/liveness_checks.cpp checks/oracle.cpp checks/oracle_disk.cpp checks/probes.cpp
+          checks/recovery_check.cpp checks/reference_log.cpp checks/refusal_checks.cpp
+          checks/totals_checks.cpp checks/upgrade_checks.cpp
           faults/drills.cpp faults/drills_conditions.cpp faults/drills_leader.cpp
-          faults/drills_operators.cpp faults/endurance.cpp faults/faults.cpp faults/minority.cpp
-          faults/operators.cpp faults/partition.cpp
+          faults/drills_operators.cpp faults/faults.cpp faults/minority.cpp faults/operators.cpp
+          faults/partition.cpp
           founding/founding.cpp founding/founding_world.cpp
           lock/lock_audit.cpp lock/lock_calls.cpp lock/lock_checks.cpp lock/lock_clients.cpp
-          lock/lock_drills.cpp lock/lock_model.cpp lock/lock_ways.cpp lock/lock_workload.cpp
+          lock/lock_drills.cpp lock/lock_model.cpp lock/lock_request_kinds.cpp
+          lock/lock_workload.cpp
           node/disk.cpp node/durable_state.cpp node/engine.cpp node/executor.cpp node/file.cpp
           node/network.cpp node/network_delivery.cpp node/process.cpp node/snapshots.cpp
           node/transport.cpp
@@ -19,9 +20,9 @@ ticketd_library(sim
           series/series_audit.cpp series/series_model.cpp series/series_recovery.cpp
           series/series_workload.cpp
           ticket/audit.cpp ticket/clients.cpp ticket/clients_answers.cpp ticket/clients_requests.cpp
-          ticket/ticket_model.cpp ticket/ticket_ways.cpp
+          ticket/ticket_model.cpp ticket/ticket_request_kinds.cpp
           tree/tree_clients.cpp tree/tree_clients_reads.cpp tree/tree_clients_writes.cpp
-          tree/tree_drills.cpp tree/tree_ways.cpp tree/tree_workload.cpp
+          tree/tree_drills.cpp tree/tree_request_kinds.cpp tree/tree_workload.cpp
           calls.cpp command.cpp events.cpp parallel.cpp plan.cpp run.cpp shrink.cpp simulation.cpp
           statistics.cpp workload.cpp
   LINKS tree_models replica net store ticket tree lock series services raft base

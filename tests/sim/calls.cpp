@@ -26,7 +26,7 @@ void Calls::deliver_answers() {
   if (answered_.empty()) return;
   for (const auto& call : std::exchange(answered_, {})) {
     if (call->response) {
-      simulation_.refusals.check(*call->process, call->what, call->demand, *call->received_at,
+      simulation_.refusals.check(*call->process, call->what, call->traits, *call->received_at,
                                  *call->response);
     }
     call->deliver();

@@ -31,12 +31,12 @@ class Calls {
   /// the answer after that event, when the oracle knows all committed entries. It gets Unknown if
   /// the process dies first. `what` names the request in messages.
   template <class Outcome>
-  void send(Process& process, std::string what, Demand demand, Micros timeout,
+  void send(Process& process, std::string what, RequestTraits traits, Micros timeout,
             std::function<void(Done<Outcome>)> ask, Done<Outcome> deliver) {
     const auto answer =
         std::make_shared<services::Answer<Outcome>>(services::Unknown{"the connection broke"});
     const auto call = std::make_shared<Call>(
-        Call{&process, std::move(what), demand, timeout,
+        Call{&process, std::move(what), traits, timeout,
              [answer, deliver = std::move(deliver)] { deliver(std::move(*answer)); }});
     open(call, [this, call, answer, ask = std::move(ask)] {
       ask([this, call, answer](services::Answer<Outcome> given) {
@@ -57,7 +57,7 @@ class Calls {
   struct Call {
     Process* process = nullptr;
     std::string what;
-    Demand demand;
+    RequestTraits traits;
     Micros timeout = 0;
     std::function<void()> deliver;
     std::optional<Micros> received_at{};

@@ -12,8 +12,8 @@
 #include "services/state_machine.h"
 #include "tests/sim/checks/totals_checks.h"
 #include "tests/sim/plan.h"
+#include "tests/sim/request_kind.h"
 #include "tests/sim/statistics.h"
-#include "tests/sim/way.h"
 
 namespace ticketd::replica {
 struct RecoveryPlan;
@@ -60,9 +60,9 @@ class Workload {
 
   /// Adds each number of the service's status and metrics, with its value according to the model.
   /// Must always add the same totals, in the same order.
-  virtual void add_totals(const Shown& /*shown*/, Totals& /*totals*/) const {}
+  virtual void add_totals(const MemberReport& /*report*/, Totals& /*totals*/) const {}
   /// Returns each kind of request of the service, for drills and scenarios.
-  virtual Ways ways() { return {}; }
+  virtual RequestKinds request_kinds() { return {}; }
 
   // --- Optional: after stop(), in this order -----------------------------------------------------
   /// Describes what the cluster has yet to clean up after the stopped clients, or returns an empty

@@ -32,8 +32,14 @@ TEST_CASE("the status shows no table of locks if no lock is held") {
 }
 
 TEST_CASE("the status shows held locks, and says how many are left out") {
-  const Page page =
-      page_with({{"deploy", "ann", "v2", 17, (testing::kNow - 300) * 1'000, 2, 8'210}}, 4);
+  const Page page = page_with({{.name = "deploy",
+                                .owner = "ann",
+                                .text = "v2",
+                                .number = 17,
+                                .since_ms = (testing::kNow - 300) * 1'000,
+                                .waiting = 2,
+                                .expires_in_ms = 8'210}},
+                              4);
   const std::string text = status_text(page.view);
   CHECK(contains(text, "\nlocks    4 held, 2 waiting\n"));
   CHECK(text.ends_with(R"(
@@ -49,7 +55,10 @@ and 3 more; GET /lock lists all
 }
 
 TEST_CASE("the status tells a lock without expiry from one whose node does not report it") {
-  const Page page = page_with({{"a", "ann", "", 1, 0, 0, {}, true}, {"b", "bob", "", 2, 0, 0}}, 2);
+  const Page page =
+      page_with({{.name = "a", .owner = "ann", .text = "", .number = 1, .never_expires = true},
+                 {.name = "b", .owner = "bob", .text = "", .number = 2}},
+                2);
   CHECK(contains(html_of(page), "data-is=\"Expires\">never<"));
   CHECK(contains(html_of(page), "data-is=\"Expires\">-<"));
   const auto locks = nlohmann::json::parse(status_json(page.view))["locks"]["first"];
@@ -59,7 +68,8 @@ TEST_CASE("the status tells a lock without expiry from one whose node does not r
 
 TEST_CASE("lock names, owners and texts cannot inject HTML or terminal escapes") {
   const std::string hostile = "<img>\x1b[2J";
-  const Page page = page_with({{hostile, hostile + "\xff", hostile, 1, 0, 0}}, 1);
+  const Page page =
+      page_with({{.name = hostile, .owner = hostile + "\xff", .text = hostile, .number = 1}}, 1);
   CHECK_FALSE(contains(html_of(page), "<img>"));
   CHECK_FALSE(contains(status_text(page.view), "\x1b"));
   CHECK(nlohmann::json::parse(status_json(page.view))["locks"]["first"][0]["name"] == hostile);

@@ -14,13 +14,13 @@ bool RefusalChecks::is_steady(const Process& process, Micros sent) const {
   return since && *since <= sent;
 }
 
-void RefusalChecks::check(const Process& process, std::string_view what, Demand demand, Micros sent,
-                          const Response& response) const {
+void RefusalChecks::check(const Process& process, std::string_view what, RequestTraits traits,
+                          Micros sent, const Response& response) const {
   simulation_.statistics.steady_requests += is_steady(process, sent) ? 1U : 0U;
-  check_part(process, what, demand, sent, response);
+  check_part(process, what, traits, sent, response);
 }
 
-void RefusalChecks::check_part(const Process& process, std::string_view what, Demand demand,
+void RefusalChecks::check_part(const Process& process, std::string_view what, RequestTraits traits,
                                Micros sent, const Response& response) const {
   using enum services::Reason;
   if (is_served(response)) return;
@@ -33,14 +33,14 @@ void RefusalChecks::check_part(const Process& process, std::string_view what, De
             otherwise);
   };
   if (is(kNoSpace)) {
-    require_that(demand.need == Need::kSpace, "it needs no space");
+    require_that(traits.need == Need::kSpace, "it needs no space");
     const bool was_low =
         space_was_low_at_ && sent <= *space_was_low_at_ + LivenessChecks::kSpaceReportTimeout;
     return require_that(was_low, "no member has been low on space lately");
   }
   const bool has_newest_format = simulation_.knobs.first_log_format == raft::kNewestLogFormat;
-  if (is(kBusy) && (demand.may_be_busy || !has_newest_format)) return;
-  if (refusal == nullptr && demand.may_be_unknown) return;
+  if (is(kBusy) && (traits.may_be_busy || !has_newest_format)) return;
+  if (refusal == nullptr && traits.may_be_unknown) return;
   require_that(!is_steady(process, sent), "no fault has affected it");
 }
 

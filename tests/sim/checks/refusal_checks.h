@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "tests/sim/plan.h"
-#include "tests/sim/way.h"
+#include "tests/sim/request_kind.h"
 
 namespace ticketd::sim {
 
@@ -14,7 +14,7 @@ class Process;
 class Simulation;
 
 /// The properties of a request that decide whether it may fail.
-struct Demand {
+struct RequestTraits {
   Need need = Need::kSpace;
   /// True if the service may refuse the request as busy even in a healthy cluster, because the
   /// request can reach one of the service's own limits.
@@ -33,10 +33,10 @@ class RefusalChecks {
   /// Call this whenever a member is low on space, or receives a report of low space.
   void note_low_space();
   /// Call this with every answer. Throws a Violation if the request should have been served.
-  void check(const Process& process, std::string_view what, Demand demand, Micros sent,
+  void check(const Process& process, std::string_view what, RequestTraits traits, Micros sent,
              const Response& response) const;
   /// Like check(), for a part of a call. Does not count it in the statistics.
-  void check_part(const Process& process, std::string_view what, Demand demand, Micros sent,
+  void check_part(const Process& process, std::string_view what, RequestTraits traits, Micros sent,
                   const Response& response) const;
   /// Returns true if no fault excuses the failure of a request that was sent at that time.
   bool is_steady(const Process& process, Micros sent) const;

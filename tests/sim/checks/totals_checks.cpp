@@ -11,13 +11,14 @@
 
 namespace ticketd::sim {
 
-Shown::Shown(Process& member) : process(member), status(member.replica().report().status()) {
+MemberReport::MemberReport(Process& member)
+    : process(member), status(member.replica().report().status()) {
   metrics::Page page;
   for (const services::Service* service : member.all_services()) service->write_metrics(page);
   metrics = page.take();
 }
 
-Total Shown::metric(std::string_view name, std::uint64_t expected, Total::Kind kind) const {
+Total MemberReport::metric(std::string_view name, std::uint64_t expected, Total::Kind kind) const {
   const std::string start = '\n' + std::string(name) + ' ';
   const std::size_t at = metrics.find(start);
   require(at != std::string::npos, "process ", process.index(), " lacks the metric ", name);
@@ -36,33 +37,33 @@ Totals TotalsChecks::totals_of(Process& process) const {
   const auto sequences = static_cast<std::uint64_t>(std::ranges::count_if(
       model.sequences(),
       [&model](std::string_view name) { return model.value(name).has_value(); }));
-  const Shown shown(process);
+  const MemberReport report(process);
   Totals totals{
-      shown.metric("ticketd_sequences", sequences),
-      shown.metric("ticketd_idempotency_keys", model.keys()),
-      shown.metric("ticketd_tickets_total", reference.tickets(), kLeaderCounter),
+      report.metric("ticketd_sequences", sequences),
+      report.metric("ticketd_idempotency_keys", model.keys()),
+      report.metric("ticketd_tickets_total", reference.tickets(), kLeaderCounter),
       {"the traffic of tickets", process.issuer().numbers_applied(), reference.tickets(), kCounter},
-      {"sequences in the status", shown.status.sequences, sequences},
-      {"keys in the status", shown.status.keys, model.keys()},
-      {"the applied index", shown.status.applied_index.value, reference.last().value},
-      {"the commit index", shown.status.commit_index.value, reference.last().value},
-      {"the digest", shown.status.digest, reference.digest(reference.last())}};
-  add_members(shown, totals);
-  for (const auto& workload : simulation_.workloads) workload->add_totals(shown, totals);
+      {"sequences in the status", report.status.sequences, sequences},
+      {"keys in the status", report.status.keys, model.keys()},
+      {"the applied index", report.status.applied_index.value, reference.last().value},
+      {"the commit index", report.status.commit_index.value, reference.last().value},
+      {"the digest", report.status.digest, reference.digest(reference.last())}};
+  add_members(report, totals);
+  for (const auto& workload : simulation_.workloads) workload->add_totals(report, totals);
   return totals;
 }
 
 /// Each member must list all members as they are now, whatever has happened to them before.
-void TotalsChecks::add_members(const Shown& shown, Totals& totals) const {
+void TotalsChecks::add_members(const MemberReport& report, Totals& totals) const {
   const ReferenceLog& reference = simulation_.oracle.reference;
   const raft::ConfigurationAt& committed = reference.configuration(reference.last());
   const std::size_t members = committed.configuration.members().size();
   const auto add = [&](std::string_view name, const auto& holds) {
-    const auto count = std::ranges::count_if(shown.status.members, holds);
+    const auto count = std::ranges::count_if(report.status.members, holds);
     totals.push_back({name, static_cast<std::uint64_t>(count), members});
   };
-  totals.push_back(
-      {"the configuration's index", shown.status.configuration_index.value, committed.index.value});
+  totals.push_back({"the configuration's index", report.status.configuration_index.value,
+                    committed.index.value});
   add("members with the right role", [&](const net::MemberView& view) {
     return view.member.voter == committed.configuration.is_voter(view.member.id);
   });
@@ -71,7 +72,7 @@ void TotalsChecks::add_members(const Shown& shown, Totals& totals) const {
   });
   add("members that are up to date", [&](const net::MemberView& view) {
     return view.status && view.status->applied_index == reference.last() &&
-           (shown.status.role != raft::Role::kLeader || view.match_index == reference.last());
+           (report.status.role != raft::Role::kLeader || view.match_index == reference.last());
   });
   add("members with enough space",
       [&](const net::MemberView& view) { return view.status && !view.status->space_low; });

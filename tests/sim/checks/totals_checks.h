@@ -32,8 +32,8 @@ struct Total {
 using Totals = std::vector<Total>;
 
 /// The status and the metrics of a member that has applied all committed entries.
-struct Shown {
-  explicit Shown(Process& member);
+struct MemberReport {
+  explicit MemberReport(Process& member);
 
   /// Looks up a metric. `name` includes the labels, and must outlive the result.
   Total metric(std::string_view name, std::uint64_t expected,
@@ -69,7 +69,7 @@ class TotalsChecks {
 
   bool is_current(const Process& process) const;
   Totals totals_of(Process& process) const;
-  void add_members(const Shown& shown, Totals& totals) const;
+  void add_members(const MemberReport& report, Totals& totals) const;
   static void compare(const Process& process, const Sample& before, const Sample& now);
 
   Simulation& simulation_;

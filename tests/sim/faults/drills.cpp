@@ -41,7 +41,7 @@ void Drills::run() {
   drill(can_survive(Fault::kFullDisk) && plan.faults.has(Fault::kCrashes),
         [this] { kill_full_leader(); });
   drill(can_survive(Fault::kPartitions), [this] { cut_all_links(); });
-  drill(has_room(), [this] { endure_condition(); });
+  drill(has_room(), [this] { check_availability(); });
   drill(plan.faults.has(Fault::kMembership), [this] { request_impossible_join(); });
   // Run this drill last, because it may leave behind nodes that the cluster refused to admit.
   drill(plan.faults.has(Fault::kMembership), [this] { request_conflicting_changes(); });

@@ -102,7 +102,7 @@ class Drills {
   void cut_all_links();
 
   // Defined in drills_conditions.cpp.
-  void endure_condition();
+  void check_availability();
   void await_empty_services();
   Condition space_is_low();
   Condition member_is_cut_off();

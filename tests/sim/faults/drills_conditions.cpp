@@ -1,13 +1,13 @@
-// The table of states against requests: each function describes one state, and Endurance checks it.
+// Degraded states of the cluster. Each function describes one, and AvailabilityChecks imposes it.
 #include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "replica/replica.h"
+#include "tests/sim/checks/availability_checks.h"
 #include "tests/sim/faults/drills.h"
-#include "tests/sim/faults/endurance.h"
 #include "tests/sim/simulation.h"
-#include "tests/sim/ticket/ticket_ways.h"
+#include "tests/sim/ticket/ticket_request_kinds.h"
 #include "tests/sim/violation.h"
 
 namespace ticketd::sim {
@@ -23,23 +23,24 @@ Expected always_served(const Process& /*process*/, Need /*need*/) { return Expec
 
 }  // namespace
 
-void Drills::endure_condition() {
+void Drills::check_availability() {
   const Plan& plan = simulation_.plan;
-  Ways ways = ticket_ways(simulation_);
+  RequestKinds kinds = ticket_request_kinds(simulation_);
   for (std::size_t i = 0; i < simulation_.workloads.size(); ++i) {
     if (plan.workload_clients[i] == 0) continue;
-    std::ranges::move(simulation_.workloads[i]->ways(), std::back_inserter(ways));
+    std::ranges::move(simulation_.workloads[i]->request_kinds(), std::back_inserter(kinds));
   }
-  Endurance endurance(simulation_, random_, std::move(ways));
+  AvailabilityChecks availability(simulation_, random_, std::move(kinds));
   await_empty_services();
   // The reports of low space from the time of the faults may still be in effect.
   require_service("all nodes are healthy", {simulation_.leader()});
-  endurance.prepare();
+  availability.prepare();
 
   const bool has_spare = configuration().voter_count() >= 3;
-  std::vector<Condition (Drills::*)()> rows = {&Drills::old_member_runs, &Drills::all_is_slow};
-  const auto add = [&](bool is_enabled, Condition (Drills::*row)()) {
-    if (is_enabled) rows.push_back(row);
+  std::vector<Condition (Drills::*)()> conditions = {&Drills::old_member_runs,
+                                                     &Drills::all_is_slow};
+  const auto add = [&](bool is_enabled, Condition (Drills::*make)()) {
+    if (is_enabled) conditions.push_back(make);
   };
   add(plan.faults.has(Fault::kFullDisk), &Drills::space_is_low);
   add(plan.faults.has(Fault::kPartitions) && has_spare, &Drills::member_is_cut_off);
@@ -49,10 +50,10 @@ void Drills::endure_condition() {
   add(plan.faults.has(Fault::kCrashes) && has_spare, &Drills::leader_is_dead);
   add(plan.faults.has(Fault::kMembership), &Drills::joiner_is_stalled);
   const std::vector<Process*> members = running();
-  const Condition condition = (this->*rows[random_.below(rows.size())])();
+  const Condition condition = (this->*conditions[random_.below(conditions.size())])();
   simulation_.log(*members.front(), "begins the drill in which ", condition.name);
   const raft::Term term = simulation_.leader()->replica().node().current_term();
-  endurance.run(condition, members);
+  availability.run(condition, members);
   const Process* leader = simulation_.leader();
   require(condition.disrupts || condition.may_change_leader ||
               (leader != nullptr && leader->replica().node().current_term() == term),
@@ -74,10 +75,10 @@ Condition Drills::space_is_low() {
   // A node measures its space at the checkpoint after a change, and once a second while it is low.
   // It reports the result every five heartbeats.
   constexpr Micros kReported = 2'500'000;
-  // Write an entry, so that a checkpoint follows. The previous spell's report may still prevent it.
+  // Write an entry, so that a checkpoint follows. An earlier report may still prevent it.
   constexpr Micros kWriteAgain = 100'000;
   const auto has_written = std::make_shared<bool>(false);
-  const auto write = [this, has_written, take = ticket_ways(simulation_).front()] {
+  const auto write = [this, has_written, take = ticket_request_kinds(simulation_).front()] {
     if (*has_written) return;
     take.ask(*simulation_.leader(), [has_written](const Response& response) {
       if (is_served(response)) *has_written = true;

@@ -32,7 +32,7 @@ Micros LockCalls::timeout(const Knobs& knobs, Micros wait) {
 
 /// Holders can renew and release at every limit. Other clients may keep a transaction from ending.
 /// A wait fails if its client leaves, or gets the lock and loses it before the member can tell.
-Demand LockCalls::demand_of(const LockCall& call) const {
+RequestTraits LockCalls::traits_of(const LockCall& call) const {
   if (call.attempt) return {Need::kSpace, true};
   if (std::holds_alternative<lock::Take>(call.request)) {
     return {Need::kSpace, has_small_limits, wait_of(call) != 0};
@@ -44,7 +44,7 @@ void LockCalls::send(Process& process, const std::shared_ptr<LockCall>& call) {
   call->process = &process;
   if (call->attempt) call->request = lock::Commit{};
   simulation_.calls.send<lock::Outcome>(
-      process, "a lock request of kind " + std::to_string(call->request.index()), demand_of(*call),
+      process, "a lock request of kind " + std::to_string(call->request.index()), traits_of(*call),
       timeout(simulation_.knobs, wait_of(*call)),
       [this, call](const lock::Done& reply) { receive(call, reply); },
       [this, call](lock::Answer answer) {

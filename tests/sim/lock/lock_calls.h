@@ -60,7 +60,7 @@ class LockCalls {
   std::uint64_t outcomes = 0, refused = 0, unknown = 0;
 
  private:
-  Demand demand_of(const LockCall& call) const;
+  RequestTraits traits_of(const LockCall& call) const;
   void receive(const std::shared_ptr<LockCall>& call, const lock::Done& reply);
   bool run_attempt(LockCall& call, lock::Draft& draft);
   void check_answer(const LockCall& call);

@@ -7,7 +7,7 @@
 #include "tests/sim/lock/lock_checks.h"
 #include "tests/sim/lock/lock_clients.h"
 #include "tests/sim/lock/lock_drills.h"
-#include "tests/sim/lock/lock_ways.h"
+#include "tests/sim/lock/lock_request_kinds.h"
 #include "tests/sim/simulation.h"
 
 namespace ticketd::sim {
@@ -58,31 +58,32 @@ class LockWorkload final : public Workload {
     check_lock_recovery(state, audit_.model());
   }
 
-  void add_totals(const Shown& shown, Totals& totals) const override {
+  void add_totals(const MemberReport& report, Totals& totals) const override {
     constexpr auto kCounter = Total::Kind::kCounter;
     const LockModel& model = audit_.model();
     const std::vector<lock::View> held = model.held(simulation_.oracle.reference.last().value);
     std::uint64_t waiting = 0, listed = 0;
     for (const lock::View& view : held) waiting += view.waiting;
-    for (std::size_t i = 0; i < std::min(held.size(), shown.status.locks.size()); ++i) {
+    for (std::size_t i = 0; i < std::min(held.size(), report.status.locks.size()); ++i) {
       const lock::View& view = held[i];
-      const net::HeldLock& line = shown.status.locks[i];
+      const net::HeldLock& line = report.status.locks[i];
       listed += line == net::HeldLock{view.name,          view.owner,          view.text,
                                       view.number,        view.since_ms,       view.waiting,
                                       line.expires_in_ms, view.expires_us == 0};
     }
-    totals.push_back(shown.metric("ticketd_locks_held", held.size()));
-    totals.push_back(shown.metric("ticketd_lock_waiters", waiting));
-    totals.push_back(shown.metric("ticketd_locks_granted_total", model.granted, kCounter));
-    totals.push_back(shown.metric("ticketd_locks_expired_total", model.expired, kCounter));
-    totals.push_back({"held locks in the status", shown.status.locks_held, held.size()});
-    totals.push_back({"waiters in the status", shown.status.lock_waiters, waiting});
+    totals.push_back(report.metric("ticketd_locks_held", held.size()));
+    totals.push_back(report.metric("ticketd_lock_waiters", waiting));
+    totals.push_back(report.metric("ticketd_locks_granted_total", model.granted, kCounter));
+    totals.push_back(report.metric("ticketd_locks_expired_total", model.expired, kCounter));
+    totals.push_back({"held locks in the status", report.status.locks_held, held.size()});
+    totals.push_back({"waiters in the status", report.status.lock_waiters, waiting});
     totals.push_back(
         {"locks that the status lists", listed, std::min(held.size(), net::kLocksShownMax)});
   }
-  Ways ways() override {
-    return has_clients_ && calls_.has_small_limits ? Ways{}
-                                                   : lock_ways(simulation_, calls_, audit_.model());
+  RequestKinds request_kinds() override {
+    return has_clients_ && calls_.has_small_limits
+               ? RequestKinds{}
+               : lock_request_kinds(simulation_, calls_, audit_.model());
   }
 
   void check_after_faults() override {

@@ -125,9 +125,9 @@ void Scenario::send_query(Process& process, const std::string& label, bool stale
 /// the same confirmation, so none may be served before that read is answered.
 void Scenario::read_other_services(Process& leader, const std::shared_ptr<bool>& is_answered) {
   for (const auto& workload : simulation().workloads) {
-    for (const Way& way : workload->ways()) {
-      if (way.need != Need::kLeader) continue;
-      way.ask(leader, [name = way.name, is_answered](const Response& response) {
+    for (const RequestKind& kind : workload->request_kinds()) {
+      if (kind.need != Need::kLeader) continue;
+      kind.ask(leader, [name = kind.name, is_answered](const Response& response) {
         require(*is_answered || !is_served(response), name, " is served without a confirmation");
       });
     }

@@ -177,7 +177,7 @@ class SeriesWorkload final : public Workload {
     check_series_recovery(state, founding.entries, audit_);
   }
 
-  void add_totals(const Shown& shown, Totals& totals) const override {
+  void add_totals(const MemberReport& report, Totals& totals) const override {
     std::uint64_t issued = 0, voids = 0;
     for (const auto& [name, one] : audit_.model().all()) {
       for (const auto& [label, period] : one.periods) {
@@ -186,60 +186,64 @@ class SeriesWorkload final : public Workload {
         }
       }
     }
-    totals.push_back(shown.metric("ticketd_series", audit_.model().all().size()));
-    totals.push_back(shown.metric("ticketd_series_paused", 0));
-    totals.push_back(shown.metric(R"(ticketd_series_numbers{state="issued"})", issued));
-    totals.push_back(shown.metric(R"(ticketd_series_numbers{state="void"})", voids));
-    totals.push_back(shown.metric(R"(ticketd_series_numbers{state="lost"})", 0));
+    totals.push_back(report.metric("ticketd_series", audit_.model().all().size()));
+    totals.push_back(report.metric("ticketd_series_paused", 0));
+    totals.push_back(report.metric(R"(ticketd_series_numbers{state="issued"})", issued));
+    totals.push_back(report.metric(R"(ticketd_series_numbers{state="void"})", voids));
+    totals.push_back(report.metric(R"(ticketd_series_numbers{state="lost"})", 0));
     totals.push_back({"the traffic of series",
-                      shown.process.service<series::Series>().numbers_applied(), issued + voids,
+                      report.process.service<series::Series>().numbers_applied(), issued + voids,
                       Total::Kind::kCounter});
   }
 
-  Ways ways() override {
+  RequestKinds request_kinds() override {
     using namespace series;
     using enum Need;
     using Requests = std::vector<Request>;
-    Ways ways;
+    RequestKinds kinds;
     // `make` gets a text that no other request has.
     const auto add = [&](std::string name, Need need,
                          const std::function<Requests(const std::string& unused)>& make) {
-      const auto ask = [this, make](Process& process, const Way::Done& done) {
-        send(process, make("way-" + std::to_string(simulation_.statistics.requests)), done);
+      const auto ask = [this, make](Process& process, const RequestKind::Done& done) {
+        send(process, make(example_name(simulation_.statistics.requests)), done);
       };
       const Request first = make("").front();
       const bool is_repeated =
           std::holds_alternative<Take>(first) || std::holds_alternative<Void>(first);
-      ways.push_back({std::move(name), need, ask, is_repeated});
+      kinds.push_back({std::move(name), need, ask, is_repeated});
     };
     using Text = const std::string&;
-    add("a repeated declaration", kChange, [](Text) { return Requests{Declare{"way"}}; });
-    add("a repeated take", kChange, [](Text user) { return Requests{Take{"way", "a", "", user}}; });
-    add("a repeated void", kChange, [](Text why) { return Requests{Void{"way", "b", why}}; });
+    add("a repeated declaration", kChange, [](Text) { return Requests{Declare{kExample}}; });
+    add("a repeated take", kChange, [](Text user) {
+      return Requests{Take{kExample, "a", "", user}};
+    });
+    add("a repeated void", kChange, [](Text why) { return Requests{Void{kExample, "b", why}}; });
     add("a repeated take after a new one", kChange, [](Text id) {
-      return Requests{Take{"way", id}, Take{"way", "a", "", id}};
+      return Requests{Take{kExample, id}, Take{kExample, "a", "", id}};
     });
     add("a new take after a repeated one", kSpace, [](Text id) {
-      return Requests{Take{"way", "a", "", id}, Take{"way", id}};
+      return Requests{Take{kExample, "a", "", id}, Take{kExample, id}};
     });
     add("a declaration", kSpace, [](Text name) { return Requests{Declare{name}}; });
     const auto taken = std::make_shared<std::string>();
     add("a take in a series", kSpace, [taken](Text id) {
       *taken = id;
-      return Requests{Take{"way", id}};
+      return Requests{Take{kExample, id}};
     });
     // Each reference is voided only once, because a repetition needs no space.
     add("a void of an issued number", kSpace, [taken](Text id) {
-      return Requests{Void{"way", std::exchange(*taken, id), "why"}};
+      return Requests{Void{kExample, std::exchange(*taken, id), "why"}};
     });
-    add("a void", kSpace, [](Text id) { return Requests{Void{"way", id, "why"}}; });
-    add("a continuation", kSpace, [](Text user) { return Requests{Continue{"way", "", 0, user}}; });
-    add("a deletion of a series", kChange, [](Text) { return Requests{Delete{"way"}}; });
-    add("a search for a reference", kLeader, [](Text) { return Requests{Find{"way", {"a"}}}; });
-    add("a register", kLeader, [](Text) { return Requests{Numbers{"way", "", 0, 3}}; });
-    add("a read of a series", kLeader, [](Text) { return Requests{Show{"way"}}; });
+    add("a void", kSpace, [](Text id) { return Requests{Void{kExample, id, "why"}}; });
+    add("a continuation", kSpace, [](Text user) {
+      return Requests{Continue{kExample, "", 0, user}};
+    });
+    add("a deletion of a series", kChange, [](Text) { return Requests{Delete{kExample}}; });
+    add("a search for a reference", kLeader, [](Text) { return Requests{Find{kExample, {"a"}}}; });
+    add("a register", kLeader, [](Text) { return Requests{Numbers{kExample, "", 0, 3}}; });
+    add("a read of a series", kLeader, [](Text) { return Requests{Show{kExample}}; });
     add("a list of series", kLeader, [](Text) { return Requests{List{"", "", 3}}; });
-    return ways;
+    return kinds;
   }
 
  private:
@@ -283,7 +287,8 @@ class SeriesWorkload final : public Workload {
 
   /// Sends one request alone, or several takes as a group. `done` gets the response of the last
   /// one.
-  void send(Process& process, const std::vector<series::Request>& requests, const Way::Done& done) {
+  void send(Process& process, const std::vector<series::Request>& requests,
+            const RequestKind::Done& done) {
     using Answers = std::vector<series::Answer>;
     std::vector<std::uint64_t> ids;
     std::vector<Need> needs;

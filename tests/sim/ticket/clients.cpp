@@ -150,7 +150,7 @@ void Clients::send_group(Process& process) {
 void Clients::send_query(std::uint32_t number, Process& process, ticket::Query query, bool stale) {
   const std::uint64_t id =
       begin_attempt(number, process, SentQuery{query, stale, simulation_.oracle.reference.last()});
-  attempts_.at(id).demand.need = stale ? Need::kMember : Need::kLeader;
+  attempts_.at(id).traits.need = stale ? Need::kMember : Need::kLeader;
   if (!simulation_.plan.calm && random_.chance(1, 6)) {
     return at_peer_port(process, id, std::move(query), stale);
   }
@@ -189,7 +189,7 @@ void Clients::at_front_end(Process& process, std::uint64_t id, ticket::Read read
   const auto at_least = read.at_least;
   const bool redirects = !read.stale && !at_least && random_.chance(1, 2);
   attempts_.at(id).forwards = !redirects;
-  attempts_.at(id).demand.may_be_busy = at_least.has_value();
+  attempts_.at(id).traits.may_be_busy = at_least.has_value();
   process.tickets().ask(std::move(read),
                         redirects ? ticket::IfFollower::kRefuse : ticket::IfFollower::kForward,
                         [this, &process, id, at_least](const ticket::QueryAnswer& answer) {

@@ -72,7 +72,7 @@ class Clients {
     std::optional<std::uint32_t> session{};
     /// True if the member was asked to forward the request instead of redirecting the client.
     bool forwards = false;
-    Demand demand{};
+    RequestTraits traits{};
   };
   struct Client {
     std::uint32_t process = 0;

@@ -53,7 +53,7 @@ void Clients::process_answers() {
   for (const auto& [id, attempt] : attempts_) {
     Process& process = *simulation_.processes()[attempt.process];
     const bool reads = std::holds_alternative<SentQuery>(attempt.asked);
-    if (reads && attempt.demand.may_be_busy && process.up()) process.replica().check_invariants();
+    if (reads && attempt.traits.may_be_busy && process.up()) process.replica().check_invariants();
   }
 }
 
@@ -92,7 +92,7 @@ void Clients::check_refusal(const Attempt& attempt, const Answer& answer) const 
   const Response response = std::visit([](const auto& each) { return response_of(each); }, answer);
   const auto* refusal = std::get_if<Refusal>(&response);
   const bool is_redirect = refusal != nullptr && refusal->why == Reason::kNoLeader &&
-                           !attempt.forwards && attempt.demand.need != Need::kMember &&
+                           !attempt.forwards && attempt.traits.need != Need::kMember &&
                            simulation_.leader() != &process;
   if (is_redirect) return check_redirect(attempt, *refusal);
   if (refusal != nullptr && refusal->message.starts_with("the sequence has not reached")) {
@@ -100,7 +100,7 @@ void Clients::check_refusal(const Attempt& attempt, const Answer& answer) const 
     require(waited >= simulation_.knobs.request_timeout,
             "a wait for a number timed out after only ", waited, " us");
   }
-  simulation_.refusals.check(process, "a ticket request", attempt.demand, attempt.started,
+  simulation_.refusals.check(process, "a ticket request", attempt.traits, attempt.started,
                              response);
 }
 

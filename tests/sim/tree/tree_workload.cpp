@@ -8,7 +8,7 @@
 #include "tests/sim/tree/tree_audit.h"
 #include "tests/sim/tree/tree_clients.h"
 #include "tests/sim/tree/tree_drills.h"
-#include "tests/sim/tree/tree_ways.h"
+#include "tests/sim/tree/tree_request_kinds.h"
 #include "tests/sim/violation.h"
 
 namespace ticketd::sim {
@@ -32,7 +32,7 @@ class TreeWorkload final : public Workload {
       : simulation_(simulation),
         has_clients_(clients > 0),
         clients_(simulation, clients, audit_),
-        ways_(simulation) {
+        request_kinds_(simulation) {
     Random random = stream(simulation.plan.seed, "pages of the tree");
     if (!simulation.plan.calm && random.chance(1, 3)) records_at_once_ = random.between(1, 3);
   }
@@ -65,22 +65,22 @@ class TreeWorkload final : public Workload {
     if (has_clients_) clients_.check_answers();
   }
   void process_ended(const Process& process) override { clients_.process_ended(process); }
-  void add_totals(const Shown& shown, Totals& totals) const override {
+  void add_totals(const MemberReport& report, Totals& totals) const override {
     const TreeModel& model = audit_.model();
     const std::vector<std::string> paths = model.subtree("/", model.zxid());
     std::uint64_t bytes = 0;
     for (const std::string& path : paths)
       bytes += model.find(path, model.zxid())->data.value_or("").size();
-    totals.push_back(shown.metric("ticketd_tree_nodes", paths.size()));
-    totals.push_back(shown.metric("ticketd_tree_data_bytes", bytes));
-    totals.push_back(shown.metric("ticketd_tree_sessions", audit_.sessions()));
+    totals.push_back(report.metric("ticketd_tree_nodes", paths.size()));
+    totals.push_back(report.metric("ticketd_tree_data_bytes", bytes));
+    totals.push_back(report.metric("ticketd_tree_sessions", audit_.sessions()));
     // Gauges are compared once the clients have stopped.
-    totals.push_back(shown.metric("ticketd_tree_watches", 0));
-    totals.push_back({"znodes in the status", shown.status.tree_nodes, paths.size()});
-    totals.push_back({"the tree's bytes in the status", shown.status.tree_data_bytes, bytes});
-    totals.push_back({"sessions in the status", shown.status.tree_sessions, audit_.sessions()});
+    totals.push_back(report.metric("ticketd_tree_watches", 0));
+    totals.push_back({"znodes in the status", report.status.tree_nodes, paths.size()});
+    totals.push_back({"the tree's bytes in the status", report.status.tree_data_bytes, bytes});
+    totals.push_back({"sessions in the status", report.status.tree_sessions, audit_.sessions()});
   }
-  Ways ways() override { return ways_.all(); }
+  RequestKinds request_kinds() override { return request_kinds_.all(); }
 
   std::string leftovers() const override {
     if (audit_.sessions() == 0) return {};
@@ -109,7 +109,7 @@ class TreeWorkload final : public Workload {
   std::optional<std::size_t> records_at_once_;
   TreeAudit audit_;
   TreeClients clients_;
-  TreeWays ways_;
+  TreeRequestKinds request_kinds_;
 };
 
 unsigned draw_tree_clients(std::uint64_t seed) {

@@ -131,7 +131,7 @@ TEST_CASE("a drill fails if a leadership transfer takes too long") {
     } else {
       simulation.run();
     }
-    CHECK(simulation.statistics.drills == (slow ? 1 : 2));  // the table of states comes second
+    CHECK(simulation.statistics.drills == (slow ? 1 : 2));  // the second checks availability
   }
 }
 

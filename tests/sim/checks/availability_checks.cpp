@@ -1,4 +1,4 @@
-#include "tests/sim/faults/endurance.h"
+#include "tests/sim/checks/availability_checks.h"
 
 #include <algorithm>
 #include <variant>
@@ -10,9 +10,9 @@ namespace ticketd::sim {
 
 namespace {
 
-/// A spell may last several times as long as any report or timeout that is involved.
-constexpr Micros kSpellMax = 35'000'000;
-/// Average number of moments at which requests are sent, in each spell and in each gap.
+/// A period may last several times as long as any report or timeout that is involved.
+constexpr Micros kPeriodMax = 35'000'000;
+/// Average number of moments at which requests are sent, in each period and in each gap.
 constexpr Micros kMomentsPerSpan = 16;
 constexpr Micros kLastAnswerTimeout = 60'000'000;
 /// Time that a forwarded change takes in a drill.
@@ -44,39 +44,39 @@ bool needs_no_timeout(Expected expected) {
 
 }  // namespace
 
-void Endurance::prepare() {
+void AvailabilityChecks::prepare() {
   condition_ = {"the cluster is healthy", [](const Process&, Need) { return Expected::kServed; }};
-  for (const Way& way : ways_) {
-    ask(way, *simulation_.leader());
+  for (const RequestKind& kind : request_kinds_) {
+    ask(kind, *simulation_.leader());
     await_answers();
   }
 }
 
-void Endurance::run(const Condition& condition, const std::vector<Process*>& members) {
+void AvailabilityChecks::run(const Condition& condition, const std::vector<Process*>& members) {
   condition_ = condition;
   members_ = members;
   const Micros aftermath = condition.recovery + kSecond;
   for (const bool is_last : {false, true}) {
     if (condition.disrupts || condition.may_change_leader) {
-      // Let the condition begin while requests are at any stage of their way.
+      // Let the condition begin while requests are at any stage.
       ask_some(1);
       simulation_.run_for(random_.between(1, kRequestTime));
     }
-    spells_.push_back({simulation_.events.now()});
+    periods_.push_back({simulation_.events.now()});
     condition.begin();
     const bool is_brief = !is_last && condition.onset > 0 && random_.chance(1, 4);
     ask_for(is_brief ? random_.below(condition.onset + 1)
-                     : condition.onset + log_uniform(random_, kSecond, kSpellMax),
+                     : condition.onset + log_uniform(random_, kSecond, kPeriodMax),
             true);
     condition.end();
-    spells_.back().ended = simulation_.events.now();
+    periods_.back().ended = simulation_.events.now();
     const Micros gap_min = condition.restarts ? aftermath : aftermath / 16;
     ask_for(is_last ? 2 * aftermath : log_uniform(random_, gap_min, 2 * aftermath), false);
   }
   await_answers();
 }
 
-void Endurance::ask_for(Micros span, bool renews) {
+void AvailabilityChecks::ask_for(Micros span, bool renews) {
   const Micros end = simulation_.events.now() + span;
   Micros renew_at = renews && condition_.renew ? simulation_.events.now() : end + 1;
   for (Micros ask_at = simulation_.events.now(); simulation_.events.now() < end;) {
@@ -92,78 +92,78 @@ void Endurance::ask_for(Micros span, bool renews) {
   }
 }
 
-void Endurance::ask_some(std::uint64_t one_in) {
-  for (const Way& way : ways_) {
+void AvailabilityChecks::ask_some(std::uint64_t one_in) {
+  for (const RequestKind& kind : request_kinds_) {
     Process& member = *members_[random_.below(members_.size())];
-    if (random_.chance(1, one_in) && member.up()) ask(way, member);
+    if (random_.chance(1, one_in) && member.up()) ask(kind, member);
   }
 }
 
-void Endurance::ask(const Way& way, Process& process) {
+void AvailabilityChecks::ask(const RequestKind& kind, Process& process) {
   ++open_;
-  const Asked asked{way, process, process.life(), simulation_.events.now()};
-  way.ask(process, [this, asked](const Response& response) {
+  const Asked asked{kind, process, process.life(), simulation_.events.now()};
+  kind.ask(process, [this, asked](const Response& response) {
     --open_;
     check(asked, response);
   });
 }
 
-void Endurance::await_answers() {
+void AvailabilityChecks::await_answers() {
   require(simulation_.run_until([this] { return open_ == 0; }, kLastAnswerTimeout, 1),
           "drill: a request is never answered");
 }
 
-/// Returns true if the request was sent at least `onset` after a spell began, and is answered at
-/// most `lingers` after that spell ended.
-bool Endurance::is_within_spell(Micros sent, Micros onset, Micros lingers) const {
-  return std::ranges::any_of(spells_, [&](const Spell& spell) {
-    return sent >= spell.began + onset &&
-           (!spell.ended || simulation_.events.now() <= *spell.ended + lingers);
+/// Returns true if the request was sent at least `onset` after a period began, and is answered at
+/// most `lingers` after that period ended.
+bool AvailabilityChecks::is_within_period(Micros sent, Micros onset, Micros lingers) const {
+  return std::ranges::any_of(periods_, [&](const Period& period) {
+    return sent >= period.began + onset &&
+           (!period.ended || simulation_.events.now() <= *period.ended + lingers);
   });
 }
 
-/// Returns true if the request was open during a spell, or during the recovery from it.
-bool Endurance::overlaps_spell(Micros sent) const {
-  return std::ranges::any_of(spells_, [&](const Spell& spell) {
-    return !spell.ended || sent <= *spell.ended + condition_.recovery;
+/// Returns true if the request was open during a period, or during the recovery from it.
+bool AvailabilityChecks::overlaps_period(Micros sent) const {
+  return std::ranges::any_of(periods_, [&](const Period& period) {
+    return !period.ended || sent <= *period.ended + condition_.recovery;
   });
 }
 
-bool Endurance::has_met_restart(const Asked& asked) const {
+bool AvailabilityChecks::has_met_restart(const Asked& asked) const {
   const Process& process = asked.process;
   return condition_.restarts && (process.stopping() || process.life() != asked.life ||
                                  asked.sent < process.resumed_at() + condition_.recovery);
 }
 
-Expected Endurance::expected_in_transition(const Asked& asked) const {
-  const Way& way = asked.way;
-  if (condition_.expected(asked.process, way.need) != Expected::kServed) {
-    const bool must_fail = condition_.fails_at_once && is_within_spell(asked.sent, 0, 0);
+Expected AvailabilityChecks::expected_in_transition(const Asked& asked) const {
+  const RequestKind& kind = asked.kind;
+  if (condition_.expected(asked.process, kind.need) != Expected::kServed) {
+    const bool must_fail = condition_.fails_at_once && is_within_period(asked.sent, 0, 0);
     return must_fail ? Expected::kNotServed : Expected::kAnything;
   }
-  if (condition_.disrupts && way.need != Need::kMember) return Expected::kAnything;
-  const bool is_change = way.need == Need::kChange || way.need == Need::kSpace;
-  const bool may_be_unknown = condition_.loses_answers && is_change && !way.is_repeated;
+  if (condition_.disrupts && kind.need != Need::kMember) return Expected::kAnything;
+  const bool is_change = kind.need == Need::kChange || kind.need == Need::kSpace;
+  const bool may_be_unknown = condition_.loses_answers && is_change && !kind.is_repeated;
   return may_be_unknown ? Expected::kNotRefused : Expected::kServed;
 }
 
-void Endurance::check(const Asked& asked, const Response& response) const {
+void AvailabilityChecks::check(const Asked& asked, const Response& response) const {
   if (has_met_restart(asked)) return;
   Expected expected = Expected::kServed;
   const char* when = " without the condition that ";
   bool must_be_prompt = true;
-  if (is_within_spell(asked.sent, condition_.onset, condition_.lingers)) {
-    expected = condition_.expected(asked.process, asked.way.need);
+  if (is_within_period(asked.sent, condition_.onset, condition_.lingers)) {
+    expected = condition_.expected(asked.process, asked.kind.need);
     when = " while ";
     must_be_prompt = needs_no_timeout(expected);
-  } else if (overlaps_spell(asked.sent)) {
+  } else if (overlaps_period(asked.sent)) {
     expected = expected_in_transition(asked);
     when = " around the time that ";
     must_be_prompt = false;
   }
   const Micros took = simulation_.events.now() - asked.sent;
   const bool is_late = must_be_prompt && condition_.patience && took > *condition_.patience;
-  require(matches(response, expected) && !is_late, "drill: ", asked.way.name, " at process ",
+  require(matches(response, expected) && !is_late, "drill: ", asked.kind.name, " at process ",
           asked.process.index(), " is ", text_of(response), " after ", took, " us", when,
           condition_.name);
 }

@@ -13,7 +13,7 @@ namespace {
 using services::Reason;
 using services::Refusal;
 
-struct Together : Three {
+struct GroupRequests : Three {
   using Answered = std::optional<ticket::GroupAnswer>;
 
   void ask(std::uint64_t id, std::vector<ticket::Request> requests, Answered& answer) {
@@ -34,7 +34,7 @@ std::uint64_t first(const ticket::GroupAnswer& answer, std::size_t place) {
 }
 
 TEST_CASE("a group of requests shares one log entry, and each request gets its own answer") {
-  Together cluster;
+  GroupRequests cluster;
   const std::uint64_t leader = cluster.await_leader();
   const raft::Index before = cluster.last_index(leader);
   const auto answer = cluster.change(leader, {{.sequence = "a"},
@@ -55,7 +55,7 @@ TEST_CASE("a group of requests shares one log entry, and each request gets its o
 
 TEST_CASE(
     "a group of requests is refused as a whole by a follower, or if one request is forbidden") {
-  Together cluster;
+  GroupRequests cluster;
   const std::uint64_t follower = cluster.follower();
   const auto answer = cluster.change(follower, {{}, {.sequence = "a"}});
   CHECK(std::get<Refusal>(answer).why == Reason::kNoLeader);
@@ -67,9 +67,9 @@ TEST_CASE(
 }
 
 TEST_CASE("a group of requests has an unknown outcome if the leader loses its followers") {
-  Together cluster;
+  GroupRequests cluster;
   const std::uint64_t leader = cluster.await_leader();
-  Together::Answered answer;
+  GroupRequests::Answered answer;
   for (std::uint64_t id = 1; id <= 3; ++id) {
     if (id != leader) cluster.crash(id);
   }

@@ -1,4 +1,4 @@
-#include "tests/sim/tree/tree_ways.h"
+#include "tests/sim/tree/tree_request_kinds.h"
 
 #include <utility>
 
@@ -10,19 +10,19 @@ namespace ticketd::sim {
 
 namespace {
 
-constexpr std::uint32_t kVisitTimeoutMs = 4'000;
+constexpr std::uint32_t kWriterTimeoutMs = 4'000;
 /// Writes and syncs have no timeout while the member has contact with the leader. They wait for a
 /// hung disk, or for a cluster that accepts no changes, which may last for a whole drill.
-constexpr Micros kVisitMax = 120'000'000;
+constexpr Micros kWriteDurationMax = 120'000'000;
 /// The numbers of other clients are below this one.
-constexpr std::uint64_t kFirstVisitor = std::uint64_t{1} << 62;
+constexpr std::uint64_t kFirstWriter = std::uint64_t{1} << 62;
 
 }  // namespace
 
-class TreeWays::Visitor final : public tree::Client {
+class TreeRequestKinds::SingleWriteClient final : public tree::Client {
  public:
-  Visitor(std::uint64_t number, tree::Tree& tree, std::vector<tree::Change> changes,
-          Calls::Done<std::monostate> done)
+  SingleWriteClient(std::uint64_t number, tree::Tree& tree, std::vector<tree::Change> changes,
+                    Calls::Done<std::monostate> done)
       : tree::Client(number), tree_(tree), changes_(std::move(changes)), done_(std::move(done)) {}
 
   void on_attached(const std::optional<tree::Attached>& attached) override {
@@ -55,44 +55,46 @@ class TreeWays::Visitor final : public tree::Client {
   bool has_sent_ = false;
 };
 
-TreeWays::TreeWays(Simulation& simulation) : simulation_(simulation) {}
-TreeWays::~TreeWays() = default;
+TreeRequestKinds::TreeRequestKinds(Simulation& simulation) : simulation_(simulation) {}
+TreeRequestKinds::~TreeRequestKinds() = default;
 
-Way TreeWays::changing(std::string name, Need need, const std::vector<tree::Change>& changes) {
-  const auto ask = [=, this](Process& process, const Way::Done& done) {
-    const auto visit = [this, &process, changes](const Calls::Done<std::monostate>& reply) {
+RequestKind TreeRequestKinds::changing(std::string name, Need need,
+                                       const std::vector<tree::Change>& changes) {
+  const auto ask = [=, this](Process& process, const RequestKind::Done& done) {
+    const auto write = [this, &process, changes](const Calls::Done<std::monostate>& reply) {
       auto& tree = process.service<tree::Tree>();
       // Like the front end, accept no client without contact with the leader.
       if (!tree.is_serving()) return reply(services::Refusal{.message = "not serving"});
-      visitors_.push_back(
-          std::make_unique<Visitor>(kFirstVisitor + visitors_.size(), tree, changes, reply));
-      tree.open(*visitors_.back(), kVisitTimeoutMs);
+      clients_.push_back(std::make_unique<SingleWriteClient>(kFirstWriter + clients_.size(), tree,
+                                                             changes, reply));
+      tree.open(*clients_.back(), kWriterTimeoutMs);
     };
-    simulation_.calls.send<std::monostate>(process, name, {need}, kVisitMax, visit, done);
+    simulation_.calls.send<std::monostate>(process, name, {need}, kWriteDurationMax, write, done);
   };
   return {std::move(name), need, ask, true};
 }
 
-Ways TreeWays::all() {
+RequestKinds TreeRequestKinds::all() {
   using enum tree::Node::Kind;
-  const auto sync = [this](Process& process, const Way::Done& done) {
+  const auto sync = [this](Process& process, const RequestKind::Done& done) {
     const auto ask = [&process](const Calls::Done<std::monostate>& reply) {
       process.service<tree::Tree>().sync([reply](bool is_done) {
         reply(is_done ? Response() : services::Refusal{.message = "not confirmed"});
       });
     };
-    simulation_.calls.send<std::monostate>(process, "a sync", {Need::kLeader}, kVisitMax, ask,
-                                           done);
+    simulation_.calls.send<std::monostate>(process, "a sync", {Need::kLeader}, kWriteDurationMax,
+                                           ask, done);
   };
-  const tree::SetData write{"/way", "x", tree::kAnyVersion};
+  const std::string path = std::string("/") + kExample;
+  const tree::SetData write{path, "x", tree::kAnyVersion};
   const tree::Delete deletion{"/gone", tree::kAnyVersion};
-  const tree::Check check{"/way", 0};
+  const tree::Check check{path, 0};
   return {
-      changing("a create", Need::kSpace, {tree::Create{"/way", "", {}, kPersistent, false, 0}}),
+      changing("a create", Need::kSpace, {tree::Create{path, "", {}, kPersistent, false, 0}}),
       changing("an ephemeral create", Need::kSpace,
-               {tree::Create{"/way/", "", {}, kEphemeral, true, 0}}),
+               {tree::Create{path + "/", "", {}, kEphemeral, true, 0}}),
       changing("a write of data", Need::kSpace, {write}),
-      changing("a write of an ACL", Need::kSpace, {tree::SetAcl{"/way", {}, tree::kAnyVersion}}),
+      changing("a write of an ACL", Need::kSpace, {tree::SetAcl{path, {}, tree::kAnyVersion}}),
       changing("a create of the znode that is deleted", Need::kSpace,
                {tree::Create{"/gone", "", {}, kPersistent, false, 0}}),
       changing("a deletion of a znode", Need::kChange, {deletion}),

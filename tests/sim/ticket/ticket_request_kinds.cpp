@@ -1,4 +1,4 @@
-#include "tests/sim/ticket/ticket_ways.h"
+#include "tests/sim/ticket/ticket_request_kinds.h"
 
 #include <memory>
 #include <string>
@@ -26,7 +26,7 @@ Micros ticket_timeout(const Simulation& simulation) {
 
 /// Sends one change alone, or several as a group.
 void send_changes(Simulation& simulation, Process& process, const TicketRequests& requests,
-                  const Way::Done& done) {
+                  const RequestKind::Done& done) {
   using Answers = std::vector<ticket::Answer>;
   const auto ask = [&process, requests](const Calls::Done<Answers>& reply) {
     constexpr auto kForward = ticket::IfFollower::kForward;
@@ -51,9 +51,9 @@ void send_changes(Simulation& simulation, Process& process, const TicketRequests
       });
 }
 
-Way changing(Simulation& simulation, std::string name, const TicketRequests& requests) {
+RequestKind changing(Simulation& simulation, std::string name, const TicketRequests& requests) {
   return {std::move(name), Need::kSpace,
-          [&simulation, requests](Process& process, const Way::Done& done) {
+          [&simulation, requests](Process& process, const RequestKind::Done& done) {
             send_changes(simulation, process, requests, done);
           }};
 }
@@ -70,7 +70,7 @@ services::Answer<ticket::Imported> imported_from(const services::LeaderReply& re
 /// Imports one sequence that is new, and one that is already past its number. Like `ticketd
 /// import`, tries again if the leader has changed in the meantime.
 void send_import(Simulation& simulation, Process& process, ticket::Kind kind, int attempts,
-                 const Way::Done& done) {
+                 const RequestKind::Done& done) {
   const ReferenceLog& reference = simulation.oracle.reference;
   const ticket::Move added{"imported-" + std::to_string(simulation.statistics.requests), 5};
   const std::vector<ticket::Move> moves{added, {"advanced", 1}};
@@ -103,16 +103,16 @@ void send_import(Simulation& simulation, Process& process, ticket::Kind kind, in
                                           check);
 }
 
-Way importing(Simulation& simulation, std::string name, ticket::Kind kind) {
+RequestKind importing(Simulation& simulation, std::string name, ticket::Kind kind) {
   return {std::move(name), Need::kSpace,
-          [&simulation, kind](Process& process, const Way::Done& done) {
+          [&simulation, kind](Process& process, const RequestKind::Done& done) {
             send_import(simulation, process, kind, 3, done);
           }};
 }
 
-Way reading(Simulation& simulation, std::string name, const ticket::Read& read) {
+RequestKind reading(Simulation& simulation, std::string name, const ticket::Read& read) {
   const Need need = read.stale ? Need::kMember : Need::kLeader;
-  const auto ask = [&simulation, read, need](Process& process, const Way::Done& done) {
+  const auto ask = [&simulation, read, need](Process& process, const RequestKind::Done& done) {
     const SentQuery sent{read.query, read.stale, simulation.oracle.reference.last()};
     simulation.calls.send<ticket::QueryResult>(
         process, "a read of sequences", {need}, ticket_timeout(simulation),
@@ -133,35 +133,39 @@ Way reading(Simulation& simulation, std::string name, const ticket::Read& read) 
 
 }  // namespace
 
-Ways ticket_ways(Simulation& simulation) {
+RequestKinds ticket_request_kinds(Simulation& simulation) {
   using enum ticket::Kind;
-  const auto take_with_new_key = [&simulation](Process& process, const Way::Done& done) {
-    const std::string key = "way-" + std::to_string(simulation.statistics.requests);
-    send_changes(simulation, process, {{kTake, "way", 2, key}}, done);
+  const auto take_with_new_key = [&simulation](Process& process, const RequestKind::Done& done) {
+    const std::string key = example_name(simulation.statistics.requests);
+    send_changes(simulation, process, {{kTake, kExample, 2, key}}, done);
   };
-  Way repeated_key = changing(simulation, "a repeated key", {{kTake, "way", 6, "way"}});
+  RequestKind repeated_key =
+      changing(simulation, "a repeated key", {{kTake, kExample, 6, kExample}});
   repeated_key.is_repeated = true;
-  Ways ways{changing(simulation, "a take", {{kTake, "way", 1}}),
-            {"a take with a key", Need::kSpace, take_with_new_key, true},
-            repeated_key,
-            changing(simulation, "an advance", {{kAdvance, "advanced", 7}}),
-            changing(simulation, "an increment", {{kIncrement, "way", 3}}),
-            changing(simulation, "a higher counter", {{kExceed, "exceeded", 9}}),
-            importing(simulation, "an import", kAdvance),
-            importing(simulation, "an import of unused names", kCreate),
-            changing(simulation, "a new counter", {{kInitialize, "initialized", 5}}),
-            changing(simulation, "a transaction", {{kTake, "way", 4}, {kRead, "way", 0}}),
-            changing(simulation, "a transaction that reads first",
-                     {{kRead, "way", 0}, {kTake, "way", 5}}),
-            reading(simulation, "a lookup", {ticket::Lookup{{"way", ""}}, false}),
-            reading(simulation, "a list of sequences", {ticket::Listing{"", "", 4}, false}),
-            reading(simulation, "a wait for a number", {ticket::Lookup{{"way"}}, false, 0}),
-            reading(simulation, "a stale lookup", {ticket::Lookup{{"way"}}, true}),
-            reading(simulation, "a stale list", {ticket::Listing{"", "", 4}, true})};
+  RequestKinds kinds{
+      changing(simulation, "a take", {{kTake, kExample, 1}}),
+      {.name = "a take with a key", .ask = take_with_new_key, .is_repeated = true},
+      repeated_key,
+      changing(simulation, "an advance", {{kAdvance, "advanced", 7}}),
+      changing(simulation, "an increment", {{kIncrement, kExample, 3}}),
+      changing(simulation, "a higher counter", {{kExceed, "exceeded", 9}}),
+      importing(simulation, "an import", kAdvance),
+      importing(simulation, "an import of unused names", kCreate),
+      changing(simulation, "a new counter", {{kInitialize, "initialized", 5}}),
+      changing(simulation, "a transaction", {{kTake, kExample, 4}, {kRead, kExample, 0}}),
+      changing(simulation, "a transaction that reads first",
+               {{kRead, kExample, 0}, {kTake, kExample, 5}}),
+      reading(simulation, "a lookup", {.query = ticket::Lookup{{kExample, ""}}}),
+      reading(simulation, "a list of sequences", {.query = ticket::Listing{"", "", 4}}),
+      reading(simulation, "a wait for a number",
+              {.query = ticket::Lookup{{kExample}}, .at_least = 0}),
+      reading(simulation, "a stale lookup", {.query = ticket::Lookup{{kExample}}, .stale = true}),
+      reading(simulation, "a stale list", {.query = ticket::Listing{"", "", 4}, .stale = true})};
   if (simulation.knobs.allow_delete) {
-    ways.push_back(changing(simulation, "a deletion of a sequence", {{kRemove, "initialized", 0}}));
+    kinds.push_back(
+        changing(simulation, "a deletion of a sequence", {{kRemove, "initialized", 0}}));
   }
-  return ways;
+  return kinds;
 }
 
 }  // namespace ticketd::sim

@@ -1,12 +1,12 @@
 // The kinds of requests of the ticket service.
 #pragma once
 
-#include "tests/sim/way.h"
+#include "tests/sim/request_kind.h"
 
 namespace ticketd::sim {
 
 class Simulation;
 
-Ways ticket_ways(Simulation& simulation);
+RequestKinds ticket_request_kinds(Simulation& simulation);
 
 }  // namespace ticketd::sim

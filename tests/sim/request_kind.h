@@ -28,12 +28,12 @@ enum class Need : std::uint8_t {
 /// An answer without its outcome. The service's audit checks the outcome.
 using Response = services::Answer<std::monostate>;
 
-template <class... Kinds>
-Response response_of(const std::variant<Kinds...>& answer) {
+template <class... Alternatives>
+Response response_of(const std::variant<Alternatives...>& answer) {
   return std::visit(
-      []<class Kind>(const Kind& each) -> Response {
-        if constexpr (std::is_same_v<Kind, services::Refusal> ||
-                      std::is_same_v<Kind, services::Unknown>) {
+      []<class Alternative>(const Alternative& each) -> Response {
+        if constexpr (std::is_same_v<Alternative, services::Refusal> ||
+                      std::is_same_v<Alternative, services::Unknown>) {
           return each;
         } else {
           return std::monostate{};
@@ -54,18 +54,27 @@ inline std::string text_of(const Response& response) {
   return unknown != nullptr ? "left unknown (" + unknown->message + ")" : "served";
 }
 
-/// One way to ask a service for something. A healthy cluster serves it at any member, any number of
-/// times. A change may depend on the first use of the ways before it in its service's list.
-struct Way {
+/// One kind of request to a service, with a function that sends an example. A healthy cluster
+/// serves it at any member, any number of times. Send each kind of a service once, in the order of
+/// its list, before any other use: later changes may depend on earlier ones.
+struct RequestKind {
   using Done = std::function<void(const Response&)>;
 
   std::string name;
-  /// What the request needs after its first use.
+  /// Applies once the request has been served for the first time.
   Need need = Need::kSpace;
   std::function<void(Process&, Done)> ask;
   /// True for a change that a member repeats if its answer is lost (docs/requests.md).
   bool is_repeated = false;
 };
-using Ways = std::vector<Way>;
+using RequestKinds = std::vector<RequestKind>;
+
+/// The sequence, lock or series in the examples. A different name would change the run of a seed.
+inline constexpr const char* kExample = "way";
+
+/// Returns a different name for each number.
+inline std::string example_name(std::uint64_t number) {
+  return std::string(kExample) + "-" + std::to_string(number);
+}
 
 }  // namespace ticketd::sim

@@ -9,7 +9,7 @@
 
 #include "base/random.h"
 #include "tests/sim/plan.h"
-#include "tests/sim/way.h"
+#include "tests/sim/request_kind.h"
 
 namespace ticketd::sim {
 
@@ -28,7 +28,7 @@ enum class Expected {
   kAnything,
 };
 
-/// A state of the cluster, with its row in the table of states against requests.
+/// A degraded state of the cluster, and the responses that it must cause.
 struct Condition {
   std::string name;
   std::function<Expected(const Process&, Need)> expected;
@@ -45,7 +45,7 @@ struct Condition {
   /// True if the leader may change, although no request may fail because of that.
   bool may_change_leader = false;
   /// True if members are stopped or killed. Requests at them may fail until `recovery` after their
-  /// start, and a spell begins only when the cluster has recovered from the previous one.
+  /// start, and the condition returns only when the cluster has recovered.
   bool restarts = false;
   /// True if a change that members do not repeat may be left unknown when the condition begins.
   bool loses_answers = false;
@@ -55,29 +55,30 @@ struct Condition {
   std::optional<Micros> patience{};
 };
 
-/// Runs a condition for two spells of random length, with a random gap. Meanwhile asks random
-/// members in all ways, at moments that are unrelated to the condition. So one run checks that the
-/// condition has its effect on each kind of request, for as long as it lasts and no longer, and
-/// that its waiting times start again.
-class Endurance {
+/// Imposes a condition for two periods of random length, with a random gap. Meanwhile sends every
+/// kind of request to random members, at moments that are unrelated to the condition. So one run
+/// checks that the condition has its effect on each kind of request, for as long as it lasts and no
+/// longer, and that its waiting times start again. Used by a drill.
+class AvailabilityChecks {
  public:
-  Endurance(Simulation& simulation, Random& random, Ways ways)
-      : simulation_(simulation), random_(random), ways_(std::move(ways)) {}
+  AvailabilityChecks(Simulation& simulation, Random& random, RequestKinds kinds)
+      : simulation_(simulation), random_(random), request_kinds_(std::move(kinds)) {}
 
-  /// Uses each way once, in order. Call this first, on a healthy cluster.
+  /// Sends each kind of request once, in order. Call this first, on a healthy cluster.
   void prepare();
   /// Asks only `members`. Throws a Violation if an answer is wrong.
   void run(const Condition& condition, const std::vector<Process*>& members);
 
  private:
-  struct Spell {
+  /// A time during which the condition is imposed.
+  struct Period {
     Micros began = 0;
     std::optional<Micros> ended{};
   };
 
   /// A request that has just been answered.
   struct Asked {
-    const Way& way;
+    const RequestKind& kind;
     const Process& process;
     std::uint32_t life = 0;
     Micros sent = 0;
@@ -85,20 +86,20 @@ class Endurance {
 
   void ask_for(Micros span, bool renews);
   void ask_some(std::uint64_t one_in);
-  void ask(const Way& way, Process& process);
+  void ask(const RequestKind& kind, Process& process);
   void await_answers();
-  bool is_within_spell(Micros sent, Micros onset, Micros lingers) const;
-  bool overlaps_spell(Micros sent) const;
+  bool is_within_period(Micros sent, Micros onset, Micros lingers) const;
+  bool overlaps_period(Micros sent) const;
   bool has_met_restart(const Asked& asked) const;
   Expected expected_in_transition(const Asked& asked) const;
   void check(const Asked& asked, const Response& response) const;
 
   Simulation& simulation_;
   Random& random_;
-  const Ways ways_;
+  const RequestKinds request_kinds_;
   Condition condition_;
   std::vector<Process*> members_;
-  std::vector<Spell> spells_;
+  std::vector<Period> periods_;
   std::size_t open_ = 0;
 };
 

@@ -1,7 +1,7 @@
 // The kinds of requests of the lock service.
 #pragma once
 
-#include "tests/sim/way.h"
+#include "tests/sim/request_kind.h"
 
 namespace ticketd::sim {
 
@@ -9,6 +9,6 @@ class LockCalls;
 class LockModel;
 class Simulation;
 
-Ways lock_ways(Simulation& simulation, LockCalls& calls, const LockModel& model);
+RequestKinds lock_request_kinds(Simulation& simulation, LockCalls& calls, const LockModel& model);
 
 }  // namespace ticketd::sim
