@@ -9,27 +9,26 @@ ticketd_library(sim
           faults/partition.cpp
           founding/founding.cpp founding/founding_world.cpp
           lock/lock_audit.cpp lock/lock_calls.cpp lock/lock_checks.cpp lock/lock_clients.cpp
-          lock/lock_drills.cpp lock/lock_model.cpp lock/lock_request_kinds.cpp
-          lock/lock_workload.cpp
+          lock/lock_drills.cpp lock/lock_request_kinds.cpp lock/lock_workload.cpp
           node/disk.cpp node/durable_state.cpp node/engine.cpp node/executor.cpp node/file.cpp
           node/network.cpp node/network_delivery.cpp node/process.cpp node/snapshots.cpp
           node/transport.cpp
           script/scenario.cpp script/scenario_expect.cpp script/scenario_messages.cpp
           script/scenario_nodes.cpp script/scenario_requests.cpp script/scenario_run.cpp
           script/scenario_script.cpp script/scenario_text.cpp
-          series/series_audit.cpp series/series_model.cpp series/series_recovery.cpp
-          series/series_workload.cpp
+          series/series_audit.cpp series/series_recovery.cpp series/series_workload.cpp
           ticket/audit.cpp ticket/clients.cpp ticket/clients_answers.cpp ticket/clients_requests.cpp
-          ticket/ticket_model.cpp ticket/ticket_request_kinds.cpp
+          ticket/ticket_request_kinds.cpp
           tree/tree_clients.cpp tree/tree_clients_reads.cpp tree/tree_clients_writes.cpp
           tree/tree_drills.cpp tree/tree_request_kinds.cpp tree/tree_workload.cpp
           calls.cpp command.cpp events.cpp parallel.cpp plan.cpp run.cpp shrink.cpp simulation.cpp
           statistics.cpp workload.cpp
-  LINKS tree_models replica net store ticket tree lock series services raft base
+  LINKS models replica net store ticket tree lock series services raft base
         CLI11::CLI11 spdlog::spdlog)
-# tests/services/tree uses these too.
-ticketd_library(tree_models
-  SOURCES tree/tree_audit.cpp tree/tree_model.cpp tree/watch_model.cpp
+# One model for each service. tests/services uses them too.
+ticketd_library(models
+  SOURCES lock/lock_model.cpp series/one_series_model.cpp series/series_model.cpp
+          ticket/ticket_model.cpp tree/tree_audit.cpp tree/tree_model.cpp tree/watch_model.cpp
   LINKS tree)
 
 ticketd_executable(ticketd-sim SOURCES main.cpp LINKS sim)

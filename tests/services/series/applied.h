@@ -27,7 +27,7 @@ struct Applied {
     return outcomes;
   }
   std::vector<Outcome> apply_all(std::vector<Request> requests) {
-    return apply_entry(encode(Batch{1, wall_clock_s, std::move(requests)}));
+    return apply_entry(encode(Batch{1, wall_clock_s, std::move(requests), version}));
   }
   /// Also checks that a refusal has a message, and changes nothing.
   Outcome ask(const Request& request) {
@@ -64,6 +64,7 @@ struct Applied {
   Records records;
   services::StateStore state{records, {}};
   std::uint64_t wall_clock_s = 1'000;
+  std::uint8_t version = Batch{}.version;
 };
 
 }  // namespace ticketd::series

@@ -1,4 +1,4 @@
-// Compares random requests with a model, and checks properties that hold for any sequence of them.
+// Compares random requests with the simulator's model, and checks properties that always hold.
 #include "base/random.h"
 
 #include <doctest/doctest.h>
@@ -6,7 +6,7 @@
 #include <set>
 
 #include "tests/services/series/applied.h"
-#include "tests/services/series/model.h"
+#include "tests/sim/series/series_model.h"
 
 namespace ticketd::series {
 namespace {
@@ -101,14 +101,16 @@ std::vector<Request> random_reads(Random& random) {
 
 /// Compares the outcome with the model. If space is low, the leader answers only repetitions, and
 /// without the log, so also checks that it would give the same answer.
-Outcome ask_both(Applied<>& series, Model& model, const Request& request) {
+Outcome ask_both(Applied<>& series, sim::SeriesModel& model, const Request& request) {
   CAPTURE(request.index());
   const bool may_be_repetition = std::holds_alternative<Declare>(request) ||
                                  std::holds_alternative<Take>(request) ||
                                  std::holds_alternative<Void>(request);
   const auto early = may_be_repetition ? answer_repetition(series.state, request) : std::nullopt;
   const Outcome outcome = series.ask(request);
-  Outcome expected = model.ask(request);
+  Outcome expected = is_change(request)
+                         ? model.apply({1, series.wall_clock_s, {request}, series.version}).at(0)
+                         : model.read(request).value();
   expected.message = outcome.message;
   REQUIRE(outcome == expected);
   if (early || (may_be_repetition && outcome.verdict == Verdict::kRepeated))
@@ -119,9 +121,10 @@ Outcome ask_both(Applied<>& series, Model& model, const Request& request) {
 /// Returns a change of one of the kinds in the bit set, or a Declare. Without some kinds, a run
 /// stays in states that it would otherwise leave at once, such as a series that has issued no
 /// number.
-Request random_change_of(std::uint64_t kinds, Random& random) {
+Request random_change_of(std::uint64_t kinds, std::uint8_t version, Random& random) {
   while (true) {
     Request change = random_change(random);
+    if (version == 1 && needs_second_version(change)) continue;
     if ((kinds >> change.index() & 1) != 0 || std::holds_alternative<Declare>(change))
       return change;
   }
@@ -161,18 +164,20 @@ void check_registers(Applied<>& series) {
 
 TEST_CASE("requests have the outcomes of a model, in one entry as in several, and leave no hole") {
   std::set<Verdict> seen;
-  for (std::uint64_t seed = 0; seed < 180; ++seed) {
+  for (std::uint64_t seed = 0; seed < 240; ++seed) {
     CAPTURE(seed);
     Random random(seed);
     const std::uint64_t kinds = seed % 3 == 0 ? ~std::uint64_t{0} : random.next();
     Applied<> together, alone;
-    Model model;
+    sim::SeriesModel model;
     for (int entry = 0; entry < 20; ++entry) {
-      model.now_s = together.wall_clock_s = ++alone.wall_clock_s;
+      together.wall_clock_s = ++alone.wall_clock_s;
+      // The last 60 runs begin with the entries of an older release.
+      together.version = alone.version = seed >= 180 && entry < 10 ? 1 : 2;
       std::vector<Request> requests(random.between(1, 12));
       std::vector<Outcome> outcomes;
       for (Request& request : requests) {
-        request = random_change_of(kinds, random);
+        request = random_change_of(kinds, alone.version, random);
         seen.insert(outcomes.emplace_back(ask_both(alone, model, request)).verdict);
       }
       REQUIRE(together.apply_all(requests) == outcomes);

@@ -1,131 +1,17 @@
-// Compares the ticket state machine with a simple model, for random batches. The model issues
-// numbers one by one, and keeps idempotency keys in a list. Also checks that replaying the log, or
-// continuing from a copy of the records, gives the same state.
+// Compares the ticket state machine with the simulator's model, for random batches. Also checks
+// that replaying the log, or continuing from a copy of the records, gives the same state.
 #include <doctest/doctest.h>
 #include <rapidcheck.h>
 
-#include <limits>
 #include <map>
 #include <string>
 #include <vector>
 
 #include "tests/services/ticket/tickets.h"
+#include "tests/sim/ticket/ticket_model.h"
 
 namespace ticketd::ticket {
 namespace {
-
-using Verdict = Outcome::Result;
-
-/// A simple model of the state machine. For each sequence, it keeps the next number, and a flag
-/// that is set once no number is left.
-class Model {
- public:
-  std::vector<Outcome> apply(const Batch& batch) {
-    now_ = std::max(now_, batch.stamp_us);
-    std::vector<Outcome> outcomes;
-    for (const Operation& operation : batch.operations) {
-      for (const std::uint64_t value : operation.values) {
-        outcomes.push_back(operation.key.empty() ? once(operation, value)
-                                                 : keyed(operation, value, batch.limits));
-      }
-    }
-    return outcomes;
-  }
-
-  std::map<std::string, std::uint64_t> last_numbers() const {
-    std::map<std::string, std::uint64_t> result;
-    for (const auto& [name, cursor] : cursors_) {
-      result[name] = cursor.next - 1;
-    }
-    return result;
-  }
-  std::size_t keys() const { return keys_.size(); }
-  std::uint64_t beginning() const { return beginning_; }
-
- private:
-  struct Cursor {
-    std::uint64_t next = 0;
-    bool exhausted = false;
-  };
-  struct Remembered {
-    Operation operation;
-    std::uint64_t expires = 0;
-    Outcome outcome;
-  };
-
-  Outcome keyed(const Operation& operation, std::uint64_t value, const KeyLimits& limits) {
-    for (const Remembered& each : keys_) {
-      if (each.operation.key == operation.key) {
-        if (!(each.operation == operation)) return {.result = Verdict::kKeyReused};
-        Outcome outcome = each.outcome;
-        outcome.replayed = true;
-        return outcome;
-      }
-    }
-    for (int i = 0; i < 2 && !keys_.empty() && keys_.front().expires <= now_; ++i) {
-      keys_.erase(keys_.begin());
-    }
-    if (keys_.size() >= limits.keys) return {.result = Verdict::kKeysFull};
-    const std::uint64_t expires = limits.age_us > kMax - now_ ? kMax : now_ + limits.age_us;
-    keys_.push_back({operation, expires, once(operation, value)});
-    return keys_.back().outcome;
-  }
-
-  Outcome once(const Operation& operation, std::uint64_t value) {
-    const std::string& name = operation.sequence;
-    const auto found = cursors_.find(name);
-    const bool known = found != cursors_.end();
-    Cursor cursor = known ? found->second : Cursor{name.empty() ? 1U : beginning_};
-    if (!known && cursor.next == 0 && operation.kind == Kind::kIncrement) ++cursor.next;
-    const std::uint64_t first = cursor.next;
-    switch (operation.kind) {
-      case Kind::kTake:
-      case Kind::kIncrement:
-        for (std::uint64_t i = 0; i < value; ++i) {
-          if (cursor.exhausted) return {.result = Verdict::kOverflow};
-          cursor.exhausted = cursor.next == kMax;
-          ++cursor.next;
-        }
-        cursors_[name] = cursor;
-        return {Verdict::kDone, first, value};
-      case Kind::kAdvance:
-      case Kind::kCreate:
-        if (known && first - 1 > value) return {Verdict::kBehind, first - 1, 0};
-        if (operation.kind == Kind::kAdvance && !known && !name.empty() && first > 0 &&
-            first - 1 > value) {
-          return {Verdict::kBehind, first - 1, 0};
-        }
-        if (!known && name.empty() && value == 0) return {Verdict::kDone, 0, 0};
-        cursors_[name] = {value + 1, value == kMax};
-        return {Verdict::kDone, value, 0};
-      case Kind::kExceed:
-        if (cursor.exhausted || first > value) return {Verdict::kBehind, first - 1, 0};
-        cursors_[name] = {value + 1, value == kMax};
-        return {Verdict::kDone, value, 0};
-      case Kind::kInitialize:
-        if (known || (first > 0 && first - 1 > value)) {
-          cursors_[name] = cursor;
-          return {Verdict::kDone, first - 1, 0};
-        }
-        cursors_[name] = {value + 1, value == kMax};
-        return {Verdict::kDone, value, 1};
-      case Kind::kRead:
-        return known ? Outcome{Verdict::kDone, first - 1, 1} : Outcome{};
-      case Kind::kRemove:
-        cursors_.erase(name);
-        return known ? Outcome{Verdict::kDone, first - 1, 1} : Outcome{};
-      case Kind::kRaiseBeginning:
-        beginning_ = std::max(beginning_, value);
-        return {Verdict::kDone, beginning_, 0};
-    }
-    return {};
-  }
-
-  std::map<std::string, Cursor> cursors_;
-  std::uint64_t beginning_ = 0;
-  std::vector<Remembered> keys_;
-  std::uint64_t now_ = 0;
-};
 
 template <class T>
 std::vector<T> some(int least, int most, const rc::Gen<T>& gen) {
@@ -133,7 +19,7 @@ std::vector<T> some(int least, int most, const rc::Gen<T>& gen) {
   return *rc::gen::container<std::vector<T>>(size, gen);
 }
 
-/// Generates a ticket count. Most counts are small, because the model issues numbers one by one.
+/// Generates a ticket count. Most counts are small, so that some still fit below the maximum.
 rc::Gen<std::uint64_t> any_count() {
   return rc::gen::weightedOneOf<std::uint64_t>(
       {{400, rc::gen::inRange<std::uint64_t>(1, 60)},
@@ -222,13 +108,28 @@ std::map<std::string, std::uint64_t> last_numbers(const services::MapRecords& re
   return numbers;
 }
 
-TEST_CASE("the state machine gives the same answers as a model that issues numbers one by one") {
+std::map<std::string, std::uint64_t> last_numbers(const sim::TicketModel& model) {
+  std::map<std::string, std::uint64_t> numbers;
+  for (const std::string_view name : model.sequences()) {
+    if (const auto last = model.value(name)) numbers[std::string(name)] = *last;
+  }
+  return numbers;
+}
+
+TEST_CASE("the state machine gives the same answers as the model") {
   CHECK(rc::check([] {
     Tickets tickets;
-    Model model;
+    sim::TicketModel model;
     for (const Batch& batch : any_batches()) {
-      RC_ASSERT(tickets.apply(batch) == model.apply(batch));
-      RC_ASSERT(last_numbers(tickets.records) == model.last_numbers());
+      model.begin_entry(tickets.state.position().index + 1, batch.stamp_us, batch.limits);
+      std::vector<Outcome> expected;
+      for (const Operation& operation : batch.operations) {
+        for (const std::uint64_t value : operation.values) {
+          expected.push_back(model.apply(operation.kind, operation.sequence, value, operation.key));
+        }
+      }
+      RC_ASSERT(tickets.apply(batch) == expected);
+      RC_ASSERT(last_numbers(tickets.records) == last_numbers(model));
       RC_ASSERT(tickets.counters().keys() == model.keys());
       RC_ASSERT(tickets.counters().beginning == model.beginning());
       RC_ASSERT(tickets.agrees());

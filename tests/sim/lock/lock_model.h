@@ -14,7 +14,7 @@ namespace ticketd::sim {
 /// Predicts the outcome of every committed lock request, and keeps the history of every lock. In
 /// the model, a lock has one holder until it expires or is released, and then passes to the first
 /// waiter. Comparing real outcomes with the model thus reveals double grants and waiters that are
-/// served out of order. Owned by the LockAudit.
+/// served out of order.
 class LockModel {
  public:
   /// Returns the model of a cluster that was recovered from the state at `index`.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <sstream>
 #include <variant>
 
 #include "tests/sim/violation.h"
@@ -34,6 +35,7 @@ void SeriesAudit::committed(raft::Index index, const series::Batch& batch,
                             const std::vector<series::Outcome>& outcomes) {
   require(outcomes.size() == batch.requests.size(), "entry ", index, " has ", batch.requests.size(),
           " series requests, but ", outcomes.size(), " outcomes");
+  const std::vector<series::Outcome> expected = model_.apply(batch);
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     const series::Request& request = batch.requests[i];
     const std::string bytes = series::encode(request);
@@ -41,13 +43,12 @@ void SeriesAudit::committed(raft::Index index, const series::Batch& batch,
     if (++copies.logged > copies.allowed) {
       fail("entry ", index, " has ", text_of(request), " that was refused, or not sent that often");
     }
-    const series::Outcome expected = model_.apply(request, batch.wall_clock_s);
-    if (comparable(outcomes[i]) != expected) {
+    if (comparable(outcomes[i]) != expected[i]) {
       fail("entry ", index, " gives ", text_of(request), " ", text_of(outcomes[i]), ", expected ",
-           text_of(expected));
+           text_of(expected[i]));
     }
     for (auto& [id, open] : open_) {
-      if (open.bytes == bytes) open.possible.push_back(expected);
+      if (open.bytes == bytes) open.possible.push_back(expected[i]);
     }
   }
   for (auto& [id, open] : open_) add_read(open);
@@ -90,9 +91,36 @@ SeriesModel SeriesAudit::model_at(raft::Index index) const {
   SeriesModel model;
   for (const auto& [at, batch] : log_) {
     if (at > index) break;
-    for (const series::Request& request : batch.requests) model.apply(request, batch.wall_clock_s);
+    model.apply(batch);
   }
   return model;
+}
+
+std::string text_of(const series::Request& request) {
+  std::ostringstream out;
+  out << "a series request of kind " << request.index();
+  const auto describe = [&out](const auto& typed) {
+    if constexpr (requires { typed.series; }) out << " for " << typed.series;
+    if constexpr (requires { typed.period; }) out << " '" << typed.period << "'";
+    if constexpr (requires { typed.reference; }) out << ' ' << typed.reference;
+  };
+  std::visit(describe, request);
+  return std::move(out).str();
+}
+
+std::string text_of(const series::Outcome& outcome) {
+  std::ostringstream out;
+  out << "verdict " << static_cast<int>(outcome.verdict);
+  for (const series::Summary& summary : outcome.series) {
+    out << " (" << summary.counts.issued << " issued, " << summary.counts.voids << " void, last '"
+        << summary.last_text << "', max " << summary.definition.max << ')';
+  }
+  for (const series::Period& period : outcome.periods) out << " [" << period.last_text << ']';
+  for (const series::Document& document : outcome.documents) {
+    out << " [" << document.text << ' ' << document.reference
+        << (document.state == series::State::kVoid ? " void]" : "]");
+  }
+  return std::move(out).str();
 }
 
 }  // namespace ticketd::sim

@@ -62,4 +62,8 @@ class SeriesAudit {
   std::set<std::pair<std::string, std::string>> told_;
 };
 
+/// Returns a description for a failure message.
+std::string text_of(const series::Request& request);
+std::string text_of(const series::Outcome& outcome);
+
 }  // namespace ticketd::sim

@@ -7,57 +7,38 @@
 #include <string>
 #include <vector>
 
-#include "services/series/request.h"
+#include "services/series/encoding.h"
+#include "tests/sim/series/one_series_model.h"
 
 namespace ticketd::sim {
 
-/// Predicts the outcome of Declare, Take, Void, Continue, Find, Numbers and Show. A register is a
-/// vector whose positions are the numbers, so it cannot have a hole or two lines for one number.
+/// Predicts the outcome of every request, without using any rule of services/series. It creates,
+/// deletes, pauses and lists series, and passes all other requests to a OneSeriesModel.
 ///
-/// Requires that all declarations of a series have the same format and start, and that a format has
-/// no padding.
+/// Requires that formats have no padding, and that a declaration with omitted parts results in a
+/// valid definition.
 class SeriesModel {
  public:
-  struct Period {
-    /// The number of the first line.
-    std::uint64_t first = 0;
-    /// Set if the period continues the numbers of another system.
-    std::optional<series::Document> before{};
-    std::vector<series::Document> lines{};
-
-    std::uint64_t next() const { return first + lines.size(); }
-  };
-  struct Series {
-    series::Definition definition;
-    /// Has only periods with a number.
-    std::map<std::string, Period> periods{};
-    /// The period of the last take, or a later one that was continued.
-    std::string last_period{};
-    /// References that were voided before they had a number.
-    std::vector<series::Document> early_voids{};
-
-    std::uint64_t next(const std::string& period) const;
-  };
-
-  series::Outcome apply(const series::Request& change, std::uint64_t time_s);
+  /// Applies a log entry by the rules of its version. Returns an outcome for each request.
+  std::vector<series::Outcome> apply(const series::Batch& entry);
   /// Returns the outcome of a read, or of a change that earlier requests have decided. Returns
   /// nullopt if only the log can decide.
   std::optional<series::Outcome> read(const series::Request& request) const;
-  const std::map<std::string, Series>& all() const { return series_; }
+  const std::map<std::string, OneSeriesModel>& all() const { return series_; }
 
  private:
-  series::Outcome declare(const series::Declare& request);
+  series::Outcome change(const series::Request& request, const series::Batch& entry);
+  series::Outcome create(const series::Declare& request);
   series::Outcome remove(const std::string& name);
+  series::Outcome set_all_paused(bool is_paused);
   series::Outcome list(const series::List& request) const;
 
-  std::map<std::string, Series> series_;
+  std::map<std::string, OneSeriesModel> series_;
+  bool are_new_series_paused_ = false;
+  std::uint64_t paused_s_ = 0;
 };
 
 /// Removes the parts that the model does not predict: the message, and the time of a read.
 series::Outcome comparable(series::Outcome outcome);
-
-/// Returns a description for a failure message.
-std::string text_of(const series::Request& request);
-std::string text_of(const series::Outcome& outcome);
 
 }  // namespace ticketd::sim

@@ -31,7 +31,7 @@ class RecoveredSeries {
   }
 
   /// Each series is still paused after the ones before it have been resumed.
-  void resume(const std::string& name, const SeriesModel::Series& latest) {
+  void resume(const std::string& name, const OneSeriesModel& latest) {
     using enum series::Verdict;
     const auto kept = kept_.all().find(name);
     if (kept != kept_.all().end()) check_kept(name, kept->second);
@@ -84,7 +84,7 @@ class RecoveredSeries {
   }
 
   /// The pause changes neither the register nor the answer for a known reference.
-  void check_kept(const std::string& name, const SeriesModel::Series& kept) {
+  void check_kept(const std::string& name, const OneSeriesModel& kept) {
     using enum series::Verdict;
     for (const auto& [label, period] : kept.periods) {
       const series::Numbers read{name, label};
@@ -103,7 +103,7 @@ class RecoveredSeries {
   /// Returns the numbers of the period up to the last one that a client was told. A number
   /// that no client was told has no reference.
   series::Add list_of(const std::string& name, const std::string& label,
-                      const SeriesModel::Period& period) const {
+                      const OneSeriesModel::Period& period) const {
     series::Add add{name, label, {}};
     for (const series::Document& line : period.lines) {
       const bool was_told = audit_.was_told(name, line.reference);
@@ -114,9 +114,9 @@ class RecoveredSeries {
   }
 
   /// Every client's number is in the register, which has no hole, and the next take extends it.
-  void check_resumed(const series::Add& list, const SeriesModel::Series& latest) {
+  void check_resumed(const series::Add& list, const OneSeriesModel& latest) {
     using enum series::Verdict;
-    const SeriesModel::Period& period = latest.periods.at(list.period);
+    const OneSeriesModel::Period& period = latest.periods.at(list.period);
     const auto kept = kept_.all().find(list.series);
     std::uint64_t next = period.first + list.numbers.size();
     if (kept != kept_.all().end()) next = std::max(next, kept->second.next(list.period));

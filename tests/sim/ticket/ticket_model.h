@@ -32,6 +32,7 @@ class TicketModel {
                         std::string_view key);
 
   std::uint64_t stamp_us() const { return stamp_us_; }
+  std::uint64_t beginning() const { return beginning_; }
   /// Number of idempotency keys that are remembered.
   std::size_t keys() const { return keys_.size(); }
   /// Returns the last number that the sequence has issued in the log up to and including `index`.
