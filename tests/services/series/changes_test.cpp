@@ -105,6 +105,16 @@ TEST_CASE("a period ends at max, even at the highest one, and continues when max
   CHECK(last.lines("", kNumberMax + 1).empty());
 }
 
+TEST_CASE("without periods, a corrected continuation no longer limits the max") {
+  Declared series;
+  REQUIRE(series.verdict(Continue{"s", "", 47'100}) == kDone);
+  const Declare four_digits{"s", {.max = 9'999}};
+  CHECK(series.verdict(four_digits) == kConflict);
+  const Correct correction{.series = "s", .period = "", .last = 4'710, .instead_of = 47'100};
+  REQUIRE(series.verdict(correction) == kDone);
+  CHECK(series.verdict(four_digits) == kDone);
+}
+
 TEST_CASE("a series can be redefined or deleted only until it has issued a number") {
   Declared series(kYearly);
   CHECK(series.verdict(Declare{"s", kYearly}) == kRepeated);
