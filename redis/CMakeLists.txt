@@ -5,10 +5,9 @@ else()
 endif()
 
 ticketd_library(redis
-  SOURCES commands.cpp connection.cpp connection_calls.cpp connection_locks.cpp
-          connection_transaction.cpp inline_words.cpp lock_call.cpp lock_commands.cpp parser.cpp
-          pipeline.cpp reply.cpp requests.cpp series_commands.cpp server.cpp transaction.cpp
-          watches.cpp
+  SOURCES commands.cpp connection.cpp dispatcher.cpp inline_words.cpp lock_commands.cpp parser.cpp
+          pipeline.cpp reply.cpp requests.cpp server.cpp transaction.cpp watches.cpp
+          calls/cluster_calls.cpp calls/lock_calls.cpp calls/series_calls.cpp calls/ticket_calls.cpp
           counters/counter_commands.cpp counters/mistaken_counters.cpp counters/script_counter.cpp
           lua/scripts.cpp
           replies/replies_client.cpp replies/replies_cluster.cpp replies/replies_monitoring.cpp

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <limits>
 
+#include "redis/calls/calls.h"
 #include "redis/counters/counter_commands.h"
 #include "services/lock/request.h"
 #include "services/series/request.h"
@@ -30,14 +31,14 @@ constexpr auto kCommands = std::to_array<Command>({
     {CommandId::kOfCounters, "INCRBY", kTake, 3, 3, "write denyoom fast", increment, Keys::kFirst},
     {CommandId::kTicketGet, "TICKET.GET", kRead, 2, 2, "readonly fast", read_last, Keys::kFirst},
     {CommandId::kTicketMget, "TICKET.MGET", kRead, 2, kAny, "readonly fast", read_each, Keys::kAll},
-    {CommandId::kOfService, "SERIES.TAKE", kTake, 3, 5, "write denyoom fast", nullptr, Keys::kFirst,
-     &series::kTakeOperation},
-    {CommandId::kOfService, "SERIES.GET", kRead, 3, 3, "readonly fast", nullptr, Keys::kFirst,
-     &series::kReadOperation},
-    {CommandId::kOfService, "SERIES.VOID", kTake, 4, 5, "write denyoom fast", nullptr, Keys::kFirst,
-     &series::kChangeOperation},
-    {CommandId::kOfService, "SERIES.CREATE", kTake, 2, 8, "write denyoom", nullptr, Keys::kFirst,
-     &series::kChangeOperation},
+    {CommandId::kOfSeries, "SERIES.TAKE", kTake, 3, 5, "write denyoom fast", nullptr, Keys::kFirst,
+     series_take, &series::kTakeOperation},
+    {CommandId::kOfSeries, "SERIES.GET", kRead, 3, 3, "readonly fast", nullptr, Keys::kFirst,
+     series_get, &series::kReadOperation},
+    {CommandId::kOfSeries, "SERIES.VOID", kTake, 4, 5, "write denyoom fast", nullptr, Keys::kFirst,
+     series_void, &series::kChangeOperation},
+    {CommandId::kOfSeries, "SERIES.CREATE", kTake, 2, 8, "write denyoom", nullptr, Keys::kFirst,
+     series_create, &series::kChangeOperation},
     {CommandId::kSet, "SET", kLock, 3, kAny, "write denyoom", nullptr, Keys::kFirst},
     {CommandId::kSetNx, "SETNX", kLock, 3, 3, "write denyoom fast", nullptr, Keys::kFirst},
     {CommandId::kGet, "GET", kLock, 2, 2, "readonly fast", nullptr, Keys::kFirst},
@@ -92,10 +93,12 @@ constexpr auto kCommands = std::to_array<Command>({
     {CommandId::kRaftStats, "RAFT.STATS", kObserve, 1, 1, "loading stale"},
     {CommandId::kRaftLastContact, "RAFT.LASTCONTACT", kObserve, 1, 1, "loading stale fast"},
     {CommandId::kRaftConfiguration, "RAFT.CONFIGURATION", kObserve, 1, 1, "loading stale"},
-    {CommandId::kRaftAddVoter, "RAFT.ADDVOTER", kAdmin, 3, 4, "admin noscript", add_voter},
-    {CommandId::kRaftRemoveServer, "RAFT.REMOVESERVER", kAdmin, 2, 4, "admin noscript",
-     remove_server},
-    {CommandId::kRaftSnapshot, "RAFT.SNAPSHOT", kAdmin, 1, 1, "admin noscript"},
+    {CommandId::kRaftAddVoter, "RAFT.ADDVOTER", kAdmin, 3, 4, "admin noscript", nullptr,
+     Keys::kNone, add_voter},
+    {CommandId::kRaftRemoveServer, "RAFT.REMOVESERVER", kAdmin, 2, 4, "admin noscript", nullptr,
+     Keys::kNone, remove_server},
+    {CommandId::kRaftSnapshot, "RAFT.SNAPSHOT", kAdmin, 1, 1, "admin noscript", nullptr,
+     Keys::kNone, make_snapshot},
 });
 
 char capital(char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - ('a' - 'A')) : c; }

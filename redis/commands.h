@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "net/access/permission.h"
+#include "redis/call.h"
 #include "redis/requests.h"
 
 namespace ticketd::redis {
@@ -77,8 +78,8 @@ enum class CommandId : std::uint8_t {
   kRaftAddVoter,
   kRaftRemoveServer,
   kRaftSnapshot,
-  /// Any command that a service brings along (service_call.h).
-  kOfService,
+  /// Any command for series.
+  kOfSeries,
 };
 
 struct Command {
@@ -92,14 +93,16 @@ struct Command {
   std::size_t most = 1;
   /// Flags for the reply to COMMAND, separated by spaces.
   std::string_view flags;
-  /// Parses a command that needs the ticket service or the cluster. Null for all other commands.
+  /// Parses a command for the ticket service. Null for all other commands.
   ParseCommand* parse = nullptr;
   /// kCounted means that the second argument gives the number of keys, and the keys follow, as in
   /// EVAL. kPairs means that each key is followed by a value, as in MSET.
   enum class Keys : std::uint8_t { kNone, kFirst, kAll, kPairs, kCounted };
   /// Specifies which of the command's arguments are keys.
   Keys keys = Keys::kNone;
-  /// How the metrics count a command of a service.
+  /// Parses a command for series or for the cluster. Null for all other commands.
+  ParseCall* parse_call = nullptr;
+  /// How the metrics count a command for series that is refused before it becomes a call.
   const metrics::Operation* counted = nullptr;
 };
 

@@ -48,21 +48,12 @@ struct NodeView {
   const Member* leading() const { return leader ? find(*leader) : nullptr; }
 };
 
-/// A request to wait until the learner at `address` is a voter.
-struct AddVoter {
+/// The arguments of RAFT.ADDVOTER and RAFT.REMOVESERVER.
+struct MemberChange {
   std::uint64_t node = 0;
-  /// Peer address of the learner, HOST:PORT.
+  /// If not empty, the request fails unless the member has this peer address, HOST:PORT.
   std::string address;
   /// If not 0, the request fails unless the current configuration has this log index.
-  std::uint64_t previous_index = 0;
-};
-
-/// A request to remove a member.
-struct RemoveServer {
-  std::uint64_t node = 0;
-  /// If not empty, the request fails unless the member has this peer address.
-  std::string address;
-  /// See AddVoter::previous_index.
   std::uint64_t previous_index = 0;
 };
 
@@ -95,9 +86,9 @@ class Operations {
   /// Calls `done` with the leader as soon as one is known, or with NoLeader after about an election
   /// timeout.
   virtual void find_leader(std::function<void(services::Leader)> done) = 0;
-  /// Requires that this node leads.
-  virtual void add_voter(AddVoter call, Done done) = 0;
-  virtual void remove_server(RemoveServer call, Done done) = 0;
+  /// Waits until the learner is a voter. Requires that this node leads.
+  virtual void add_voter(MemberChange call, Done done) = 0;
+  virtual void remove_server(MemberChange call, Done done) = 0;
   /// Makes a snapshot of the state that this node has applied. Works on every node. Returns
   /// kRefused if the newest snapshot already contains that state.
   virtual void make_snapshot(Done done) = 0;

@@ -8,28 +8,23 @@
 
 namespace ticketd::redis {
 
-namespace {
-
-/// Maximum size of the reply to a cluster operation, such as RAFT.ADDVOTER.
-constexpr std::size_t kOutcomeBytes = 512;
-
-}  // namespace
-
-std::uint64_t Pipeline::push(ParsedCommand&& asked, Protocol protocol,
+std::uint64_t Pipeline::push(std::unique_ptr<Call> call, Protocol protocol,
                              metrics::Clock::time_point now) {
-  const auto* request = std::get_if<ticket::Request>(&asked.what);
-  const std::uint32_t times = request != nullptr ? request->times : 1;
-  Slot& slot = push_slot(Slot::State::kAsked, protocol, bytes_at_most(asked));
-  slot.times = times;
-  slot.counted = {.operation = operation_of(asked), .came = now};
-  size_ += times - 1;
-  slot.asked = std::move(asked);
+  Slot& slot = push_slot(Slot::State::kAsked, protocol, call->bytes_at_most);
+  slot.counted = {.operation = call->operation, .came = now};
+  slot.call = std::move(call);
   return ring_.end() - 1;
 }
 
-std::uint64_t Pipeline::push_waiting(Protocol protocol) {
-  push_slot(Slot::State::kWaiting, protocol, kOutcomeBytes);
-  return ring_.end() - 1;
+void Pipeline::push(ticket::Request&& request, Shape shape, Protocol protocol,
+                    metrics::Clock::time_point now) {
+  Slot& slot = push_slot(Slot::State::kAsked, protocol, bytes_at_most(request));
+  slot.shape = shape;
+  slot.times = request.times;
+  slot.counted = {.operation = takes_numbers(request.kind) ? &metrics::kTake : &metrics::kAdvance,
+                  .came = now};
+  size_ += request.times - 1;
+  slot.request = std::move(request);
 }
 
 void Pipeline::push_written(std::string bytes) {
@@ -41,7 +36,6 @@ Pipeline::Slot& Pipeline::push_slot(Slot::State state, Protocol protocol, std::s
   Slot& slot = ring_.at(ring_.push());
   slot.state = state;
   slot.protocol = protocol;
-  slot.key_slot = 0;
   slot.times = 1;
   slot.counted = {};
   ++size_;
@@ -50,36 +44,37 @@ Pipeline::Slot& Pipeline::push_slot(Slot::State state, Protocol protocol, std::s
   return slot;
 }
 
-ParsedCommand Pipeline::take_asked(std::uint64_t place) {
+Pipeline::Slot& Pipeline::start(std::uint64_t place) {
   Slot& slot = ring_.at(place);
-  ENSURE(slot.state == Slot::State::kAsked);
+  ENSURE(slot.is_asked());
   slot.state = Slot::State::kWaiting;
-  slot.text.append(sequence_of(slot.asked));  // take_ready() has cleared it
-  if (slot.text.empty()) slot.key_slot = slot_of(slot.asked);
-  // Moving slot.asked does not change its scalar fields, so shape() can still read them later.
-  return std::move(slot.asked);
+  return slot;
 }
 
-std::uint16_t Pipeline::key_slot(std::uint64_t place) {
-  const Slot& slot = ring_.at(place);
-  return slot.text.empty() ? slot.key_slot : redis::key_slot(slot.text);
+ticket::Request Pipeline::take_request(std::uint64_t place) {
+  Slot& slot = start(place);
+  slot.text.append(slot.request.sequence);  // take_ready() has cleared it
+  return std::move(slot.request);
 }
 
-void Pipeline::answer_numbers(std::uint64_t place, const ticket::Done& done) {
+void Pipeline::answer_numbers(std::uint64_t place, metrics::Outcome outcome,
+                              const ticket::Done& done) {
   Slot& slot = ring_.at(place);
   ENSURE(done.times >= 1 && done.times <= slot.times);
-  answer(place, Slot::State::kNumbers, slot.held_bytes).done = done;
+  answer(place, Slot::State::kNumbers, outcome, slot.held_bytes).done = done;
 }
 
-void Pipeline::answer_written(std::uint64_t place, std::string bytes) {
+void Pipeline::answer_written(std::uint64_t place, metrics::Outcome outcome, std::string bytes) {
   const std::size_t held_bytes = bytes.size() * ring_.at(place).times;
-  answer(place, Slot::State::kWritten, held_bytes).text = std::move(bytes);
+  answer(place, Slot::State::kWritten, outcome, held_bytes).text = std::move(bytes);
 }
 
-Pipeline::Slot& Pipeline::answer(std::uint64_t place, Slot::State state, std::size_t held_bytes) {
+Pipeline::Slot& Pipeline::answer(std::uint64_t place, Slot::State state, metrics::Outcome outcome,
+                                 std::size_t held_bytes) {
   Slot& slot = ring_.at(place);
   ENSURE(slot.state == Slot::State::kWaiting);
   slot.state = state;
+  slot.counted.outcome = outcome;
   held_bytes_ = held_bytes_ - slot.held_bytes + held_bytes;
   slot.held_bytes = held_bytes;
   return slot;
@@ -93,7 +88,7 @@ void Pipeline::write(const Slot& slot, std::string& out) {
     return;
   }
   ReplyWriter writer(out, slot.protocol);
-  reply_run(slot.asked.shape, slot.done, slot.times, writer);
+  reply_run(slot.shape, slot.done, slot.times, writer);
 }
 
 /// Adds a slot's requests to the metrics. A slot can hold several identical requests, some of which

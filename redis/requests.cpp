@@ -8,15 +8,10 @@
 
 #include "base/address.h"
 #include "redis/commands.h"
-#include "redis/transaction.h"
 
 namespace ticketd::redis {
 
 namespace {
-
-/// Upper bound for the size of a reply that describes the cluster. Allows for many members with
-/// long names.
-constexpr std::size_t kClusterBytes = 16 * 1024;
 
 Error refusal(std::string why) { return Error{"ERR " + std::move(why)}; }
 Error syntax_error() { return refusal("syntax error"); }
@@ -37,24 +32,8 @@ Result<std::string> sequence_of(std::string_view argument) {
   return std::string(argument);
 }
 
-/// Parses ID [ADDRESS [PREVINDEX]].
-template <class Change>
-Result<ParsedCommand> change(Arguments arguments) {
-  Change change;
-  const auto node = number(arguments[1]);
-  if (!node) return refusal("the id must be a whole number from 0 to 18446744073709551615");
-  change.node = *node;
-  if (arguments.size() > 2) {
-    const auto address = parse_address(arguments[2]);
-    if (!address) return refusal(address.error().message);
-    change.address = to_string(*address);
-  }
-  if (arguments.size() > 3) {
-    const auto index = number(arguments[3]);
-    if (!index) return refusal("prevIndex must be a whole number (0 accepts any index)");
-    change.previous_index = *index;
-  }
-  return ParsedCommand{std::move(change)};
+bool are_reads(const Requests& requests) {
+  return std::ranges::all_of(requests, [](auto& each) { return each.kind == ticket::Kind::kRead; });
 }
 
 /// Parses the arguments of TICKET into `asked`, which must be new. The options may be in any order.
@@ -116,8 +95,23 @@ Result<ParsedCommand> read_each(Arguments arguments) {
   return read_sequences(arguments.subspan(1), Shape::kLastOfEach);
 }
 
-Result<ParsedCommand> add_voter(Arguments arguments) { return change<AddVoter>(arguments); }
-Result<ParsedCommand> remove_server(Arguments arguments) { return change<RemoveServer>(arguments); }
+Result<MemberChange> parse_member_change(Arguments arguments) {
+  MemberChange change;
+  const auto node = number(arguments[1]);
+  if (!node) return refusal("the id must be a whole number from 0 to 18446744073709551615");
+  change.node = *node;
+  if (arguments.size() > 2) {
+    const auto address = parse_address(arguments[2]);
+    if (!address) return refusal(address.error().message);
+    change.address = to_string(*address);
+  }
+  if (arguments.size() > 3) {
+    const auto index = number(arguments[3]);
+    if (!index) return refusal("prevIndex must be a whole number (0 accepts any index)");
+    change.previous_index = *index;
+  }
+  return change;
+}
 
 Requests requests_of(ParsedCommand asked) {
   if (auto* several = std::get_if<Requests>(&asked.what)) return std::move(*several);
@@ -142,10 +136,7 @@ ticket::GroupAnswer as_group(const ticket::QueryAnswer& answer) {
 
 void ask_together(ticket::Api& service, Requests requests, ticket::IfFollower if_follower,
                   std::function<void(ticket::GroupAnswer)> done) {
-  const auto changes = [](const ticket::Request& each) { return each.kind != ticket::Kind::kRead; };
-  if (std::ranges::any_of(requests, changes)) {
-    return service.ask(std::move(requests), if_follower, std::move(done));
-  }
+  if (!are_reads(requests)) return service.ask(std::move(requests), if_follower, std::move(done));
   ticket::Lookup lookup;
   for (ticket::Request& request : requests) lookup.sequences.push_back(std::move(request.sequence));
   service.ask(ticket::Read{std::move(lookup)}, if_follower,
@@ -163,47 +154,24 @@ access::Permission permission_of(const ticket::Request& request) {
   return access::Permission::kAdvance;
 }
 
-const metrics::Operation* operation_of(const ParsedCommand& asked) {
-  if (const auto* request = std::get_if<ticket::Request>(&asked.what)) {
-    return takes_numbers(request->kind) ? &metrics::kTake : &metrics::kAdvance;
-  }
-  if (std::holds_alternative<Requests>(asked.what)) return &metrics::kDelete;
-  if (const auto* locking = std::get_if<Locking>(&asked.what)) return locking->operation;
-  if (const auto* call = std::get_if<ServiceCall>(&asked.what)) return call->operation;
-  if (!std::holds_alternative<ticket::Query>(asked.what) &&
-      !std::holds_alternative<Exec>(asked.what)) {
-    return nullptr;
-  }
-  return only_reads(asked) ? &metrics::kRead : &metrics::kTake;
+bool only_reads(const ParsedCommand& asked) {
+  if (const auto* several = std::get_if<Requests>(&asked.what)) return are_reads(*several);
+  return std::holds_alternative<ticket::Query>(asked.what);
 }
 
-bool only_reads(const ParsedCommand& asked) {
-  const auto* exec = std::get_if<Exec>(&asked.what);
-  return exec != nullptr ? exec->transaction->only_reads()
-                         : std::holds_alternative<ticket::Query>(asked.what);
+std::size_t bytes_at_most(const ticket::Request& request) {
+  return request.times * kReplyBytes + request.sequence.size() + request.key.size();
 }
 
 std::size_t bytes_at_most(const ParsedCommand& asked) {
-  if (const auto* request = std::get_if<ticket::Request>(&asked.what)) {
-    return request->times * kReplyBytes + request->sequence.size() + request->key.size();
-  }
+  if (const auto* one = std::get_if<ticket::Request>(&asked.what)) return bytes_at_most(*one);
   if (const auto* several = std::get_if<Requests>(&asked.what)) {
     return several->size() * (kReplyBytes + ticket::kMaxNameBytes);
   }
-  if (const auto* query = std::get_if<ticket::Query>(&asked.what)) {
-    std::size_t bytes = 0;
-    for (const std::string& sequence : std::get<ticket::Lookup>(*query).sequences) {
-      bytes += kReplyBytes + sequence.size();
-    }
-    return bytes;
-  }
-  if (const auto* exec = std::get_if<Exec>(&asked.what)) {
-    return exec->transaction->reply_bytes_at_most();
-  }
-  if (const auto* locking = std::get_if<Locking>(&asked.what)) return locking->bytes;
-  if (const auto* call = std::get_if<ServiceCall>(&asked.what)) return call->command->bytes;
-  const bool cluster = std::holds_alternative<ClusterView>(asked.what);
-  return cluster ? kClusterBytes : kReplyBytes + ticket::kMaxNameBytes;
+  const auto& lookup = std::get<ticket::Lookup>(std::get<ticket::Query>(asked.what));
+  std::size_t bytes = 0;
+  for (const std::string& sequence : lookup.sequences) bytes += kReplyBytes + sequence.size();
+  return bytes;
 }
 
 }  // namespace ticketd::redis

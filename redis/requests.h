@@ -4,18 +4,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <memory>
-#include <string>
 #include <variant>
 #include <vector>
 
-#include "base/metrics/requests.h"
 #include "base/result.h"
 #include "net/access/permission.h"
 #include "redis/operations.h"
 #include "redis/parser.h"
-#include "redis/service_call.h"
-#include "services/lock/request.h"
 #include "services/ticket/api.h"
 #include "services/ticket/query.h"
 #include "services/ticket/request.h"
@@ -59,34 +54,9 @@ using Requests = std::vector<ticket::Request>;
 /// A request about the cluster. This node answers it once it knows a leader.
 enum class ClusterView : std::uint8_t { kSlots, kShards, kNodes };
 
-class Transaction;
-
-/// A command inside MULTI. The leader answers it with QUEUED.
-struct Queued {
-  std::shared_ptr<Transaction> transaction;
-  /// Slot of the key, for redirects.
-  std::uint16_t key_slot = 0;
-};
-
-/// The EXEC of a transaction that takes or reads numbers.
-struct Exec {
-  std::shared_ptr<Transaction> transaction;
-};
-
-struct LockCall;
-
-/// A lock command, a script, or the EXEC of a transaction of lock commands.
-struct Locking {
-  std::shared_ptr<LockCall> call;
-  /// Upper bound for the memory of this request and its reply.
-  std::size_t bytes = 0;
-  const metrics::Operation* operation = &lock::kChangeOperation;
-};
-
+/// A command for the ticket service.
 struct ParsedCommand {
-  std::variant<ticket::Request, Requests, ticket::Query, ClusterView, AddVoter, RemoveServer,
-               Queued, Exec, Locking, ServiceCall>
-      what;
+  std::variant<ticket::Request, Requests, ticket::Query> what;
   Shape shape = Shape::kSimple;
 };
 
@@ -94,11 +64,12 @@ struct ParsedCommand {
 /// the complete error reply, including the Redis error code.
 using ParseCommand = Result<ParsedCommand>(Arguments arguments);
 
-ParseCommand take_ticket;    // TICKET [KEY [COUNT n] [IDEMPOTENT token]]
-ParseCommand read_last;      // TICKET.GET KEY
-ParseCommand read_each;      // TICKET.MGET KEY [KEY ...]
-ParseCommand add_voter;      // RAFT.ADDVOTER ID ADDRESS [PREVINDEX]
-ParseCommand remove_server;  // RAFT.REMOVESERVER ID [ADDRESS [PREVINDEX]]
+ParseCommand take_ticket;  // TICKET [KEY [COUNT n] [IDEMPOTENT token]]
+ParseCommand read_last;    // TICKET.GET KEY
+ParseCommand read_each;    // TICKET.MGET KEY [KEY ...]
+
+/// Parses ID [ADDRESS [PREVINDEX]].
+Result<MemberChange> parse_member_change(Arguments arguments);
 
 /// Returns a request that reads the last number of each sequence in `keys`.
 Result<ParsedCommand> read_sequences(Arguments keys, Shape shape);
@@ -112,15 +83,13 @@ void ask_together(ticket::Api& service, Requests requests, ticket::IfFollower if
                   std::function<void(ticket::GroupAnswer)> done);
 access::Permission permission_of(const ticket::Request& request);
 
-/// Returns null if the request does not concern sequences.
-const metrics::Operation* operation_of(const ParsedCommand& asked);
-
 /// Returns true if the request changes nothing, so that it can run in parallel with other reads.
 bool only_reads(const ParsedCommand& asked);
 
 /// Maximum size of a reply with two 64-bit numbers in an array of bulk strings.
 inline constexpr std::size_t kReplyBytes = 64;
 /// Upper bound for the memory of the request and its reply.
+std::size_t bytes_at_most(const ticket::Request& request);
 std::size_t bytes_at_most(const ParsedCommand& asked);
 
 }  // namespace ticketd::redis

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "redis/connection.h"
 #include "services/lock/request.h"
 
 namespace ticketd::redis {
@@ -26,13 +27,13 @@ Server::Server(asio::io_context& loop, std::shared_ptr<Impl> impl, Options optio
 }
 
 void Server::start(ticket::Api& service, Operations& operations, Transact transact,
-                   ServiceCommands service_commands) {
+                   SeriesApi series) {
   ENSURE(service_ == nullptr);
   service_ = &service;
   operations_ = &operations;
   transact_ = std::move(transact);
-  service_commands_ = std::move(service_commands);
-  for (const auto& [name, command] : service_commands_) count({find_command(name)->counted});
+  series_ = std::move(series);
+  count({&series::kChangeOperation, &series::kReadOperation, &series::kTakeOperation});
   serve::Server::start();
 }
 
@@ -57,7 +58,7 @@ std::string Server::describe_all() {
   std::map<std::uint64_t, std::string> lines;
   visit([&](const serve::Protocol& each) {
     const auto& connection = static_cast<const Connection&>(each);  // created by make_protocol()
-    lines.emplace(connection.number(), connection.describe());
+    lines.emplace(connection.dispatcher().session().id, connection.dispatcher().own_line());
   });
   std::string all;
   for (const auto& [number, line] : lines) {

@@ -8,19 +8,30 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "net/serve/server.h"
-#include "redis/connection.h"
+#include "redis/counters/mistaken_counters.h"
+#include "redis/lua/scripts.h"
 #include "redis/operations.h"
 #include "redis/options.h"
 #include "redis/session.h"
+#include "services/lock/draft.h"
+#include "services/series/request.h"
 #include "services/ticket/api.h"
 
 namespace ticketd::redis {
 
+/// The functions of series::Series that commands use.
+struct SeriesApi {
+  using GroupDone = std::function<void(std::vector<series::Answer>)>;
+  std::function<void(series::Request, series::Done)> ask;
+  std::function<void(std::vector<series::Request>, GroupDone)> ask_together;
+};
+
 /// Serves Redis clients on one port. Owns their connections. Use only on the event loop's thread.
-class Server final : public serve::Server, public Connection::Owner {
+class Server final : public serve::Server {
  public:
   /// Calls lock::Locks::transact().
   using Transact = std::function<void(std::function<bool(lock::Draft&)>, lock::Done)>;
@@ -30,29 +41,30 @@ class Server final : public serve::Server, public Connection::Owner {
 
   /// Starts to serve. Call this once. The arguments must stay valid until the server is destroyed
   /// or close() has called back.
-  void start(ticket::Api& service, Operations& operations, Transact transact,
-             ServiceCommands service_commands = {});
+  void start(ticket::Api& service, Operations& operations, Transact transact, SeriesApi series);
 
-  const Options& options() const override { return options_; }
-  MistakenCounters& mistaken_counters() override { return mistaken_counters_; }
+  const Options& options() const { return options_; }
+  MistakenCounters& mistaken_counters() { return mistaken_counters_; }
+
+  // --- For connections and their calls -----------------------------------------------------------
+  ticket::Api& tickets() { return *service_; }
+  Operations& operations() { return *operations_; }
+  /// See lock::Locks::transact().
+  void transact(std::function<bool(lock::Draft&)> attempt, lock::Done done);
+  const SeriesApi& series() const { return series_; }
+  Scripts& scripts() { return scripts_; }
+  Surroundings surroundings();
+  /// Returns the number of a new connection, starting at 1.
+  std::uint64_t count_connection() { return ++counters_.connections; }
+  void count_commands(std::size_t number) { counters_.commands += number; }
+  using serve::Server::requests;
+  /// Returns the lines of CLIENT LIST for all open connections, ordered by connection number.
+  std::string describe_all();
 
  private:
   Server(asio::io_context& loop, std::shared_ptr<Impl> impl, Options options);
 
   std::unique_ptr<serve::Protocol> make_protocol(serve::Connection& connection) override;
-
-  // --- Connection::Owner -------------------------------------------------------------------------
-  ticket::Api& service() override { return *service_; }
-  void transact(std::function<bool(lock::Draft&)> attempt, lock::Done done) override;
-  const ServiceCommands& service_commands() const override { return service_commands_; }
-  Scripts& scripts() override { return scripts_; }
-  Surroundings surroundings() override;
-  std::uint64_t count_connection() override { return ++counters_.connections; }
-  void count_commands(std::size_t number) override { counters_.commands += number; }
-  metrics::Requests& counted_requests(serve::Transport transport) override {
-    return requests(transport);
-  }
-  std::string describe_all() override;
 
   asio::io_context& loop_;
   const Options options_;
@@ -60,7 +72,7 @@ class Server final : public serve::Server, public Connection::Owner {
   ticket::Api* service_ = nullptr;
   Operations* operations_ = nullptr;
   Transact transact_;
-  ServiceCommands service_commands_;
+  SeriesApi series_;
   Scripts scripts_;
   MistakenCounters mistaken_counters_;
   Counters counters_;

@@ -35,8 +35,7 @@ Status Transaction::add(const Command& command, Arguments arguments) {
     return refuse("ERR the arguments of the transaction are too long (limit: " +
                   std::to_string(limits_.bytes) + " bytes)");
   }
-  if (command.id == CommandId::kTicket || command.id == CommandId::kTicketGet ||
-      command.id == CommandId::kTicketMget || command.id == CommandId::kOfCounters) {
+  if (command.parse != nullptr) {
     auto asked = command.parse(arguments);
     if (!asked) return refuse(asked.error().message);
     if (failed_) return {};
@@ -82,10 +81,9 @@ Transaction::Part::Reply* Transaction::reply_of(CommandId id) {
 
 Status Transaction::add_parsed(ParsedCommand asked) {
   if (uses_locks_) return Error{std::string(kMixed)};
-  if (!uses_sequences()) key_slot_ = slot_of(asked);
   reply_bytes_ += bytes_at_most(asked);
   const Shape shape = asked.shape;
-  const bool reads = redis::only_reads(asked);
+  const bool reads = only_reads(asked);
   changes_ = changes_ || !reads;
   uses_counters_ = uses_counters_ || is_for_counters(shape);
   Requests added = requests_of(std::move(asked));

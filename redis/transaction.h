@@ -43,10 +43,6 @@ class Transaction {
   bool uses_sequences() const { return requested_ > 0; }
   bool uses_locks() const { return uses_locks_; }
   bool uses_counters() const { return uses_counters_; }
-  /// Returns true if no command changes a sequence.
-  bool only_reads() const { return !changes_; }
-  /// Slot of the first key, for redirects. 0 if there is none.
-  std::uint16_t key_slot() const { return key_slot_; }
   /// Upper bound for the memory of the commands and their reply.
   std::size_t reply_bytes_at_most() const { return reply_bytes_; }
 
@@ -89,7 +85,6 @@ class Transaction {
   /// Total size of the arguments.
   std::size_t bytes_ = 0;
   std::size_t reply_bytes_ = 0;
-  std::uint16_t key_slot_ = 0;
   Requests requests_;
   /// Number of requests before identical ones were combined.
   std::size_t requested_ = 0;

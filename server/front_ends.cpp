@@ -13,7 +13,6 @@
 #include "http/routes/series.h"
 #include "http/routes/tickets.h"
 #include "net/serve/limits.h"
-#include "redis/series_commands.h"
 #include "server/join/advertised.h"
 #include "server/status/series_search.h"
 
@@ -165,7 +164,8 @@ void FrontEnds::start(replica::LocalMember& member, replica::Services& services)
   if (redis_) {
     redis_->start(member.tickets(), redis_operations_.emplace(replica),
                   std::bind_front(&lock::Locks::transact, &services.locks),
-                  redis::series_commands(services.series));
+                  {std::bind_front(&series::Series::ask, &services.series),
+                   std::bind_front(&series::Series::ask_together, &services.series)});
   }
   if (!zookeeper_) return;
   start_zookeeper_ = [this, &replica, &services] {

@@ -154,14 +154,14 @@ redis::NodeView RedisOperations::view() {
   return view;
 }
 
-void RedisOperations::add_voter(redis::AddVoter call, Done done) {
+void RedisOperations::add_voter(redis::MemberChange call, Done done) {
   const raft::Index expected(call.previous_index);
   if (const auto refusal = replica_.membership().outdated(expected)) return done(told(*refusal));
   replica_.membership().await_voter(raft::NodeId(call.node), call.address,
                                     answering(std::move(done)));
 }
 
-void RedisOperations::remove_server(redis::RemoveServer call, Done done) {
+void RedisOperations::remove_server(redis::MemberChange call, Done done) {
   replica_.membership().remove_server(raft::NodeId(call.node), call.address,
                                       raft::Index(call.previous_index), answering(std::move(done)));
 }

@@ -18,8 +18,8 @@ class RedisOperations final : public redis::Operations {
   void find_leader(std::function<void(services::Leader)> done) override {
     replica_.find_leader(std::move(done));
   }
-  void add_voter(redis::AddVoter call, Done done) override;
-  void remove_server(redis::RemoveServer call, Done done) override;
+  void add_voter(redis::MemberChange call, Done done) override;
+  void remove_server(redis::MemberChange call, Done done) override;
   void make_snapshot(Done done) override;
 
  private:

@@ -22,6 +22,8 @@ namespace ticketd::redis {
 inline constexpr std::string_view kWrongArguments = "ERR wrong number of arguments";
 inline constexpr std::string_view kNoLeader = "CLUSTERDOWN No Raft leader";
 inline constexpr std::string_view kNoScript = "NOSCRIPT No matching script. Please use EVAL.";
+inline constexpr std::string_view kExecAborted =
+    "EXECABORT Transaction discarded because of previous errors.";
 inline constexpr std::uint16_t kSlots = 16'384;
 
 /// Returns "ERR unknown command 'x'", and what to use instead if that is known. Truncates a long
@@ -96,12 +98,11 @@ std::string error_text(const services::Refusal& refusal);
 void reply_not_done(const services::Refusal& answer, ReplyWriter& reply);
 /// The advice in the reply depends on whether the request was for counters.
 std::string error_text(const services::Unknown& unknown, bool for_counters);
+/// Writes the error for an answer that is not ticket::Done. A redirect names the slot of `key`.
+void reply_failure(const ticket::Answer& failure, Shape shape, std::string_view key,
+                   ReplyWriter& reply);
 /// Writes the reply to a command with one answer for each key. All of them must be ticket::Done.
 void reply_answers(Shape shape, std::span<const ticket::Answer> answers, ReplyWriter& reply);
-/// Returns the slot of the request's key, for redirects. 0 if there is no key.
-std::uint16_t slot_of(const ParsedCommand& asked);
-/// Returns the request's sequence name. Empty for the unnamed sequence, or for several sequences.
-std::string_view sequence_of(const ParsedCommand& asked);
 /// Redirects the client to the leader. Tells the client to retry instead if there is no leader, or
 /// if this node has become the leader in the meantime.
 void reply_elsewhere(const services::Leader& leader, std::uint16_t slot, ReplyWriter& reply);

@@ -2,36 +2,8 @@
 
 #include "redis/counters/counter_commands.h"
 #include "redis/replies/replies.h"
-#include "redis/transaction.h"
 
 namespace ticketd::redis {
-
-/// A redirect must name the slot of the client's key, even though the leader owns all slots. A
-/// client updates its routing table only for that slot. With the wrong slot, it would keep sending
-/// the key to this node.
-std::uint16_t slot_of(const ParsedCommand& asked) {
-  if (const auto* request = std::get_if<ticket::Request>(&asked.what)) {
-    return request->sequence.empty() ? 0 : key_slot(request->sequence);
-  }
-  if (const auto* query = std::get_if<ticket::Query>(&asked.what)) {
-    return key_slot(std::get<ticket::Lookup>(*query).sequences.front());
-  }
-  if (const auto* queued = std::get_if<Queued>(&asked.what)) {
-    return queued->key_slot;
-  }
-  if (const auto* exec = std::get_if<Exec>(&asked.what)) {
-    return exec->transaction->key_slot();
-  }
-  return 0;
-}
-
-std::string_view sequence_of(const ParsedCommand& asked) {
-  if (const auto* request = std::get_if<ticket::Request>(&asked.what)) return request->sequence;
-  const auto* query = std::get_if<ticket::Query>(&asked.what);
-  const auto* lookup = query != nullptr ? std::get_if<ticket::Lookup>(query) : nullptr;
-  const bool one = lookup != nullptr && lookup->sequences.size() == 1;
-  return one ? std::string_view(lookup->sequences.front()) : std::string_view();
-}
 
 void reply_done(Shape shape, const ticket::Done& done, ReplyWriter& reply) {
   switch (shape) {
@@ -86,6 +58,19 @@ std::string error_text(const services::Unknown& unknown, bool for_counters) {
          (for_counters
               ? "A retry may leave a gap, but never repeats a number."
               : "Retry with the same IDEMPOTENT token; without one, a retry takes new numbers.");
+}
+
+/// A redirect must name the slot of the client's key, even though the leader owns all slots. A
+/// client updates its routing table only for that slot. With the wrong slot, it would keep sending
+/// the key to this node.
+void reply_failure(const ticket::Answer& failure, Shape shape, std::string_view key,
+                   ReplyWriter& reply) {
+  if (const auto* unknown = std::get_if<services::Unknown>(&failure)) {
+    return reply.error(error_text(*unknown, is_for_counters(shape)));
+  }
+  const auto& refusal = std::get<services::Refusal>(failure);
+  if (!refusal.leader) return reply_not_done(refusal, reply);
+  reply_elsewhere(services::LeaderThere{*refusal.leader}, key_slot(key), reply);
 }
 
 void reply_answers(Shape shape, std::span<const ticket::Answer> answers, ReplyWriter& reply) {

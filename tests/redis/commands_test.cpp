@@ -27,7 +27,7 @@ TEST_CASE("the command table has each name and each id only once") {
     CHECK(equals_ignoring_case(command.name, command.name));
     CHECK(names.emplace(command.name).second);
     CHECK((command.counted != nullptr
-               ? command.id == CommandId::kOfService
+               ? command.id == CommandId::kOfSeries
                : ids.insert(command.id).second || command.id == CommandId::kOfCounters));
     CHECK(command.least >= 1);
     CHECK(command.least <= command.most);

@@ -179,6 +179,30 @@ TEST_CASE_FIXTURE(
   CHECK(client->received == "-ERR nothing new to snapshot\r\n+PONG\r\n");
 }
 
+TEST_CASE_FIXTURE(ServerFixture, "RAFT.SNAPSHOT does not wait for earlier commands") {
+  service.hold_leader = true;
+  start();
+  auto client = connect();
+  client->send("CLUSTER SLOTS\r\nRAFT.SNAPSHOT\r\n");
+  CHECK(until([&] { return operations.snapshots == 1; }));
+}
+
+TEST_CASE_FIXTURE(ServerFixture, "RAFT commands may be answered after the server is gone") {
+  operations.hold = true;
+  start();
+  auto client = connect();
+  client->send("RAFT.REMOVESERVER 2\r\n");
+  REQUIRE(until([&] { return operations.waiting.size() == 1; }));
+  service.hold_leader = true;
+  client->send("RAFT.ADDVOTER 3 127.0.0.1:9003\r\n");
+  REQUIRE(until([&] { return service.leader_waiting.size() == 1; }));
+  server.reset();
+  std::exchange(service.leader_waiting, {})[0](services::LeaderHere{});
+  std::exchange(operations.waiting, {})[0]({Outcome::Kind::kNoLeader, "words"});
+  CHECK_FALSE(operations.added);
+  CHECK(service.leader_questions == 2);
+}
+
 TEST_CASE_FIXTURE(ServerFixture, "invalid RAFT commands are refused without asking the leader") {
   for (const std::string request :
        {"RAFT.ADDVOTER x a:1", "RAFT.ADDVOTER -1 a:1", "RAFT.ADDVOTER 1 nowhere",

@@ -51,11 +51,11 @@ class FakeOperations : public Operations {
     service_.find_leader(std::move(done));
   }
   NodeView view() override { return seen; }
-  void add_voter(AddVoter call, Done done) override {
+  void add_voter(MemberChange call, Done done) override {
     added = std::move(call);
     answer(std::move(done));
   }
-  void remove_server(RemoveServer call, Done done) override {
+  void remove_server(MemberChange call, Done done) override {
     if (!service_.leads()) return done({Outcome::Kind::kNoLeader, "words"});
     removed = std::move(call);
     answer(std::move(done));
@@ -71,8 +71,8 @@ class FakeOperations : public Operations {
   bool hold = false;
   std::vector<Done> waiting;
   /// The arguments of the last calls.
-  std::optional<AddVoter> added;
-  std::optional<RemoveServer> removed;
+  std::optional<MemberChange> added;
+  std::optional<MemberChange> removed;
   std::size_t snapshots = 0;
 
  private:
@@ -100,7 +100,7 @@ struct ServerFixture {
     Result<std::unique_ptr<Server>> opened = Server::open(loop, std::move(options));
     REQUIRE(opened.ok());
     server = std::move(*opened);
-    server->start(service, operations, transact, service_commands);
+    server->start(service, operations, transact, series_api);
   }
   /// Starts the server with these limits for its connections.
   void start_limited(const serve::Limits& limits) {
@@ -128,9 +128,9 @@ struct ServerFixture {
   asio::io_context loop{1};
   FakeService service;
   FakeOperations operations{service};
-  /// Tests that use locks or other services set these before start().
+  /// Tests that use locks or series set these before start().
   Server::Transact transact;
-  ServiceCommands service_commands;
+  SeriesApi series_api;
   std::unique_ptr<Server> server;
 };
 

@@ -1,13 +1,11 @@
-// The order of commands that a service brings along.
+// The order of commands for series.
 #include <doctest/doctest.h>
 
-#include <any>
-#include <cstddef>
-#include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "services/call_encoding.h"
 #include "tests/redis/server_fixture.h"
 
 namespace ticketd::redis {
@@ -16,27 +14,34 @@ namespace {
 /// A service that replies with the reference of each request, when the test says so.
 struct ServiceFixture : ServerFixture {
   ServiceFixture() {
-    const auto parse = [](Arguments arguments, access::Principal& /*who*/) -> Result<std::any> {
-      return std::any(std::string(arguments[2]));
-    };
-    const auto run = [this](std::span<std::any> requests, ServiceCommand::Done its_done) {
+    series_api.ask_together = [this](const std::vector<series::Request>& all,
+                                     SeriesApi::GroupDone its_done) {
       CHECK(running.empty());
-      for (const std::any& each : requests) running += std::any_cast<std::string>(each);
+      for (const series::Request& each : all) running += std::get<series::Take>(each).reference;
       done = std::move(its_done);
     };
-    service_commands = {{"SERIES.TAKE", {parse, run, 100, 3}}, {"SERIES.GET", {parse, run, 100}}};
+    series_api.ask = [this](const series::Request& find, const series::Done& its_done) {
+      CHECK(running.empty());
+      running = std::get<series::Find>(find).references.at(0);
+      done = [its_done](const std::vector<series::Answer>& one) { its_done(one.at(0)); };
+    };
   }
 
   /// Waits for the next call of the service, answers it, and returns its references.
   std::string answer_next() {
     REQUIRE(until([this] { return !running.empty(); }));
     std::string letters = std::exchange(running, {});
-    const ServiceCommand::Done answer = std::move(done);
-    for (std::size_t i = 0; i < letters.size(); ++i) {
-      answer(i, metrics::Outcome::kDone,
-             [&](ReplyWriter& reply) { reply.simple(letters.substr(i, 1)); });
+    std::vector<series::Answer> answers;
+    for (const char letter : letters) {
+      answers.emplace_back(series::Outcome{.documents = {{.number = 1, .text = {letter}}}});
     }
+    std::exchange(done, {})(answers);
     return letters;
+  }
+  static std::string replies(const std::string& letters) {
+    std::string all;
+    for (const char letter : letters) all += bulk({letter});
+    return all;
   }
   static std::string takes(const std::string& letters) {
     std::string requests;
@@ -46,16 +51,18 @@ struct ServiceFixture : ServerFixture {
 
   /// Each reference is one letter.
   std::string running;
-  ServiceCommand::Done done;
+  SeriesApi::GroupDone done;
 };
 
 TEST_CASE_FIXTURE(ServiceFixture, "pipelined takes of a series run together, one group at a time") {
-  start();
+  start_limited({.output_bytes = 1 << 20});
   const auto client = connect();
-  client->send(takes("abcd") + "SERIES.GET s e\r\nSERIES.GET s f\r\n" + takes("gh") + "TICKET\r\n" +
-               takes("i"));
+  const std::string full = std::string(services::kGroupRequestsMax - 2, 'a') + "bc";
+  client->send(takes(full + "d") + "SERIES.GET s e\r\nSERIES.GET s f\r\n" + takes("gh") +
+               "TICKET\r\n" + takes("i"));
   client->half_close();
-  for (const std::string group : {"abc", "d", "e", "f"}) CHECK(answer_next() == group);
+  CHECK(answer_next() == full);
+  for (const std::string group : {"d", "e", "f"}) CHECK(answer_next() == group);
   service.hold = true;
   CHECK(service.waiting.empty());
   CHECK(answer_next() == "gh");
@@ -64,12 +71,12 @@ TEST_CASE_FIXTURE(ServiceFixture, "pipelined takes of a series run together, one
   std::exchange(service.waiting, {}).front()(ticket::Done{5, 1});
   CHECK(answer_next() == "i");
   REQUIRE(client->wait_for_end());
-  CHECK(client->received == "+a\r\n+b\r\n+c\r\n+d\r\n+e\r\n+f\r\n+g\r\n+h\r\n+5\r\n+i\r\n");
+  CHECK(client->received == replies(full + "defgh") + "+5\r\n" + replies("i"));
 }
 
 TEST_CASE_FIXTURE(ServiceFixture,
                   "a group of takes stays within the memory limit of a connection") {
-  start_limited({.output_bytes = 200});
+  start_limited({.output_bytes = 8 << 10});
   const auto client = connect();
   client->send(takes("abcde"));
   for (const std::string group : {"ab", "cd", "e"}) CHECK(answer_next() == group);
@@ -78,7 +85,7 @@ TEST_CASE_FIXTURE(ServiceFixture,
 TEST_CASE_FIXTURE(ServiceFixture, "a group of takes may be answered after the server is gone") {
   start();
   const auto client = connect();
-  client->send(takes("abcd"));
+  client->send(takes("abc") + "SERIES.GET s d\r\n");
   REQUIRE(until([this] { return !running.empty(); }));
   server.reset();
   CHECK(answer_next() == "abc");

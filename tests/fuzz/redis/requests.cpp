@@ -66,22 +66,23 @@ std::string describe(const ticket::Query& query) {
   return all;
 }
 
-template <class Change>
-std::string describe_change(const Change& change) {
-  ENSURE(change.address.empty() || parse_address(change.address).ok());
-  return std::to_string(change.node) + " " + change.address + " " +
-         std::to_string(change.previous_index);
+std::string describe(const Result<MemberChange>& change) {
+  if (!change) return change.error().message;
+  ENSURE(change->address.empty() || parse_address(change->address).ok());
+  return std::to_string(change->node) + " " + change->address + " " +
+         std::to_string(change->previous_index);
 }
 
-std::string describe(const AddVoter& change) { return describe_change(change); }
-std::string describe(const RemoveServer& change) { return describe_change(change); }
-std::string describe(const Queued&) { UNREACHABLE("asked for between MULTI and EXEC"); }
-std::string describe(const Exec&) { UNREACHABLE("asked for by EXEC alone"); }
-std::string describe(const Locking&) { UNREACHABLE("asked for by the connection alone"); }
-std::string describe(const ServiceCall&) { UNREACHABLE("asked for by the connection alone"); }
-std::string describe(ClusterView) { UNREACHABLE("asked for by CLUSTER alone"); }
-
 std::string understood(const Command& command, Arguments arguments) {
+  if (command.parse_call != nullptr) {
+    access::Guard guard;
+    access::Principal principal(guard, "127.0.0.1");
+    const ParsedCall call = command.parse_call(arguments, principal);
+    ENSURE(call ? (*call)->bytes_at_most <= 4096 : call.error().message.starts_with("ERR "));
+  }
+  if (command.id == CommandId::kRaftAddVoter || command.id == CommandId::kRaftRemoveServer) {
+    return describe(parse_member_change(arguments));
+  }
   if (command.parse == nullptr) {
     return std::string(command.name);
   }

@@ -8,21 +8,23 @@ ISOLATION_TEST = "tests/process/client_isolation_test.py"
 BUGS = (
     Bug("counter-transaction-not-forwarded",
         "a follower redirects a transaction of counters", (
-            Edit("redis/connection.cpp",
-                 "CommandId::kOfCounters) if_follower_",
-                 "CommandId::kOfCounters && !is_queued(*command)) if_follower_"),),
+            Edit("redis/dispatcher.cpp",
+                 "CommandId::kOfCounters) connection_.always",
+                 "CommandId::kOfCounters && !is_queued(*command)) connection_.always"),),
         test="tests/process/degraded_cluster_test.py"),
     Bug("reset-redirects-pending-counters",
         "RESET ends forwarding, also for earlier commands that still wait", (
-            Edit("redis/connection.cpp", "  principal_.forget();\n",
+            Edit("redis/connection.h", "  void always_forward()",
+                 "  void redirect() { if_follower_ = ticket::IfFollower::kRefuse; }\n"
+                 "  void always_forward()"),
+            Edit("redis/dispatcher.cpp", "  principal_.forget();\n",
                  "  principal_.forget();\n"
-                 "  if (!owner_.options().forward) if_follower_ = ticket::IfFollower::kRefuse;"),),
+                 "  if (!server_.options().forward) connection_.redirect();")),
         test="tests/process/pipelines_test.py"),
     Bug("watch-ignores-what-scripts-saw",
         "WATCH ignores what a script has read", (
-            Edit("redis/connection_locks.cpp",
-                 ".watches = watches_,",
-                 ".watches = nullptr,"),),
+            Edit("redis/dispatcher.cpp", "script_call({principal_, watches_}",
+                 "script_call({principal_, nullptr}"),),
         test="tests/process/redis_comparison_test.py"),
     Bug("script-pays-for-earlier-garbage",
         "a script's memory includes the garbage of other scripts", (
@@ -39,13 +41,13 @@ BUGS = (
                 if (exists && items.empty()) return;"""),), test=ISOLATION_TEST),
     Bug("tryagain-after-counter-command",
         "a script that is stopped after its counter command may be tried again", (
-            Edit("redis/lock_call.cpp", "if (!reply && call.counter.has_result() &&",
+            Edit("redis/calls/lock_calls.cpp", "if (!reply && counter_.has_result() &&",
                  "if (false &&"),),
         test=LIMITS_TEST),
     Bug("unanswered-watch-is-forgotten",
         "a WATCH that the cluster has refused does not stop the next EXEC", (
-            Edit("redis/lock_call.cpp", "if (watches == nullptr) return;",
-                 "if (watches == nullptr || !is_confirmed) return;"),),
+            Edit("redis/calls/lock_calls.cpp", "if (is_watch_) reply_ ?",
+                 "if (is_watch_ && std::holds_alternative<lock::Outcome>(answer)) reply_ ?"),),
         test="tests/process/degraded_cluster_test.py"),
     Bug("exists-of-a-second-counter",
         "a script's EXISTS of a second counter gets the answer for the first", (
