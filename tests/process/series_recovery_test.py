@@ -5,7 +5,7 @@ The tests restore a backup that lacks the last numbers, and give lists of docume
 series resume`. A list that contradicts the register or looks incomplete must change nothing. After
 a complete one, the series must continue after its highest number. See docs/series.md#recovery.
 
-For another bad list, add a row to the first test. bulk_commands_test.py tries random lists."""
+For another bad list, extend the first test. series_check_and_resume_test.py tries random lists."""
 
 import os
 import shlex

@@ -66,7 +66,7 @@ BUGS = (
         "`series check` dates a void from the take of its number", (
             Edit("cli/series/commands_check.cpp", ": document.voided.time_s;",
                  ": document.recorded.time_s;"),),
-        test="tests/process/bulk_commands_test.py"),
+        test="tests/process/series_check_and_resume_test.py"),
     Bug("first-void-taken-for-a-repetition",
         "while space is low, the void of an issued number succeeds, but changes nothing", (
             Edit("services/series/reads.cpp", "if (!known || known->state != State::kVoid)",

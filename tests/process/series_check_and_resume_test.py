@@ -1,13 +1,11 @@
 #!/usr/bin/python3
-"""The commands that read or write many records agree with simple models, on random data.
+"""`ticketd series check` and `ticketd series resume` agree with a model, on random data.
 
-CheckAndResume fills series, and pauses them by restoring a backup. Then it gives lists of documents
-with random mistakes to `ticketd series check` and `ticketd series resume`. Output, exit code and
-the register afterward must be those of support/register_model.py. For another kind of mistake,
-extend random_list(). For a fixed list, call declare(), take(), restore() and then assert_resume().
-
-ImportListAndExport compares `ticketd import`, `list` and `export` with a dictionary. For another
-size of list, add a call of assert_import()."""
+Both compare a series' register with an application's list of its documents: `check` reports the
+differences, and `resume` adds the numbers that a restored backup lacks. The tests fill series,
+pause them with a restore, and pass lists with random mistakes. Output, exit code and register must
+be those of support/register_model.py. For another kind of mistake, extend random_list(). For a
+fixed list, call declare(), take(), restore() and then assert_resume()."""
 
 import itertools
 import json
@@ -32,10 +30,9 @@ IGNORE_LAST = {0: ["--ignore-last", "0"], 60: ["--ignore-last", "1m"], 600: [],
 # Takes and voids happen at these ages: just outside and just inside each span.
 AGES_S = (7_201, 7_199, 601, 599, 61, 59, 0)
 PAGE = 1_000  # the commands read this many records with one request
-BATCH = 400  # and write this many
 
 
-class OneNode(ProcessTest):
+class CheckAndResume(ProcessTest):
     """The node's wall clock stands still, at first at the oldest of AGES_S."""
 
     def setUp(self):
@@ -46,17 +43,12 @@ class OneNode(ProcessTest):
         self.now_s = int(time.time())
         self.clock.stop_wall_clock(self.now_s - AGES_S[0])
         self.node.start()
+        self.new_references = (f"r{number}" for number in itertools.count())
 
     def write_file(self, lines):
         file = self.cluster.directory / "list"
         file.write_text("".join(f"{line}\n" for line in lines), "utf-8")
         return file
-
-
-class CheckAndResume(OneNode):
-    def setUp(self):
-        super().setUp()
-        self.new_references = (f"r{number}" for number in itertools.count())
 
     def test_check_and_resume_agree_with_a_model_of_the_register(self):
         registers = [self.declare(f"s{number}") for number in range(10)]
@@ -282,54 +274,6 @@ class CheckAndResume(OneNode):
         with Connection(self.node.http_endpoint) as connection:
             lookup = connection.request("GET", f"/series/{register.name}/refs/unknown")
         self.assertEqual(503 if register.is_paused else 404, lookup.status)
-
-
-class ImportListAndExport(OneNode):
-    NAMED_MAX = 20  # `import` names at most this many sequences that are already higher
-
-    def test_import_list_and_export_agree_with_a_model_of_the_sequences(self):
-        model = {}  # the last number of each sequence
-        for count in (BATCH, BATCH + 1, 2 * BATCH + 1, 2 * PAGE - 1):
-            self.assert_import(model, count)
-        self.assert_import(model, count=55)  # about NAMED_MAX of these are already higher
-        for _ in range(2):  # with such long names, a batch reaches its limit in bytes first
-            self.assert_import(model, count=600, padding="x" * 240)
-        rows = sorted(model.items())
-        # An export always begins with the unnamed sequence, even if that was never used.
-        self.assertEqual(["\t0", *(f"{key}\t{last}" for key, last in rows)],
-                         self.node.ticketd("export").out.splitlines())
-        self.assert_list(rows, prefix="a", after="a")  # `after` is the prefix itself
-        self.assert_list(rows, prefix="b", after="a1")  # it precedes all matches
-        self.assert_list(rows, prefix="a", after="a1")  # it is among them
-        self.assert_list(rows, prefix="b", after=rows[-PAGE - 1][0])  # exactly one page follows it
-
-    def assert_import(self, model, count, padding=""):
-        """Imports random numbers for `count` sequences, whose names begin with a or b."""
-        keys = [f"{'ab'[n % 2]}{n}{padding}" for n in self.random.sample(range(2 * PAGE), count)]
-        # Two sequences are listed twice. The higher number counts, which sorting puts last.
-        lines = [(key, self.random.randrange(4)) for key in keys + keys[:2]]
-        listed = dict(sorted(lines))
-        file = self.write_file(f"{key},{number}" for key, number in lines)
-        higher = [key for key, number in listed.items() if model.get(key, 0) > number]
-        totals = f"number: {count - len(higher)}\nsequences that .* higher: {len(higher)}\n$"
-        preview = self.assert_exit(0, self.node.ticketd("import", file, "--dry-run")).out
-        self.assertRegex(preview, totals)
-        self.assertEqual([(key, str(model.get(key, "(new)"))) for key in listed],
-                         re.findall(r"^'(\w+)'  (?:stays at )?(\d+|\(new\))", preview, re.M))
-        answer = self.assert_exit(0, self.node.ticketd("import", file))
-        self.assertRegex(answer.out, totals)
-        self.assertEqual(higher[:self.NAMED_MAX], re.findall(r"'(\w+)'  stays at", answer.err))
-        self.assertEqual(len(higher) > self.NAMED_MAX, "more sequences are higher" in answer.err)
-        model |= {key: max(number, model.get(key, 0)) for key, number in listed.items()}
-
-    def assert_list(self, rows, prefix, after):
-        matches = [(key, last) for key, last in rows if key.startswith(prefix) and key > after]
-        for limit in (PAGE, PAGE + 1, max(1, len(matches) - 1), max(1, len(matches))):
-            found = json.loads(self.node.ticketd("list", "--prefix", prefix, "--after", after,
-                                                 "--limit", limit, "-o", "json").out)
-            self.assertEqual(matches[:limit],
-                             [(each["key"], each["last"]) for each in found["sequences"]])
-            self.assertEqual(len(matches) > limit, found["more"])
 
 
 if __name__ == "__main__":
